@@ -6,7 +6,7 @@ import type { Source, SourceOptions } from './source.js';
 import type { SourceError } from './source-error.js';
 import type { SourceRow } from './table/source-row.js';
 
-/** What a decoder is to open. */
+/** The file that a decoder process is to open, with its options. */
 export interface DecoderTask {
   readonly kind: 'xlsx' | 'parquet' | 'duckdb';
   readonly path: string;
@@ -18,10 +18,13 @@ export interface DecoderTask {
   readonly memoryMiB: number;
 }
 
-/** The text of a cell, or why it has none. */
+/** The text of a cell, or the reason why it has no exact text. */
 export type DecodedCell = string | { readonly fault: string };
 
-/** Rows by column: cells joined by U+0000, which is fast to send; or as a list; null for a column that is not wanted. */
+/**
+ * A batch of rows, by column. A column is its cells joined by U+0000 (which is fast to send), a list of
+ * cells, or null if it is not wanted.
+ */
 export interface ColumnBatch {
   readonly first: number;
   readonly count: number;
@@ -29,7 +32,10 @@ export interface ColumnBatch {
   readonly columns: readonly (string | readonly DecodedCell[] | null)[];
 }
 
-/** A decoder answers its task with a header, and each list of wanted columns with a batch; after the last, with notices. */
+/**
+ * A message from the decoder process. It replies to the task with a header, to each request for columns with
+ * a batch, and after the last batch with the notices.
+ */
 export interface DecoderReply {
   readonly header?: SourceRow;
   readonly batch?: ColumnBatch | SourceRow[];

@@ -4,7 +4,7 @@ import type { SourceOptions } from './source.js';
 import { sourceError } from './source-error.js';
 import { SourceFile } from './source-file.js';
 
-/** The ending of a file that says where a source is. */
+/** The suffix of a description file, which gives the location and options of a source. */
 const DESCRIPTION = /\.source\.json$/i;
 const MAX_DESCRIPTION_BYTES = 2 ** 20;
 
@@ -21,12 +21,13 @@ const description = v.strictObject({
   memoryMiB: number,
 });
 
-/** Whether a name is meant as a URL, well-formed or not. */
+/** Returns whether a name is meant as a URL, even a malformed one. */
 export const isUrl = (name: string): boolean => name.includes('://');
 
 /**
- * The URL of a database. One with a password is refused, and not repeated: names of sources stand in reports, logs and lists of
- * processes. The text is searched, since a password with a `/` or `#` in it would be parsed as something else.
+ * Parses a PostgreSQL URL. A URL with a password is refused and not quoted in the error, because source names
+ * appear in reports, logs and process lists. The raw text is searched, because a password containing `/` or
+ * `#` would be parsed as another part of the URL.
  * @throws `SOURCE_INVALID`
  */
 export function databaseUrl(name: string): URL {
@@ -39,13 +40,16 @@ export function databaseUrl(name: string): URL {
     : refuse('it is not postgres://user@host:port/database');
 }
 
-/** A file or database, and what to read of it. */
+/** A file path or database URL, with the options that select what to read from it. */
 export interface Location {
   readonly from: string;
   readonly options: SourceOptions;
 }
 
-/** Takes the `#sheet` or `#table` off a name. @throws `SOURCE_INVALID` */
+/**
+ * Splits the `#sheet` or `#table` suffix off a source name.
+ * @throws `SOURCE_INVALID`
+ */
 export function splitName(name: string): Location {
   if (isUrl(name)) databaseUrl(name);
   const [, from, part] =
@@ -54,7 +58,11 @@ export function splitName(name: string): Location {
   return { from, options: /\.xls[xm]$/i.test(from) ? { sheet: part } : { table: part } };
 }
 
-/** Where a name leads, through its description if it is one; paths in that hold from its folder. @throws `SourceError` */
+/**
+ * Resolves a source name to its location, reading it first if it is a description file. Paths in a
+ * description are relative to its folder.
+ * @throws `SourceError`
+ */
 export function locate(name: string): Location {
   if (isUrl(name) || !DESCRIPTION.test(name)) return splitName(name);
   const { from: target, passwordFile, ...described } = readDescription(name);
@@ -68,7 +76,7 @@ export function locate(name: string): Location {
   return { from, options: { ...options, ...described, ...secret } };
 }
 
-/** No error repeats a value of the file: it might be a password in the wrong place. */
+/** Reads a description file. Errors never quote its values, because one might be a misplaced password. */
 function readDescription(name: string): v.InferOutput<typeof description> {
   const written = readSmallFile(name);
   try {
@@ -97,7 +105,10 @@ function readSmallFile(path: string): string {
   }
 }
 
-/** A name without its ending, sheet or table; of a URL, the database. It names a bank, and the dialect beside a file. */
+/**
+ * Returns a source name without its extension, sheet or table, or the database name of a URL. The stem names
+ * the bank and locates its dialect file.
+ */
 export function stemOf(name: string): string {
   if (isUrl(name))
     return databaseUrl(name).pathname.slice(1) || sourceError('SOURCE_INVALID', name, 'it names no database');

@@ -11,7 +11,7 @@ import type { Source, SourceOptions } from './source.js';
 
 type Opener = (path: string, options: SourceOptions) => Promise<Source>;
 
-/** Readers of files that have more than rows of text, and check their options themselves. */
+/** The readers of binary formats, by lower-case file extension. They validate their own options. */
 const BINARY_READERS: Readonly<Record<string, Opener>> = {
   '.xlsx': openXlsx,
   '.xlsm': openXlsx,
@@ -19,7 +19,7 @@ const BINARY_READERS: Readonly<Record<string, Opener>> = {
   '.duckdb': openDuckdb,
 };
 
-/** Readers of texts by the ending of their names, in small letters. */
+/** The readers of text formats, by lower-case file extension. */
 const TEXT_READERS: Readonly<Record<string, Opener>> = {
   '.csv': openCsv,
   '.xml': openCamt053,
@@ -29,9 +29,11 @@ const TEXT_READERS: Readonly<Record<string, Opener>> = {
 };
 
 /**
- * Opens a source by its name or URL. The ending of a name says what it is, never its content; a file of no known ending is CSV.
- * @param name a file, `book.xlsx#Sheet`, `book.duckdb#table`, `postgres://user@host/database#table`, or a `NAME.source.json`
- * with one of these as `from`, and options; what the name says goes before `options`
+ * Opens a source by its name or URL. The file extension selects the reader, never the content, and a file
+ * with an unknown extension is read as CSV.
+ * @param name a file path, `data.xlsx#Sheet`, `data.duckdb#table`, `postgres://user@host/database#table`, or
+ * a `NAME.source.json` file that gives one of these as `from` along with options. Options in the name take
+ * precedence over `options`.
  * @throws `SourceError`, `TableError`
  */
 export async function openSource(name: string, options: SourceOptions = {}): Promise<Source> {

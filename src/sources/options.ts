@@ -1,7 +1,10 @@
 import type { SourceOptions } from './source.js';
 import { sourceError } from './source-error.js';
 
-/** The bounds of a reading, with their defaults. @throws `SOURCE_INVALID` */
+/**
+ * Validates the time and memory limits for reading a source, and applies their defaults.
+ * @throws `SOURCE_INVALID`
+ */
 export function limitsOf(
   name: string,
   { timeoutSeconds = 300, memoryMiB = 1024 }: SourceOptions,
@@ -13,7 +16,11 @@ export function limitsOf(
   return { timeoutMs: Math.ceil(1000 * timeoutSeconds), memoryMiB };
 }
 
-/** Refuses a choice of rows that this kind of source would not heed: `layout` is what a dialect says of header and footer. */
+/**
+ * Refuses options that this kind of source would ignore. `layout` stands for the dialect's `skipLines`,
+ * `footerRows` and `columns`.
+ * @throws `SOURCE_INVALID`
+ */
 export function expectSupportedOptions(
   name: string,
   options: SourceOptions,
@@ -27,11 +34,14 @@ export function expectSupportedOptions(
     if (options.dialect?.[member] && !supported.includes('layout')) refuse(member);
 }
 
-/** The statement that reads all of a table, given by the parts of its name. */
+/** Returns the SQL query that selects a whole table, given the parts of its qualified name. */
 export const selectAll = (parts: readonly string[]): string =>
   `SELECT * FROM ${parts.map((part) => `"${part.replaceAll('"', '""')}"`).join('.')}`;
 
-/** The statement that was chosen, if one was. @throws `SOURCE_INVALID` */
+/**
+ * Returns the SQL query for the `table` or `query` option, or undefined if neither is set.
+ * @throws `SOURCE_INVALID` if both are set
+ */
 export function queryOf(name: string, { table, query }: SourceOptions): string | undefined {
   if (table === undefined) return query?.trim().replace(/;$/, '');
   if (query !== undefined) sourceError('SOURCE_INVALID', name, 'give a table or a query, not both');

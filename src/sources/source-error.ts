@@ -1,10 +1,15 @@
 import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 
-/** Why a source gives no rows, or no more. */
+/** The reason why a source could not be opened or read to its end. */
 export type SourceError = {
   /**
-   * An optional package is not installed; what to read is not said, or wrongly; it is missing, damaged, refused by its server or
-   * changed meanwhile; it is beyond a bound; a column that is needed has a type without exact values.
+   * The kind of failure.
+   * - `SOURCE_PACKAGE_MISSING`: an optional package is not installed.
+   * - `SOURCE_INVALID`: the name or options are incomplete or wrong.
+   * - `SOURCE_UNREADABLE`: the source is missing, damaged, refused by its server, or changed while it was
+   * read.
+   * - `SOURCE_TOO_LARGE`: the source exceeds a limit.
+   * - `SOURCE_COLUMN_TYPE`: a needed column has a type without exact values.
    */
   readonly code:
     | 'SOURCE_PACKAGE_MISSING'
@@ -12,11 +17,11 @@ export type SourceError = {
     | 'SOURCE_UNREADABLE'
     | 'SOURCE_TOO_LARGE'
     | 'SOURCE_COLUMN_TYPE';
-  /** Its name, without a password. */
+  /** The name of the source, without any password. */
   readonly source: string;
-  /** Of `SOURCE_COLUMN_TYPE`: the name of the column. */
+  /** The name of the column, for `SOURCE_COLUMN_TYPE`. */
   readonly column?: string;
-  /** In words, with what to do. */
+  /** A human-readable reason, with advice if there is any. */
   readonly reason: string;
 };
 
@@ -25,14 +30,20 @@ export function sourceError(code: SourceError['code'], source: string, reason: s
   throw new ConcordatError<SourceError>({ code, source, reason }, `${source}: ${reason}`);
 }
 
-/** Throws what a package or the system threw as `SOURCE_UNREADABLE`, and errors of this library as they are. */
+/**
+ * Rethrows an error from a package or the operating system as `SOURCE_UNREADABLE`. Errors of this library
+ * pass unchanged.
+ */
 export function sourceFailed(source: string, error: unknown): never {
   if (isConcordatError(error)) throw error;
   const message = error instanceof Error ? error.message : String(error);
   return sourceError('SOURCE_UNREADABLE', source, message.split('\n', 1)[0]!.slice(0, 300));
 }
 
-/** Optional packages, loaded; `SOURCE_PACKAGE_MISSING` says what to install. */
+/**
+ * Awaits the import of optional packages.
+ * @throws `SOURCE_PACKAGE_MISSING`, which says to install `names`
+ */
 export async function importOptional<T>(source: string, names: string, loading: Promise<T>): Promise<T> {
   try {
     return await loading;

@@ -1,7 +1,10 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { sourceError, sourceFailed } from './source-error.js';
 
-/** A regular file that is read in parts, all of one state of it as far as its size and time tell. Throws `SOURCE_UNREADABLE`. */
+/**
+ * A regular file that is read in ranges. Each read checks that the file's size and modification time have not
+ * changed. All failures throw `SOURCE_UNREADABLE`.
+ */
 export class SourceFile {
   readonly size: number;
   readonly #written: number;
@@ -9,7 +12,7 @@ export class SourceFile {
 
   constructor(readonly name: string) {
     try {
-      // Opening a pipe would wait for its writer.
+      // Without O_NONBLOCK, opening a pipe would wait for a writer.
       this.#descriptor = openSync(name, constants.O_RDONLY | constants.O_NONBLOCK);
       const stats = fstatSync(this.#descriptor);
       if (!stats.isFile()) sourceError('SOURCE_UNREADABLE', name, 'it is not a regular file');
@@ -21,7 +24,7 @@ export class SourceFile {
     }
   }
 
-  /** The bytes from one offset to before another, in a buffer of their own. */
+  /** Reads the bytes from offset `from` up to `to` into a new buffer. */
   read(from: number, to: number): Buffer<ArrayBuffer> {
     if (!(from >= 0 && from <= to && to <= this.size))
       sourceError('SOURCE_UNREADABLE', this.name, 'it is cut short or damaged');

@@ -3,54 +3,69 @@ import { type Dialect, PLAIN_DIALECT } from './dialects/dialect.js';
 import type { SourceRow, TableInfo } from './table/source-row.js';
 import { type ReadTable, TableLoader } from './table/table-loader.js';
 
-/** A table that is open, to be read once. Whoever opened it closes it, or hands it to {@link readSource}, which does. */
+/**
+ * An open table that can be read once. The caller must close it, or pass it to {@link readSource}, which
+ * does.
+ */
 export interface Source extends TableInfo {
-  /** How its texts are written; the plain dialect where left out. */
+  /** The dialect of the cells; the plain dialect by default. */
   readonly dialect?: Dialect | undefined;
   /**
-   * The rows after the header, some hundreds or thousands at a time, read as they are asked for. A source that breaks off
-   * throws; it never just ends.
-   * @param wanted columns, from 0; all by default. Cells of others may be empty, and their types are no fault.
+   * Returns the rows after the header in batches of hundreds or thousands, read on demand. If reading fails,
+   * the iterator must throw rather than end early.
+   * @param wanted the indexes of the needed columns; all by default. Other columns may have empty cells and
+   * unsupported types.
    */
   batches(wanted?: ReadonlySet<number>): AsyncIterable<readonly SourceRow[]>;
-  /** Gives back files and connections; may be called at any time between batches, and again. */
+  /** Releases files and connections. It may be called between any two batches, and more than once. */
   close(): Promise<void>;
 }
 
-/** How a source is opened. */
+/** The options for opening a source. */
 export interface SourceOptions {
-  /** How its texts are written; the plain dialect by default. */
+  /** The dialect of the source; the plain dialect by default. */
   readonly dialect?: Dialect | undefined;
-  /** What it will be read by, so that an error can say what to declare. */
+  /** The schema with which the source will be read. It lets errors suggest dialect settings. */
   readonly schema?: Schema | undefined;
-  /** The sheet of a workbook; may be left out where it has one. */
+  /** The sheet of a workbook. It may be omitted if there is only one. */
   readonly sheet?: string | undefined;
-  /** The table or view of a database, as `name` or `schema.name` in its exact case; may be left out where a DuckDB file has one. */
+  /**
+   * The table or view of a database, as `name` or `schema.name` in exact case. It may be omitted if a DuckDB
+   * file has only one.
+   */
   readonly table?: string | undefined;
-  /** One `SELECT`, in the place of `table`. */
+  /** A single `SELECT` statement, instead of `table`. */
   readonly query?: string | undefined;
-  /** For PostgreSQL; by default `PGPASSWORD` or `~/.pgpass` has it. */
+  /** The PostgreSQL password. By default it comes from `PGPASSWORD` or `~/.pgpass`. */
   readonly password?: string | undefined;
-  /** For PostgreSQL: take the rows that policies of row-level security show. By default a query under one is refused. */
+  /**
+   * Whether to accept only the rows that PostgreSQL's row-level security shows. By default, a query that is
+   * subject to a policy is refused.
+   */
   readonly rowSecurity?: boolean | undefined;
-  /** Longest wait for the header or one batch of a workbook, Parquet or a database; 300 by default. */
+  /** The timeout for the header or one batch of a workbook, Parquet file or database; 300 by default. */
   readonly timeoutSeconds?: number | undefined;
-  /** Most resident memory, in MiB, of the process that decodes a workbook, Parquet or DuckDB; 1024 by default. */
+  /**
+   * The limit in MiB on the resident memory of the process that decodes a workbook, Parquet or DuckDB file;
+   * 1024 by default.
+   */
   readonly memoryMiB?: number | undefined;
 }
 
-/** How {@link readSource} reads. */
+/** The options of {@link readSource}. */
 export interface ReadSourceOptions {
-  /** Leave bad rows out and list them, rather than refuse the source at the first; false by default. */
+  /** Whether to skip and list bad rows instead of failing at the first one; false by default. */
   readonly skipBadRows?: boolean;
 }
 
-/** Rows of a batch, where the source has the choice: few enough to be collected young. */
+/** The default number of rows in a batch, small enough for the young-generation garbage collector. */
 export const BATCH_ROWS = 1024;
 
 /**
- * A bank's records from a source, by the rules of `readCsv` for headers, cells and keys. Closes the source, whatever happens.
- * @throws `SourceError`; `TableError`, whose codes begin with `CSV_` for tables of every kind; `DialectError`
+ * Reads a source into a dataset, with the same rules for headers, cells and keys as `readCsv`. It always
+ * closes the source.
+ * @throws `SourceError`, `DialectError`, or `TableError`, whose codes start with `CSV_` for every kind of
+ * source
  */
 export async function readSource(
   schema: Schema,
@@ -71,7 +86,10 @@ export async function readSource(
   }
 }
 
-/** Rows that come one by one, in batches; timers and links have a turn between them. */
+/**
+ * Groups rows into batches, and yields to the event loop between them so that timers and connections keep
+ * running.
+ */
 export async function* inBatches(rows: Iterable<SourceRow>): AsyncGenerator<SourceRow[]> {
   let batch: SourceRow[] = [];
   for (const row of rows) {

@@ -1,28 +1,43 @@
-// Dong, Berti-Equille and Srivastava, "Integrating Conflicting Data: The Role of Source Dependence", PVLDB 2009.
+/**
+ * Truth discovery with copy detection, after AccuCopy: Dong, Berti-Equille and Srivastava, "Integrating
+ * Conflicting Data: The Role of Source Dependence", PVLDB 2009. The paper assumes one copying rate for all
+ * copiers; this module learns a rate for each pair of sources and each field.
+ */
 
-/** One question. */
+/** A data item: one question to which the sources give answers. */
 export interface DataItem {
-  /** The field that it is about; null for a whole record, which tells of copying in every field. */
+  /**
+   * The index of the field that the item is about. Null means a whole record, which is evidence of copying in
+   * every field.
+   */
   readonly field: number | null;
-  /** For each answer, the sources (numbers from 0) that give exactly it. No source gives two. */
+  /** The sources (numbered from 0) that give each distinct answer. No source gives two answers. */
   readonly answers: readonly (readonly number[])[];
 }
 
-/** n: false values that an item can have. */
+/** The number of false values that an item can take (n in the paper). */
 const FALSE_VALUES = 100;
-/** 1 − ε: the accuracy that every source begins with. */
+/** The accuracy that every source starts with (1 − ε in the paper). */
 const INITIAL_ACCURACY = 0.8;
-/** The iteration need not converge. */
+/** The limit on iterations, because the iteration may not converge. */
 const MAX_ROUNDS = 7;
 
-/** Accuracy of sources and dependence between them, learned from their answers alone. */
+/**
+ * A model of the accuracy of sources and of the dependence between them, learned from their answers alone.
+ */
 export class AccuCopy {
-  /** For each source, the probability that its answer is true. */
+  /** The probability that each source gives a true answer. */
   readonly accuracy: Float64Array;
-  /** By field, at `a * sources + b`: of the items where either errs, the share where both give one value. */
+  /**
+   * The copying rates by field. The entry at `a * sources + b` is the fraction of items on which sources a
+   * and b give the same value, among the items on which either is wrong.
+   */
   readonly #copied = new Map<number | null, Float64Array>();
 
-  /** Takes time in proportion to the pairs of sources that answer one item, over all items. */
+  /**
+   * Trains the model. The time is proportional to the number of pairs of sources that answer an item, summed
+   * over all items.
+   */
   constructor(
     private readonly sources: number,
     items: readonly DataItem[],
@@ -36,7 +51,10 @@ export class AccuCopy {
     }
   }
 
-  /** The vote count of an answer: each source by its accuracy, as far as it did not copy a more accurate one. */
+  /**
+   * Returns the vote count of an answer. Each holder is weighted by its accuracy, and discounted by how much
+   * it copies more accurate holders.
+   */
   votes(field: number | null, holders: readonly number[]): number {
     const { accuracy, sources } = this;
     const copied = this.#copied.get(field) ?? this.#copied.get(null);
@@ -48,7 +66,7 @@ export class AccuCopy {
     }, 0);
   }
 
-  /** The probability of each answer, if one of them is true. */
+  /** Returns the probability of each answer, assuming that one of them is true. */
   #beliefs({ field, answers }: DataItem): number[] {
     const votes = answers.map((holders) => this.votes(field, holders));
     const most = Math.max(...votes);
@@ -57,7 +75,10 @@ export class AccuCopy {
     return odds.map((each) => each / all);
   }
 
-  /** One imagined answer keeps an accuracy off 0 and 1. Gives the greatest change. */
+  /**
+   * Updates the accuracies and returns the largest change. A pseudo-count of one answer keeps them away from
+   * 0 and 1.
+   */
   #learnAccuracy(items: readonly DataItem[], beliefs: readonly number[][]): number {
     const right = new Float64Array(this.sources).fill(INITIAL_ACCURACY);
     const given = new Float64Array(this.sources).fill(1);
@@ -73,7 +94,7 @@ export class AccuCopy {
     return change;
   }
 
-  /** A rate for each pair and field, where the paper has one for all copiers. One imagined difference keeps it off 1. */
+  /** Updates the copying rates. A pseudo-count of one difference keeps them below 1. */
   #learnDependence(items: readonly DataItem[], beliefs: readonly number[][]): void {
     const { sources } = this;
     const count = (field: number | null, shared: Float64Array, differing: Float64Array): void => {

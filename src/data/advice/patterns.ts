@@ -3,31 +3,36 @@ import { compareValues } from '../resolve/claims.js';
 import type { Schema } from '../schema/schema.js';
 import { TRANSFORMATIONS, type Transformation } from './transformations.js';
 
-/** One rule behind many breaks of one bank in one field. It holds no key and no value. */
+/** A systematic error that explains many breaks of one bank in one field. It contains no keys or values. */
 export interface BreakPattern {
-  /** Name of the bank that differs. */
+  /** The name of the bank that differs. */
   readonly bank: string;
-  /** Name of the field. */
+  /** The name of the field. */
   readonly field: string;
-  /** Name of the transformation. */
+  /** The name of the matching {@link Transformation}. */
   readonly rule: string;
-  /** Its words. */
+  /** The description of the matching {@link Transformation}. */
   readonly words: string;
-  /** Rows in which it makes the bank's value of the agreed one; each was tested. */
+  /**
+   * The number of rows in which the transformation turns the agreed value into the bank's value. Every row
+   * was tested.
+   */
   readonly rows: number;
-  /** Rows in which the bank is known here to differ from the agreed value of this field. */
+  /** The number of rows in which the bank is known to differ from the agreed value of this field. */
   readonly of: number;
 }
 
-/** Fewer rows are slips, not a rule. */
+/** The fewest matching rows that are reported as a pattern rather than as isolated errors. */
 const MIN_ROWS = 3;
 
 /**
- * The rules behind breaks, those with the most rows first. A value counts for the first transformation that makes it of the
- * agreed one, and a transformation is told from three rows on. Open cells have nothing to be tested against.
+ * Finds systematic errors behind breaks, sorted by the number of rows, largest first. A differing value
+ * counts for the first transformation that produces it from the agreed value, and a transformation is
+ * reported if it matches at least three rows. Unresolved cells are skipped, because they have no agreed
+ * value.
  *
- * It reads the breaks alone, so it tells a bank nothing that they do not: of another bank's records only what was opened.
- * That a rule fits is no proof of its cause.
+ * The function reads only the breaks, so it reveals nothing beyond them. A matching pattern does not prove
+ * the cause.
  */
 export function breakPatterns(
   schema: Schema,

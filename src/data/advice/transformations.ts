@@ -2,13 +2,15 @@ import { civilFromDays, DAY_MS, daysFromCivil } from '../schema/date.js';
 import type { Field } from '../schema/field.js';
 import type { Value } from '../schema/value.js';
 
-/** One way in which an export goes wrong in many rows alike. */
+/** A systematic export error, which changes many rows in the same way. */
 export interface Transformation {
-  /** Its name for programs, e.g. `times-100`. */
+  /** The machine-readable name, such as `times-100`. */
   readonly name: string;
-  /** What reads after a field's name, e.g. `100 times too large`. */
+  /** A description that reads well after a field's name, such as `100 times too large`. */
   readonly words: string;
-  /** Whether it makes `held` of `agreed`. It is asked only about values of the field that differ. */
+  /**
+   * Returns whether the transformation turns `agreed` into `held`. It is called only for values that differ.
+   */
   readonly explains: (agreed: Value, held: Value, field: Field) => boolean;
 }
 
@@ -36,7 +38,8 @@ const scaleErrors = (factor: bigint, words: string): Transformation[] => [
   {
     name: `divided-by-${factor}`,
     words: `${words} times too small`,
-    // Division loses digits, by rounding or cutting. Where fewer than two are left, too many numbers would fit.
+    // Division loses digits by rounding or truncation. If fewer than two digits remain, too many numbers
+    // would match, so the division must be exact.
     explains: numericRule((agreed, held) => abs(held * factor - agreed) < (abs(held) < 10n ? 1n : factor)),
   },
 ];
@@ -50,7 +53,7 @@ function hasDayAndMonthSwapped(agreed: Value, held: Value, { type }: Field): boo
   return swapped !== null && held === swapped * unit + time;
 }
 
-/** The transformations that are tried by default, in this order. Two at once are not looked for. */
+/** The default transformations, in the order in which they are tried. Combinations are not tried. */
 export const TRANSFORMATIONS: readonly Transformation[] = Object.freeze([
   ...scaleErrors(100n, '100'),
   ...scaleErrors(1000n, '1,000'),

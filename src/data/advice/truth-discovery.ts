@@ -1,3 +1,9 @@
+/**
+ * Advice for people who investigate breaks. This file suggests values for unresolved cells by truth discovery
+ * (see `accu-copy.ts`), and `patterns.ts` finds systematic errors. Advice is computed locally from an outcome
+ * and is never agreed or sealed.
+ */
+
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Break, Outcome } from '../outcome/outcome.js';
 import { canonicalClaims, type FieldClaim, supportersOf } from '../resolve/claims.js';
@@ -6,39 +12,49 @@ import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
 import { AccuCopy, type DataItem } from './accu-copy.js';
 
-/** Whom to believe about a cell that stays open. Not agreed, not sealed, and bounded by nothing. */
+/**
+ * A suggestion of which banks to believe about an unresolved cell. It is not agreed or sealed, and has no
+ * guarantee.
+ */
 export interface Advice {
-  /** What gives it. */
+  /** The method that produced the advice. */
   readonly rule: 'trust';
   /** Names of the banks that hold exactly the advised value. */
   readonly banks: readonly string[];
-  /** Whether more than f banks hold it or a number within its tolerance. If not, all of them may be lying. */
+  /**
+   * Whether more than f banks hold the value, or a number within the field's tolerance of it. If not, all of
+   * its holders may be Byzantine.
+   */
   readonly vouched: boolean;
 }
 
-/** Advice with its cell. */
+/** Advice together with the cell that it applies to. */
 export interface AdvisedCell extends Advice {
-  /** The key's id, as its break has it. */
+  /** The id of the key, as in its break. */
   readonly id: Uint8Array;
-  /** Name of the field. */
+  /** The name of the field. */
   readonly field: string;
-  /** The value that is advised; null for an empty field, where that is a claim. */
+  /** The advised value. Null advises an empty field. */
   readonly value: Value;
 }
 
-/** Pairs of claims that are learned from in a round, about: of more keys, one in so many is taken. */
+/**
+ * The approximate limit on pairs of claims in one training round. Larger inputs are sampled at a fixed
+ * stride.
+ */
 const MAX_PAIRS = 1 << 24;
 
 /**
- * Advice for the unresolved fields of opened keys, and for nothing else: the value with the most votes when banks count by
- * their accuracy, and those that share their errors count as little more than one (after AccuCopy: Dong, Berti-Equille and
- * Srivastava, PVLDB 2009). Both are learned from the breaks of this outcome. Where two values weigh the same there is none.
- * Values count as they are written: numbers within a tolerance of each other do not pool their votes.
+ * Suggests values for the unresolved fields of opened keys, by truth discovery (AccuCopy: Dong, Berti-Equille
+ * and Srivastava, PVLDB 2009). The value with the most votes wins. Banks are weighted by their accuracy, and
+ * banks that share their errors count as little more than one; both are learned from the breaks of this
+ * outcome. A tie gives no advice. Numbers within a tolerance of each other do not pool their votes.
  *
- * No guarantee of the protocol holds for it: one liar that is right elsewhere can have its value advised. It uses floating
- * point and what this bank knows, so it may differ between banks, and must not be used in a reconcile function.
+ * No guarantee of the protocol covers the advice: a Byzantine bank that is right elsewhere can get its value
+ * advised. The result depends on floating point and on what this bank knows, so it may differ between banks
+ * and must not be used in a reconcile function.
  *
- * @param faults f
+ * @param faults the fault tolerance f
  */
 export function discoverTruth(
   schema: Schema,
@@ -62,8 +78,8 @@ export function discoverTruth(
   const isExact = !mayAbstain(schema) && schema.fields.every(({ tolerance }) => tolerance === null);
   const itemsOf = (row: Break): DataItem[] => {
     const keyClass = row.entry && classes.get(toHex(row.entry.keyDigest));
-    // Of a settled key a bank sees its own wrong fields and nobody else's. All see who holds which version, which says who
-    // errs unless versions can differ without an error.
+    // For a settled key, a bank sees only its own wrong fields. Every bank sees who holds which version,
+    // however, and that shows who is wrong unless tolerances or abstentions let correct versions differ.
     if (keyClass === 'settled' && isExact)
       return [
         {

@@ -1,5 +1,8 @@
-// A table as it is sent to one input: packed into bits, and without the digests of the versions that this input holds. It is a way
-// of transport and has no canonical form: what counts is the table that is restored from it, and its digest.
+/**
+ * The compact transport encoding of a conflict table. It is bit-packed, and omits the digests of the versions
+ * that its recipient holds. The encoding is not canonical: only the restored table and its digest count.
+ */
+
 import { concatBytes } from '../../crypto/encoding/bytes.js';
 import { encodingError, Reader, Writer } from '../../crypto/encoding/encoding-io.js';
 import { BitReader, BitWriter, bitsFor } from './bits.js';
@@ -12,20 +15,26 @@ import {
 } from './conflict.js';
 import { type ClassRule, classify } from './key-class.js';
 
-/** Whether these bytes are of an abridged table: a whole one that begins with 0 has no rows, and ends there. */
+/**
+ * Returns whether the bytes are an abridged table. A full table that starts with 0 has no rows and is one
+ * byte long.
+ */
 export const isAbridged = (table: Uint8Array): boolean => table.length > 1 && table[0] === 0;
 
 const viewOf = (id: Uint8Array): DataView => new DataView(id.buffer, id.byteOffset, KEY_ID_LENGTH);
 
-/** Of the first 32 bits of an id, those that stand as they are; the ones before stand as a difference (Elias and Fano). */
+/**
+ * Returns how many of an id's first 32 bits are written verbatim. The higher bits are delta-coded (Elias-Fano
+ * coding).
+ */
 const lowBits = (rows: number): number => 32 - (bitsFor(rows + 2) - 1);
 
-/** Whether so many places are shorter as a list than as a bit for each input. */
+/** Returns whether a list of `places` indexes is shorter than a bitmap of all inputs. */
 const isListShorter = (places: number, inputs: number): boolean => places * bitsFor(inputs) < inputs;
 
 /**
- * The bytes of a table for each of its readers, by the reader's place in C. Among ten inputs a row in which one differs takes 9
- * bytes, and 16 more for that one.
+ * Returns a function that encodes the table for one recipient, given by its index in the common set. With ten
+ * inputs, a row in which one input differs takes 9 bytes, plus 16 bytes for the input that differs.
  */
 export function abridgeTable({ inputs, rows }: ConflictTable): (place: number) => Uint8Array {
   const writer = new Writer();
@@ -62,7 +71,7 @@ function writeColumn(
   { column, digests: { length: versions } }: ConflictRow,
   inputs: number,
 ): void {
-  // Versions are numbered by support: the largest group is the first, or absence.
+  // Versions are numbered by support, so the largest group is version 1 or absence and fits in one bit.
   const base = largestGroup(column, versions);
   const places = [...column.keys()].filter((place) => column[place] !== base);
   out.gamma(versions);
@@ -87,22 +96,23 @@ function readColumn(bits: BitReader, inputs: number, versions: number): number[]
   return column;
 }
 
-/** Who restores an abridged table. */
+/** The bank that restores an abridged table. */
 export interface TableRecipient {
-  /** |C|. */
+  /** The number of inputs, which is the size of the common set. */
   readonly inputs: number;
-  /** Its place in C. */
+  /** The bank's index in the common set. */
   readonly position: number;
-  /** Its own keyed version digest for a key id, or null. */
+  /** Returns the bank's own version digest for a key id, or null if it lacks the key. */
   readonly ownDigest: (id: Uint8Array) => Uint8Array | null;
 }
 
 /**
- * The table that was abridged for this reader, if it holds what its column says; else another one. Unchecked: it is to be encoded,
- * held against its digest, and read strictly.
+ * Restores a table that was abridged for this recipient. If the recipient does not hold what its column says,
+ * the result is a different table. The result is not validated: the caller must encode it, compare its digest
+ * and decode it strictly.
  *
- * @param maxRows rows above this are refused before they are read
- * @throws `EncodingError`, also where the reader lacks a record whose digest was left out
+ * @param maxRows the row limit, which is checked before any row is read
+ * @throws `EncodingError` for malformed bytes, or if the recipient lacks a record whose digest was omitted
  */
 export function restoreTable(
   bytes: Uint8Array,

@@ -1,16 +1,16 @@
 import { encodingError, type Reader, type Writer } from '../../crypto/encoding/encoding-io.js';
 
-/** Bits that tell so many values apart; at least one value. */
+/** Returns the number of bits needed to distinguish `values` values. `values` must be at least 1. */
 export const bitsFor = (values: number): number => 32 - Math.clz32(values - 1);
 
-/** Writes bits, the highest of each byte first. */
+/** Writes a bit stream, most significant bit first. */
 export class BitWriter {
-  /** The bits of the byte under way, behind a leading 1. */
+  /** The bits of the incomplete byte, after a leading 1 that marks their number. */
   #pending = 1;
 
   constructor(private readonly writer: Writer) {}
 
-  /** The lowest `width` bits of a value, 32 at most. */
+  /** Writes the lowest `width` bits of a value, at most 32. */
   bits(value: number, width: number): void {
     for (let i = width - 1; i >= 0; i--) {
       this.#pending = (this.#pending << 1) | ((value >>> i) & 1);
@@ -20,13 +20,13 @@ export class BitWriter {
     }
   }
 
-  /** So many zeros, then a one. */
+  /** Writes `value` zeros and then a one. */
   unary(value: number): void {
     for (let i = 0; i < value; i++) this.bits(0, 1);
     this.bits(1, 1);
   }
 
-  /** A number from 1 on, in Elias's gamma code. */
+  /** Writes a positive number in Elias gamma code. */
   gamma(value: number): void {
     const width = bitsFor(value + 1) - 1;
     this.unary(width);
@@ -39,14 +39,17 @@ export class BitWriter {
   }
 }
 
-/** Reads what {@link BitWriter} wrote. Throws `EncodingError` at the end of the bytes, and above a limit. */
+/**
+ * Reads what {@link BitWriter} wrote. Methods throw `EncodingError` at the end of the input, or if a number
+ * exceeds its limit.
+ */
 export class BitReader {
   #byte = 0;
   #left = 0;
 
   constructor(private readonly reader: Reader) {}
 
-  /** A number of `width` bits, 32 at most. */
+  /** Reads a number of `width` bits, at most 32. */
   bits(width: number): number {
     let value = 0;
     for (let i = 0; i < width; i++) {
@@ -56,19 +59,19 @@ export class BitReader {
     return value;
   }
 
-  /** One of so many values, from 0. */
+  /** Reads a number from 0 to `values − 1`. */
   below(values: number): number {
     return atMost(this.bits(bitsFor(values)), values - 1);
   }
 
-  /** How many zeros stand before the next one. */
+  /** Reads zeros up to the next one, and returns their number. */
   unary(limit: number): number {
     let value = 0;
     while (this.bits(1) === 0) atMost(++value, limit);
     return value;
   }
 
-  /** A number from 1 to `limit`, in Elias's gamma code. */
+  /** Reads a number from 1 to `limit` in Elias gamma code. */
   gamma(limit: number): number {
     const width = this.unary(31);
     return atMost(2 ** width + this.bits(width), limit);

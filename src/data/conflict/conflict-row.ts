@@ -1,40 +1,49 @@
 import type { KeyClassification } from './key-class.js';
 
-/** Bytes of a keyed key id. */
+/** The length of a key id in bytes. */
 export const KEY_ID_LENGTH = 8;
-/** Bytes of a keyed version digest. */
+/** The length of a version digest in bytes. */
 export const VERSION_DIGEST_LENGTH = 16;
 
-/** One key on which the inputs are not unanimous. */
+/** A row of the conflict table: one key on which the inputs are not unanimous. */
 export interface ConflictRow {
-  /** The key's id under the view's key, 8 bytes. */
+  /** The key's id under the view's sketch key, 8 bytes. */
   readonly id: Uint8Array;
-  /** For each input, by its place in C: 0 when it lacks the key, else the number (from 1) of the version it holds. */
+  /**
+   * The version that each input holds, in the order of the common set. Versions are numbered from 1, and 0
+   * means that the input lacks the key.
+   */
   readonly column: readonly number[];
   /**
-   * The keyed digest (16 bytes) of version v at `v − 1`, or null where the table withholds it, so that nobody can test a
-   * guess against it: of keys that are unvouched or not agreed to exist, of the minority versions of settled keys, and of
-   * versions that stay closed.
+   * The keyed digest (16 bytes) of each version, at index `version − 1`. A digest is null if the table
+   * withholds it, so that nobody can test a guess against it. The table withholds the digests of keys that
+   * are unvouched or not agreed to exist, of the losing versions of settled keys, and of versions that stay
+   * closed.
    */
   readonly digests: readonly (Uint8Array | null)[];
-  /** What is shown of withheld digests all the same; null where that is nothing. */
+  /** The leading bits of the withheld digests, or null if none are shown. */
   readonly prefixes: DigestPrefixes | null;
-  /** What the columns say about this key. */
+  /** The classification that follows from `column`. */
   readonly classification: KeyClassification;
 }
 
-/** The first bits of a row's withheld digests: as many as it takes to see that no settled key is hidden behind them. */
+/**
+ * The leading bits of a row's withheld digests: just enough to show that no settled key is hidden among them.
+ */
 export interface DigestPrefixes {
-  /** How many bits, from 1 to 128. */
+  /** The length of each prefix in bits, from 1 to 128. */
   readonly bits: number;
-  /** Those of version v at `v − 1`, in as few bytes as hold them, the rest of the last one zero; null where a digest is shown. */
+  /**
+   * The prefix of each version, at index `version − 1`, padded with zero bits to whole bytes. It is null if
+   * the full digest is shown.
+   */
   readonly values: readonly (Uint8Array | null)[];
 }
 
-/** The conflict table T: every key on which the inputs differ, in order of id. All else they hold is identical. */
+/** The conflict table: every key on which the inputs differ. All their other records are identical. */
 export interface ConflictTable {
-  /** How many banks are inputs, |C|. */
+  /** The number of inputs, which is the size of the common set. */
   readonly inputs: number;
-  /** By key id ascending, each id once. */
+  /** The rows in ascending order of key id, without duplicates. */
   readonly rows: readonly ConflictRow[];
 }

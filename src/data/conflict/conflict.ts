@@ -1,3 +1,10 @@
+/**
+ * The conflict table, which lists every key on which the inputs (the banks of the common set) differ, and
+ * which version each of them holds. This file builds, encodes and checks it. `key-class.ts` classifies its
+ * rows, `disclosure.ts` decides which records may leave their banks, and `withheld-digests.ts` decides which
+ * digests the table shows. The construction is our own; see docs/protocol.md.
+ */
+
 import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
@@ -33,18 +40,18 @@ export {
   VERSION_DIGEST_LENGTH,
 } from './conflict-row.js';
 
-/** What decides which digests a table shows. */
+/** The parameters that determine which digests a table shows. */
 export interface TableRule extends ClassRule {
-  /** What bounds forced disclosures, and so closes rows; left out where nothing does. */
+  /** The limits on disclosure, which can close rows. No row is closed if this is omitted. */
   readonly disclosure?: DisclosureLimits;
 }
 
-/** What each input holds under one key id: a keyed version digest, or null for absence. */
+/** The version digest that each input holds under one key id, or null for an input that lacks the key. */
 export type Holdings = readonly (Uint8Array | null)[];
 
 /**
- * Numbers the versions of a key canonically: by support, most first, then by the first input that holds it. The same
- * holdings give the same row whoever writes the table.
+ * Numbers the versions of a key canonically: by descending support, then by the first input that holds them.
+ * The same holdings therefore give the same row, whoever builds the table.
  */
 function numberVersions(holdings: Holdings): { column: number[]; versions: Uint8Array[] } {
   const groups = new Map<string, { digest: Uint8Array; support: number; first: number }>();
@@ -62,16 +69,16 @@ function numberVersions(holdings: Holdings): { column: number[]; versions: Uint8
   };
 }
 
-/** Whether all inputs hold the same under a key: one version, or nothing. */
+/** Returns whether all inputs hold the same version of a key, or all lack it. */
 export const isUnanimous = (held: Holdings): boolean => {
   const first = held[0] ?? null;
   return held.every((own) => (own === null || first === null ? own === first : equalBytes(own, first)));
 };
 
-/** A row whose digests are still to come. */
+/** A row under construction, whose digests are filled in later. */
 type MutableRow = { -readonly [Part in keyof ConflictRow]: ConflictRow[Part] };
 
-/** Which versions of each row show a digest, in the order of the rows. */
+/** Returns, for each row, which of its versions show their digest. */
 function shownVersionsByRow(
   inputs: number,
   rows: readonly MutableRow[],
@@ -82,10 +89,10 @@ function shownVersionsByRow(
 }
 
 /**
- * Builds the table from what each input holds under every key id on which some pair differs. Keys on which the inputs
- * turn out unanimous are left out.
+ * Builds the table from the holdings of every key id on which some pair of inputs differs. Keys that turn out
+ * to be unanimous are omitted.
  *
- * @param inputs |C|; every holdings array has this length
+ * @param inputs the number of inputs, which is the length of every holdings array
  */
 export function buildConflictTable(
   inputs: number,
@@ -116,13 +123,13 @@ const id = fixed(KEY_ID_LENGTH, 'key id');
 const digest = fixed(VERSION_DIGEST_LENGTH, 'version digest');
 
 /**
- * Strict encoding of a table of `inputs` columns: first all rows, then their digests. A row is its id, the number of
- * versions, the largest group of inputs that agree, then the exceptions: most rows have one to three, so a row with its
- * digest costs about 30 bytes however many banks there are. Digests, and first bits of them, are present exactly where the
- * columns of the whole table show them.
+ * Returns the strict codec for a table with `inputs` columns. All rows come first, then their digests. A row
+ * consists of its id, the number of versions, the version of the largest group, and the inputs that differ
+ * from that group. Most rows have one to three such exceptions, so a row with its digest takes about 30 bytes
+ * for any number of banks. The columns of the whole table determine which digests and prefixes are present.
  *
- * @param rule decides the classes and what is closed, and so which digests belong in a row
- * @param maxRows rows above this are refused before they are read
+ * @param rule determines the classes and the closed rows, and thereby the digests of each row
+ * @param maxRows the row limit, which is checked before any row is read
  */
 export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: number): Codec<ConflictTable> {
   const writeRow = (writer: Writer, row: ConflictRow): void => {
@@ -205,7 +212,7 @@ function readDigests(reader: Reader, row: MutableRow, shown: readonly boolean[],
 
 const prefixCodec = (bits: number): Codec<Uint8Array> => fixed(Math.ceil(bits / 8), 'first bits of a digest');
 
-/** The version (or absence, 0) that most inputs have; the smallest number among equals. */
+/** Returns the version that most inputs hold (0 for absence). The smallest number wins a tie. */
 export function largestGroup(column: readonly number[], versions: number): number {
   const support = countSupport(column, versions);
   return support.indexOf(Math.max(...support));
@@ -217,7 +224,9 @@ function countSupport(column: readonly number[], versions: number): number[] {
   return counts;
 }
 
-/** Whether versions are numbered by support, then by first holder, each at least once. */
+/**
+ * Returns whether every version has a holder, and versions are numbered by support and then by first holder.
+ */
 function isCanonicalNumbering(column: readonly number[], versions: number): boolean {
   const support = countSupport(column, versions);
   for (let version = 1; version <= versions; version++) {
@@ -230,16 +239,19 @@ function isCanonicalNumbering(column: readonly number[], versions: number): bool
   return true;
 }
 
-/** Why an input refuses a table. */
+/** The reason why an input rejects a conflict table. */
 export type ColumnRefusal = 'equal-digests' | 'column-wrong' | 'digest-outside-class';
 
 /**
- * Checks the rows of a table against what one input really holds: its class must be its own in every row, its own digest
- * must stand in its own class wherever that class shows one, or its first bits where it shows these, and in no other; and no
- * two versions of a row may show the same digest.
+ * Checks a table against the records that one input really holds, and returns the reason for rejecting it, or
+ * null. In every row:
+ * - the input must be listed as a holder exactly if it holds the key;
+ * - its own digest must match the digest or prefix that is shown for its version, and no other version's
+ * digest;
+ * - no two versions may show the same digest.
  *
- * @param input the checking bank's place in C
- * @param held its own keyed version digest for a key id, or null
+ * @param input the index of the checking bank in the common set
+ * @param held returns the bank's own version digest for a key id, or null
  */
 export function checkColumn(
   table: ConflictTable,
@@ -257,7 +269,7 @@ export function checkColumn(
   return null;
 }
 
-/** Bytes of the table on the wire. */
+/** Returns the canonical encoding of a table. */
 export function encodeConflictTable(table: ConflictTable, rule: TableRule): Uint8Array {
   return encode(conflictTableCodec(table.inputs, rule, Number.MAX_SAFE_INTEGER), table);
 }

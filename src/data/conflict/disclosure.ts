@@ -11,14 +11,15 @@ export type ClosedReason = 'too-few-holders' | 'rate-limit';
 /** The raw records that leave their banks. The plan follows from the conflict table alone, so every bank computes the same. */
 export interface DisclosurePlan {
   /**
-   * For each disputed row that is opened, the dealers of each version (at `version − 1`), as places among the inputs,
-   * ascending: its supporters that are below their rate limit, of which no more than the first f + 1 are needed for one of them to be
-   * honest. None of a version whose supporters have all reached it: it stays closed, and counts as withheld.
+   * The dealers of each version (at index `version − 1`) of every disputed row that is opened, as ascending
+   * input indexes. The dealers are the first f + 1 holders that are below their rate limit, which is enough
+   * for one to be honest. A version whose holders have all reached the limit has no dealers: it stays closed
+   * and counts as withheld.
    */
   readonly dealers: ReadonlyMap<ConflictRow, readonly (readonly number[])[]>;
   /**
-   * For each settled row whose winner is charged, the places of the inputs that hand it out, ascending. Of any other settled
-   * row all holders of the winner do.
+   * The inputs that serve the winning version, as ascending indexes, for each settled row that is charged to
+   * the rate limit. Any other settled row is served by all holders of its winner.
    */
   readonly servers: ReadonlyMap<ConflictRow, readonly number[]>;
   /** The rows that stay closed, and so unresolved for every bank, each with the reason. */
@@ -28,30 +29,31 @@ export interface DisclosurePlan {
 /** The limits on the records that a conflict table can make banks disclose. */
 export interface DisclosureLimits {
   /**
-   * The holder threshold: the number of inputs that must hold a key, in any version, before a record under it leaves a bank.
-   * It is 2f + 1 under the `private` profile. When it is left out, the classes of keys alone decide, which takes f + 1 holders.
+   * The holder threshold: the number of inputs that must hold a key, in any version, before a record with
+   * that key leaves a bank. It is 2f + 1 under the `private` profile. If it is omitted, only the key's class
+   * decides, which requires f + 1 holders.
    */
   readonly minHolders?: number;
   /** The most records that one bank is charged for in an epoch. It bounds work, not what others learn over time. */
   readonly rateLimit: number;
   /**
-   * For each input, the number of records by which its rate limit is lowered because it claimed versions in earlier epochs
-   * that never opened. All are zero when it is left out.
+   * The number of records by which each input's rate limit is lowered, because it claimed versions in earlier
+   * epochs that were never opened. The default is zero for all inputs.
    */
   readonly penalties?: readonly number[];
 }
 
 /** The limits on disclosure, together with the fault tolerance. */
 export interface DisclosureRule extends DisclosureLimits {
-  /** f. */
+  /** The fault tolerance f. */
   readonly faults: number;
 }
 
-/** What one input has to deal of one row. */
+/** A version of a row that an input must disperse. */
 export interface DealtVersion {
-  /** The row of the agreed table that the version stands in. */
+  /** The row of the agreed conflict table. */
   readonly row: ConflictRow;
-  /** The number of its version, from 1. */
+  /** The number of the version, from 1. */
   readonly version: number;
 }
 
@@ -75,7 +77,7 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
   const servers = new Map<ConflictRow, readonly number[]>();
   const closed = new Map<ConflictRow, ClosedReason>();
   const remaining = Array.from({ length: table.inputs }, (_, input) => rateLimit - (owed[input] ?? 0));
-  /** The holders of each version that are below their rate limit, by version − 1. */
+  /** Returns the holders of each version (at index `version − 1`) that are below their rate limit. */
   const eligibleHolders = ({ column, digests }: ConflictRow): number[][] => {
     const eligible: number[][] = digests.map(() => []);
     for (const [input, version] of column.entries())
@@ -113,11 +115,11 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
   return { dealers, servers, closed };
 }
 
-/** Whether a key is settled by a record, not by absence. */
+/** Returns whether a key is settled in favour of a record rather than of absence. */
 const hasWinner = (classification: KeyClassification): boolean =>
   classification.class === 'settled' && classification.winner! > 0;
 
-/** What input `input` deals under a plan of this table, in the order of the rows. */
+/** Returns the versions that `input` must disperse under the plan, in row order. */
 export function dealtBy(table: ConflictTable, plan: DisclosurePlan, input: number): DealtVersion[] {
   return table.rows.flatMap((row) => {
     const version = row.column[input] ?? 0;

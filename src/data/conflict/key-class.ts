@@ -1,66 +1,73 @@
 import { majorityBound } from '../resolve/majority.js';
 import type { AbsencePolicy } from '../schema/schema.js';
 
-/** What decides the class of a key. */
+/** The parameters that determine the class of a key. */
 export interface ClassRule {
-  /** f, the number of Byzantine banks to bear. */
+  /** The fault tolerance f: the number of Byzantine banks to tolerate. */
   readonly faults: number;
-  /** What it means that a bank lacks a record: a vote for absence, or no say. */
+  /** Whether a bank that lacks a record votes for its absence or abstains. */
   readonly absence: AbsencePolicy;
   /**
-   * Whether records may make no claim for some field, so that two that differ may both be right as far as they go; false
-   * when it is left out. A version then settles a key only if at most f banks hold another: what these claim beyond it, no
-   * honest bank need vouch for. Else the key is disputed, and decided field by field.
+   * Whether records may abstain on a field, so that two different records may both be right; false by
+   * default. If so, a version settles a key only if at most f banks hold other versions, because no honest
+   * bank need then back their additional claims. Otherwise the key is disputed and is decided field by field.
    */
   readonly abstains?: boolean;
 }
 
 /**
- * Class of a key on which the inputs differ.
- * - `settled`: more than half of the honest holders have one version, whoever the liars are;
- * - `unvouched`: at most f banks hold the key, so perhaps no honest one does;
- * - `disputed`: the rest.
+ * The class of a key on which the inputs differ.
+ * - `settled`: more than half of the honest voters have the same version, whichever banks are Byzantine.
+ * - `unvouched`: at most f banks hold the key, so possibly no honest bank does.
+ * - `disputed`: any other key.
  */
 export type KeyClass = 'settled' | 'unvouched' | 'disputed';
 
-/** What the columns of the conflict table say about one key. */
+/** The classification of one key, derived from its row of the conflict table. */
 export interface KeyClassification {
-  /** `unanimous` never: such keys are not in the table. */
+  /** The class of the key. Unanimous keys have none, because they are not in the table. */
   readonly class: KeyClass;
-  /** The winning version's number, 0 when absence won, null when nothing did. */
+  /** The number of the winning version, 0 if absence won, or null if the key is not settled. */
   readonly winner: number | null;
-  /** h: the banks whose word counts, by the schema's absence rule. */
+  /**
+   * The number of inputs that have a vote: all of them if absence is a vote, otherwise the holders of the
+   * key.
+   */
   readonly voterCount: number;
-  /** Inputs that have the record in any version. */
+  /** The number of inputs that hold the key in any version. */
   readonly holderCount: number;
-  /** Support of the best supported version. */
+  /** The number of votes for the best-supported version. */
   readonly support: number;
   /**
-   * Whether the key exists, which is decided before anything that is in its records. Where absence is a vote, by all
-   * inputs: more than half of them, and more than f, say so, see {@link existenceBound}; null when neither side has as
-   * many. Where absence is no say, true for a key with more than f holders, and null for any other.
+   * Whether the key exists, or null if that is undecided. Existence is decided before any field. If absence
+   * is a vote, either answer needs {@link existenceBound} inputs. If absence is an abstention, this is true
+   * for a key with more than f holders and null otherwise.
    */
   readonly exists: boolean | null;
 }
 
 /**
- * The support that settles a key with `holders` voices: ⌈(h + f + 1)/2⌉, and above f. With L ≤ f liars among the h
- * holders, s supporters include at least s − L honest ones of h − L; s > (h + f)/2 ≥ (h + L)/2 gives
- * s − L > (h − L)/2: the winner has more than half of the honest holders, whoever the liars are.
+ * Returns the support that settles a key with h voters: ⌈(h + f + 1)/2⌉, and more than f.
+ *
+ * With b ≤ f Byzantine voters, s supporters include at least s − b of the h − b honest voters. From s > (h +
+ * f)/2 ≥ (h + b)/2 it follows that s − b > (h − b)/2, so the winner has more than half of the honest voters.
  */
 export function settledBound(voters: number, faults: number): number {
   return Math.max(Math.ceil((voters + faults + 1) / 2), faults + 1);
 }
 
 /**
- * The inputs that must say that a key exists, or that it does not, where absence is a vote: more than half of them and
- * more than f. So an honest one is among them, whoever the liars are; and what more than half of the inputs are honest
- * and agree on is decided, whatever the others say. Where the honest inputs are split so that neither side is so many,
- * liars can tip the balance between them, or leave the key open.
+ * Returns the number of inputs needed to decide that a key exists, or that it does not, if absence is a vote:
+ * more than half of them, and more than f. At least one of them is therefore honest. If more than half of the
+ * inputs are honest and agree, they decide. If the honest inputs are split, Byzantine banks can tip the
+ * balance or leave the key undecided.
  */
 export const existenceBound = (inputs: number, faults: number): number => majorityBound(inputs, faults);
 
-/** Whether versions of a key are opened to be decided field by field: it is disputed, and it is agreed to exist. */
+/**
+ * Returns whether a key's versions are opened and decided field by field, which requires that it is disputed
+ * and agreed to exist.
+ */
 export const isOpened = ({ class: keyClass, exists }: Pick<KeyClassification, 'class' | 'exists'>): boolean =>
   keyClass === 'disputed' && exists === true;
 
@@ -73,7 +80,7 @@ function existence(held: number, inputs: number, { faults, absence }: ClassRule)
 
 /**
  * Classifies a key from its column.
- * @param column for each input 0 (absent) or the number of its version
+ * @param column the version that each input holds, or 0 for absence
  */
 export function classify(column: readonly number[], rule: ClassRule): KeyClassification {
   const counts = new Map<number, number>();

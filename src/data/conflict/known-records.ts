@@ -3,10 +3,11 @@ import type { Entry } from '../records/dataset.js';
 import type { ConflictRow } from './conflict.js';
 
 /**
- * The record that an input holds in a row, where whoever asks knows it: its version is open to all, or is the one that
- * the asking bank holds itself, or a rehearsal reveals it. Null where it is hidden, and where the input has none.
+ * Returns the record that an input holds in a row, if this bank knows it: the version was opened to all, this
+ * bank holds the same version, or a dry run reveals it. Returns null if the record is hidden or the input
+ * lacks the key.
  *
- * It says nothing that decides: executors know different records. It serves what each tells its own people.
+ * Different banks know different records, so the result may be used only for reporting, never for deciding.
  */
 export function knownRecord(request: ReconcileRequest, row: ConflictRow, input: number): Entry | null {
   const version = row.column[input] ?? 0;
@@ -19,7 +20,10 @@ export function knownRecord(request: ReconcileRequest, row: ConflictRow, input: 
   return isOwn ? (request.local.get(row) ?? null) : null;
 }
 
-/** A record of the row's key, which names the key: any that is known, else this bank's own; null for none. */
+/**
+ * Returns any known record of the row, or else this bank's own, to identify the key. Returns null if there is
+ * none.
+ */
 export function anyRecord(request: ReconcileRequest, row: ConflictRow): Entry | null {
   for (const input of row.column.keys()) {
     const entry = knownRecord(request, row, input);

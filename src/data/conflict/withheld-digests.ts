@@ -3,14 +3,14 @@ import { type ConflictRow, type DigestPrefixes, VERSION_DIGEST_LENGTH } from './
 import type { DisclosurePlan } from './disclosure.js';
 import { type ClassRule, classify, isOpened, type KeyClassification } from './key-class.js';
 
-/** Bits of a version digest. */
+/** The length of a version digest in bits. */
 const DIGEST_BITS = 8 * VERSION_DIGEST_LENGTH;
 
 /**
- * Which versions of a row the table shows a digest of: those that are opened of a disputed key, the winner of a settled one
- * that is handed out. A closed row shows none.
+ * Returns which versions of a row show their digest: the opened versions of a disputed key, or the winner of
+ * a settled key. A closed row shows none.
  *
- * @param plan null where nothing is closed
+ * @param plan the disclosure plan, or null if no row is closed
  */
 export function shownVersions(
   row: Pick<ConflictRow, 'digests' | 'classification'>,
@@ -25,7 +25,7 @@ export function shownVersions(
   return row.digests.map((_, v) => keyClass === 'settled' && winner === v + 1);
 }
 
-/** The first `bits` bits of a digest, in as few bytes as hold them. */
+/** Returns the first `bits` bits of a digest, padded with zero bits to whole bytes. */
 export function firstBits(digest: Uint8Array, bits: number): Uint8Array {
   const prefix = digest.slice(0, Math.ceil(bits / 8));
   const rest = bits % 8;
@@ -34,9 +34,12 @@ export function firstBits(digest: Uint8Array, bits: number): Uint8Array {
 }
 
 /**
- * Whether versions that show no digest, and of which those with equal names may be one, could be a settled key that is not
- * charged to the rate limit. Who holds the same record as another bank and is listed in another version cannot tell, where neither shows a
- * digest: so a leader could take any settled key apart, and have it closed as one in dispute.
+ * Returns whether the row could hide a settled key that is exempt from the rate limit, if all withheld
+ * versions with equal `nameOf` were really one version.
+ *
+ * Two banks that hold the same record cannot tell that the table lists them under different versions if
+ * neither digest is shown. Without this check, a leader could split any settled key and have it closed as
+ * disputed.
  */
 function mayHideSettled(
   { column }: Pick<ConflictRow, 'column'>,
@@ -56,10 +59,10 @@ function mayHideSettled(
 }
 
 /**
- * As many first bits of the withheld digests as it takes to see that no settled key is behind them: of rows that few hold
- * none, of others two or three mostly. Null for none.
+ * Returns the shortest prefixes of the withheld digests which show that the row hides no settled key, or null
+ * if none are needed. Rows with few holders need none, and most others need two or three bits.
  *
- * @param digests of all versions, withheld or not
+ * @param digests the digests of all versions, withheld or not
  */
 export function minimalPrefixes(
   row: Pick<ConflictRow, 'column'>,
@@ -75,7 +78,7 @@ export function minimalPrefixes(
   return null; // all bits tell the versions apart, and the row is what its column says
 }
 
-/** Whether these are the prefixes that {@link minimalPrefixes} gives for some digests: as long as they must be, and no longer. */
+/** Returns whether the prefixes have exactly the length that {@link minimalPrefixes} would choose. */
 export function areMinimalPrefixes(
   row: Pick<ConflictRow, 'column'>,
   prefixes: DigestPrefixes | null,
@@ -89,8 +92,8 @@ export function areMinimalPrefixes(
 }
 
 /**
- * Whether a digest may be that of a version of a row, by what the row shows: that version's own digest, or else no other
- * version's, and the bits that are shown of it.
+ * Returns whether a digest is consistent with what the row shows of a version. It must equal the version's
+ * digest if that is shown. Otherwise it must match the version's prefix and differ from all shown digests.
  */
 export function mayBeVersion(
   { digests, prefixes }: Pick<ConflictRow, 'digests' | 'prefixes'>,

@@ -1,3 +1,9 @@
+/**
+ * Datasets under the `private` profile, in which OPRF outputs (RFC 9497) replace the plain digests of keys
+ * and records. An output is a hash of a digest and its unblinded OPRF element, so a bank caches the elements
+ * and derives the outputs. `protocol/oprf` obtains the elements from the other banks.
+ */
+
 import {
   copyBytes,
   equalBytes,
@@ -14,20 +20,20 @@ import { oprfDataset } from './tagged-records.js';
 import { OPRF_ELEMENT_LENGTH } from './wire-record.js';
 import { ElementTable } from './witness-table.js';
 
-/** Why a {@link OprfElementCache} did not load bytes, or did not tag a data set. */
+/** The reason why an {@link OprfElementCache} could not load bytes or convert a dataset. */
 export type OprfElementError =
-  /** They are not a key and whole rows. */
+  /** The bytes are not a public key followed by whole rows. */
   | { readonly code: 'OPRF_ELEMENTS_MALFORMED'; readonly length: number }
-  /** They were bought under another key. */
+  /** The elements were evaluated under another OPRF key. */
   | { readonly code: 'OPRF_ELEMENTS_OTHER_KEY' }
-  /** The data set needs this many more witnesses. */
+  /** The dataset needs `missing` more elements. */
   | { readonly code: 'OPRF_ELEMENTS_MISSING'; readonly lacking: number };
 
-/** What has to be bought for a data set. */
+/** The digests of a dataset that still need an OPRF evaluation. */
 export interface MissingElements {
-  /** The plain digests to ask for, 32 bytes each, joined, in the order in which to ask. */
+  /** The concatenated plain digests, 32 bytes each, in the order in which to request them. */
   readonly digests: Uint8Array;
-  /** How many digests these are. */
+  /** The number of digests. */
   readonly total: number;
 }
 
@@ -38,28 +44,33 @@ function refuse(detail: OprfElementError): never {
 }
 
 /**
- * The witnesses that a bank has under one key of its consortium, by plain digest: 96 bytes each, two for a record, and no
- * objects. As secret as the book. It believes what it is given: a false witness makes its record differ from everybody's.
- * Methods that take a data set take a plain one, and throw `DATASET_NOT_PLAIN` for another.
+ * A bank's cache of unblinded OPRF elements under one OPRF key, indexed by plain digest. Each record needs
+ * two entries of 96 bytes, which are stored in flat arrays. The cache is as confidential as the dataset. It
+ * does not verify elements: a false one makes its record differ from every other bank's.
+ *
+ * Methods that take a dataset need a plain one, and throw `DATASET_NOT_PLAIN` otherwise.
  */
 export class OprfElementCache {
-  /** The consortium's key, 32 bytes. */
+  /** The consortium's OPRF public key, 32 bytes. */
   readonly publicKey: Uint8Array;
   #table = new ElementTable();
 
-  /** An empty one. @throws `BYTES_WRONG_LENGTH` */
+  /**
+   * Creates an empty cache.
+   * @throws `BYTES_WRONG_LENGTH`
+   */
   constructor(publicKey: Uint8Array) {
     this.publicKey = copyBytes(expectBytes(publicKey, DIGEST, 'public key'));
   }
 
-  /** Witnesses held. */
+  /** The number of elements in the cache. */
   get size(): number {
     return this.#table.size;
   }
 
   /**
-   * Keeps a witness, unless the digest has one; 32 bytes each.
-   * @param output saves a hash where it is known
+   * Stores the element of a plain digest, unless the digest already has one. All arguments are 32 bytes.
+   * @param output the OPRF output, if it is known, which saves a hash
    * @throws `BYTES_WRONG_LENGTH`
    */
   add(digest: Uint8Array, element: Uint8Array, output?: Uint8Array): void {
@@ -68,13 +79,16 @@ export class OprfElementCache {
     this.#table.add(digest, element, expectBytes(output ?? tagOf(digest, element), DIGEST, 'tag'));
   }
 
-  /** The witness of a plain digest, or null. @throws `BYTES_WRONG_LENGTH` */
+  /**
+   * Returns the element of a plain digest, or null.
+   * @throws `BYTES_WRONG_LENGTH`
+   */
   get(digest: Uint8Array): Uint8Array | null {
     const row = this.#table.find(expectBytes(digest, DIGEST, 'digest'));
     return row < 0 ? null : this.#table.element(row);
   }
 
-  /** The digests of a data set that have no witness, in order of plain key digest. */
+  /** Returns the digests of a dataset that have no element yet, in the order of its plain key digests. */
   missing(dataset: Dataset): MissingElements {
     const found = this.#find(dataset);
     const total = countMissing(found);
@@ -90,9 +104,9 @@ export class OprfElementCache {
   }
 
   /**
-   * The data set under its tags, as a bank needs it under the `private` profile. Later changes of the cache leave it as it is.
-   * One that is on disk is read into memory.
-   * @throws {@link OprfElementError} `OPRF_ELEMENTS_MISSING` unless every record has both witnesses
+   * Returns the dataset with OPRF outputs, which a bank needs under the `private` profile. Later changes to
+   * the cache do not affect it. A dataset on disk is read into memory.
+   * @throws {@link OprfElementError} `OPRF_ELEMENTS_MISSING` unless every record has both its elements
    */
   withOprfOutputs(dataset: Dataset): Dataset {
     const found = this.#find(dataset);
@@ -102,8 +116,9 @@ export class OprfElementCache {
   }
 
   /**
-   * Forgets what a data set has no use for, and returns how many witnesses that were.
-   * @param spare so many of them stay, the last that were added: of records that were fetched, or may come back
+   * Removes the elements that a dataset does not need, and returns how many were removed.
+   * @param spare the number of most recently added unneeded elements to keep, for records that were fetched
+   * or may return
    */
   prune(dataset: Dataset, spare = 0): number {
     const old = this.#table;
@@ -123,8 +138,9 @@ export class OprfElementCache {
   }
 
   /**
-   * The key, then digests, witnesses and tags, of the witnesses from one place up to another in the order of adding: a host
-   * appends what is new. Pruning changes the places. There is no checksum in it: that is for whoever stores it.
+   * Serialises the entries from index `from` up to `to`, in insertion order, so that a host can append only
+   * new entries. The format is the public key, then all digests, all elements and all outputs. It has no
+   * checksum. Pruning changes the indexes.
    */
   toBytes(from = 0, to: number = this.size): Uint8Array {
     const { keyDigests, elements: witnesses, outputs: tags, size } = this.#table;
@@ -132,7 +148,10 @@ export class OprfElementCache {
     return joinBytes([this.publicKey, ...[keyDigests, witnesses, tags].map(part)]);
   }
 
-  /** Adds what {@link OprfElementCache.toBytes} gave. @throws {@link OprfElementError}, and adds nothing then */
+  /**
+   * Adds the entries that {@link OprfElementCache.toBytes} serialised.
+   * @throws {@link OprfElementError} without adding anything
+   */
   load(bytes: Uint8Array): void {
     const rows = (expectAnyBytes(bytes, 'witnesses').length - DIGEST) / (3 * DIGEST);
     if (!Number.isInteger(rows)) refuse({ code: 'OPRF_ELEMENTS_MALFORMED', length: bytes.length });
@@ -144,7 +163,10 @@ export class OprfElementCache {
     for (let row = 0; row < rows; row++) this.#table.add(digests!, witnesses!, tags!, row);
   }
 
-  /** For each record the rows of its key and of itself, −1 for none. */
+  /**
+   * Returns two table rows for each record: that of its key digest and that of its record digest, or −1 for a
+   * missing one.
+   */
   #find(dataset: Dataset): Int32Array {
     const { store, rows } = expectPlain(dataset);
     const found = new Int32Array(2 * rows.length);

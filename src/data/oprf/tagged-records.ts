@@ -14,7 +14,10 @@ import {
 import { copyDigest } from '../records/records-root.js';
 import type { ElementTable } from './witness-table.js';
 
-/** The records of a plain data set under tags. A row is a place in that set. */
+/**
+ * A view of a plain dataset in which OPRF outputs replace the digests. Its row numbers are positions in that
+ * dataset.
+ */
 class OprfRecords implements RecordStorage {
   readonly size: number;
   readonly #block: DigestBlock;
@@ -59,8 +62,8 @@ class OprfRecords implements RecordStorage {
 }
 
 /**
- * The records under their tags, in order of key tag.
- * @param found for each record the table's rows of its key and of itself
+ * Returns a dataset with OPRF outputs, sorted by the OPRF outputs of its keys.
+ * @param found the rows of `table` for each record: that of its key digest, then that of its record digest
  */
 export function oprfDataset(
   dataset: Dataset,
@@ -69,7 +72,8 @@ export function oprfDataset(
   found: Int32Array,
 ): Dataset {
   const { schema } = dataset;
-  // Pages are in order of key digest: read in that of tags, every record would cost a page.
+  // Pages are sorted by plain key digest, so reading them in the order of OPRF outputs would load a page for
+  // every record. Copy them into memory instead.
   const plain =
     dataset.store instanceof RecordStore
       ? dataset
@@ -87,8 +91,10 @@ export function oprfDataset(
 }
 
 /**
- * What a bank asks of its book: plain digests would go out for everybody to guess at, and tags of another key differ from all.
- * @param publicKey that of the manifest; none under the shared profile
+ * Checks that a dataset has OPRF outputs under the given key, or that it is plain if there is no key. Under
+ * the `private` profile, plain digests would let everybody test guesses, and outputs under another key would
+ * match no other bank's.
+ * @param publicKey the manifest's OPRF public key; undefined under the `shared` profile
  * @throws `DATASET_OPRF_REQUIRED`, `DATASET_NOT_PLAIN`
  */
 export function expectOprfKey(publicKey: Uint8Array | undefined, dataset: Dataset): void {

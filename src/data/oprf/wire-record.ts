@@ -6,14 +6,17 @@ import { type Entry, entryOf } from '../records/dataset.js';
 import { MAX_RECORD_BYTES } from '../records/record.js';
 import type { Schema } from '../schema/schema.js';
 
-/** Bytes of a witness: the unblinded element of RFC 9497. */
+/** The length in bytes of an OPRF element (the unblinded element of RFC 9497). */
 export const OPRF_ELEMENT_LENGTH = 32;
-/** Most bytes of a record as it travels. */
+/** The maximum length in bytes of a record on the wire, including its two OPRF elements. */
 export const MAX_WIRE_RECORD_BYTES: number = MAX_RECORD_BYTES + 2 * OPRF_ELEMENT_LENGTH;
 
 /**
- * A plain entry under the tags of two witnesses (64 bytes). Its digest covers the key's tag, as a record digest covers the key:
- * else only an id of 64 bits would hold the key's witness, and under U nothing would.
+ * Converts a plain entry to one with OPRF outputs, given the elements of its key and its record (64 bytes).
+ *
+ * The new record digest covers the key's OPRF output, just as a plain record digest covers the key. Otherwise
+ * only a 64-bit key id would bind the key's element, and for common records nothing would. The hash domain
+ * `tagged-record` is part of the format.
  */
 export function oprfEntry(plain: Entry, witnesses: Uint8Array): Entry {
   const keyDigest = tagOf(plain.keyDigest, witnesses.subarray(0, OPRF_ELEMENT_LENGTH));
@@ -26,35 +29,47 @@ export function oprfEntry(plain: Entry, witnesses: Uint8Array): Entry {
   };
 }
 
-/** What of a manifest says how records travel. */
+/** The parts of a manifest that determine how records are encoded on the wire. */
 export interface WireRecordFormat {
   readonly schema: Schema;
   readonly oprf: object | null;
 }
 
-/** Bytes that travel after each record. */
+/** Returns the number of bytes of OPRF elements that follow each record on the wire. */
 export const oprfElementBytes = ({ oprf }: Pick<WireRecordFormat, 'oprf'>): number =>
   oprf ? 2 * OPRF_ELEMENT_LENGTH : 0;
 
-/** A record as it is dealt, handed or fetched: its canonical bytes, then its witnesses if it has any. */
+/**
+ * Encodes a record for sending to another bank: its canonical bytes, followed by its OPRF elements if it has
+ * any.
+ */
 export const encodeWireRecord = ({ bytes, oprfElements: witnesses }: Entry): Uint8Array =>
   witnesses ? concatBytes(bytes, witnesses) : bytes;
 
-/** The canonical bytes in what is {@link encodeWireRecord}. */
+/** Returns the canonical bytes within the output of {@link encodeWireRecord}. */
 export const withoutOprfElements = (terms: WireRecordFormat, bytes: Uint8Array): Uint8Array =>
   bytes.subarray(0, Math.max(0, bytes.length - oprfElementBytes(terms)));
 
-/** The entry of what is {@link encodeWireRecord}, from anywhere; null where it is none. The caller holds its digests against agreed ones. */
+/**
+ * Decodes untrusted output of {@link encodeWireRecord}, or returns null if it is invalid. The caller must
+ * compare the entry's digests with the agreed ones.
+ */
 export function decodeWireRecord(terms: WireRecordFormat, bytes: Uint8Array): Entry | null {
-  // No record is empty, so one that decodes has both witnesses after it.
+  // No record is empty, so a record that decodes is followed by both elements in full.
   const plain = unlessRefused(() => entryOf(terms.schema, withoutOprfElements(terms, bytes)));
   return plain && terms.oprf ? oprfEntry(plain, bytes.slice(plain.bytes.length)) : plain;
 }
 
-/** The witness of an entry's key, as a member of a row; none of a plain entry. */
+/**
+ * Returns the OPRF element of an entry's key as an object to spread into a row. The object is empty for a
+ * plain entry.
+ */
 export const keyElementOf = ({ oprfElements: witnesses }: Entry): { oprfElement?: Uint8Array } =>
   witnesses ? { oprfElement: witnesses.subarray(0, OPRF_ELEMENT_LENGTH) } : {};
 
-/** What a key goes by in tables and results: its plain digest, or with a witness the tag of that. */
+/**
+ * Returns the value that identifies a key in tables and results: its OPRF output if it has an element, or
+ * else its plain digest.
+ */
 export const keyDigestOrOprfOutput = (digest: Uint8Array, witness: Uint8Array | undefined): Uint8Array =>
   witness ? tagOf(digest, witness) : digest;

@@ -8,8 +8,9 @@ import type { ReconcileRequest } from './request.js';
 const RULE = 'override';
 
 /**
- * A row after its override, if it has one. That fills in what the rules left open, and changes nothing that they decided.
- * @returns `ruled` itself where it adds nothing
+ * Applies a row's override, if it has one. An override fills in what the rules left unresolved and never
+ * changes what they decided.
+ * @returns `ruled` itself if the override adds nothing
  */
 export function applyOverride(request: ReconcileRequest, row: ConflictRow, ruled: RowDecision): RowDecision {
   const override = request.overrides?.get(row);
@@ -30,7 +31,7 @@ export function applyOverride(request: ReconcileRequest, row: ConflictRow, ruled
             reason: `override ${override.number} gives it no value`,
           })),
         };
-  // Two keys may have one id.
+  // Two different keys may share an id.
   if (!equalBytes(before.keyDigest, given.keyDigest)) return ruled;
   const values = given.values.map((value, f) => (before.values[f] === undefined ? value : before.values[f]));
   if (values.every((value, f) => value === before.values[f])) return ruled;
@@ -65,7 +66,7 @@ export function applyOverride(request: ReconcileRequest, row: ConflictRow, ruled
   };
 }
 
-/** A break, which says so if an override decided it. */
+/** Adds the override's number to a break and its reason, if an override decided the break. */
 export function annotateOverride(
   request: ReconcileRequest,
   row: ConflictRow,

@@ -10,77 +10,92 @@ import type { Value } from '../schema/value.js';
 import type { KeyDecision } from './decide.js';
 import type { ReconcileRequest } from './request.js';
 
-/** Inputs that hold the same version of a key. */
+/** A group of inputs that hold the same version of a key in a break. */
 export interface BreakSide {
-  /** Their names. */
+  /** The names of the banks. */
   readonly banks: readonly string[];
   /**
-   * What they hold of what the break is about. `agreed`: what won, which may be that the key does not exist. `near`: a
-   * number within the field's tolerance of it. `other`: another record, or another value. `empty`: no claim, where the
-   * schema says that an empty field is none. `hidden`: a record that is not shown, in which the field may be anything.
-   * `none`: they lack the key.
+   * The relation of their version to the result, for the key or field that the break is about.
+   * - `agreed`: the winning value or record, or the agreed absence of the key.
+   * - `near`: a number within the field's tolerance of the agreed value.
+   * - `other`: a different record or value.
+   * - `empty`: an empty field that the schema treats as an abstention.
+   * - `hidden`: a record that was not disclosed, so the field may have any value.
+   * - `none`: they lack the key.
    */
   readonly holds: 'agreed' | 'near' | 'other' | 'empty' | 'hidden' | 'none';
-  /** The record, where it is known here; else null. */
+  /** Their record, or null if this bank does not know it. */
   readonly entry: Entry | null;
 }
 
-/** A key, or a field of one, that is not held by everyone as the result has it, or that the result leaves open. */
+/** A key or field on which some input differs from the result, or which the result leaves unresolved. */
 export interface Break {
-  /** The key's id under the agreed draft's key. */
+  /** The key's id under the sketch key of the agreed draft. */
   readonly id: Uint8Array;
-  /** Its digest and record where this bank knows them, else null. */
+  /** A record with this key, or null if this bank knows none. */
   readonly entry: Entry | null;
-  /** The field, null when it is about the whole record. */
+  /** The name of the field, or null if the break is about the whole record. */
   readonly field: string | null;
-  /** `existence`: whether the key exists. `record`: its whole record. `field`: the field. Left out where nobody said. */
+  /**
+   * The subject of the break: whether the key exists, its whole record, or one field. It is omitted if
+   * unknown.
+   */
   readonly about?: 'existence' | 'record' | 'field';
-  /** `unvouched`: too few hold it; `unresolved`: it stays open; `divergent`: decided, and some input differs. */
+  /**
+   * The state of the break: `unvouched` if too few banks hold the key, `unresolved` if nothing was decided,
+   * or `divergent` if some input differs from the decision.
+   */
   readonly state: 'unvouched' | 'unresolved' | 'divergent';
-  /** Why, in a sentence for people that names banks. */
+  /** A human-readable explanation, which names banks. */
   readonly reason: string;
-  /** The value that was agreed for the field; undefined where none was, or no field is meant. */
+  /** The agreed value of the field. It is undefined if none was agreed or the break is not about a field. */
   readonly agreed?: Value | undefined;
   /** Names of the inputs that hold the key. */
   readonly holders: readonly string[];
-  /** Names of the inputs that are known to differ from what won; empty where nothing did. */
+  /** Names of the inputs that are known to differ from the decision. It is empty if nothing was decided. */
   readonly dissenters: readonly string[];
-  /** Every input is in one of them: those with a record in the order of the table's versions, then those without. */
+  /**
+   * All inputs, grouped by version. The groups are in the table's order of versions, followed by the inputs
+   * that lack the key.
+   */
   readonly sides: readonly BreakSide[];
-  /** The number of the override that decided it, where one did. */
+  /** The number of the override that decided the break, if any. */
   readonly override?: number;
-  /** Support of the best supported version. */
+  /** The number of votes for the best-supported version. */
   readonly support: number;
 }
 
-/** Numbers that differ from the agreed one by no more than the field's tolerance: no break. */
+/**
+ * Numbers that differ from the agreed value by no more than the field's tolerance, and are therefore not a
+ * break.
+ */
 export interface ToleratedDifference {
-  /** The key's id under the agreed draft's key. */
+  /** The key's id under the sketch key of the agreed draft. */
   readonly id: Uint8Array;
   /** The name of the field. */
   readonly field: string;
-  /** Names of the inputs that hold them. */
+  /** Names of the inputs that hold such numbers. */
   readonly banks: readonly string[];
 }
 
-/** What became of one row of the table. */
+/** The decision on one row of the conflict table. */
 export type RowDecision =
-  /** The record of the version that settled it. */
+  /** The key is settled, and `winner` is its record. */
   | { readonly type: 'settled'; readonly winner: Entry }
   /** The key does not exist. */
   | { readonly type: 'absent' }
-  /** Decided field by field, perhaps in part. */
+  /** The key was decided field by field, possibly only in part. */
   | { readonly type: 'decided'; readonly decision: KeyDecision }
   /** Nothing was decided. */
   | { readonly type: 'open' };
 
-/** What there is to tell of one row. */
+/** The breaks and tolerated differences of one row. */
 export interface RowFindings {
   readonly breaks: readonly Break[];
   readonly tolerated: readonly ToleratedDifference[];
 }
 
-/** Names of the inputs in this version (0: absent) of a row. */
+/** Returns the names of the inputs whose version in a row (0 for absence) passes `test`. */
 export function banksWithVersion(
   request: ReconcileRequest,
   row: ConflictRow,
@@ -90,9 +105,9 @@ export function banksWithVersion(
 }
 
 /**
- * The breaks of a row, whatever became of it: where two inputs differ, there is at least one. Exempt are numbers within
- * their field's tolerance of the agreed one, which are told apart, empty fields that are no claims, and, where absence is no
- * say, that some lack the key.
+ * Returns the breaks and tolerated differences of a row. If two inputs differ there is at least one break,
+ * with three exceptions: numbers within the field's tolerance of the agreed value, empty fields that are
+ * abstentions, and missing keys if absence is an abstention.
  */
 export function differencesIn(request: ReconcileRequest, row: ConflictRow, result: RowDecision): RowFindings {
   if (result.type === 'open') return { breaks: [openBreak(request, row)], tolerated: [] };
@@ -101,7 +116,7 @@ export function differencesIn(request: ReconcileRequest, row: ConflictRow, resul
   return { breaks: found.breaks, tolerated: found.tolerated };
 }
 
-/** What all breaks of a row have in common. */
+/** Returns the members that all breaks of a row share. */
 const sharedMembers = (request: ReconcileRequest, row: ConflictRow) => ({
   id: row.id,
   entry: anyRecord(request, row),
@@ -109,7 +124,7 @@ const sharedMembers = (request: ReconcileRequest, row: ConflictRow) => ({
   support: row.classification.support,
 });
 
-/** One side for each version, with what is known of it, and one for who lacks the key. */
+/** Returns one side for each version of a row, and one for the inputs that lack the key. */
 function sidesOf(
   request: ReconcileRequest,
   row: ConflictRow,
@@ -126,7 +141,7 @@ function sidesOf(
   });
 }
 
-/** A row of which nothing was decided. */
+/** Returns the break for a row of which nothing was decided. */
 function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
   const { classification } = row;
   const { banks, faults } = request;
@@ -166,7 +181,7 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
   return { ...whole, reason: `${voices}, ${bound} settle it; its versions were not opened` };
 }
 
-/** The break of a key that was agreed not to exist: its holders differ. */
+/** Returns the break for a key that was agreed not to exist. Its holders are the dissenters. */
 function absentBreak(request: ReconcileRequest, row: ConflictRow): Break {
   const common = sharedMembers(request, row);
   const absent = request.banks.length - row.classification.holderCount;
@@ -181,11 +196,11 @@ function absentBreak(request: ReconcileRequest, row: ConflictRow): Break {
   };
 }
 
-/** `a, b differ`. */
+/** Lists bank names followed by the matching form of a verb, such as `a, b differ`. */
 const namesWithVerb = (names: readonly string[], one: string, many: string): string =>
   `${listedNames(names)} ${names.length === 1 ? one : many}`;
 
-/** Who differs from the record that was agreed for a row, and in what. */
+/** Compares every input's version of a row with the agreed record, and collects the differences. */
 class RowComparison {
   readonly breaks: Break[] = [];
   readonly tolerated: ToleratedDifference[] = [];
@@ -208,7 +223,10 @@ class RowComparison {
     this.#reportMissing();
   }
 
-  /** The record of a version that is known and of this key: two keys may, with luck and work, have one id. */
+  /**
+   * Returns the record of a version if it is known and has the agreed key. An attacker can make two keys
+   * share an id.
+   */
   #record(version: number): Entry | null {
     if (version === 0) return null;
     const known = this.#records.get(version);
@@ -263,14 +281,16 @@ class RowComparison {
     report({ state: 'divergent', reason, dissenters, agreed });
   }
 
-  /** Inputs whose records nobody here knows, where that is all that can be said of the row, or they are sure to differ. */
+  /**
+   * Reports the inputs whose records this bank does not know, if the row is settled or has no other break.
+   */
   #reportHidden(): void {
     const { request, row, result } = this;
     const { support, holderCount: held, winner } = row.classification;
     const isHidden = (version: number) => version !== 0 && this.#record(version) === null;
     const hidden = banksWithVersion(request, row, isHidden);
     const isSettled = result.type === 'settled';
-    // Another version may only claim less, where an empty field is no claim.
+    // If fields may abstain, another version may merely claim less, so it is not certain to be wrong.
     const isSure = isSettled && !mayAbstain(request.schema);
     if (hidden.length === 0 || (!isSettled && this.breaks.length > 0)) return;
     this.breaks.push({
@@ -290,12 +310,15 @@ class RowComparison {
     });
   }
 
-  /** Versions that are one record under two tags. No field shows that; a version with more than f holders has the true one. */
+  /**
+   * Reports versions that are the same record with different OPRF outputs, which no field comparison shows. A
+   * version with more than f holders has the true output.
+   */
   #reportFalseElements(): void {
     const { request, row } = this;
     if (!this.#common.entry?.oprfElements) return;
     const texts = row.digests.map((_, v) => this.#record(v + 1)).map((entry) => entry && toHex(entry.bytes));
-    /** Versions are in order of support: the first with these bytes, unless it is this one; else 0. */
+    /** Returns the first (best-supported) version with the same bytes, or 0 if that is this version. */
     const originalOf = (version: number): number => {
       const first = texts[version - 1] ? texts.indexOf(texts[version - 1]!) + 1 : 0;
       return first === version ? 0 : first;
@@ -321,7 +344,7 @@ class RowComparison {
     });
   }
 
-  /** Where absence is a vote, those who lack a key that exists differ. */
+  /** Reports the inputs that lack a key that exists, if absence is a vote. */
   #reportMissing(): void {
     const { request, row } = this;
     const lacking = banksWithVersion(request, row, (version) => version === 0);

@@ -16,55 +16,59 @@ import { checkValue, type Value } from '../schema/value.js';
 import type { HostAnswer } from './host-rules.js';
 import type { ReconcileRequest } from './request.js';
 
-/** How one field came to its value. */
+/** The decided value of one field, and how it was decided. */
 export interface FieldDecision {
-  /** Name of the field. */
+  /** The name of the field. */
   readonly field: string;
-  /** The value that stands, in the form of its field's type; null for none. */
+  /** The decided value, or null for an empty field. */
   readonly value: Value;
-  /** `settled`, the rule of the schema that decided, or `function` for the host's. */
+  /**
+   * The rule that decided: `settled`, a rule of the schema, or `function` for the host's {@link DecideKey}.
+   */
   readonly rule: string;
-  /** Names of the inputs that say so, and of those that say otherwise. */
+  /** Names of the inputs that support the value. */
   readonly supporters: readonly string[];
-  /** Names of the inputs that say otherwise. */
+  /** Names of the inputs that claim another value. */
   readonly dissenters: readonly string[];
-  /** Voices by which the decision holds beyond what it needs. */
+  /** The number of votes beyond those that the rule requires. */
   readonly margin: number;
 }
 
 /** A disputed key, decided field by field. */
 export interface KeyDecision {
-  /** SHA-256 of the key, 32 bytes. */
+  /** The SHA-256 digest of the key, 32 bytes, or its OPRF output under the `private` profile. */
   readonly keyDigest: Uint8Array;
-  /** What opens it, where it is a tag; 32 bytes. */
+  /** The OPRF element that opens `keyDigest`, 32 bytes, under the `private` profile. */
   readonly oprfElement?: Uint8Array;
-  /** `undefined` where a field stays open. */
+  /** The values in schema order, with `undefined` for an unresolved field. */
   readonly values: readonly (Value | undefined)[];
-  /** How each decided field came about. */
+  /** The decision on each decided field. */
   readonly fields: readonly FieldDecision[];
-  /** Fields that stay open. */
+  /** The fields that remain unresolved. */
   readonly unresolved: readonly {
     /** The field's name. */
     readonly field: string;
-    /** Why, in words. */
+    /** A human-readable reason. */
     readonly reason: string;
   }[];
 }
 
-/** Rules of the host, ready to be asked. */
+/** The host's rules, with `decide` wrapped by `hostDecider`. */
 export interface HostRules {
   readonly functions?: HostFunctions;
   readonly decide?: (row: ConflictRow, versions: readonly (Entry | null)[]) => HostAnswer;
 }
 
 /**
- * Decides a disputed key field by field, by the host's function and the rules of its schema, over the versions that are
- * open; null when none is, or under tags when those of f holders at most are.
- * Every executor has the same versions open, so all decide alike. That some are missing blocks
- * nothing by itself, or liars could block a key by withholding theirs: each rule knows how many voices it does not hear,
- * and says what that means for its bounds.
+ * Decides a disputed key field by field from its opened versions, using the host's function and the schema's
+ * rules. Returns null if no version is opened or, under the `private` profile, if the opened versions have at
+ * most f holders.
  *
- * Key fields are not voted on: all holders, withheld or not, hold the record under one key id.
+ * Every bank has the same versions opened, so all decide alike. Missing versions do not block a decision by
+ * themselves, because Byzantine banks could then block a key by withholding theirs. Instead, each rule is
+ * given the number of withheld votes and accounts for them in its bounds.
+ *
+ * Key fields are not voted on, because all holders have the record under the same key id.
  */
 export function decideFields(
   request: ReconcileRequest,
@@ -75,7 +79,8 @@ export function decideFields(
   const open = versionsOfMajorityKey(row, versions);
   const first = open.find((entry) => entry !== null);
   if (!first) return null;
-  // Liars can open any key under a made-up tag with this row's id: a tag is true once an honest bank is among those behind it.
+  // Byzantine banks can open any key under a forged OPRF output that has this row's id. An output is known to
+  // be true only if an honest bank is among its holders.
   if (first.oprfElements && row.column.filter((version) => open[version - 1]).length <= request.faults)
     return null;
   const answer = rules.decide?.(row, open);
@@ -108,10 +113,13 @@ export function decideFields(
 }
 
 /**
- * The versions with the key that most holders have open, the first such in the row's order; the others count as not
- * opened. They differ only if somebody made a record whose 8-byte key id is that of another's key: a leader knows the
- * view's key before the banks fix their records, and among a million keys of its victim one collides after 2^44 tries.
- * At most f holders are liars, so as soon as more than f honest ones are open it is the liars' versions that do not count.
+ * Keeps the versions whose key has the most holders (the first such key in a tie), and treats the others as
+ * not opened.
+ *
+ * The keys differ only if somebody crafted a collision of 8-byte key ids. A leader knows the sketch key
+ * before the banks fix their records, and needs about 2^44 tries to collide with one of a victim's million
+ * keys. At most f holders are Byzantine, so their versions are the ones discarded as soon as more than f
+ * honest holders are opened.
  */
 function versionsOfMajorityKey(row: ConflictRow, versions: readonly (Entry | null)[]): (Entry | null)[] {
   const holders = new Map<string, number>();
@@ -127,7 +135,7 @@ function versionsOfMajorityKey(row: ConflictRow, versions: readonly (Entry | nul
   return names.map((name, v) => (name === chosen ? (versions[v] ?? null) : null));
 }
 
-/** All that a field of a row is resolved from. */
+/** The inputs for resolving the fields of one disputed row. */
 interface Dispute {
   readonly request: ReconcileRequest;
   readonly row: ConflictRow;
@@ -164,9 +172,9 @@ function resolve(dispute: Dispute, f: number, answer: HostAnswer | undefined): R
 }
 
 /**
- * A field that nobody who is heard makes a claim for has no value. Whoever is not heard may claim one: at most f of them
- * may all be liars, who could as well claim what only they say, and leave the field open; were it open for that, one liar
- * that withholds could open every such field.
+ * Resolves a field on which all opened versions abstain. It is decided to be empty if at most f holders are
+ * withheld, because those may all be Byzantine. Otherwise one Byzantine bank could leave every such field
+ * unresolved by withholding its version.
  */
 const resolveUnclaimed = (withheld: number, faults: number): Resolution =>
   withheld <= faults
@@ -181,8 +189,8 @@ const resolveUnclaimed = (withheld: number, faults: number): Resolution =>
     : unresolved(`nobody who is heard claims a value, and ${withheld} are not heard`);
 
 /**
- * Who says what about one field: inputs with the same value of it stand together, whatever else they differ in. An empty
- * field is a claim unless the schema says that it is none.
+ * Groups the inputs by their value of one field, regardless of their other fields. An empty field is a claim
+ * unless the schema treats it as an abstention.
  */
 function claimsOf({ request: { schema }, row, open }: Dispute, field: number): FieldClaim[] {
   const claims = new Map<Value, number[]>();
@@ -198,13 +206,19 @@ function claimsOf({ request: { schema }, row, open }: Dispute, field: number): F
   return [...claims].map(([value, banks]) => ({ value, banks }));
 }
 
-/** A value of the key, which all holders have: they are more than f, or the key would not be agreed to exist. */
+/**
+ * Resolves a key field, on which all holders agree. They are more than f, or the key would not be agreed to
+ * exist.
+ */
 function resolveKeyField({ faults, banks }: ReconcileRequest, row: ConflictRow, value: Value): Resolution {
   const holders = banks.flatMap((_, input) => (row.column[input]! > 0 ? [input] : []));
   return majority([{ value, banks: holders }], { faults, bankIds: banks, withheld: 0, tolerance: null });
 }
 
-/** A decision by code of the host may be for a value that the field cannot have: then there is none. */
+/**
+ * Turns a decision into an unresolved field if its value is invalid for the field, as a host function's may
+ * be.
+ */
 function validateResolution(field: Field, resolution: Resolution): Resolution {
   if (resolution.state === 'unresolved') return resolution;
   try {

@@ -7,64 +7,68 @@ import { type Schema, schemaCodec } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
 import type { ReconcileRequest } from './request.js';
 
-/** What the host brings to reconciling. All of it must be the same at every bank. */
+/** Custom reconciliation rules that the host application supplies. They must be the same at every bank. */
 export interface ReconcileRules {
-  /** For the fields whose schema names a function. */
+  /** The resolvers for fields whose schema names a function. */
   readonly functions?: HostFunctions;
-  /** Asked first, about every disputed key. */
+  /** A function that is called for every disputed key, before the schema's rules. */
   readonly decide?: DecideKey;
 }
 
-/** One disputed key, as a function of the host sees it: copies, which it may keep but not change. */
+/** A disputed key, as passed to {@link DecideKey}. It is a frozen copy, which the function may keep. */
 export interface DisputedKey {
-  /** What the values are, field by field. */
+  /** The schema of the values. */
   readonly schema: Schema;
-  /** f: of the banks named here, at most so many lie. */
+  /** The fault tolerance f: at most this many of the banks are Byzantine. */
   readonly faults: number;
-  /** The opened versions, most supported first: values in the order of the schema's fields, and who holds them. */
+  /**
+   * The opened versions by descending support, each with its values in schema order and the names of its
+   * holders.
+   */
   readonly versions: readonly { readonly values: readonly Value[]; readonly banks: readonly string[] }[];
   /** Names of the banks that hold the key in versions that were not opened. */
   readonly withheld: readonly string[];
   /**
-   * Names of the inputs that lack the key. Where absence is a vote they say that it does not exist, and were outvoted;
-   * where it is none, they say nothing.
+   * Names of the inputs that lack the key. If absence is a vote they were outvoted; otherwise they abstain.
    */
   readonly lacking: readonly string[];
-  /** What was opened of the banks' column statistics, or null. */
+  /** The opened column statistics, or null if none were opened. */
   readonly statistics: OpenedStatistics | null;
 }
 
-/** Values by field name. A field that is undefined or left out is left to the schema's rule. */
+/** The decided values by field name. The schema's rule resolves any field that is undefined or omitted. */
 export type KeyAnswer = Readonly<Record<string, Value | undefined>>;
 
 /**
- * A function of the host that decides a disputed key; undefined leaves all of it to the schema's rules.
+ * A function of the host application that decides a disputed key. Returning undefined leaves the key to the
+ * schema's rules.
  *
- * It is asked about disputed keys that are agreed to exist only: what is unanimous, settled or unvouched is so whatever
- * it thinks, and so is which keys there are. Within a
- * disputed key nothing bounds it: that f liars cannot move its decision is for it to see to.
+ * It is called only for disputed keys that are agreed to exist, so it cannot affect unanimous, settled or
+ * unvouched keys, or which keys exist. Within a disputed key nothing constrains it: the function itself must
+ * make sure that f Byzantine banks cannot sway its decision.
  *
- * It must be deterministic, the same at every bank, and end: it may read nothing but its argument, so no clock, no
- * chance, no float whose last digit depends on the machine, no state kept between calls. Where it is not, executors come
- * to different results, and if too few of them agree the epoch has no seal; no two results are ever sealed.
+ * It must terminate, be deterministic and be the same at every bank. It may depend only on its argument: no
+ * clock, randomness, platform-dependent floating point, or state kept between calls. Otherwise banks compute
+ * different results, and the epoch gets no seal if too few agree. Two different results are never sealed.
  *
- * When it throws, names a field the schema lacks, or gives a key field another value, nothing of its answer is used and
- * every field outside the key is unresolved; a value that is not its field's leaves that field unresolved.
+ * If it throws, names an unknown field or changes a key field, its answer is discarded and all non-key fields
+ * are unresolved. A value that is invalid for its field leaves that field unresolved.
  */
 export type DecideKey = (key: DisputedKey) => KeyAnswer | undefined;
 
-/** What a host's function said about a key: values by field name, or why there are none. */
+/** The answer of a {@link DecideKey} function: values by field name, or the reason why it was discarded. */
 export type HostAnswer = ReadonlyMap<string, unknown> | string;
 
 /**
- * Asks `decide` about rows of one request.
- * @returns a function of a row and its versions as far as they are open, at least one
+ * Wraps `decide` for the rows of one request, so that it sees only frozen copies and its errors become
+ * reasons.
+ * @returns a function of a row and its versions, of which at least one must be opened
  */
 export function hostDecider(
   request: ReconcileRequest,
   decide: DecideKey,
 ): (row: ConflictRow, versions: readonly (Entry | null)[]) => HostAnswer {
-  // Through its bytes: a copy that shares nothing with the schema that digests are taken under.
+  // Encoding and decoding gives a deep copy, so the host cannot change the schema that digests depend on.
   const schema = decode(schemaCodec, encode(schemaCodec, request.schema));
   const statistics = frozenCopy(request.statistics);
   const holders = (row: ConflictRow, test: (version: number) => boolean): readonly string[] =>
@@ -107,10 +111,13 @@ function frozenCopy(statistics: OpenedStatistics | null): OpenedStatistics | nul
   });
 }
 
-/** Reads foreign properties, so it runs where a throw is caught. Values are checked when a field takes them. */
+/**
+ * Validates the shape of an answer. Its getters may throw, so this must run inside `guarded`. The values are
+ * checked later, field by field.
+ */
 function readAnswer(answer: unknown, schema: Schema, values: readonly Value[]): HostAnswer {
   if (answer === undefined) return new Map();
-  // A promise, a map or an array has none of the fields, and would pass for an answer that leaves all of them open.
+  // A promise, map or array has no field properties, and would otherwise pass as an empty answer.
   if (Object.prototype.toString.call(answer) !== '[object Object]')
     return 'function returned no object of values';
   const read = new Map<string, unknown>();

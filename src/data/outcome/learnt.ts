@@ -3,15 +3,21 @@ import { OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
 import { keyDigest, recordDigest } from '../records/record.js';
 import type { ReconcileRequest } from './request.js';
 
-/** A witness that came with another bank's record and is sure to be true, for `OprfElementCache.add`. */
+/**
+ * An OPRF element that came with another bank's record and is known to be true. Pass it to
+ * `OprfElementCache.add`.
+ */
 export interface LearnedElement {
   /** The plain digest of a key or a record, 32 bytes. */
   readonly digest: Uint8Array;
-  /** 32 bytes. */
+  /** The OPRF element of that digest, 32 bytes. */
   readonly oprfElement: Uint8Array;
 }
 
-/** The witnesses of versions that this bank lacks and more than f hold: an honest bank has checked them against the key. */
+/**
+ * Returns the OPRF elements of the versions that this bank lacks and that more than f banks hold. At least
+ * one honest bank has verified them against the OPRF key.
+ */
 export function learnedElementsOf({ schema, faults, versions, local }: ReconcileRequest): LearnedElement[] {
   return [...versions].flatMap(([row, entries]) =>
     entries.flatMap((entry, v) => {

@@ -1,3 +1,10 @@
+/**
+ * The result of an epoch, computed from the agreed conflict table and the opened records. This file decides
+ * every row and commits to the result (`result-tree.ts`). `decide.ts` resolves disputed keys field by field
+ * with the rules in `data/resolve`, and `breaks.ts` describes what differs. Every honest bank computes the
+ * same root from the same request.
+ */
+
 import { compareBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
@@ -28,21 +35,24 @@ import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type Undecided
 
 export type { Break, BreakSide, ToleratedDifference } from './breaks.js';
 
-/** How many keys of the union fell into which class. `unresolved` counts the disputed keys left without a decision. */
+/** The number of keys in each class, over the union of all inputs. */
 export interface Totals {
-  /** All inputs hold one version. */
+  /** Keys of which all inputs hold the same version. */
   readonly unanimous: number;
-  /** One version, or absence, has the support that settles a key. */
+  /** Keys on which one version, or absence, has enough support to settle them. */
   readonly settled: number;
-  /** Held by more than f banks and not settled, closed by the holder threshold or the rate limit, or perhaps only left out. */
+  /**
+   * Keys that more than f banks hold and that are not settled, and keys closed by the holder threshold or the
+   * rate limit.
+   */
   readonly disputed: number;
-  /** Held by f banks or fewer. */
+  /** Keys that at most f banks hold. */
   readonly unvouched: number;
-  /** Disputed keys of which a field, or all, stayed open. */
+  /** Disputed keys of which at least one field remains unresolved. */
   readonly unresolved: number;
 }
 
-/** Strict encoding of totals; they are signed with the result root. */
+/** The strict codec for totals, which are signed together with the result root. */
 export const totalsCodec: Codec<Totals> = struct<Totals>({
   unanimous: u53,
   settled: u53,
@@ -53,78 +63,93 @@ export const totalsCodec: Codec<Totals> = struct<Totals>({
 
 /** A key with its decided record. */
 export interface OutcomeRow {
-  /** SHA-256 of the key's canonical bytes, 32 bytes; under the private profile the tag of that. */
+  /**
+   * The SHA-256 digest of the key's canonical bytes, 32 bytes, or its OPRF output under the `private`
+   * profile.
+   */
   readonly keyDigest: Uint8Array;
-  /** What opens that tag, 32 bytes. */
+  /** The OPRF element that opens `keyDigest`, 32 bytes, under the `private` profile. */
   readonly oprfElement?: Uint8Array;
   /** Values in the schema's order; `undefined` where a field could not be decided. */
   readonly values: readonly (Value | undefined)[];
 }
 
-/** Why a value came out as it did. */
+/** The explanation of how one field of one key got its value. */
 export interface Explanation extends FieldDecision {
-  /** The digest of the key it is about, 32 bytes. */
+  /** The digest of the key, 32 bytes. */
   readonly keyDigest: Uint8Array;
   /** The class that the key had before it was decided. */
   readonly class: KeyClass;
-  /** Names of the inputs that hold the key in a version that is not shown here: what they say of the field is not known. */
+  /**
+   * Names of the inputs that hold the key in a version that this bank cannot see, so their value of the field
+   * is unknown.
+   */
   readonly hidden?: readonly string[];
 }
 
-/** A bank that claims versions which were to be opened and never were. */
+/** A bank that claimed versions which should have been opened and never were. */
 export interface UnopenedVersions {
-  /** Its name. */
+  /** The name of the bank. */
   readonly bank: string;
-  /** Keys of which it claims such a version. */
+  /** The number of keys for which it claimed such a version. */
   readonly keys: number;
 }
 
-/** The result of an epoch. Two executors with the same request compute the same root. */
+/** The result of an epoch. Two banks with the same request compute the same root. */
 export interface Outcome {
-  /** Commits to rows, undecided keys, totals and opened statistics, 32 bytes. */
+  /**
+   * The result root, 32 bytes, which commits to the rows, the undecided keys, the totals and the opened
+   * statistics.
+   */
   readonly root: Uint8Array;
   /**
-   * What the root is salted with, 32 bytes. Whoever is to compute the root again needs it; whoever has it, the root and all
-   * rows but a few can test guesses of these.
+   * The salt of the root, 32 bytes, which is needed to recompute it. Anyone who has the salt, the root and
+   * all but a few rows can test guesses of the remaining rows.
    */
   readonly salt: Uint8Array;
-  /** With `rows`, all that receipts are made from. A host that computes a root of its own has none. */
+  /**
+   * The data from which, together with `rows`, receipts are made. It is absent if the host computes its own
+   * root.
+   */
   readonly tree?: TreeOpening;
-  /** How many keys of the union fell into which class. */
+  /** The number of keys in each class. */
   readonly totals: Totals;
-  /** What was opened of the banks' column statistics; null when nothing was. */
+  /** The opened column statistics, or null if none were opened. */
   readonly statistics: OpenedStatistics | null;
-  /** In key-digest order. */
+  /** The reconciled rows, in key-digest order. */
   readonly rows: readonly OutcomeRow[];
   /**
-   * Every key on which inputs differ, decided or not, in the table's order. What a bank may know of the others' records is
-   * in it, and nothing more.
+   * The breaks of every key on which inputs differ, decided or not, in the table's order. They contain only
+   * what this bank is allowed to know of other banks' records.
    */
   readonly breaks: readonly Break[];
-  /** Numbers that are not the agreed ones and within their field's tolerance of them: no breaks, and counted apart. */
+  /** Numbers that differ from the agreed value within their field's tolerance. They are not breaks. */
   readonly tolerated?: readonly ToleratedDifference[];
   /**
-   * Whose versions of disputed keys, which were to be opened, no bank could open, in the order of the inputs. Their rate limit in
-   * the next epochs is lowered by them. No proof of a fault: slices of an honest bank stay out of W too where the network is
-   * late.
+   * The banks whose versions of disputed keys should have been opened but could not be, in input order. Their
+   * rate limit is lowered accordingly in later epochs. This does not prove a fault: if the network is slow,
+   * an honest bank's slices can miss the attestations too.
    */
   readonly unopened?: readonly UnopenedVersions[];
-  /** Witnesses that this bank need not buy when it takes over what others hold, if there are any. */
+  /**
+   * OPRF elements of other banks' records. If this bank adopts those records, it need not request evaluations
+   * for them.
+   */
   readonly learnedElements?: readonly LearnedElement[];
-  /** What became of each row of the table: what breaks are told from. */
+  /** The decision on each row of the conflict table, from which the breaks are derived. */
   readonly decisions?: ReadonlyMap<ConflictRow, RowDecision>;
-  /** How the fields of settled and disputed keys came to their values; nothing of unanimous keys. */
+  /** The explanations for the fields of settled and disputed keys. Unanimous keys have none. */
   readonly explanations: readonly Explanation[];
 }
 
 /**
- * Computes the result from the agreed inputs: unanimous records stand, settled keys take their winner. Of the others it
- * is decided first whether the key exists; those that do are decided field by field where versions of them are open, by
- * the host's function and the schema's rules; and what remains is open. Closed rows remain, whatever is known of them
- * here.
+ * Computes the result of an epoch. Unanimous records are kept, and settled keys take their winner. For any
+ * other key, its existence is decided first. A key that exists is then decided field by field from its opened
+ * versions, using the host's function and the schema's rules. All remaining keys are undecided, and so are
+ * closed rows, whatever this bank knows of them.
  *
- * Pure, and as deterministic as the rules of the host are, whose errors become breaks and never come out of it;
- * expensive for large tables: run it outside the protocol core.
+ * The function is pure, and deterministic if the host's rules are. Errors in those rules become breaks and
+ * are never thrown. It is expensive for large tables, so run it outside the protocol core.
  */
 export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRules = {}): Outcome {
   const { schema, table, statistics } = request;
@@ -197,8 +222,8 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
 }
 
 /**
- * What there is to tell of a result, by what is known to whoever asks: breaks, what is tolerated, and explanations. The
- * result itself does not depend on it.
+ * Derives the breaks, tolerated differences and explanations from the decisions, using the records that the
+ * caller knows. The result root does not depend on them.
  */
 export function describeOutcome(
   request: ReconcileRequest,
@@ -243,7 +268,10 @@ function explain(request: ReconcileRequest, row: ConflictRow, result: RowDecisio
   }));
 }
 
-/** Field by field: who holds a record of the same value of it is for that value, whatever else it differs in. */
+/**
+ * Explains each field of a settled key. An input supports a field if it has that value, even if it differs in
+ * other fields.
+ */
 function explainSettled(request: ReconcileRequest, row: ConflictRow, winner: Entry): Explanation[] {
   const { schema, faults, banks } = request;
   return schema.fields.map((field, f) => {
@@ -254,7 +282,7 @@ function explainSettled(request: ReconcileRequest, row: ConflictRow, winner: Ent
     for (const [input, version] of row.column.entries()) {
       if (version === 0) continue;
       const entry = version === row.classification.winner ? winner : knownRecord(request, row, input);
-      // Whoever makes no claim for the field is neither for its value nor against it.
+      // An input that abstains on the field is neither a supporter nor a dissenter.
       if (entry && isAbstention(field, entry.values[f]!) && winner.values[f] !== null) continue;
       const side = isKey
         ? supporters

@@ -4,21 +4,32 @@ import { expectInRange } from '../schema/key-range.js';
 import type { Schema } from '../schema/schema.js';
 import { parseValue, type Value, valueError } from '../schema/value.js';
 
-/** What people decided of a key, for every epoch whose rules leave it unresolved. */
+/**
+ * A manual decision about a key, which applies in every epoch in which the rules leave the key unresolved.
+ */
 export interface Override {
-  /** From 1; it keeps its number for as long as it stands. */
+  /** The number of the override, from 1. It does not change while the override is in force. */
   readonly number: number;
-  /** False decides that the key does not exist, where that is open. */
+  /** Whether the key exists. False takes effect only if the existence of the key is undecided. */
   readonly exists: boolean;
-  /** For each field of the schema its text, as reconciled.csv has it, or null where nothing is said. The key's are all there. */
+  /**
+   * The text of each field of the schema, formatted as in reconciled.csv, or null for a field that is not
+   * overridden. All key fields are present.
+   */
   readonly cells: readonly (string | null)[];
-  /** A reason code of the schema. */
+  /** One of the schema's reason codes. */
   readonly reason: string;
-  /** Under the private profile, the witness of its key, 32 bytes: by it banks that lack the key find its row. */
+  /**
+   * The OPRF element of the key, 32 bytes, under the `private` profile. Banks that lack the key use it to
+   * find its row.
+   */
   readonly oprfElement?: Uint8Array;
 }
 
-/** The key, by digest or tag, and the values of an override. @throws `VALUE_INVALID` where it is none of this schema, or of its partition */
+/**
+ * Parses the values of an override, and computes its key digest (the OPRF output, if it has an OPRF element).
+ * @throws `VALUE_INVALID` if the override does not fit the schema or its partition
+ */
 export function readOverride(
   schema: Schema,
   { cells, oprfElement: witness }: Override,

@@ -5,45 +5,60 @@ import type { OpenedStatistics } from '../records/statistics.js';
 import type { Schema } from '../schema/schema.js';
 import type { Override } from './override.js';
 
-/** Everything an executor computes the result from. All of it hangs under the agreed value. */
+/**
+ * The input from which a bank computes the result of an epoch. Everything that affects the result is bound by
+ * the agreed value.
+ */
 export interface ReconcileRequest {
-  /** What the records are, and the rules that decide. */
+  /** The schema of the records, including the rules that resolve conflicts. */
   readonly schema: Schema;
-  /** f. */
+  /** The fault tolerance f. */
   readonly faults: number;
   /** Names of the inputs, in the order of the table's columns. */
   readonly banks: readonly string[];
-  /** The records that all inputs hold alike, in key-digest order. */
+  /** The records that are identical at all inputs, in key-digest order. */
   readonly common: readonly Entry[];
   /** The agreed conflict table. */
   readonly table: ConflictTable;
   /** The rows that stay closed, each with the reason. They are undecided for every bank, even if they are settled. */
   readonly closed: ReadonlyMap<ConflictRow, ClosedReason>;
   /**
-   * The agreed versions of each row, in the order of the row's versions; null for one that was not opened to all. The
-   * winner of every settled row that is not closed is there. The same for every executor.
+   * The opened versions of each row, at index `version − 1`, with null for a version that was not opened to
+   * all. The winner of every settled row that is not closed is present. Every bank has the same versions.
    */
   readonly versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>;
   /**
-   * For each input, how many versions it was to open and nobody could: the same for every executor. Left out where nobody
-   * counted.
+   * The number of versions that each input should have opened and that no bank could open. Every bank has the
+   * same counts. It is omitted if they were not counted.
    */
   readonly unopened?: readonly number[];
-  /** What was opened of the banks' column statistics, the same for every executor; null when nothing was. */
+  /** The opened column statistics, or null if none were opened. Every bank has the same statistics. */
   readonly statistics: OpenedStatistics | null;
-  /** The agreed overrides, by the row that has their key's id; left out where there are none. */
+  /** The agreed overrides, by the row that has their key's id. It is omitted if there are none. */
   readonly overrides?: ReadonlyMap<ConflictRow, Override>;
-  /** This bank's own records under the table's keys: they name the keys of its breaks, and decide nothing. */
+  /**
+   * This bank's own records for the rows of the table. They identify the keys of its breaks and do not affect
+   * the result.
+   */
   readonly local: ReadonlyMap<ConflictRow, Entry>;
-  /** This bank's place among `banks`, null when it is none of them: its own records name its side of a break. */
+  /**
+   * This bank's index in `banks`, or null if it is not an input. It is used to show the bank's own side of a
+   * break.
+   */
   readonly self?: number | null;
   /**
-   * In a rehearsal, which has the books of all: the record of each input, by its place, null where it is not known. Told in
-   * breaks, and decides nothing; a bank among others never has it.
+   * The record of each input in each row, or null if it is unknown. Only a dry run has this, because it has
+   * all datasets. The records appear in breaks and do not affect the result.
    */
   readonly revealed?: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>;
-  /** Salt of the result root, 32 bytes, the same for every executor: a root alone is then no test of guesses. */
+  /**
+   * The salt of the result root, 32 bytes, which is the same at every bank. It prevents testing guesses
+   * against the root alone.
+   */
   readonly salt: Uint8Array;
-  /** The SipHash key of the table's ids, 16 bytes. Under the root, so that a receipt can tie a key to its id. */
+  /**
+   * The SipHash key of the table's key ids, 16 bytes. The result root binds it, so that a receipt can link a
+   * key to its id.
+   */
   readonly idKey: Uint8Array;
 }

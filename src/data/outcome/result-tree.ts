@@ -6,54 +6,66 @@ import { encodePartialRecord, recordDigest, writeRecord } from '../records/recor
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
 
-/** A key of which nothing was decided. Not all banks know it, so it goes by its id. */
+/** A key of which nothing was decided. It is identified by its id, because not all banks know the key. */
 export interface UndecidedKey {
-  /** Its id in the conflict table, 8 bytes. */
+  /** The key's id in the conflict table, 8 bytes. */
   readonly id: Uint8Array;
-  /** Whether f banks or fewer hold it; else it is disputed. */
+  /** Whether at most f banks hold the key. Otherwise it is disputed. */
   readonly unvouched: boolean;
 }
 
-/** What the tree of a result is built from, besides its rows. As confidential as they are: it lets guesses of them be tested. */
+/**
+ * The data, besides the rows, from which the result tree is built. It is as confidential as the rows, because
+ * it allows testing guesses of them.
+ */
 export interface TreeOpening {
-  /** From which the salt of each leaf follows, 32 bytes. */
+  /** The secret from which the salt of each leaf is derived, 32 bytes. */
   readonly secret: Uint8Array;
   /** The SipHash key of key ids, 16 bytes. */
   readonly idKey: Uint8Array;
-  /** In the order of their ids. */
+  /** The undecided keys, in ascending order of id. */
   readonly undecided: readonly UndecidedKey[];
-  /** Totals and opened statistics, under a salt that does not follow from `secret`; 32 bytes. */
+  /** The hash of the totals and opened statistics, 32 bytes. Its salt cannot be derived from `secret`. */
   readonly statisticsRoot: Uint8Array;
-  /** What overrides decided; left out where they decided nothing. */
+  /** The effect of overrides. It is omitted if they decided nothing. */
   readonly overridden?: {
-    /** Of each such row its place among the rows, from 0, and the number of its override. */
+    /** The index (from 0) of each overridden row, with the number of its override. */
     readonly rows: readonly (readonly [number, number])[];
-    /** How many keys they made absent. */
+    /** The number of keys that overrides declared absent. */
     readonly absent: number;
   };
 }
 
-/** A row as the tree has it: the digest of its key, and its {@link rowDigest}. */
+/** A row as the result tree stores it: its key digest and its {@link rowDigest}. */
 export interface TreeRow {
   readonly keyDigest: Uint8Array;
   readonly digest: Uint8Array;
 }
 
-/** The first byte of an entry. The tree has one head, the rows, the undecided keys and one leaf of statistics, in this order. */
+/**
+ * The kinds of leaves, as the first byte of an entry. The tree has one head, the rows, the undecided keys and
+ * one statistics leaf, in this order.
+ */
 export const LEAF = { head: 0, row: 1, undecided: 2, statistics: 3 } as const;
 
-/** What a leaf is the hash of. It states its own place, since a Merkle root alone binds neither index nor size. */
+/**
+ * The preimage of a leaf hash. It includes its own index and the tree size, because a Merkle root alone binds
+ * neither.
+ */
 export interface TreeEntry {
   readonly kind: number;
   readonly index: number;
   readonly size: number;
-  /** 32 bytes, filled with zeros: a key digest; an id; of the head the key of ids, and the numbers of rows and of keys which overrides made absent. */
+  /**
+   * The identifier of the leaf, padded with zeros to 32 bytes: a row's key digest, or an undecided key's id.
+   * The head stores the id key, the number of rows and the number of keys that overrides declared absent.
+   */
   readonly name: Uint8Array;
-  /** To the content, under the leaf's own salt. It makes the hash of the leaf unguessable too. */
+  /** The commitment to the leaf's content under its own salt, which also makes the leaf hash unguessable. */
   readonly commitment: Uint8Array;
 }
 
-/** Bytes of an entry: 1, 4, 4, 32 and 32, numbers big-endian. */
+/** The length of an encoded {@link TreeEntry}: 1 + 4 + 4 + 32 + 32 bytes, with big-endian numbers. */
 export const ENTRY_LENGTH = 73;
 
 const numberAt = (bytes: Uint8Array, at: number): number =>
@@ -64,7 +76,7 @@ function writeNumber(number: number, memory: Uint8Array, at: number): number {
   return at + 4;
 }
 
-/** The parts of {@link ENTRY_LENGTH} bytes. */
+/** Decodes an entry of {@link ENTRY_LENGTH} bytes. */
 export const readEntry = (bytes: Uint8Array): TreeEntry => ({
   kind: bytes[0]!,
   index: numberAt(bytes, 1),
@@ -73,23 +85,27 @@ export const readEntry = (bytes: Uint8Array): TreeEntry => ({
   commitment: bytes.subarray(41),
 });
 
-/** What the head says. */
+/** Decodes the `name` of the head entry. */
 export const readHead = ({ name }: TreeEntry): { idKey: Uint8Array; rows: number; absent: number } => ({
   idKey: name.subarray(0, 16),
   rows: numberAt(name, 16),
   absent: numberAt(name, 20),
 });
 
-/** The commitment in an entry. @param salt 32 bytes: the caller has measured them */
+/**
+ * Computes the commitment of an entry.
+ * @param salt exactly 32 bytes, which the caller must check
+ */
 export const leafCommitment = (salt: Uint8Array, content: Uint8Array): Uint8Array =>
   hash('result-leaf', concatBytes(salt, content));
 
-/** The content of an undecided key's leaf. */
+/** Returns the content of an undecided key's leaf. */
 export const classContent = (unvouched: boolean): Uint8Array => Uint8Array.of(unvouched ? 0 : 1);
 
 /**
- * The content of a row's leaf, 32 bytes: its record digest where it is a record. It is none with an undecided field, or where
- * fields of several versions together are too long. It follows from the values alone, however they were decided.
+ * Returns the digest of a row, 32 bytes, which depends only on its values. This is the record digest if the
+ * values form a valid record. They do not if a field is undecided, or if fields from several versions are too
+ * long together; such rows are hashed in a separate domain.
  * @throws `ValueError`
  */
 export function rowDigest(schema: Schema, values: readonly (Value | undefined)[]): Uint8Array {
@@ -101,7 +117,10 @@ export function rowDigest(schema: Schema, values: readonly (Value | undefined)[]
     : hash('result-row', schema.digest, encodePartialRecord(schema, values));
 }
 
-/** A {@link rowDigest}, and after it the number of the override that had a part in the row: it cannot pass for what the books agree on. */
+/**
+ * Returns the content of a row's leaf: its {@link rowDigest}, followed by the number of its override if it
+ * has one. An overridden row therefore cannot pass for one on which the banks' datasets agree.
+ */
 export const rowContent = (digest: Uint8Array, override: number | undefined): Uint8Array =>
   override === undefined ? digest : concatBytes(digest, uint64(override));
 
@@ -109,15 +128,18 @@ const EMPTY = new Uint8Array(0);
 const hashAt = (hashes: Uint8Array, index: number): Uint8Array =>
   hashes.subarray(32 * index, 32 * index + 32);
 
-/** The leaves of a result: the root of RFC 9162 over them is the result root. Keeps 64 bytes a leaf. */
+/**
+ * The leaves of the result tree. Their RFC 9162 Merkle root is the result root. The class keeps 64 bytes for
+ * each leaf.
+ */
 export class ResultLeaves {
   readonly size: number;
   readonly #salts: Uint8Array;
   readonly #commitments: Uint8Array;
-  /** Numbers of overrides, by the place of their row among the rows. */
+  /** The override numbers, by row index. */
   readonly overrides: ReadonlyMap<number, number>;
 
-  /** @param rows in key-digest order */
+  /** @param rows the rows in key-digest order */
   constructor(
     private readonly opening: TreeOpening,
     private readonly rows: readonly TreeRow[],
@@ -136,19 +158,19 @@ export class ResultLeaves {
     hashEach('result-leaf', [], this.size, salted, this.#commitments);
   }
 
-  /** Opens one commitment, and tells nothing of another salt. */
+  /** Returns the salt of one leaf, which opens its commitment and reveals nothing about other salts. */
   salt(index: number): Uint8Array {
     return hashAt(this.#salts, index);
   }
 
-  /** The bytes of a {@link TreeEntry}. */
+  /** Returns the encoded {@link TreeEntry} of a leaf. */
   entry(index: number): Uint8Array {
     const bytes = new Uint8Array(ENTRY_LENGTH);
     this.#write(index, bytes, 0);
     return bytes;
   }
 
-  /** Of all leaves, one after the other. */
+  /** Returns the concatenated hashes of all leaves. */
   hashes(): Uint8Array {
     return leafHashes(this.size, (index, memory, at) => this.#write(index, memory, at));
   }

@@ -11,22 +11,28 @@ import {
   wordsOf,
 } from './paged-records.js';
 
-/** One for each first byte of a key digest. */
+/** The number of bins: one for each possible first byte of a key digest. */
 export const BINS = 256;
-/** The words of a record in a bin: key digest, record digest, fingerprint, line, length, then canonical bytes up to a word. */
+/**
+ * Word offsets within a binned record. Its layout is: key digest, record digest, fingerprint, line, length,
+ * and the canonical bytes padded to a whole word.
+ */
 const FINGERPRINT = 2 * DIGEST_WORDS;
 const LINE = FINGERPRINT + FINGERPRINT_WORDS;
 const LENGTH = LINE + 1;
 const HEAD = LENGTH + 1;
-/** Bytes of a bin from which on they go to a page. */
+/** The size at which a bin's buffer is written to a scratch page. */
 const PAGE_BYTES = 2 ** 16;
-/** Records that are hashed together. */
+/** The number of records that are hashed in one batch. */
 const BATCH = 256;
 const NO_FINGERPRINT = new Int32Array(FINGERPRINT_WORDS);
 
 const wordsFor = (length: number): number => HEAD + ((length + 3) >>> 2);
 
-/** Records one after the other, each known by the word at which it begins; its key digest stands there. */
+/**
+ * A buffer of consecutive records. A record is addressed by the word offset of its start, where its key
+ * digest is.
+ */
 export class Bin extends GrowableBuffer {
   line(at: number): number {
     return this.words[at + LINE]! >>> 0;
@@ -37,7 +43,10 @@ export class Bin extends GrowableBuffer {
   }
 }
 
-/** A distribution sort: records are hashed, and dealt by key digest into bins, of which one at a time is sorted in memory. */
+/**
+ * An external distribution sort. Records are hashed and distributed into bins by key digest, and one bin at a
+ * time is then sorted in memory.
+ */
 export class Bins {
   readonly #bins = Array.from({ length: BINS }, () => ({
     rest: new GrowableBuffer(),
@@ -56,7 +65,7 @@ export class Bins {
     private readonly scratch: Pages,
   ) {}
 
-  /** Takes copies of a record's canonical bytes and of those of its key. */
+  /** Adds a record, copying its canonical bytes and those of its key. */
   add(record: Uint8Array, key: Uint8Array, line: number, print: Int32Array | null): void {
     const batch = this.#batch;
     const at = batch.allocate(4 * wordsFor(record.length)) >>> 2;
@@ -71,7 +80,10 @@ export class Bins {
     if (this.#batchSize === BATCH) this.#distribute();
   }
 
-  /** Loads a bin, once, and returns where its records begin, in order of key digest. */
+  /**
+   * Loads a bin into `into`, and returns the offsets of its records in key-digest order. Each bin can be
+   * loaded only once.
+   */
   load(number: number, into: Bin): Uint32Array {
     if (this.#batchSize > 0) this.#distribute();
     const { rest, pages, count } = this.#bins[number]!;

@@ -1,14 +1,14 @@
 import { FINGERPRINT_WORDS, type PagedRecords } from './paged-records.js';
 
 /**
- * The records of the last reading by the fingerprints of their rows, and which of them have come again: an open hash table.
- * Fingerprints are under a secret key, so no file makes it slow.
+ * An index of the previous read's records by row fingerprint, which also tracks the rows that appear again.
+ * It is an open-addressing hash table. Fingerprints use a secret key, so a crafted file cannot make it slow.
  */
 export class PreviousRows {
-  /** By row of the last reading, the line in which it came again; 0 where it has not. */
+  /** The line on which each row of the previous read appeared again, or 0 if it has not. */
   readonly lines: Uint32Array;
   readonly #fingerprints: Int32Array;
-  /** Row + 1, or 0. At most half full. */
+  /** The hash table: each slot holds row + 1, or 0 if it is empty. It is at most half full. */
   readonly #slots: Int32Array;
 
   constructor(records: PagedRecords) {
@@ -26,7 +26,10 @@ export class PreviousRows {
     this.#slots = slots;
   }
 
-  /** Notes that a row has come again. False for one that is new, or has come before: that one is a duplicate. */
+  /**
+   * Records that a row appeared again. Returns false if the row is new, or if it has already appeared and so
+   * is a duplicate.
+   */
   keep(print: Int32Array, line: number): boolean {
     const prints = this.#fingerprints;
     const mask = this.#slots.length - 1;

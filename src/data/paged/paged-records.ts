@@ -1,3 +1,9 @@
+/**
+ * Datasets that are larger than memory. This file stores sorted records on pages that the host keeps, and
+ * `record-sorter.ts` sorts incoming records onto such pages, reusing the records of rows that have not
+ * changed since the previous read.
+ */
+
 import {
   DIGEST,
   type DigestBlock,
@@ -8,42 +14,52 @@ import {
 import type { Schema } from '../schema/schema.js';
 
 /**
- * Byte strings by number, kept by a host. It gives back what it was given or throws, and never a `ConcordatError`, which a bank
- * would take for the refusal of a peer's message. It is read in the middle of a hash, so it uses none of this library's.
+ * Append-only storage of numbered byte strings, provided by the host.
+ *
+ * A read must return exactly what was appended, or throw. It must never throw a `ConcordatError`, which a
+ * bank would mistake for the rejection of a peer's message. Pages are read while a hash is being computed, so
+ * the implementation must not use this library's hash functions.
  */
 export interface Pages {
-  /** Keeps a copy, and returns its number: 0, 1, … */
+  /** Stores a copy of the bytes and returns their page number, counting from 0. */
   append(bytes: Uint8Array): number;
-  /** Not to be changed; begins at a multiple of four in its buffer. */
+  /**
+   * Returns a page, which the caller must not modify. Its offset in its buffer must be a multiple of four.
+   */
   read(page: number): Uint8Array;
 }
 
-/** Rows of a block, which is three pages: key and record digests; offsets and canonical bytes; fingerprints. */
+/**
+ * The number of rows in a block. A block takes three pages: key and record digests, offsets and canonical
+ * bytes, and fingerprints.
+ */
 const BLOCK_ROWS = 512;
 const [DIGESTS, BYTES, FINGERPRINTS, COLUMNS] = [0, 1, 2, 3];
-/** Blocks of a column that stay in memory. */
+/** The number of blocks of each column that are cached in memory. */
 const CACHED_BLOCKS = 16;
-/** Words of 32 bits of a digest. */
+/** The length of a digest in 32-bit words. */
 export const DIGEST_WORDS = DIGEST / 4;
-/** Words of the fingerprint of the row that a record was read from; all zero for none. */
+/**
+ * The length in 32-bit words of the fingerprint of a record's source row. All zeros means that there is none.
+ */
 export const FINGERPRINT_WORDS = 4;
 
-/** The same memory as words, in the machine's order of bytes. */
+/** Returns a view of the bytes as 32-bit words, in the machine's byte order. */
 export const wordsOf = (bytes: Uint8Array): Int32Array =>
   new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length >>> 2);
 
-/** Copies a few words, for which a view would cost more than the copy. */
+/** Copies a few words without creating a view, which would cost more than the copy. */
 export function copyWords(from: Int32Array, at: number, into: Int32Array, to: number, count: number): void {
   for (let i = 0; i < count; i++) into[to + i] = from[at + i]!;
 }
 
-/** Bytes that grow, also seen as words. */
+/** A growable byte buffer that can also be accessed as 32-bit words. */
 export class GrowableBuffer {
   bytes: Uint8Array = new Uint8Array(0);
   words: Int32Array = new Int32Array(0);
   used = 0;
 
-  /** Takes so many more bytes, and returns where they begin. */
+  /** Reserves `length` more bytes and returns their offset. */
   allocate(length: number): number {
     const at = this.used;
     this.used += length;
@@ -56,7 +72,7 @@ export class GrowableBuffer {
     return at;
   }
 
-  /** What was taken, until more is; begins anew. */
+  /** Empties the buffer and returns its contents, which are valid until the next allocation. */
   drain(): Uint8Array {
     const taken = this.bytes.subarray(0, this.used);
     this.used = 0;
@@ -69,12 +85,12 @@ interface Page extends DigestBlock {
   readonly words: Int32Array;
 }
 
-/** Records in order of key digest on pages, of which a few are in memory. */
+/** Records stored on pages in key-digest order, with a few pages cached in memory. */
 export class PagedRecords implements RecordStorage {
   readonly #cache = new Array<Page | null>(COLUMNS * CACHED_BLOCKS).fill(null);
   readonly #entries = new Map<number, Entry>();
 
-  /** @param pages as a {@link PageWriter} wrote so many records of this schema */
+  /** @param pages the pages on which a {@link PageWriter} wrote `size` records of this schema */
   constructor(
     private readonly schema: Schema,
     private readonly pages: Pages,
@@ -100,7 +116,7 @@ export class PagedRecords implements RecordStorage {
     return to + bytes.length;
   }
 
-  /** The fingerprints of all rows. */
+  /** Returns the fingerprints of all rows. */
   fingerprints(): Int32Array {
     const prints = new Int32Array(FINGERPRINT_WORDS * this.size);
     for (let row = 0; row < this.size; row += BLOCK_ROWS)
@@ -108,7 +124,7 @@ export class PagedRecords implements RecordStorage {
     return prints;
   }
 
-  /** Hands the rows from one up to another to a writer, as they are. */
+  /** Copies the rows from `from` up to `to` to a writer, unchanged. */
   copy(from: number, to: number, writer: PageWriter): void {
     for (let row = from; row < to; ) {
       const count = Math.min(to - row, BLOCK_ROWS - (row % BLOCK_ROWS), writer.freeRows);
@@ -147,7 +163,7 @@ export class PagedRecords implements RecordStorage {
   }
 }
 
-/** Writes records, which come in order of key digest, on pages that were empty. */
+/** Writes records to empty page storage. The records must arrive in key-digest order. */
 export class PageWriter {
   size = 0;
   readonly #digests = new Int32Array(2 * DIGEST_WORDS * BLOCK_ROWS);
@@ -158,12 +174,15 @@ export class PageWriter {
     this.#begin();
   }
 
-  /** Rows that the block under way has room for. */
+  /** The number of rows that still fit in the current block. */
   get freeRows(): number {
     return BLOCK_ROWS - (this.size % BLOCK_ROWS);
   }
 
-  /** @param words from `at` on the key digest, the record digest and the fingerprint */
+  /**
+   * Appends a record.
+   * @param words holds the key digest, the record digest and the fingerprint, starting at `at`
+   */
   add(words: Int32Array, at: number, record: Uint8Array): void {
     const row = this.size % BLOCK_ROWS;
     copyWords(words, at, this.#digests, DIGEST_WORDS * row, DIGEST_WORDS);
@@ -175,7 +194,7 @@ export class PageWriter {
     this.#added(1);
   }
 
-  /** Neighbouring rows of another block, no more than there is {@link freeRows} for. */
+  /** Appends consecutive rows of another block. `count` must not exceed {@link freeRows}. */
   addRun(digests: Page, records: Page, prints: Page, from: number, count: number): void {
     const row = this.size % BLOCK_ROWS;
     for (const half of [0, BLOCK_ROWS]) {

@@ -6,31 +6,34 @@ import { BINS, Bin, Bins } from './bins.js';
 import { PreviousRows } from './known-rows.js';
 import { type PagedRecords, type Pages, PageWriter } from './paged-records.js';
 
-/** Where a book is sorted and kept. */
+/** The storage in which a dataset is sorted and kept. */
 export interface SorterStorage {
-  /** Empty; takes the records. */
+  /** Empty page storage that receives the sorted records. */
   readonly pages: Pages;
-  /** Empty; not needed after the last row is sorted. */
+  /** Empty page storage for temporary data, which is not needed once sorting ends. */
   readonly scratch: Pages;
-  /** The secret key of fingerprints, 16 bytes; null where nothing is kept for a later reading. */
+  /** The secret key for row fingerprints, 16 bytes, or null if nothing is kept for a later read. */
   readonly fingerprintKey: Uint8Array | null;
-  /** The last reading by the same rules and under that key. */
+  /** The records of the previous read, if it used the same rules and fingerprint key. */
   readonly previous: PagedRecords | null;
 }
 
-/** One of the rows that have one key. */
+/** One of possibly several rows with the same key. */
 export interface KeyedRow {
   readonly line: number;
   readonly record: Uint8Array;
 }
 
-/** A row that cannot be read, but for its key. */
+/** A row of which only the key could be parsed. */
 export interface UnreadableRow {
   readonly line: number;
   readonly keyDigest: Uint8Array;
 }
 
-/** Whether a key is kept that has several rows (in order of line) or a suspect one. Only if all of them are one record. */
+/**
+ * Decides whether to keep a key that has several rows (given in line order) or an unreadable row. It may
+ * return true only if all rows are the same record.
+ */
 export type DuplicateHandler = (twins: readonly KeyedRow[], suspect: UnreadableRow | undefined) => boolean;
 
 function compare(a: Uint8Array, from: number, b: Uint8Array, at: number): number {
@@ -38,15 +41,18 @@ function compare(a: Uint8Array, from: number, b: Uint8Array, at: number): number
   return 0;
 }
 
-/** Records in any order on their way into a data set on pages. Keys that come twice are found at the end, as neighbours. */
+/**
+ * Sorts records that arrive in any order into a paged dataset. Duplicate keys are found at the end, when they
+ * are adjacent.
+ */
 export class RecordSorter {
-  /** Takes the records of rows that are new. */
+  /** The bins, to which the caller adds the records of new rows. */
   readonly bins: Bins;
-  /** Rows that were not read again. */
+  /** The number of rows that were reused from the previous read. */
   kept = 0;
   readonly #previousRows: PreviousRows | null;
   readonly #writer: PageWriter;
-  /** The first row of the last reading that is not merged yet. */
+  /** The first row of the previous read that has not been merged yet. */
   #nextPrevious = 0;
 
   constructor(
@@ -58,14 +64,14 @@ export class RecordSorter {
     this.#writer = new PageWriter(storage.pages);
   }
 
-  /** Keeps the record of a row that the last reading had too; false where the row is to be read. */
+  /** Reuses the record of a row that the previous read also had. Returns false if the row must be parsed. */
   keep(print: Int32Array, line: number): boolean {
     if (!this.#previousRows?.keep(print, line)) return false;
     this.kept++;
     return true;
   }
 
-  /** Merges what is new with what was kept; the records of rows that did not come again are gone. */
+  /** Merges the new records with the reused ones. Records whose rows did not appear again are dropped. */
   end(suspects: readonly UnreadableRow[], judge: DuplicateHandler): Dataset {
     const waiting = [...suspects].sort((a, b) => compareBytes(b.keyDigest, a.keyDigest) || b.line - a.line);
     const bin = new Bin();
@@ -94,13 +100,16 @@ export class RecordSorter {
     return Dataset.sorted(this.schema, this.#writer.end(this.schema));
   }
 
-  /** A suspect key that no new row has. */
+  /** Handles an unreadable row whose key no new row has, but a reused record may have. */
   #checkKeptRow(suspect: UnreadableRow, judge: DuplicateHandler): void {
     const kept = this.#copyUpTo(suspect.keyDigest, 0);
     if (kept && judge([kept], suspect)) this.#nextPrevious--;
   }
 
-  /** Writes the kept records below a key digest. One that has it is passed over, and returned. */
+  /**
+   * Writes the reused records that sort below a key digest. A reused record with exactly that key is skipped
+   * and returned.
+   */
   #copyUpTo(key: Uint8Array, at: number): KeyedRow | null {
     const { previous: earlier } = this.storage;
     if (!earlier) return null;

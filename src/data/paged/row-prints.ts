@@ -1,14 +1,14 @@
 import { SipHasher } from '../../crypto/hashes/siphash.js';
 
 /**
- * Fingerprints of rows as their source gives them: SipHash-2-4-128, under a key that whoever writes rows does not know, of the
- * cells that are read, each after its length and whether it is typed.
+ * Computes fingerprints of unparsed rows: SipHash-2-4-128 over the cells that are read, each prefixed with
+ * its length and whether it is typed. The author of the rows must not know the key.
  */
 export class RowFingerprinter {
   readonly #hasher: SipHasher;
   readonly #units: Uint16Array;
 
-  /** @param key 16 bytes */
+  /** @param key the secret SipHash key, 16 bytes */
   constructor(
     key: Uint8Array,
     private readonly columns: readonly number[],
@@ -18,7 +18,10 @@ export class RowFingerprinter {
     this.#units = new Uint16Array(buffer, byteOffset, 2 * length);
   }
 
-  /** Four words, until the next call; null for a row of more than some 30,000 letters. */
+  /**
+   * Returns the fingerprint as four words, valid until the next call, or null for a row of more than about
+   * 30,000 characters.
+   */
   fingerprint(cells: readonly string[], typed: readonly boolean[] | undefined): Int32Array | null {
     const units = this.#units;
     let at = 0;

@@ -1,3 +1,9 @@
+/**
+ * Datasets: a bank's records under a schema, sorted by key digest. `record.ts` defines the canonical bytes
+ * and digests of a record, `record-store.ts` keeps them in flat arrays, `records-root.ts` commits to a set of
+ * records, and `statistics.ts` computes column statistics.
+ */
+
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Field } from '../schema/field.js';
 import { redactKey } from '../schema/redaction.js';
@@ -9,53 +15,50 @@ import { DIGEST, type Entry, type RecordStorage, RecordStore } from './record-st
 
 export type { Entry } from './record-store.js';
 
-/**
- * Why rows are not a data set. Rows count from 0, in the order given; of a duplicate, `row` has the key (as text) that
- * row `earlier` had before it.
- */
+/** The reason why a dataset could not be built or used. Rows are numbered from 0, in the order given. */
 export type DatasetError =
-  /** Two rows have one key. */
+  /** Row `row` has the same key as row `earlier`; `key` is its text. */
   | {
       readonly code: 'DATASET_DUPLICATE_KEY';
       readonly row: number;
       readonly earlier: number;
       readonly key: string;
-      /** Whether the two rows are one record. */
+      /** Whether the two rows are the same record. */
       readonly identical: boolean;
     }
-  /** A value of the row is none of its field's; `reason` says which. */
+  /** A value in the row is invalid for its field; `reason` says which. */
   | { readonly code: 'DATASET_ROW_INVALID'; readonly row: number; readonly reason: string }
-  /** No record has the key digest that stands in this place, from 0, of those to be removed. */
+  /** The key digest at index `place` of the keys to remove matches no record. */
   | { readonly code: 'DATASET_KEY_UNKNOWN'; readonly place: number }
-  /** It is not tagged under the key that the manifest names. */
+  /** The dataset lacks OPRF outputs under the manifest's OPRF key. */
   | { readonly code: 'DATASET_OPRF_REQUIRED' }
-  /** It is tagged, and this is done with the plain one. */
+  /** The dataset has OPRF outputs, but the operation needs the plain dataset. */
   | { readonly code: 'DATASET_NOT_PLAIN' };
 
-/** What {@link Dataset.update} changes. */
+/** The changes that {@link Dataset.update} applies. */
 export interface DatasetChanges {
-  /** Whole records, as values in the order of the schema's fields: each is added, or replaces the one under its key. */
+  /** Records to add or replace, each as its values in schema order. */
   readonly records?: Iterable<readonly Value[]>;
-  /** Key digests (`Entry.keyDigest`) of records that go. */
+  /** The key digests (`Entry.keyDigest`) of the records to remove. */
   readonly removed?: Iterable<Uint8Array>;
 }
 
-/** What a tagged data set was made from. */
+/** The plain dataset and the OPRF key from which a dataset with OPRF outputs was derived. */
 export interface OprfOrigin {
-  /** The consortium's key that its tags are under, 32 bytes. */
+  /** The consortium's OPRF public key, 32 bytes. */
   readonly publicKey: Uint8Array;
-  /** The whole book, under plain digests. */
+  /** The same records with plain digests. */
   readonly plain: Dataset;
-  /** The tagged record whose key has this plain digest, if there is one. */
+  /** Returns the entry with OPRF outputs for a plain key digest, if there is one. */
   find(keyDigest: Uint8Array): Entry | undefined;
 }
 
-/** Rows of a store that are kept in vain without anything being done about it. */
+/** The number of unused rows that a store may have, beyond as many as are in use, before it is compacted. */
 const SPARE_ROWS = 1024;
 
 /**
- * The entry of a record's canonical bytes, which may come from anywhere.
- * @throws `EncodingError` or `ValueError` as `decodeRecord` does
+ * Decodes untrusted canonical bytes into an entry.
+ * @throws `EncodingError` or `ValueError`, as `decodeRecord` does
  */
 export function entryOf(schema: Schema, bytes: Uint8Array): Entry {
   const values = decodeRecord(schema, bytes);
@@ -84,13 +87,16 @@ export function entryOf(schema: Schema, bytes: Uint8Array): Entry {
  * ```
  */
 export class Dataset {
-  /** What its records are checked and ordered by. */
+  /** The schema of the records. */
   readonly schema: Schema;
-  /** @internal where its records are, perhaps among those of others */
+  /** @internal The storage of the records, which other datasets may share. */
   readonly store: RecordStorage;
-  /** @internal the rows of the store that are its records, in order of key digest */
+  /** @internal The rows of `store` that belong to this dataset, in key-digest order. */
   readonly rows: Uint32Array;
-  /** Null unless `OprfElementCache.tagged` made it: then tags stand wherever digests are spoken of. */
+  /**
+   * The origin of a dataset made by `OprfElementCache.withOprfOutputs`, whose digests are OPRF outputs. It is
+   * null for a plain dataset.
+   */
   readonly oprf: OprfOrigin | null;
   #entries: readonly Entry[] | undefined;
 
@@ -112,28 +118,29 @@ export class Dataset {
   }
 
   /**
-   * All records, in order of key digest. They are kept as bytes, and become objects when this is first asked for: a million
-   * of them take seconds, and ten times the memory.
+   * All records, in key-digest order. Records are stored as bytes and converted to objects on first access,
+   * which for a million records takes seconds and ten times the memory.
    */
   get entries(): readonly Entry[] {
     this.#entries ??= Array.from(this.rows, (row) => this.store.entry(row));
     return this.#entries;
   }
 
-  /** The record with this key digest (32 bytes), found by halving. */
+  /** Returns the record with this key digest (32 bytes), found by binary search. */
   get(keyDigest: Uint8Array): Entry | undefined {
     const row = this.rows[searchKey(this.store, this.rows, keyDigest)];
     return row === undefined ? undefined : this.store.entry(row);
   }
 
   /**
-   * A data set of whatever `fill` adds, for readers that have their own word for a row at fault: they may catch what
-   * `add` throws and go on, the row is then not in the set. Nothing is normalised.
+   * Builds a dataset from the records that `fill` adds. This suits readers that report bad rows themselves:
+   * they may catch what `add` throws and continue without that row. Values are not normalised.
    *
-   * @param fill is given `add`, which takes a record as values in the order of the schema's fields and throws
-   * `ValueError`, `EncodingError` `ENCODING_TOO_LARGE`, or {@link DatasetError} `DATASET_DUPLICATE_KEY` whose rows count
-   * those added; `drop`, which takes a row that was added out again, by its number, and tells whether it was still in (its
-   * key stays taken); and `find`, which tells the number of the row that has the key of these values, null for none.
+   * @param fill receives three functions. `add` adds a record, given as values in schema order; it throws
+   * `ValueError`, `EncodingError` `ENCODING_TOO_LARGE`, or {@link DatasetError} `DATASET_DUPLICATE_KEY`,
+   * whose row numbers count only added rows. `drop` removes an added row by its number and returns whether it
+   * was still present; its key stays taken. `find` returns the number of the row that has the key of the
+   * given values, or null.
    */
   static build(
     schema: Schema,
@@ -148,7 +155,9 @@ export class Dataset {
     return end();
   }
 
-  /** @internal as {@link Dataset.build}, for records that come over time */
+  /**
+   * @internal Returns the functions of {@link Dataset.build} and `end`, for records that arrive over time.
+   */
   static builder(schema: Schema) {
     const store = new RecordStore(schema);
     const index = new KeyIndex(store);
@@ -181,9 +190,9 @@ export class Dataset {
   }
 
   /**
-   * A data set of records given as values in the order of the schema's fields. Nothing is normalised.
-   * @throws {@link DatasetError} `DATASET_ROW_INVALID` for a value that is not its field's, with the `ValueError` as its
-   * cause; `DATASET_DUPLICATE_KEY` when two rows have the same key.
+   * Builds a dataset from records, each given as its values in schema order. Values are not normalised.
+   * @throws {@link DatasetError} `DATASET_ROW_INVALID` for an invalid value, with the `ValueError` as its
+   * cause; `DATASET_DUPLICATE_KEY` if two rows have the same key
    */
   static fromRecords(schema: Schema, rows: Iterable<readonly Value[]>): Dataset {
     return Dataset.build(schema, (add) => forEachRow(rows, add));
@@ -227,7 +236,7 @@ export class Dataset {
       isRemoved[held] = 1;
     }
     const changes = Dataset.fromRecords(schema, records);
-    /** Rows that were not there, with the places before which they stand; both in order. */
+    /** The new rows, and the position before which each is inserted. Both lists are sorted. */
     const [added, before]: number[][] = [[], []];
     for (const row of changes.rows) {
       const key = changes.store.digestsAround(row).keyDigests.subarray(DIGEST * row, DIGEST * (row + 1));
@@ -244,36 +253,41 @@ export class Dataset {
     return Dataset.#compacted(schema, store, mergeRows(rows, isRemoved, added!, before!));
   }
 
-  /** @internal A data set of all rows of a store, which has every key once and in order. */
+  /** @internal Wraps all rows of a store, which must be sorted and have unique keys. */
   static sorted(schema: Schema, store: RecordStorage): Dataset {
     const rows = new Uint32Array(store.size);
     for (let row = 0; row < rows.length; row++) rows[row] = row;
     return new Dataset(schema, store, rows);
   }
 
-  /** @internal A data set of rows whose digests are tags, in the order of these. */
+  /** @internal Wraps rows whose digests are OPRF outputs, sorted by those outputs. */
   static withOprfOutputs(store: RecordStorage, rows: Uint32Array, tagging: OprfOrigin): Dataset {
     return new Dataset(tagging.plain.schema, store, rows, tagging);
   }
 
-  /** @internal A data set of records as they are, whatever their digests say: a liar's. */
+  /**
+   * @internal Builds a dataset without checking that the digests match the records, to simulate a Byzantine
+   * bank.
+   */
   static unchecked(schema: Schema, entries: readonly Entry[]): Dataset {
     const store = new RecordStore(schema);
     for (const entry of entries) store.addUnchecked(entry);
     return new Dataset(schema, store, sortByKey(store, Uint32Array.from(entries.keys())));
   }
 
-  /** A data set of these rows, in a store of its own where most of the other one would be kept in vain. */
+  /** Wraps these rows, and copies them to a new store if most of the old store would be unused. */
   static #compacted(schema: Schema, store: RecordStore, rows: Uint32Array): Dataset {
     if (store.size <= 2 * rows.length + SPARE_ROWS) return new Dataset(schema, store, rows);
     return Dataset.sorted(schema, RecordStore.of(schema, store, rows));
   }
 
   /**
-   * A data set of objects with a property for each field; a property that is missing or undefined counts as null, and
-   * one that is no field is ignored. Text is normalised and parsed as a table's cell is (`readValue`). Otherwise a bigint
-   * is the value itself (a decimal's in units of its last digit), and a safe integer of type number is accepted for any
-   * integer, date and timestamp; a decimal as a number is refused, since 12 could mean 12.00 or 0.12.
+   * Builds a dataset from objects with one property for each field. A missing or undefined property counts as
+   * null, and unknown properties are ignored.
+   *
+   * Strings are normalised and parsed like table cells (`readValue`). A bigint is taken as the value itself,
+   * which for a decimal is in units of its last digit. A safe integer is accepted for integers, dates and
+   * timestamps. A number is refused for a decimal, because 12 could mean 12.00 or 0.12.
    * @throws {@link DatasetError} as {@link Dataset.fromRecords} does
    */
   static fromObjects(schema: Schema, rows: Iterable<Readonly<Record<string, unknown>>>): Dataset {
@@ -288,7 +302,10 @@ export class Dataset {
   }
 }
 
-/** The data set, unless it is tagged. @throws {@link DatasetError} `DATASET_NOT_PLAIN` */
+/**
+ * Returns the dataset if it is plain.
+ * @throws {@link DatasetError} `DATASET_NOT_PLAIN` if it has OPRF outputs
+ */
 export function expectPlain(dataset: Dataset): Dataset {
   if (!dataset.oprf) return dataset;
   throw new ConcordatError<DatasetError>(
@@ -297,7 +314,10 @@ export function expectPlain(dataset: Dataset): Dataset {
   );
 }
 
-/** Rows without those that are gone, and with others before these places. */
+/**
+ * Returns `rows` without the removed ones, and with each row of `added` inserted before its position in
+ * `before`.
+ */
 function mergeRows(
   rows: Uint32Array,
   isRemoved: Uint8Array,
@@ -320,7 +340,7 @@ function throwKeyUnknown(place: number): never {
   );
 }
 
-/** Adds every row, and tells what is wrong with one by its number. */
+/** Calls `add` for every row, and adds the row number to any error. */
 function forEachRow<R>(rows: Iterable<R>, add: (row: R) => void): void {
   let row = 0;
   for (const each of rows) {
@@ -363,7 +383,7 @@ function readProperty(field: Field, property: unknown): Value {
       return property;
     default:
       if (property === null) return null;
-      // A Date has a time zone of its own, in which it may be another day.
+      // A Date is refused because its day depends on the time zone.
       return valueError(
         field.name,
         `is of type ${Object.prototype.toString.call(property).slice(8, -1)}: give it as text`,

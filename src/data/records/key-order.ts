@@ -2,7 +2,7 @@ import { DIGEST, type RecordStorage } from './record-store.js';
 
 type Keys = { readonly keyDigests: Uint8Array };
 
-/** Compares the key digest of a row with 32 bytes that begin at `at`. */
+/** Compares the key digest of a row with the 32 bytes at offset `at`. */
 function compareKey({ keyDigests }: Keys, row: number, bytes: Uint8Array, at: number): number {
   for (let i = 0, own = DIGEST * row; i < DIGEST; i++) {
     const difference = keyDigests[own + i]! - bytes[at + i]!;
@@ -12,11 +12,11 @@ function compareKey({ keyDigests }: Keys, row: number, bytes: Uint8Array, at: nu
 }
 
 /**
- * These rows in order of key digest.
+ * Returns the rows sorted by key digest.
  *
- * Numbers are sorted many times as fast as by a function: so each row is one, whose upper bits are the first of its digest
- * and whose lower ones its place. Where digests begin alike, which takes as many tries as there are such beginnings, the
- * whole of them is compared.
+ * A typed array sorts many times faster without a comparator, so each row is packed into one double: the
+ * leading bits of its digest, followed by its index. Only rows with equal leading bits are then compared in
+ * full. Crafting such a collision takes as many tries as there are possible prefixes.
  */
 export function sortByKey(store: Keys, rows: Uint32Array): Uint32Array {
   const places = 2 ** Math.ceil(Math.log2(rows.length + 1));
@@ -41,10 +41,13 @@ export function sortByKey(store: Keys, rows: Uint32Array): Uint32Array {
   return sorted;
 }
 
-/** The place of the row with this key digest among rows in key order, by halving; −1 − the place where it would be. */
+/**
+ * Finds a key digest among sorted rows by binary search. Returns its position, or −1 minus the insertion
+ * point if it is missing.
+ */
 export function searchKey(store: RecordStorage, rows: Uint32Array, keyDigest: Uint8Array): number {
   let [low, high] = [0, rows.length];
-  // Anything but a digest is nowhere, wherever it would be.
+  // A value of the wrong length matches no row.
   if (keyDigest.length !== DIGEST) return -1;
   while (low < high) {
     const middle = (low + high) >>> 1;
@@ -58,22 +61,23 @@ export function searchKey(store: RecordStorage, rows: Uint32Array, keyDigest: Ui
 }
 
 /**
- * Finds a row by its key digest while rows are still added: an open hash table. To make keys share a path through it takes
- * as many digests for each as the square of the table's size, so that no file makes lookups slow.
+ * An open-addressing hash table that finds rows by key digest while rows are still being added. Making a key
+ * follow a chosen probe sequence takes about the square of the table size in digests, so a crafted file
+ * cannot make lookups slow.
  */
 export class KeyIndex {
-  /** Row + 1, or 0. At most half full. */
+  /** The hash table: each slot holds row + 1, or 0 if it is empty. It is at most half full. */
   #slots = new Uint32Array(16);
   #count = 0;
 
   constructor(private readonly store: Keys) {}
 
-  /** The row with the key digest that begins at `at`, or −1. */
+  /** Returns the row whose key digest is at offset `at` of `bytes`, or −1. */
   find(bytes: Uint8Array, at = 0): number {
     return this.#slots[this.#slotOf(bytes, at)]! - 1;
   }
 
-  /** Adds a row of the store; it must not be there yet. */
+  /** Indexes a row of the store. Its key must not be in the index yet. */
   add(row: number): void {
     if (2 * ++this.#count > this.#slots.length) {
       const rows = this.#slots.filter((slot) => slot > 0);
@@ -87,7 +91,7 @@ export class KeyIndex {
     this.#slots[this.#slotOf(this.store.keyDigests, DIGEST * row)] = row + 1;
   }
 
-  /** The slot of the key digest that begins at `at`, or the empty one where it would be. */
+  /** Returns the slot of the key digest at offset `at`, or the empty slot where it would go. */
   #slotOf(bytes: Uint8Array, at: number): number {
     const word = (from: number): number =>
       bytes[from]! | (bytes[from + 1]! << 8) | (bytes[from + 2]! << 16) | (bytes[from + 3]! << 24);

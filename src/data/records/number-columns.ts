@@ -5,11 +5,11 @@ import type { Dataset } from './dataset.js';
 import { MAX_RECORD_BYTES } from './record.js';
 
 /**
- * Calls `visit` with every number that these fields have, integers, decimals or times, record by record. Of all else in the
- * canonical bytes only the lengths are read: to decode whole records takes ten times as long.
+ * Calls `visit` with every value of the given numeric or time fields, record by record. Other fields are
+ * skipped by their length, because decoding whole records takes ten times as long.
  *
- * @param fields ascending places of fields in the schema
- * @param visit is told which of `fields`, from 0; an absent value is passed over
+ * @param fields the indexes of the fields in the schema, ascending
+ * @param visit receives the index into `fields` and the value; it is not called for null values
  */
 export function forEachNumber(
   { schema, store, rows }: Dataset,
@@ -34,7 +34,7 @@ export function forEachNumber(
   }
 }
 
-/** Where a value ends that begins at `at`: see `encodeRecord`. */
+/** Returns the end offset of the encoded value that starts at `at`. See `encodeRecord` for the format. */
 function valueEnd({ type }: Field, record: Uint8Array, at: number): number {
   if (type === 'boolean' || type === 'enum') return at + 1;
   if (type !== 'string') return at + 1 + record[at]!;

@@ -1,45 +1,47 @@
 import { FIGURES } from './statistics.js';
 
-/** Which of a column's figures is unusual: how many values it has, or their mean. */
+/** The statistic of a column that is unusual: the number of its values, or their mean. */
 export type OutlierFigure = 'count' | 'mean';
 
-/** One figure of one bank that lies far from those of the others. */
+/** A statistic of one bank that lies far from those of the other banks. */
 export interface StatisticsOutlier {
-  /** The bank's place in what was given. */
+  /** The bank's index in the given statistics. */
   readonly bank: number;
-  /** Name of the field. */
+  /** The name of the field. */
   readonly field: string;
-  /** Which of the bank's figures it is. */
+  /** The statistic that is unusual. */
   readonly figure: OutlierFigure;
 }
 
-/** n / d, d positive. A mean of amounts is no integer, and a float of it would differ from machine to machine. */
+/** The fraction n / d, with positive d. Means are kept exact, so that every machine gets the same result. */
 interface Fraction {
   readonly n: bigint;
   readonly d: bigint;
 }
 
-/** How many spreads a figure may lie from the median. */
+/** The number of spreads by which a figure may differ from the median. */
 const SPREADS = 5n;
-/** The spread is at least one part in so many of the median: copies that nearly agree have a MAD of zero. */
+/**
+ * The spread is at least the median divided by this, because nearly identical datasets have a MAD of zero.
+ */
 const TOLERANCE = 1000n;
-/** And at least this much, whatever the median. */
+/** The smallest spread, whatever the median. */
 const MIN_SPREAD: Readonly<Record<OutlierFigure, bigint>> = { count: 2n, mean: 1n };
 
 /**
- * Banks whose column statistics are outliers: for each column, those whose count of values or mean lies farther from the
- * median of all banks than five times the median absolute deviation (MAD), which is taken to be at least a thousandth of
- * the median and at least 2 for counts, one unit of the field's last digit for means. Exact and deterministic; in order
- * of field, count before mean, then bank.
+ * Finds the banks whose column statistics are outliers. A count or mean is an outlier if it differs from the
+ * median of all banks by more than five times the median absolute deviation (MAD). The MAD is taken to be at
+ * least a thousandth of the median, and at least 2 for counts or one unit of the last digit for means. The
+ * result is exact and deterministic, and is sorted by field, then count before mean, then bank.
  *
- * With figures of at least 2f + 1 banks both medians lie between those of honest banks, whatever f liars say; with fewer
- * the liars choose them. Of fewer than three figures none is far from the others, and nothing is flagged. A bank without
- * values in a column has no mean of it.
+ * With figures from at least 2f + 1 banks, both medians lie between those of honest banks; with fewer,
+ * Byzantine banks can choose them. Nothing is flagged among fewer than three figures. A bank with no values
+ * in a column has no mean for it.
  *
- * For a report only: an outlier may be honest and a liar none, so this accuses nobody, and decides nothing.
+ * The result is only for reports: an outlier may be honest, and a Byzantine bank need not be an outlier.
  *
- * @param each for every bank its numbers as `columnStatistics` orders them, 0 where one is missing
- * @param fields the fields they are of, see `statisticsFields`
+ * @param each the statistics of every bank, in the order of `columnStatistics`; missing numbers count as 0
+ * @param fields the fields that the statistics describe, see `statisticsFields`
  */
 export function statisticsOutliers(
   each: readonly (readonly bigint[])[],
@@ -57,7 +59,7 @@ export function statisticsOutliers(
   });
 }
 
-/** Places of the figures that are farther from the median than is usual, ascending. */
+/** Returns the ascending indexes of the figures that are unusually far from the median. */
 function farFromMedian(figures: readonly (Fraction | null)[], least: bigint): number[] {
   const present = figures.filter((figure) => figure !== null);
   if (present.length < 3) return [];
@@ -72,7 +74,7 @@ function farFromMedian(figures: readonly (Fraction | null)[], least: bigint): nu
   return deviations.flatMap((deviation, i) => (deviation && compare(deviation, bound) > 0 ? [i] : []));
 }
 
-/** The middle fraction, the lower of two. */
+/** Returns the median, or the lower of the two middle fractions. */
 const median = (fractions: readonly Fraction[]): Fraction =>
   [...fractions].sort(compare)[(fractions.length - 1) >> 1]!;
 

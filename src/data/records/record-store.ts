@@ -5,44 +5,62 @@ import { decodeRecord } from './record.js';
 
 /** One record of a `Dataset`. */
 export interface Entry {
-  /** SHA-256 of the key, 32 bytes; in a tagged data set the tag of that. */
+  /**
+   * The SHA-256 digest of the key, 32 bytes. In a dataset with OPRF outputs it is the OPRF output of that
+   * digest.
+   */
   readonly keyDigest: Uint8Array;
-  /** SHA-256 of `bytes`, 32 bytes; in a tagged data set a hash of the key's tag and the tag of that. */
+  /**
+   * The SHA-256 digest of `bytes`, 32 bytes. In a dataset with OPRF outputs it is a hash of the outputs for
+   * the key and the record.
+   */
   readonly digest: Uint8Array;
   /** The record's canonical bytes. */
   readonly bytes: Uint8Array;
   /** The record's values, in the order of the schema's fields. */
   readonly values: readonly Value[];
-  /** In a tagged data set what opens the two tags, the key's first: 64 bytes, as secret as the record. */
+  /**
+   * The OPRF elements of the key and of the record (64 bytes), in a dataset with OPRF outputs. They are as
+   * confidential as the record.
+   */
   readonly oprfElements?: Uint8Array;
 }
 
-/** Bytes of a digest. */
+/** The length of a digest in bytes. */
 export const DIGEST = 32;
-/** Records stand in pieces of this size, none in two of them: whatever the number of records, nothing large is copied. */
+/**
+ * The size of the chunks in which records are stored, so that growth never copies a large array. No record
+ * spans two chunks.
+ */
 const CHUNK_BYTES = 2 ** 20;
 
-/** Digests of neighbouring rows, 32 bytes a row, from row `first` on. */
+/** The digests of consecutive rows, 32 bytes each, starting at row `first`. */
 export interface DigestBlock {
   readonly first: number;
   readonly keyDigests: Uint8Array;
   readonly digests: Uint8Array;
 }
 
-/** Records by row, in memory or on pages. A row never changes. Reading is cheap in order of key digest. */
+/**
+ * Read access to records by row number, in memory or on pages. A row never changes. Reading in key-digest
+ * order is cheap.
+ */
 export interface RecordStorage {
   readonly size: number;
-  /** The digests of a row and its neighbours. The first call after rows were added may hash. */
+  /**
+   * Returns a block of digests that includes the row. The first call after rows were added may compute
+   * hashes.
+   */
   digestsAround(row: number): DigestBlock;
-  /** The record of a row as an object, which is kept. */
+  /** Returns the record of a row as an object, which is cached. */
   entry(row: number): Entry;
-  /** A copy of a row's canonical bytes. */
+  /** Returns a copy of a row's canonical bytes. */
   bytes(row: number): Uint8Array;
-  /** Writes them into `memory`, from `to` on, and returns where they end. */
+  /** Writes a row's canonical bytes into `memory` at offset `to`, and returns the end offset. */
   write(row: number, memory: Uint8Array, to: number): number;
 }
 
-/** The record of a row as a new object. */
+/** Decodes the record of a row into a new object. */
 export function entryAt(schema: Schema, records: RecordStorage, row: number): Entry {
   const { first, keyDigests, digests } = records.digestsAround(row);
   const at = DIGEST * (row - first);
@@ -56,30 +74,32 @@ export function entryAt(schema: Schema, records: RecordStorage, row: number): En
 }
 
 /**
- * Canonical bytes and digests of records in flat arrays, by row: as objects a million of them take gigabytes. It only
- * grows, so that data sets which differ in little share one.
+ * In-memory storage of canonical bytes and digests in flat arrays, because a million records would take
+ * gigabytes as objects. It is append-only, so that similar datasets can share one store.
  */
 export class RecordStore implements RecordStorage {
-  /** Rows held. */
+  /** The number of rows. */
   size = 0;
-  /** SHA-256 of each row's key, 32 bytes a row. Longer than there are rows; only this class writes to it. */
+  /** The key digests, 32 bytes a row, with spare capacity at the end. Only this class writes to the array. */
   keyDigests = new Uint8Array(8 * DIGEST);
-  /** Records that were asked for as objects. */
+  /** The cache of records that were requested as objects. */
   readonly #entries = new Map<number, Entry>();
   readonly #chunks: Uint8Array[] = [new Uint8Array(1024)];
-  /** Bytes used of the last piece. */
+  /** The number of bytes used in the last chunk. */
   #used = 0;
-  /** Where each row's bytes begin: the piece's number times {@link CHUNK_BYTES}, and the place in it. */
+  /**
+   * The start of each row's bytes: the chunk number times {@link CHUNK_BYTES}, plus the offset in the chunk.
+   */
   #starts = new Float64Array(8);
   #lengths = new Uint32Array(8);
   #digests = new Uint8Array(0);
-  /** Rows whose digests are there. */
+  /** The number of rows whose record digests have been computed. */
   #digested = 0;
   #block: DigestBlock | null = null;
 
   constructor(private readonly schema: Schema) {}
 
-  /** Adds a record by its canonical bytes and its key's digest; returns its row. */
+  /** Adds a record, given its canonical bytes and key digest, and returns its row. */
   add(bytes: Uint8Array, keyDigest: Uint8Array): number {
     const row = this.size++;
     this.#block = null;
@@ -92,13 +112,13 @@ export class RecordStore implements RecordStorage {
     return row;
   }
 
-  /** Adds a record as it is, under digests that may be none of its bytes: a liar's. */
+  /** Adds a record without checking that its digests match its bytes, to simulate a Byzantine bank. */
   addUnchecked({ keyDigest, digest, bytes }: Entry): void {
     const row = this.add(bytes, keyDigest);
     this.digests.set(digest, DIGEST * row);
   }
 
-  /** SHA-256 of each row's canonical bytes, 32 bytes a row: of rows that are new, computed when it is asked for. */
+  /** The record digests, 32 bytes a row. Those of new rows are computed on access. */
   get digests(): Uint8Array {
     const [first, count] = [this.#digested, this.size - this.#digested];
     if (count > 0) {
@@ -117,7 +137,6 @@ export class RecordStore implements RecordStorage {
     return this.#block;
   }
 
-  /** The record of a row, made when it is first asked for and then the same for all who share the store. */
   entry(row: number): Entry {
     const known = this.#entries.get(row);
     if (known) return known;
@@ -126,7 +145,7 @@ export class RecordStore implements RecordStorage {
     return entry;
   }
 
-  /** A store of these rows alone, in this order. */
+  /** Copies the given rows, in this order, into a new store. */
   static of(schema: Schema, records: RecordStorage, rows: Uint32Array): RecordStore {
     const store = new RecordStore(schema);
     store.#digests = new Uint8Array(DIGEST * rows.length);
@@ -140,7 +159,6 @@ export class RecordStore implements RecordStorage {
     return store;
   }
 
-  /** Writes a row's canonical bytes into `memory`, from `to` on, and returns where they end. */
   write(row: number, memory: Uint8Array, to: number): number {
     const { piece, at } = this.#find(row);
     const length = this.#lengths[row]!;
@@ -148,13 +166,12 @@ export class RecordStore implements RecordStorage {
     return to + length;
   }
 
-  /** A copy of a row's canonical bytes. */
   bytes(row: number): Uint8Array {
     const { piece, at } = this.#find(row);
     return piece.slice(at, at + this.#lengths[row]!);
   }
 
-  /** Whether a row has these canonical bytes. */
+  /** Returns whether a row has exactly these canonical bytes. */
   holds(row: number, bytes: Uint8Array): boolean {
     if (this.#lengths[row] !== bytes.length) return false;
     const { piece, at } = this.#find(row);
@@ -167,11 +184,11 @@ export class RecordStore implements RecordStorage {
     return { piece: this.#chunks[Math.floor(start / CHUNK_BYTES)]!, at: start % CHUNK_BYTES };
   }
 
-  /** Takes so many bytes of the last piece, or of a new one; returns where they begin. */
+  /** Reserves `length` bytes in the last chunk or a new one, and returns their start. */
   #allocate(length: number): number {
     let last = this.#chunks.at(-1)!;
     if (this.#used + length > last.length && last.length < CHUNK_BYTES) {
-      // Most data sets are small: the piece grows up to its full size.
+      // Most datasets are small, so the first chunk starts small and grows to the full size.
       last = copyInto(new Uint8Array(Math.min(CHUNK_BYTES, 2 * (last.length + length))), last);
       this.#chunks[this.#chunks.length - 1] = last;
     }
@@ -192,7 +209,7 @@ export class RecordStore implements RecordStorage {
   }
 }
 
-/** An array with what a shorter one has. */
+/** Copies `from` to the start of a larger array, and returns that array. */
 export function copyInto<A extends { set(from: A): void }>(larger: A, from: A): A {
   larger.set(from);
   return larger;

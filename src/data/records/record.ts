@@ -15,7 +15,7 @@ import { expectInRange } from '../schema/key-range.js';
 import type { Schema } from '../schema/schema.js';
 import { checkValue, formatValue, type Value, valueError } from '../schema/value.js';
 
-/** Most canonical bytes of a record; a longer one is refused on both sides. */
+/** The maximum length of a record's canonical bytes. Both encoding and decoding refuse longer records. */
 export const MAX_RECORD_BYTES = 65_536;
 
 function kindCodec(field: Field): Codec<bigint> | Codec<string> | Codec<boolean> {
@@ -31,7 +31,7 @@ function kindCodec(field: Field): Codec<bigint> | Codec<string> | Codec<boolean>
   }
 }
 
-/** Most canonical bytes that a record of a schema can have. */
+/** Returns an upper bound on the length of the canonical bytes of a record under this schema. */
 export function longestRecord(schema: Schema): number {
   const lengths = schema.fields.map((field) => {
     const presence = field.optional ? 1 : 0;
@@ -44,13 +44,15 @@ export function longestRecord(schema: Schema): number {
   );
 }
 
-/** Whether a value suits its codec is for {@link checkValue}, which runs before every write. */
+/**
+ * Returns the codec of a field. It does not validate values, so {@link checkValue} runs before every write.
+ */
 function cellCodec(field: Field): Codec<Value> {
   const present = kindCodec(field) as Codec<NonNullable<Value>>;
   return (field.optional ? nullable(present) : present) as Codec<Value>;
 }
 
-/** Each schema's codecs, one for each field, for as long as the schema lives. */
+/** The cache of field codecs for each schema. */
 const codecs = new WeakMap<Schema, readonly Codec<Value>[]>();
 
 function codecsOf(schema: Schema): readonly Codec<Value>[] {
@@ -63,22 +65,24 @@ function codecsOf(schema: Schema): readonly Codec<Value>[] {
 }
 
 /**
- * The canonical bytes of a record: its fields in the schema's order, each checked.
+ * Validates a record and returns its canonical bytes: the fields in schema order.
  *
- * An optional field is preceded by a byte that says whether it is there. Integers, decimals, dates and timestamps are
- * length and minimal two's complement; strings are length and UTF-8; a boolean is a byte; an enum its value's place.
- * Neither names nor types are in them: the schema's digest is in every digest taken over them.
+ * An optional field starts with a presence byte. Integers, decimals, dates and timestamps are a length and
+ * minimal two's complement. Strings are a length and UTF-8. A boolean is one byte, and an enum is the index
+ * of its value. Names and types are not encoded, because every digest of the bytes also covers the schema's
+ * digest.
  *
- * @throws {@link ValueError} when there are too few or too many values or one is not its field's; `EncodingError`
- * `ENCODING_TOO_LARGE` above {@link MAX_RECORD_BYTES}.
+ * @throws {@link ValueError} if a value is invalid or the number of values is wrong; `EncodingError`
+ * `ENCODING_TOO_LARGE` above {@link MAX_RECORD_BYTES}
  */
 export function encodeRecord(schema: Schema, values: readonly Value[]): Uint8Array {
   return writeRecord(schema, values).slice();
 }
 
 /**
- * {@link encodeRecord}, but for the copy: the bytes stand where the next record is written.
- * @throws as it does
+ * Encodes a record like {@link encodeRecord}, but returns a view of a shared buffer that the next call
+ * overwrites.
+ * @throws the errors of {@link encodeRecord}
  */
 export function writeRecord(schema: Schema, values: readonly Value[]): Uint8Array {
   expectWidth(schema, values);
@@ -92,7 +96,10 @@ export function writeRecord(schema: Schema, values: readonly Value[]): Uint8Arra
   return checkSize(writer.view());
 }
 
-/** What records are written with, and what their keys are: a new writer for each takes as long as the writing. */
+/**
+ * The shared writers for records and keys. Allocating a writer for each call would take as long as the
+ * writing.
+ */
 const recordWriter = new Writer();
 const keyWriter = new Writer();
 
@@ -102,9 +109,9 @@ function begin(writer: Writer): Writer {
 }
 
 /**
- * Canonical bytes of a record of which some fields are undecided: before each field a byte, 1 when it has a value (null
- * is one), 0 when it is `undefined`. Committed to, never decoded; one-to-one all the same, and bounded by the records
- * that the values come from.
+ * Returns the canonical bytes of a record with undecided fields. Each field is preceded by a byte that is 1
+ * if it has a value (including null) and 0 if it is `undefined`. The bytes are only hashed, never decoded,
+ * but the encoding is injective. Its length is bounded by the records that the values come from.
  *
  * @throws {@link ValueError} as {@link encodeRecord} does
  */
@@ -129,9 +136,9 @@ function expectWidth(schema: Schema, values: readonly unknown[]): void {
 }
 
 /**
- * The values of a record's canonical bytes. Whatever decodes encodes to the same bytes again, and every value is one its
- * field allows; anything else is refused. It is not checked that texts went through the field's `normalise` steps: these
- * need not be idempotent.
+ * Decodes and validates a record's canonical bytes. Any accepted input encodes to the same bytes again. The
+ * function does not check that texts went through the field's `normalise` steps, because those need not be
+ * idempotent.
  *
  * @throws `EncodingError` or {@link ValueError}
  */
@@ -156,21 +163,21 @@ function checkSize(bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * SHA-256 of a record's key under its schema, 32 bytes: what banks call the record by.
+ * Returns the SHA-256 digest of a record's key under its schema, 32 bytes. Banks identify records by it.
  *
- * Keys are guessable (account numbers), so whoever sees a key digest can test guesses against it; it is shown only where
- * the protocol would show the key.
+ * Keys such as account numbers are guessable, so anyone who sees a key digest can test guesses against it.
+ * The protocol shows the digest only where it would show the key.
  *
- * @param values the whole record, in the schema's order
- * @throws {@link ValueError} when a key field's value is not its field's
+ * @param values the whole record, in schema order
+ * @throws {@link ValueError} if a key field has an invalid value
  */
 export function keyDigest(schema: Schema, values: readonly Value[]): Uint8Array {
   return hash('key', schema.digest, writeKey(schema, values));
 }
 
 /**
- * The canonical bytes of a record's key, which stand where the next key is written.
- * @throws as {@link keyDigest} does
+ * Returns the canonical bytes of a record's key, as a view of a shared buffer that the next call overwrites.
+ * @throws the errors of {@link keyDigest}
  */
 export function writeKey(schema: Schema, values: readonly Value[]): Uint8Array {
   const cells = codecsOf(schema);
@@ -183,14 +190,18 @@ export function writeKey(schema: Schema, values: readonly Value[]): Uint8Array {
   return writer.view();
 }
 
-/** SHA-256 of a record's canonical bytes under its schema, 32 bytes. Guessable records are testable against it. */
+/**
+ * Returns the SHA-256 digest of a record's canonical bytes under its schema, 32 bytes. Guesses of the record
+ * can be tested against it.
+ */
 export function recordDigest(schema: Schema, bytes: Uint8Array): Uint8Array {
   return hash('record', schema.digest, bytes);
 }
 
 /**
- * A record's key as people read it: its text, or those of several fields with ` / ` between them and `\\` before every `/` and
- * `\\` of their own, so that keys that differ are written differently. Never hashed.
+ * Formats a record's key for display. The parts of a composite key are joined with ` / `, and any slash or
+ * backslash in them is escaped with a backslash, so that different keys give different texts. The text is
+ * never hashed.
  */
 export function formatKey(schema: Schema, values: readonly Value[]): string {
   const parts = schema.keyIndexes.map((i) => formatValue(schema.fields[i]!, values[i] ?? null));

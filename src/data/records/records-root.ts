@@ -3,21 +3,23 @@ import { MAX_WRITTEN } from '../../crypto/hashes/sha256.js';
 import { layerAbove, leafHash, leafHashes } from '../../crypto/merkle/merkle-layers.js';
 import { DIGEST, type Entry, type RecordStorage } from './record-store.js';
 
-/** Digests by row; those of a row never change. */
+/** Read access to digests by row. The digests of a row never change. */
 type Digests = Pick<RecordStorage, 'digestsAround'>;
 
-/** Buckets of a new tree that are hashed together: their digests are on few pages. */
+/**
+ * The number of buckets that are hashed together when a tree is built, so that their digests span few pages.
+ */
 const BUCKETS_PER_BATCH = 256;
-/** Most records of a bucket on average. */
+/** The maximum average number of records in a bucket. */
 const BUCKET_SIZE = 8;
 
-/** The fewest bits for which {@link BUCKET_SIZE} holds. */
+/** Returns the fewest bucket bits that keep the average bucket within {@link BUCKET_SIZE}. */
 const bitsFor = (records: number): number =>
   32 - Math.clz32(Math.max(1, Math.ceil(records / BUCKET_SIZE)) - 1);
 
-/** The tree over some rows of a store, which can be moved to others. */
+/** A Merkle tree over some rows of a store, which can be updated incrementally to another set of rows. */
 class BucketTree {
-  /** Node 1 is the root, 2i and 2i + 1 are the children of i. */
+  /** The node hashes. Node 1 is the root, and nodes 2i and 2i + 1 are the children of node i. */
   readonly #nodes: Uint8Array;
   #rows: Uint32Array | null = null;
 
@@ -51,7 +53,9 @@ class BucketTree {
     for (let i = 0; i < places.length; i++) copyDigest(hashes, i, this.#nodes, DIGEST * places[i]!);
   }
 
-  /** The bucket of the record at a place; beyond the last record, one beyond the last bucket. */
+  /**
+   * Returns the bucket of the record at a position. Past the last record, it returns the number of buckets.
+   */
   #bucketAt(rows: Uint32Array, place: number): number {
     if (place >= rows.length) return 1 << this.bits;
     const { first, keyDigests: keys } = this.store.digestsAround(rows[place]!);
@@ -101,7 +105,7 @@ class BucketTree {
     const write = (i: number, memory: Uint8Array, at: number): number => {
       let end = at;
       for (let place = bounds[2 * i]!; place < bounds[2 * i + 1]!; place++) {
-        // Nothing is hashed by this: the bounds were found by the same digests.
+        // This call cannot start another hash, because finding the bounds already computed these digests.
         const { first, digests } = this.store.digestsAround(rows[place]!);
         end = copyDigest(digests, rows[place]! - first, memory, end);
       }
@@ -111,7 +115,7 @@ class BucketTree {
     const leaves = leafHashes(count, (i, memory, at) =>
       length(i) < MAX_WRITTEN ? write(i, memory, at) : at,
     );
-    // Who chooses keys can crowd a bucket beyond what is hashed in place.
+    // An attacker who chooses keys can make a bucket too large to be hashed in place.
     for (let i = 0; i < count; i++) {
       if (length(i) < MAX_WRITTEN) continue;
       const crowded = new Uint8Array(length(i));
@@ -122,29 +126,34 @@ class BucketTree {
   }
 }
 
-/** Buckets to be hashed, ascending, and for each the places at which its records begin and end. */
+/** The buckets to rehash, in ascending order, with the start and end position of each one's records. */
 interface StaleBuckets {
   readonly buckets: number[];
   readonly bounds: number[];
 }
 
-/** Copies digest `i` of `digests` into `memory`, and returns where it ends. */
+/** Copies the `i`-th digest of `digests` into `memory` at offset `to`, and returns the end offset. */
 export function copyDigest(digests: Uint8Array, i: number, memory: Uint8Array, to: number): number {
   for (let k = 0, from = DIGEST * i; k < DIGEST; k++) memory[to + k] = digests[from + k]!;
   return to + DIGEST;
 }
 
-/** Of each store the trees of the last two depths: a book and its common records may lie on either side of a power of two. */
+/**
+ * The trees of the two most recent depths for each store. A dataset and its common records may need different
+ * depths.
+ */
 const trees = new WeakMap<Digests, readonly BucketTree[]>();
 
 /**
- * The root of a set of N records, 32 bytes: that of RFC 6962 over 2^b leaves, b the least with N ≤ 8·2^b. Leaf i is the record
- * digests, in key-digest order, of those whose key digests begin with the b bits of i. A function of the set alone.
+ * Returns the Merkle root of a set of N records, 32 bytes, which depends only on the set. It is the RFC 6962
+ * root of 2^b leaves, where b is the smallest number with N ≤ 8·2^b. Leaf i consists of the record digests,
+ * in key-digest order, of the records whose key digest starts with the b bits of i.
  *
- * A record's leaf does not depend on its place, so of a store that was asked before only the buckets are hashed in which
- * something was changed, added or removed, unless b has changed. Not hiding: it confirms a guess, and is shown only under a salt.
+ * A record's leaf does not depend on its position, so a later call for the same store rehashes only the
+ * buckets that changed, unless b has changed. The root is not hiding: it confirms guesses, so it is shown
+ * only with a salt.
  *
- * @param rows in key-digest order; kept, and not to be changed
+ * @param rows the rows in key-digest order; the array is retained and must not be modified
  */
 export function recordsRoot(store: Digests, rows: Uint32Array): Uint8Array {
   const bits = bitsFor(rows.length);
@@ -154,7 +163,7 @@ export function recordsRoot(store: Digests, rows: Uint32Array): Uint8Array {
   return tree.rootOf(rows);
 }
 
-/** {@link recordsRoot} of records in key-digest order that are in no one store. */
+/** Returns the {@link recordsRoot} of entries, in key-digest order, that are not in a single store. */
 export function entriesRoot(entries: readonly Pick<Entry, 'keyDigest' | 'digest'>[]): Uint8Array {
   const keyDigests = joinBytes(entries.map(({ keyDigest }) => keyDigest));
   const digests = joinBytes(entries.map(({ digest }) => digest));

@@ -7,31 +7,40 @@ import type { Schema } from '../schema/schema.js';
 import type { Dataset } from './dataset.js';
 import { forEachNumber } from './number-columns.js';
 
-/** Why numbers are no statistics of a commitment. The numbers themselves may be secret and are never named. */
+/**
+ * The reason why statistics could not be converted to or from scalars. The numbers may be secret, so errors
+ * never include them.
+ */
 export type StatisticsError =
-  /** The number at `index` is too large for a scalar of either sign. */
+  /** The number at `index` exceeds half of the group order in magnitude. */
   | { readonly code: 'STATISTICS_OUT_OF_RANGE'; readonly index: number }
-  /** The number at `index` is not from 0 below the order. */
+  /** The scalar at `index` is negative or not below the group order. */
   | { readonly code: 'STATISTICS_NOT_SCALAR'; readonly index: number };
 
-/** A value this large or larger is left out of the statistics: its square could wrap a sum in a 251-bit field. */
+/**
+ * Values of at least this magnitude are excluded from statistics, because their squares could overflow a sum
+ * in a 251-bit field.
+ */
 const BOUND = 1n << 96n;
-/** The largest magnitude that has a scalar of its own: half of the group order, which is odd. */
+/** The largest magnitude that maps to a unique scalar: half of the group order, which is odd. */
 const HALF = (ORDER - 1n) / 2n;
-/** Most banks whose statistics are opened together; up to so many, sums of honest banks cannot wrap. */
+/**
+ * The maximum number of banks whose statistics are opened together. Up to this number, the sums of honest
+ * banks cannot overflow.
+ */
 const MAX_STATISTICS_BANKS = 1024;
-/** Numbers of each column: count, sum, sum of squares. */
+/** The number of statistics for each column: count, sum and sum of squares. */
 export const FIGURES = 3;
 
-/** The fields that have statistics: integers and decimals that are not part of the key, in the schema's order. */
+/** Returns the fields that have statistics: the integers and decimals outside the key, in schema order. */
 export const statisticsFields = ({ fields, key }: Schema): Field[] =>
   fields.filter(({ type, name }) => (type === 'integer' || type === 'decimal') && !key.includes(name));
 
 /**
- * Count, sum and sum of squares of every numeric column (integer or decimal, in units of the last digit) that is not
- * part of the key: three numbers for each, in the order of {@link statisticsFields}. Sums are signed. Absent values, and
- * those of 2^96 or more in magnitude, are not counted; with fewer than 2^32 records a count is below 2^32, a sum below
- * 2^128 in magnitude, a sum of squares below 2^224.
+ * Returns the count, sum and sum of squares of every field in {@link statisticsFields}, in that order.
+ * Decimals count in units of their last digit, and sums are signed. Null values and values of at least 2^96
+ * in magnitude are skipped. With fewer than 2^32 records, a sum is therefore below 2^128 in magnitude and a
+ * sum of squares is below 2^224.
  */
 export function columnStatistics(dataset: Dataset): bigint[] {
   const { schema } = dataset;
@@ -48,13 +57,15 @@ export function columnStatistics(dataset: Dataset): bigint[] {
 }
 
 /**
- * Signed numbers as scalars of the group they are committed in: x as x, a negative x as ORDER + x.
+ * Maps signed numbers to scalars of the commitment group. A negative x becomes ORDER + x.
  *
- * Adding scalars modulo the order then adds the numbers, as long as the true sum is within half of the order: of at most
- * 1024 banks with fewer than 2^32 records each, whose values are below 2^96 in magnitude, no sum reaches 2^234, and half
- * of the order is above 2^249. A liar may commit to any scalars; then a total may be any number within that half.
+ * Adding the scalars then adds the numbers, as long as the true sum is within half of the order. For at most
+ * 1024 banks with fewer than 2^32 records each and values below 2^96 in magnitude, no sum reaches 2^234,
+ * while half of the order exceeds 2^249. A Byzantine bank may commit to any scalars, and can thereby make a
+ * total any number in that range.
  *
- * @throws {@link StatisticsError} `STATISTICS_OUT_OF_RANGE` beyond half of the order: two numbers would be one scalar.
+ * @throws {@link StatisticsError} `STATISTICS_OUT_OF_RANGE` beyond half of the order, where two numbers would
+ * share a scalar
  */
 export function statisticsToScalars(statistics: readonly bigint[]): bigint[] {
   return statistics.map((x, index) => {
@@ -68,9 +79,9 @@ export function statisticsToScalars(statistics: readonly bigint[]): bigint[] {
 }
 
 /**
- * The signed numbers of scalars, the inverse of {@link statisticsToScalars}: a scalar above half of the order stands for
- * a negative number.
- * @throws {@link StatisticsError} `STATISTICS_NOT_SCALAR` for one that is negative or not below the order.
+ * Maps scalars back to signed numbers, as the inverse of {@link statisticsToScalars}. A scalar above half of
+ * the order is a negative number.
+ * @throws {@link StatisticsError} `STATISTICS_NOT_SCALAR` for a value that is negative or not below the order
  */
 export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
   return scalars.map((scalar, index) => {
@@ -84,15 +95,18 @@ export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
 }
 
 /**
- * Column statistics that were opened to every executor, the same for all of them. They are what the banks committed to
- * before they saw one another's data; that a bank's commitment is true to its records is not guaranteed.
+ * Column statistics that were opened to all banks. Each bank committed to its statistics before it saw any
+ * other bank's data. It is not guaranteed that a bank's statistics match its records.
  */
 export interface OpenedStatistics {
-  /** Names of the banks whose statistics are in, at most 1024. */
+  /** Names of the banks whose statistics are included, at most 1024. */
   readonly banks: readonly string[];
-  /** Sums over these banks, numbers in the order of {@link columnStatistics}; signed, below 2^511 in magnitude. */
+  /**
+   * The sums over these banks, in the order of {@link columnStatistics}. They are signed and below 2^511 in
+   * magnitude.
+   */
   readonly totals: readonly bigint[];
-  /** Each bank's own, in the order of `banks`; null where only the totals were opened. */
+  /** The statistics of each bank, in the order of `banks`, or null if only the totals were opened. */
   readonly each: readonly (readonly bigint[])[] | null;
 }
 
@@ -107,12 +121,13 @@ const openedCodec: Codec<OpenedStatistics | null> = nullable(
 );
 
 /**
- * Canonical bytes of opened statistics, or of there being none; committed to under the result root, never decoded.
+ * Returns the canonical bytes of opened statistics, or of their absence. They are hashed into the result root
+ * and never decoded.
  *
- * The integers may be as long as any value of a record: the plain sum of 1024 liars' scalars fits, so that no liar makes
- * this throw.
+ * The integers may be as long as any record value. The sum of 1024 arbitrary scalars fits, so Byzantine banks
+ * cannot make this throw.
  *
- * @throws `EncodingError` beyond the bounds stated at {@link OpenedStatistics}, which callers keep
+ * @throws `EncodingError` beyond the bounds stated in {@link OpenedStatistics}, which callers must respect
  */
 export const encodeStatistics = (statistics: OpenedStatistics | null): Uint8Array =>
   encode(openedCodec, statistics);

@@ -2,18 +2,18 @@ import { listedNames } from './bank-names.js';
 import { canonicalClaims, decided, type Resolver, unresolved } from './claims.js';
 
 /**
- * The value of the first of these banks that claims one.
+ * Returns a rule that takes the value of the first listed bank that claims one. Its `rule` names that bank,
+ * and its margin is 0 because it counts no votes.
  *
- * This is declared trust: nothing holds against a lie of that bank, however many banks contradict it. A bank that does
- * not take part, or lacks the record, passes the word to the next; a bank that holds the record without the field says
- * null, and is believed. `rule` names the bank that was believed.
+ * The listed banks are trusted: a false value from one of them wins, however many banks contradict it. A bank
+ * that does not take part, or lacks the record, defers to the next one. A bank that holds the record with an
+ * empty field claims null.
  *
- * A listed bank whose version is withheld holds the word, and nobody knows what it says: the field is unresolved unless a
- * bank before it in the list claims a value. Were the word passed on, whoever keeps a version back would choose which
- * bank is believed. So a bank that is trusted can leave the field open; it could as well have decided it.
+ * If a listed bank's version is withheld, the field is unresolved unless an earlier bank claims a value.
+ * Deferring to the next bank would let whoever delays a version choose which bank is believed. A trusted bank
+ * can thus leave the field unresolved, but it could equally have decided it.
  *
- * @param banks names, most trusted first
- * @returns a rule with margin 0: it counts no voices
+ * @param banks the names of the banks, most trusted first
  */
 export function authority(banks: readonly string[]): Resolver {
   return (given, context) => {

@@ -1,10 +1,10 @@
 /**
- * A bank's name among others: one that would read as several, or as more than a name, stands in quotes, as in JSON; so lists
- * that differ are written differently.
+ * Formats a bank's name for a list. A name that could be misread, for example as several names, is quoted as
+ * in JSON, so that different lists give different texts.
  */
 export function quotedName(name: string): string {
   return /[,;:|"]|^\s|\s$|^$/.test(name) ? JSON.stringify(name) : name;
 }
 
-/** Names of banks in a sentence. */
+/** Formats bank names as a comma-separated list. */
 export const listedNames = (names: readonly string[]): string => names.map(quotedName).join(', ');

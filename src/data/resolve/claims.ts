@@ -1,76 +1,82 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Value } from '../schema/value.js';
 
-/** One value of a field, and the banks that say so. */
+/** One value of a field, and the banks that claim it. */
 export interface FieldClaim {
-  /** The value that they claim; null for none. */
+  /** The claimed value, or null for an empty field. */
   readonly value: Value;
-  /** Places of the banks among the inputs. */
+  /** The input indexes of the banks. */
   readonly banks: readonly number[];
 }
 
-/** What a rule may know besides the claims. */
+/** The information that a rule may use besides the claims. */
 export interface ResolveContext {
-  /** f: of the banks that hold the record, at most so many lie. */
+  /** The fault tolerance f: at most this many holders of the record are Byzantine. */
   readonly faults: number;
   /**
-   * How many more banks hold the record, in versions that were not opened: their voices exist, and support nothing that
-   * is known. Liars can withhold what they alone hold; the network may have kept back versions of honest banks.
+   * The number of further banks that hold the record in versions that were not opened. They have votes, but
+   * support no known value. Byzantine banks can withhold versions that only they hold, and the network may
+   * have delayed those of honest banks.
    */
   readonly withheld: number;
-  /** How far two numbers may lie apart and still support each other, in the unit of the values; null for not at all. */
+  /**
+   * The largest difference at which two numbers still support each other, in the unit of the values. Null
+   * requires equality.
+   */
   readonly tolerance: bigint | null;
-  /** Names of the inputs, by place. */
+  /** The names of the inputs, by index. */
   readonly bankIds: readonly string[];
-  /** When each bank dates its claim, null when it does not. Only `latest` reads it. */
+  /** Returns the date that a bank gives its record, or null if it gives none. Only `latest` uses this. */
   readonly instants?: (bank: number) => bigint | null;
-  /** Whether a bank is one of the withheld; nobody is when it is left out. Only `authority` reads it. */
+  /** Returns whether a bank's version is withheld. None is if this is omitted. Only `authority` uses this. */
   readonly withholds?: (bank: number) => boolean;
   /**
-   * Places of the inputs that lack the key, ascending: for rules of the host. Where absence is a vote they were outvoted,
-   * where it is none they say nothing; in neither case do they claim anything of a field.
+   * The ascending indexes of the inputs that lack the key, for use by host functions. They make no claim
+   * about any field: they were outvoted if absence is a vote, and abstain otherwise.
    */
   readonly lacking?: readonly number[];
 }
 
-/** What a rule makes of the claims of one field. */
+/** The result of applying a rule to the claims about one field. */
 export type Resolution =
-  /** One value, and who is for it. */
+  /** The field is decided. */
   | {
       readonly state: 'decided';
       readonly value: Value;
       /** The rule that decided. */
       readonly rule: string;
-      /** Banks whose value is the decided one or within tolerance of it, ascending. */
+      /**
+       * The ascending indexes of the banks whose value equals the decided one or is within tolerance of it.
+       */
       readonly supporters: readonly number[];
-      /** All other banks that claimed anything, ascending. */
+      /** The ascending indexes of all other banks that made a claim. */
       readonly dissenters: readonly number[];
-      /** Voices beyond those the rule needs. */
+      /** The number of votes beyond those that the rule requires. */
       readonly margin: number;
     }
-  /** The field stays open. */
+  /** The field remains unresolved. */
   | {
       readonly state: 'unresolved';
-      /** Why the rule does not decide, as a person reads it. */
+      /** A human-readable reason why the rule did not decide. */
       readonly reason: string;
     };
 
 /**
- * A rule that resolves one field of a disputed record. It must be deterministic and must not depend on the order of the
- * claims: every executor has to come to the same result.
+ * A rule that resolves one field of a disputed record. It must be deterministic and independent of the order
+ * of the claims, because every bank must compute the same result.
  */
 export type Resolver = (claims: readonly FieldClaim[], context: ResolveContext) => Resolution;
 
-/** What {@link canonicalClaims} throws. */
+/** The error that {@link canonicalClaims} throws if a bank claims two values. */
 export type ClaimError = { readonly code: 'CLAIM_BANK_TWICE'; readonly bank: number };
 
-/** Kinds of values in the order they sort in. */
+/** Returns the sort rank of a value's type. */
 const rank = (value: Value): number =>
   value === null ? 0 : ['boolean', 'bigint', 'string'].indexOf(typeof value) + 1;
 
 /**
- * A total order of values: null, false, true, numbers, then text by UTF-16 code units. Not by locale, which differs from
- * machine to machine.
+ * Compares values in a total order: null, false, true, numbers, then strings by UTF-16 code units. It ignores
+ * the locale, which differs between machines.
  */
 export function compareValues(a: Value, b: Value): number {
   if (rank(a) !== rank(b)) return rank(a) - rank(b);
@@ -78,9 +84,9 @@ export function compareValues(a: Value, b: Value): number {
 }
 
 /**
- * The claims with equal values merged, in the order of {@link compareValues}, their banks ascending, claims of nobody
- * left out.
- * @throws `CLAIM_BANK_TWICE` when a bank claims two values: it would have two voices.
+ * Returns the claims in canonical form: equal values merged, sorted by {@link compareValues}, with ascending
+ * banks and without empty claims.
+ * @throws `CLAIM_BANK_TWICE` if a bank claims two values, which would give it two votes
  */
 export function canonicalClaims(claims: readonly FieldClaim[]): FieldClaim[] {
   const values = new Map<Value, Set<number>>();
@@ -100,17 +106,19 @@ export function canonicalClaims(claims: readonly FieldClaim[]): FieldClaim[] {
     .sort((a, b) => compareValues(a.value, b.value));
 }
 
-/** h: how many banks claim anything. */
+/** Returns the number of banks that make a claim. */
 export const countClaimants = (claims: readonly FieldClaim[]): number =>
   claims.reduce((sum, { banks }) => sum + banks.length, 0);
 
-/** Whether two values support each other: they are equal, or numbers at most `tolerance` apart. */
+/**
+ * Returns whether two values support each other: they are equal, or are numbers at most `tolerance` apart.
+ */
 export function agree(a: Value, b: Value, tolerance: bigint | null): boolean {
   if (tolerance === null || typeof a !== 'bigint' || typeof b !== 'bigint') return a === b;
   return a - b <= tolerance && b - a <= tolerance;
 }
 
-/** The banks whose value supports `value`, ascending. */
+/** Returns the ascending indexes of the banks whose claim supports `value`. */
 export const supportersOf = (
   value: Value,
   claims: readonly FieldClaim[],
@@ -121,7 +129,7 @@ export const supportersOf = (
     .flatMap(({ banks }) => banks)
     .sort((a, b) => a - b);
 
-/** A decision for `value`, with those who support it and those who do not. */
+/** Returns a decision for `value`, with its supporters and dissenters. */
 export function decided(
   rule: string,
   value: Value,
@@ -137,5 +145,5 @@ export function decided(
   return { state: 'decided', value, rule, supporters, dissenters, margin };
 }
 
-/** No decision, and why. */
+/** Returns an unresolved result with the given reason. */
 export const unresolved = (reason: string): Resolution => ({ state: 'unresolved', reason });

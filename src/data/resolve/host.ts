@@ -7,18 +7,19 @@ import {
 } from './claims.js';
 
 /**
- * Rules of the host, by the name a schema calls them by. Each must be deterministic, and the same at every bank: no
- * clock, no chance, no float, no order but that of its arguments. Where it is not, executors come to different results,
- * and if too few of them agree the epoch has no seal. It must also end: nothing stops one that does not.
+ * Custom rules of the host application, by the name that the schema uses for them. Each must be deterministic
+ * and the same at every bank: no clock, randomness or floating point, and no ordering other than that of its
+ * arguments. Otherwise banks compute different results, and the epoch gets no seal if too few agree. Each
+ * must also terminate, because nothing interrupts it.
  */
 export type HostFunctions = ReadonlyMap<string, Resolver>;
 
-/** UTF-16 units of a foreign error's message that a reason shows. */
+/** The maximum length, in UTF-16 units, of a host error's message within a reason. */
 const MAX_MESSAGE = 200;
 
 /**
- * Runs code of the host. Whatever it throws, `failed` makes an answer of, from a text that a person reads: an error of
- * the host must not stop the epoch.
+ * Runs host code. If it throws, returns the result of `failed` with a human-readable reason, because an error
+ * in the host must not stop the epoch.
  */
 export function guarded<T>(name: string, run: () => T, failed: (reason: string) => T): T {
   try {
@@ -38,8 +39,8 @@ function messageOf(error: unknown): string {
 }
 
 /**
- * Resolves by a rule of the host. It gets copies, so that it cannot change what later fields are resolved from; if it
- * throws, or what it returns is no resolution over these inputs, the field is unresolved.
+ * Resolves a field with a host function. The function receives copies, so that it cannot affect later fields.
+ * The field is unresolved if the function throws or returns an invalid resolution.
  */
 export function resolveByHost(
   name: string,
@@ -64,7 +65,7 @@ export function resolveByHost(
   );
 }
 
-/** A copy of a resolution whose parts are of the types they should be, else null. Getters may throw. */
+/** Returns a copy of a well-formed resolution, or null. Getters of `answer` may throw. */
 function readResolution(answer: unknown, inputs: number): Resolution | null {
   if (typeof answer !== 'object' || answer === null) return null;
   const { state, reason, value, rule, supporters, dissenters, margin } = answer as Record<string, unknown>;

@@ -4,36 +4,37 @@ import { canonicalClaims, decided, type Resolver, supportersOf, unresolved } fro
 interface Dated {
   readonly value: Value;
   readonly instant: bigint;
-  /** Supporters that date their claim. */
+  /** The number of supporters that date their claim. */
   readonly support: number;
-  /** Banks that claim exactly this value. */
+  /** The number of banks that claim exactly this value. */
   readonly exact: number;
 }
 
-/** Newest first, then most supporters, then most exact claimants. */
+/** Sorts the newest first, then by most supporters, then by most exact claimants. */
 const byNewest = (a: Dated, b: Dated): number =>
   a.instant !== b.instant ? (a.instant > b.instant ? -1 : 1) : b.support - a.support || b.exact - a.exact;
 
 /**
- * The newest value that at least f + 1 banks vouch for: they claim it (or a number within tolerance) and date it.
+ * Decides for the newest value that at least f + 1 banks vouch for, by claiming it (or a number within
+ * tolerance) with a date.
  *
- * A value is as new as the (f + 1)-th newest date among its supporters. One of the f + 1 is honest, so with at most f
- * liars:
- * - at least one honest bank supports the decided value, and dates it at least as new as it is taken to be: liars cannot
- *   date a value of their own newest, nor an old one of others newer than some honest supporter does;
- * - a value that f + 1 honest banks date t or newer is taken to be at least as new as t: liars cannot make it older.
+ * The date of a value is the (f + 1)-th newest date among its supporters. One of those f + 1 is honest, so
+ * with at most f Byzantine banks:
+ * - an honest bank supports the decided value with at least that date, so Byzantine banks can neither push
+ * their own value nor make an old one look newer;
+ * - a value that f + 1 honest banks date t or later has a date of at least t, so Byzantine banks cannot make
+ * it look older.
  *
- * A newer value that f banks or fewer vouch for loses to an older one, or leaves the field unresolved: the price of not
- * trusting one bank's clock. Two values equally new: more supporters, then more exact claimants; still equal, unresolved.
- * Claims without a date vouch for nothing. Null is a value like others.
+ * A newer value with at most f supporters loses to an older one, or leaves the field unresolved. That is the
+ * price of not trusting any single bank's clock. Ties go to more supporters, then to more exact claimants; a
+ * remaining tie is unresolved. Undated claims count for nothing, and null is an ordinary value.
  *
- * A withheld version vouches for nothing. A version that an honest bank holds stays closed only when the network fails
- * it, so with up to f withheld holders all may be liars, who could as well have claimed anything: the field is decided,
- * or they could block it. The first guarantee then holds as it stands, the second for honest banks whose versions are
- * open. More than f withheld holders include an honest one, whose value may be the newest: the field stays unresolved,
- * or whoever delays messages could choose an older value.
+ * Withheld versions count for nothing either. Up to f withheld holders may all be Byzantine, so the field is
+ * still decided, or they could block it. The second guarantee then covers only the honest banks whose
+ * versions are opened. More than f withheld holders include an honest one, whose value may be the newest. The
+ * field is then unresolved, or whoever delays messages could select an older value.
  *
- * Margin: dated supporters beyond f + 1.
+ * The margin is the number of dated supporters beyond f + 1.
  */
 export const latest: Resolver = (given, context) => {
   const claims = canonicalClaims(given);

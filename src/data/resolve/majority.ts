@@ -8,31 +8,32 @@ import {
   unresolved,
 } from './claims.js';
 
-/** The voices a majority of `holders` needs: more than half of them, and more than `faults`. */
+/** Returns the number of votes that a majority needs: more than half of `holders`, and more than `faults`. */
 export const majorityBound = (holders: number, faults: number): number =>
   Math.max(Math.floor(holders / 2), faults) + 1;
 
 /**
- * The value that more than half of the h holders support, and more than f. The holders are the banks that claim anything
- * and those whose version is withheld.
+ * Decides for the value that more than half of the h holders, and more than f, support. The holders are the
+ * banks that make a claim and those whose version is withheld.
  *
- * What holds with at most f liars among the holders:
- * - at least one honest bank supports the decided value, since its supporters outnumber the liars;
- * - when honest banks that are more than half of all holders, and more than f, agree on a value and their versions are
- *   open, it is decided, or with a tolerance one within it: any two majorities share a bank. With h ≥ 2f + 1 that is so
- *   whenever all honest banks agree;
- * - when the honest banks are split, the liars may tip the balance between values that honest banks support.
+ * With at most f Byzantine holders:
+ * - at least one honest bank supports the decided value;
+ * - if more than half of all holders, and more than f, are honest, agree on a value and have their versions
+ * opened, then that value (or one within tolerance) is decided, because any two majorities share a bank. With
+ * h ≥ 2f + 1, this holds whenever all honest banks agree;
+ * - if the honest banks are split, Byzantine banks may tip the balance between values that honest banks
+ * support.
  *
- * A withheld version supports nothing, and raises the bound: were it left out of h, whoever keeps versions back could
- * turn a minority into a majority of what is open. So the decided value has more than half of all holders whatever the
- * withheld ones have; and a liar that withholds does no more than one that claims a value of its own.
+ * A withheld version supports nothing but still counts towards h. Otherwise whoever withholds versions could
+ * turn a minority into a majority of the opened ones. Withholding therefore achieves no more than claiming a
+ * unique value.
  *
- * With a tolerance t a bank supports every number within t of its own, and the candidates are the claimed numbers: so
- * the decided number is within t of an honest bank's, though the bank that claimed it may be a liar. Among several
- * candidates with a majority the one with most supporters wins, then the one most banks claim exactly, then the smallest.
- * Null (an absent optional field) is a value like others, at no distance from a number.
+ * With a tolerance t, a bank supports every claimed number within t of its own. The decided number is thus
+ * within t of an honest bank's, although a Byzantine bank may have claimed it. If several candidates have a
+ * majority, the one with the most supporters wins, then the one that most banks claim exactly, then the
+ * smallest. Null (an empty optional field) is an ordinary value, and is not within tolerance of any number.
  *
- * Margin: supporters beyond the bound.
+ * The margin is the number of supporters beyond the bound.
  */
 export const majority: Resolver = (given, context) => {
   const claims = canonicalClaims(given);
@@ -45,7 +46,10 @@ export const majority: Resolver = (given, context) => {
   return decided('majority', best.claim.value, best.support - bound, claims, context);
 };
 
-/** The claim with most support, then most exact claimants, then the smallest value. Claims are canonical. */
+/**
+ * Returns the claim with the most support, then the most exact claimants, then the smallest value. The claims
+ * must be canonical.
+ */
 function bestSupported(
   claims: readonly FieldClaim[],
   tolerance: bigint | null,

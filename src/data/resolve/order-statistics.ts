@@ -10,15 +10,15 @@ import {
 import { majority } from './majority.js';
 
 /**
- * A rule over the sorted numbers that are claimed, one for each bank.
+ * Builds a rule that picks a value from the sorted numbers, one from each claiming bank.
  *
- * Null first: when most claimants say null by the rule of `majority`, null is decided (and `rule` says `majority`); else
- * nulls are put aside and count as no number. So null is decided only if an honest bank says null, a number only if
- * there are at least 2f + 1 numbers: liars who say null may leave the field open, but 2f + 1 honest numbers decide it.
+ * If `majority` decides for null, that is the result. Otherwise nulls are ignored. Null is therefore decided
+ * only if an honest bank claims it, and a number only if there are at least 2f + 1 numbers. Byzantine banks
+ * that claim null may leave the field unresolved, but 2f + 1 honest numbers always decide it.
  *
- * A withheld version is no number, and for null a voice against, as `majority` has it. The numbers that are open are at
- * least 2f + 1 with at most f liars' among them, whatever is withheld, and that is all the argument at {@link median}
- * needs: versions kept back narrow the range of the honest numbers, and cannot leave it.
+ * A withheld version contributes no number, and counts against null as in `majority`. The opened numbers are
+ * still at least 2f + 1 with at most f Byzantine ones, which is all that the argument at {@link median}
+ * needs. Withholding can narrow the honest range, but cannot move the result outside it.
  */
 function orderRule(rule: string, pick: (sorted: readonly bigint[], faults: number) => bigint): Resolver {
   return (given, context): Resolution => {
@@ -40,30 +40,31 @@ function orderRule(rule: string, pick: (sorted: readonly bigint[], faults: numbe
   };
 }
 
-/** 2f + 1: fewer numbers and the liars could be half of them. */
+/** Returns 2f + 1. With fewer numbers, half of them could be Byzantine. */
 const minNumbers = ({ faults }: ResolveContext): number => 2 * faults + 1;
 
 /**
- * The median of the claimed numbers; of an even number of them the lower of the middle two, so that it is a claimed one.
+ * Decides for the median of the claimed numbers. With an even count it takes the lower middle number, so the
+ * result is always a claimed one.
  *
- * It lies between the smallest and the largest honest number, whatever f liars claim: sorted from 0 it has place
- * ⌊(h − 1)/2⌋, which with h ≥ 2f + 1 has at least f numbers below it and at least f above. If it were below every honest
- * number, it and the f below would all be liars', one too many; and likewise above. Liars can move it within that range,
- * by claiming or by withholding a number.
+ * The median lies between the smallest and the largest honest number. Among h ≥ 2f + 1 sorted numbers it has
+ * index ⌊(h − 1)/2⌋, with at least f numbers on each side. If it were below every honest number, it and the f
+ * numbers below it would be f + 1 Byzantine ones; the same holds above. Byzantine banks can move it within
+ * the honest range, by claiming or withholding a number.
  *
- * Null: see {@link trimmedMean}. Margin: numbers beyond 2f + 1.
+ * Null claims are handled as in {@link trimmedMean}. The margin is the count of numbers beyond 2f + 1.
  */
 export const median: Resolver = orderRule('median', (sorted) => sorted[(sorted.length - 1) >> 1]!);
 
 /**
- * The mean of the claimed numbers without the f smallest and the f largest, rounded half to even to a whole unit.
+ * Decides for the mean of the claimed numbers without the f smallest and the f largest, rounded half to even.
  *
- * It lies between the smallest and the largest honest number: each of the h − 2f ≥ 1 numbers kept has f below and f above
- * it and so lies there, by the argument at {@link median}; a mean does not leave the range of its terms, and rounding
- * does not pass a whole number. Liars can move it within that range.
+ * The result lies between the smallest and the largest honest number. Each of the remaining numbers does, by
+ * the argument at {@link median}, and neither averaging nor rounding to an integer leaves their range.
+ * Byzantine banks can move the result within that range.
  *
- * Null claims: when most claimants say null, by the rule of `majority`, null is decided and `rule` says so; else they
- * are put aside. Margin: numbers beyond 2f + 1.
+ * If the `majority` rule decides for null, that is the result, and `rule` says `majority`. Otherwise null
+ * claims are ignored. The margin is the count of numbers beyond 2f + 1.
  */
 export const trimmedMean: Resolver = orderRule('trimmed-mean', (sorted, faults) => {
   const kept = sorted.slice(faults, sorted.length - faults);
@@ -73,7 +74,7 @@ export const trimmedMean: Resolver = orderRule('trimmed-mean', (sorted, faults) 
   );
 });
 
-/** The whole number nearest to dividend / divisor, the even one of two. The divisor is positive. */
+/** Divides and rounds half to even. The divisor must be positive. */
 export function divideHalfEven(dividend: bigint, divisor: bigint): bigint {
   const remainder = ((dividend % divisor) + divisor) % divisor;
   const floor = (dividend - remainder) / divisor;

@@ -1,3 +1,9 @@
+/**
+ * The rules that resolve one field of a disputed record from the banks' claims. Each rule has its own file,
+ * which states what it guarantees against f Byzantine banks. To add a rule, extend `ResolveRule` in
+ * `data/schema` (its type, JSON form and codec) and dispatch to it in {@link resolveField}.
+ */
+
 import type { Field } from '../schema/field.js';
 import { authority } from './authority.js';
 import { type FieldClaim, type Resolution, type ResolveContext, unresolved } from './claims.js';
@@ -10,33 +16,35 @@ export type { ClaimError, FieldClaim, Resolution, ResolveContext, Resolver } fro
 export type { HostFunctions } from './host.js';
 export { authority, latest, majority, median, trimmedMean };
 
-/** What resolving the fields of a record needs besides the claims. */
+/** The information, besides the claims, that is needed to resolve the fields of one record. */
 export interface ResolveEnvironment {
-  /** f. */
+  /** The fault tolerance f. */
   readonly faults: number;
-  /** How many holders' versions were not opened, and which they are, see {@link ResolveContext}. */
+  /** The number of holders whose versions were not opened; see {@link ResolveContext}. */
   readonly withheld: number;
-  /** Whether a bank, by place, is one of them. */
+  /** Returns whether the version of the bank at this index was not opened. */
   readonly withholds?: (bank: number) => boolean;
-  /** Places of the inputs that lack the key; none when it is left out. */
+  /** The indexes of the inputs that lack the key; none by default. */
   readonly lacking?: readonly number[];
-  /** Names of the inputs, by place. */
+  /** The names of the inputs, by index. */
   readonly bankIds: readonly string[];
-  /** For a field that dates records, when each bank dates its own; null when it does not. */
+  /**
+   * Returns a lookup of each bank's value in the given date field, which gives null for a bank that has none.
+   */
   readonly instants: (field: string) => (bank: number) => bigint | null;
-  /** Rules of the host, by the name a schema calls them by, see {@link HostFunctions}. */
+  /** The host's custom rules; see {@link HostFunctions}. */
   readonly functions?: HostFunctions;
 }
 
 /**
- * Resolves one field by its schema's rule. Field by field, so that two banks with different errors in one record do not
- * leave all of it open; the decided record may then be one that no bank holds as a whole.
+ * Resolves one field with the rule that its schema specifies. Fields are resolved separately, so that two
+ * banks with different errors in one record do not leave all of it unresolved. The decided record may
+ * therefore be one that no bank holds.
  *
- * A rule of the host that is not among `functions`, throws, or returns something that is no resolution leaves the field
- * unresolved: better a break than a guess. Whether the value it decides for is one of the field's is for the caller to
- * check.
+ * The field is unresolved if its host function is not registered, throws, or returns an invalid resolution.
+ * The caller must check that a decided value is valid for the field.
  *
- * @throws `CLAIM_BANK_TWICE` when a bank claims two values
+ * @throws `CLAIM_BANK_TWICE` if a bank claims two values
  */
 export function resolveField(
   field: Pick<Field, 'resolve' | 'tolerance'>,

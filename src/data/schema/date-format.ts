@@ -1,7 +1,7 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { daysFromCivil, parseDay } from './date.js';
 
-/** Why a date format was refused. */
+/** The reason why a date format is invalid. */
 export type DateFormatError = {
   readonly code: 'DATE_FORMAT_INVALID';
   readonly format: string;
@@ -9,15 +9,16 @@ export type DateFormatError = {
 };
 
 /**
- * Reads a whole text as a day since 1970-01-01, or null when the text has not exactly this form or names no real day.
+ * Parses a whole text into days since 1970-01-01. Returns null if the text does not match the format or is
+ * not a real date.
  *
- * @param pivot the first two-digit year that is of 1900
+ * @param pivot the first two-digit year that belongs to the 1900s
  */
 export type DateReader = (text: string, pivot: number) => bigint | null;
 
 const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
 
-/** Each token: the part of the date it reads, and how. */
+/** The format tokens, each with the part of the date that it reads and its pattern. */
 const TOKENS: Record<string, { part: 'year' | 'month' | 'day'; pattern: string }> = {
   yyyy: { part: 'year', pattern: '[0-9]{4}' },
   yy: { part: 'year', pattern: '[0-9]{2}' },
@@ -32,13 +33,13 @@ const isDigits = (token: string): boolean => token !== 'MMM';
 const isoReading = parseDay('2001-02-03');
 
 /**
- * Compiles a date format. Tokens: `d` (one or two digits), `dd`, `M`, `MM`, `MMM` (the first three letters of the
- * English month, any case), `yy`, `yyyy`; all else but letters and digits stands for itself. Each of day, month and
- * year occurs once, and a token of one or two digits does not touch another one of digits, so that a text reads in one
- * way only.
+ * Compiles a date format. The tokens are `d` (one or two digits), `dd`, `M`, `MM`, `MMM` (the first three
+ * letters of the English month, in any case), `yy` and `yyyy`. Any character other than a letter or digit
+ * matches itself. Day, month and year must each occur once. A token of variable width must not touch another
+ * numeric token, so that a text has only one reading.
  *
- * A format that reads `yyyy-MM-dd` texts as something else (`yyyy-dd-MM`) is refused: the ISO form is always accepted
- * and always written, and must mean one day.
+ * A format that would read ISO dates differently, such as `yyyy-dd-MM`, is refused, because the ISO form is
+ * always accepted and must be unambiguous.
  *
  * @throws {@link DateFormatError}
  */

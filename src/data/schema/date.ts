@@ -1,10 +1,10 @@
 import { plainDay, plainTime } from './plain-forms.js';
 
-/** Days from 1970-01-01 to 0001-01-01, the first day that is a value. */
+/** The earliest valid date, 0001-01-01, in days since 1970-01-01. */
 export const MIN_DAY = -719_162n;
-/** Days from 1970-01-01 to 9999-12-31, the last day that is a value. */
+/** The latest valid date, 9999-12-31, in days since 1970-01-01. */
 export const MAX_DAY = 2_932_896n;
-/** Milliseconds of a day; UTC as computers count it has no leap seconds. */
+/** The number of milliseconds in a day. Leap seconds are ignored, as in Unix time. */
 export const DAY_MS = 86_400_000n;
 
 const DAYS_IN_MONTH = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
@@ -12,21 +12,22 @@ const DAYS_IN_MONTH = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 const isLeap = (year: number): boolean => (year % 4 === 0 && year % 100 !== 0) || year % 400 === 0;
 
 /**
- * Days since 1970-01-01 of a civil date in the proleptic Gregorian calendar, or null when there is no such day or its
- * year is outside 1 to 9999. The `Date` class is not used: it rolls 31 February over, and knows a local zone.
+ * Converts a date in the proleptic Gregorian calendar to days since 1970-01-01. Returns null if the date does
+ * not exist or its year is outside 1 to 9999. The `Date` class is avoided because it rolls 31 February over
+ * and depends on the local time zone.
  *
- * @param month 1 to 12
+ * @param month from 1 to 12
  */
 export function daysFromCivil(year: number, month: number, day: number): bigint | null {
   const days = dayNumber(year, month, day);
   return days === null ? null : BigInt(days);
 }
 
-/** {@link daysFromCivil} as a number. */
+/** Returns {@link daysFromCivil} as a number. */
 export function dayNumber(year: number, month: number, day: number): number | null {
   if (year < 1 || year > 9999 || month < 1 || month > 12 || day < 1) return null;
   if (day > DAYS_IN_MONTH[month - 1]! + (month === 2 && isLeap(year) ? 1 : 0)) return null;
-  // Years begin in March, so that the leap day is the last of its year; eras are the calendar's period of 400 years.
+  // Years start in March here, so that the leap day comes last. An era is the calendar's 400-year cycle.
   const shifted = month > 2 ? year : year - 1;
   const era = Math.floor(shifted / 400);
   const yearOfEra = shifted - era * 400;
@@ -35,7 +36,10 @@ export function dayNumber(year: number, month: number, day: number): number | nu
   return era * 146_097 + dayOfEra - 719_468;
 }
 
-/** The civil date of a day between {@link MIN_DAY} and {@link MAX_DAY}; the inverse of {@link daysFromCivil}. */
+/**
+ * Converts a day between {@link MIN_DAY} and {@link MAX_DAY} to a calendar date, as the inverse of {@link
+ * daysFromCivil}.
+ */
 export function civilFromDays(days: bigint): { year: number; month: number; day: number } {
   const shifted = Number(days) + 719_468;
   const era = Math.floor(shifted / 146_097);
@@ -51,19 +55,21 @@ export function civilFromDays(days: bigint): { year: number; month: number; day:
 
 const pad = (value: number | bigint, width: number): string => value.toString().padStart(width, '0');
 
-/** `yyyy-MM-dd` of a day. */
+/** Formats a day as `yyyy-MM-dd`. */
 export function formatDay(days: bigint): string {
   const { year, month, day } = civilFromDays(days);
   return `${pad(year, 4)}-${pad(month, 2)}-${pad(day, 2)}`;
 }
 
-/** Days since 1970-01-01 of exactly `yyyy-MM-dd`, or null. */
+/** Parses exactly `yyyy-MM-dd` into days since 1970-01-01, or returns null. */
 export function parseDay(text: string): bigint | null {
   const parts = text.length === 10 ? plainDay(text) : null;
   return parts && daysFromCivil(...parts);
 }
 
-/** `yyyy-MM-ddTHH:mm:ssZ`, with `.SSS` before the Z unless it is zero. */
+/**
+ * Formats a timestamp as `yyyy-MM-ddTHH:mm:ssZ`, with `.SSS` before the Z unless the milliseconds are zero.
+ */
 export function formatTimestamp(milliseconds: bigint): string {
   const ofDay = ((milliseconds % DAY_MS) + DAY_MS) % DAY_MS;
   const seconds = ofDay / 1000n;
@@ -72,34 +78,35 @@ export function formatTimestamp(milliseconds: bigint): string {
   return `${formatDay((milliseconds - ofDay) / DAY_MS)}T${clock}${fraction}Z`;
 }
 
-/** An offset from UTC; a name only where it can mean one thing. */
+/** The pattern of an optional UTC offset. Only unambiguous zone names are accepted. */
 const ZONE = '(?: ?(?<zone>[Zz]|UTC|GMT|[+-][0-9]{2}(?::?[0-9]{2})?))?$';
 const TIMESTAMP = new RegExp(
   [
-    // The day, then T, a space, or the hyphen of DB2 and FIX. Days may hold all of these, as 15-OCT-17 does: the shortest counts.
+    // The date, followed by T, a space, or the hyphen of DB2 and FIX. A date such as 15-OCT-17 may contain
+    // these separators itself, so the shortest match wins.
     '^(?<day>.{5,32}?)(?:[Tt]|,? |-(?=[0-9]{2}[:.][0-9]{2}[:.]))',
     '(?<hour>[0-9]{1,2})([:.])(?<minute>[0-9]{2})(?:\\3(?<second>[0-9]{2})(?:[.,](?<fraction>[0-9]{1,9}))?)?',
     `(?: ?(?<half>[AaPp])[Mm])?${ZONE}`,
   ].join(''),
 );
-/** Without marks: 20241231083000, or 20241231T083000Z. */
+/** A timestamp without separators, such as 20241231083000 or 20241231T083000Z. */
 const COMPACT = new RegExp(
   `^(?<day>[0-9]{8})[Tt -]?(?<hour>[0-9]{2})(?<minute>[0-9]{2})(?<second>[0-9]{2})(?:[.,]?(?<fraction>[0-9]{1,9}))?${ZONE}`,
 );
 
-/** A text that is a day and a time of day, in its parts. */
+/** The parts of a text that consists of a date and a time of day. */
 export interface TimeParts {
-  /** As it is written. */
+  /** The date, as written. */
   readonly day: string;
   /** Seconds since midnight, below 86400. */
   readonly seconds: number;
-  /** Digits of the fraction of a second, without zeros at the end. */
+  /** The digits of the fraction of a second, without trailing zeros. */
   readonly fraction: string;
-  /** As it is written, null for none. */
+  /** The time zone as written, or null if there is none. */
   readonly zone: string | null;
 }
 
-/** Takes a text apart that ends in a time of day, with a zone or without; null when it does not. */
+/** Splits a text that ends in a time of day, with or without a zone. Returns null for any other text. */
 export function timeParts(text: string): TimeParts | null {
   const parts = text.length > 64 ? undefined : (TIMESTAMP.exec(text) ?? COMPACT.exec(text))?.groups;
   if (!parts) return null;
@@ -114,24 +121,29 @@ export function timeParts(text: string): TimeParts | null {
   };
 }
 
-/** How a timestamp may be written besides ISO 8601 with a zone. */
+/** The ways in which a timestamp may depart from ISO 8601 with a zone. */
 export interface TimestampForm {
-  /** Reads the day; days since 1970-01-01, or null. */
+  /** Parses the date into days since 1970-01-01, or returns null. */
   readonly day: (text: string) => bigint | null;
-  /** Offset from UTC of what states none, `Z` or `+01:00`; null refuses it. */
+  /** The UTC offset, such as `Z` or `+01:00`, of timestamps that state none. Null refuses such timestamps. */
   readonly zone: string | null;
-  /** Whether digits finer than a millisecond are dropped, so that the moment is never later than the one written. */
+  /**
+   * Whether digits finer than a millisecond are dropped. The result is then never later than the written
+   * time.
+   */
   readonly isTruncated: boolean;
 }
 
 const ISO_FORM: TimestampForm = { day: parseDay, zone: null, isTruncated: false };
 
 /**
- * Milliseconds since 1970-01-01T00:00:00Z of an ISO 8601 timestamp, or null. The zone is required unless the form has one:
- * a local time is not a moment. Beyond RFC 3339 it reads what databases and spreadsheets write and only one thing can be
- * meant by: a space for the T, offsets `+00` and `+0530`, `UTC`, points for the colons, hours of one digit, and `AM` or `PM`
- * after hours from 1 to 12. Seconds may be left out; digits finer than a millisecond must be zero unless the form drops them; a
- * leap second (`:60`) is refused, since milliseconds since the epoch cannot tell it from its neighbour.
+ * Parses an ISO 8601 timestamp into milliseconds since 1970-01-01T00:00:00Z, or returns null. The zone is
+ * required unless `form` supplies one, because a local time is ambiguous.
+ *
+ * Beyond RFC 3339, it accepts the unambiguous forms that databases and spreadsheets write: a space for the T,
+ * offsets such as `+00` and `+0530`, `UTC`, dots for colons, one-digit hours, and `AM` or `PM` after hours
+ * from 1 to 12. Seconds are optional. Digits finer than a millisecond must be zero unless `form` drops them.
+ * A leap second (`:60`) is refused, because Unix time cannot represent it.
  */
 export function parseTimestamp(text: string, form: TimestampForm = ISO_FORM): bigint | null {
   const time = plainTime(text);
@@ -149,14 +161,17 @@ export function parseTimestamp(text: string, form: TimestampForm = ISO_FORM): bi
   return moment < MIN_DAY * DAY_MS || moment >= (MAX_DAY + 1n) * DAY_MS ? null : moment;
 }
 
-/** The hour from 0 to 23 of one that may be of a half of the day; 12 AM is midnight, 12 PM noon. */
+/**
+ * Converts an hour with an optional AM or PM to 0 to 23, or returns null if it is invalid. 12 AM is midnight
+ * and 12 PM is noon.
+ */
 function hourOf(hour: number, half: string | undefined): number | null {
   if (half === undefined) return hour > 23 ? null : hour;
   if (hour < 1 || hour > 12) return null;
   return (hour % 12) + (half.toLowerCase() === 'p' ? 12 : 0);
 }
 
-/** Minutes ahead of UTC. */
+/** Returns a zone's offset from UTC in minutes, or null if it is invalid. */
 function offsetOf(zone: string): number | null {
   if (!/^[+-]/.test(zone)) return 0;
   const [hour, minute] = [Number(zone.slice(1, 3)), Number(zone.slice(3).replace(':', '') || '0')];

@@ -21,15 +21,16 @@ import {
 } from './field.js';
 import { columnKey } from './normalise.js';
 
-/** What is wrong with a field; `path` is relative to it. */
+/** A problem in a field definition. `path` is relative to the field. */
 export interface FieldIssue {
   readonly path: string;
   readonly reason: string;
 }
 
 /**
- * The first thing wrong with a field, or null. Names and the key are for the schema to check.
- * @param byName every field of the schema
+ * Returns the first problem in a field definition, or null. Field names and the key are checked with the
+ * whole schema.
+ * @param byName all fields of the schema
  */
 export function fieldIssue(field: Field, byName: ReadonlyMap<string, Field>): FieldIssue | null {
   return (
@@ -47,15 +48,15 @@ const isWithin = (value: number, low: number, high: number): boolean =>
   Number.isInteger(value) && value >= low && value <= high;
 
 /**
- * What is wrong with a text of the schema itself, or null: it is at most `limit` bytes of UTF-8, and in form C, since it
- * is compared with texts that are.
+ * Returns the problem with a text in the schema, or null. It must be at most `limit` bytes of UTF-8, and in
+ * NFC because it is compared with texts in NFC.
  */
 export function labelProblem(label: string, limit = MAX_LABEL_BYTES): string | null {
   if (!label.isWellFormed() || utf8(label).length > limit) return `is not a text of at most ${limit} bytes`;
   return label.normalize('NFC') === label ? null : 'is not in Unicode form C';
 }
 
-/** Checks a list of 1 to `limit` distinct texts that are not empty. */
+/** Checks that a list has 1 to `limit` distinct, non-empty texts. */
 function labelsIssue(
   path: string,
   labels: readonly string[],
@@ -126,7 +127,10 @@ function columnsIssue({ columns }: Field): FieldIssue | null {
 const within = (path: string, found: FieldIssue | null): FieldIssue | null =>
   found && issue(`${path}${found.path}`, found.reason);
 
-/** The first thing wrong with steps of normalisation, or null; `path` is as in `[2].map`, empty for the whole list. */
+/**
+ * Returns the first problem in a list of normalisation steps, or null. Its `path` looks like `[2].map`, and
+ * is empty for the whole list.
+ */
 export function stepsIssue(steps: readonly NormaliseStep[]): FieldIssue | null {
   if (steps.length > MAX_STEPS) return issue('', `has ${steps.length} steps, not 0 to ${MAX_STEPS}`);
   for (const [i, step] of steps.entries()) {

@@ -32,7 +32,7 @@ import { integerCodec } from './integer.js';
 const name = text(MAX_NAME_BYTES, 'name');
 const label = text(MAX_LABEL_BYTES, 'label');
 
-/** A codec of another type by two pure maps; canonical when both are one-to-one. */
+/** Adapts a codec to another type. The result is canonical if both conversions are injective. */
 const mapped = <A, B>(codec: Codec<B>, to: (value: A) => B, from: (value: B) => A): Codec<A> => ({
   write: (writer, value) => codec.write(writer, to(value)),
   read: (reader) => from(codec.read(reader)),
@@ -41,7 +41,10 @@ const mapped = <A, B>(codec: Codec<B>, to: (value: A) => B, from: (value: B) => 
 type Pair = { from: string; to: string };
 const pairs = list(struct<Pair>({ from: label, to: label }), MAX_MAP_ENTRIES, 'map');
 
-/** A map as its entries in order of key; another order, or a key twice, would be a second form of the same map. */
+/**
+ * Encodes a map as its entries sorted by key. Decoding refuses other orders and duplicate keys, so that each
+ * map has one encoding.
+ */
 const mapCodec: Codec<ReadonlyMap<string, string>> = {
   write: (writer, map) =>
     pairs.write(
@@ -119,7 +122,10 @@ const ruleCodec: Codec<ResolveRule> = mapped(
 const labels = (limit: number, what: string): Codec<readonly string[]> =>
   list(label, limit, what) as Codec<readonly string[]>;
 
-/** What a field may be beside its type: one byte, to whose list is added at the end, so that older schemas keep their digests. */
+/**
+ * The combinations of a field's flags, encoded as one byte. Add new ones only at the end, so that existing
+ * schemas keep their digests.
+ */
 const TRAITS = [
   'required',
   'optional',
@@ -143,7 +149,10 @@ const commonCodec = struct<EncodedField>({
   tolerance: nullable(integerCodec),
 });
 
-/** An integer (no scale) or a decimal with at least one bound: a kind of its own, so that other fields spend no byte on bounds. */
+/**
+ * An integer (without scale) or a decimal that has at least one bound. It is a separate kind so that other
+ * fields spend no bytes on bounds.
+ */
 type Bounded = { scale: number | null; min: bigint | null; max: bigint | null };
 
 const kindCodec = union<{ [K in FieldKind as K['type']]: Omit<K, 'type'> } & { bounded: Bounded }>({
@@ -157,7 +166,7 @@ const kindCodec = union<{ [K in FieldKind as K['type']]: Omit<K, 'type'> } & { b
   bounded: struct({ scale: nullable(u8), min: nullable(integerCodec), max: nullable(integerCodec) }),
 });
 
-/** The canonical form of a field. It bounds sizes; whether the field makes sense is for `buildSchema` to say. */
+/** The canonical codec for a field. It enforces only size limits; `buildSchema` validates the definition. */
 export const fieldCodec: Codec<Field> = {
   write: (writer, field) => {
     const lack = !field.optional ? 'required' : field.empty === 'abstain' ? 'abstains' : 'optional';

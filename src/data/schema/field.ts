@@ -1,27 +1,30 @@
-/** A field's type and what belongs to that type alone. */
+/** The type of a field, with the settings that are specific to that type. */
 export type FieldKind =
   /** A whole number of at most {@link MAX_INTEGER_BYTES} bytes. */
   | { readonly type: 'integer' }
-  /** A number with exactly `scale` digits after the point, held as that many times ten: never a float. */
+  /**
+   * A number with exactly `scale` digits after the decimal point, stored as an integer scaled by 10^scale.
+   */
   | { readonly type: 'decimal'; readonly scale: number }
   /** Text of at most `maxLength` bytes of UTF-8, in Unicode normalisation form C. */
   | { readonly type: 'string'; readonly maxLength: number }
   /**
-   * A day of the proleptic Gregorian calendar. Text is read as `yyyy-MM-dd`, else by the `formats`; one that two of
-   * them read as different days is refused. A two-digit year from 0 to `pivot` − 1 is of 2000, from `pivot` to 99 of 1900.
+   * A date in the proleptic Gregorian calendar. Text is parsed as `yyyy-MM-dd`, or else with `formats`; a
+   * text that two formats read as different dates is refused. Two-digit years below `pivot` are in the 2000s,
+   * and the others in the 1900s.
    */
   | { readonly type: 'date'; readonly formats: readonly string[]; readonly pivot: number }
-  /** A moment, to the millisecond, in UTC. Text is ISO 8601 with a zone. */
+  /** An instant in UTC, with millisecond precision. Its text form is ISO 8601 with a zone. */
   | { readonly type: 'timestamp' }
   /** True or false. */
   | { readonly type: 'boolean' }
-  /** One of a closed list of texts. */
+  /** One of a fixed list of texts. */
   | { readonly type: 'enum'; readonly values: readonly string[] };
 
 /** The name of a field's type. */
 export type FieldType = FieldKind['type'];
 
-/** The steps that are told by their name alone. */
+/** The normalisation steps that take no parameters. */
 export const NAMED_STEPS = [
   'trim',
   'collapse-spaces',
@@ -32,22 +35,25 @@ export const NAMED_STEPS = [
   'strip-format-characters',
 ] as const;
 
-/** One step that text goes through before it is read. */
+/** A normalisation step, which is applied to a cell's text before it is parsed. */
 export type NormaliseStep =
   /** See `normaliseText`. */
   | (typeof NAMED_STEPS)[number]
-  /** A whole text that is a key becomes its value. */
+  /** Replaces a whole text that is a key of the map with its value. */
   | { readonly map: ReadonlyMap<string, string> }
-  /** This beginning, where there is one, is taken away once. */
+  /** Removes this prefix once, if it is present. */
   | { readonly dropPrefix: string }
-  /** Every place at which `replace` stands becomes `with`, from left to right, without reading again what was put in. */
+  /**
+   * Replaces every occurrence of `replace` with `with`, from left to right, without rescanning the
+   * replacement.
+   */
   | { readonly replace: string; readonly with: string }
-  /** A text that is not empty is filled up at its beginning with `with`, one character, to `pad` characters. */
+  /** Pads a non-empty text on the left with the character `with`, to a length of `pad` characters. */
   | { readonly pad: number; readonly with: string };
 
 /**
- * How a conflict about a field is resolved: by a rule over the values, by the newest (`latest` names the field that
- * dates a record), by trust in named banks in that order, or by a function the host registers under a name.
+ * The rule that resolves conflicts in a field: a vote or average over the values, the newest value, the value
+ * of trusted banks, or a function that the host registers.
  */
 export type ResolveRule =
   | 'majority'
@@ -55,94 +61,112 @@ export type ResolveRule =
   | 'trimmed-mean'
   /** The newest value that at least f + 1 banks vouch for, dated by the field named here. */
   | { readonly latest: string }
-  /** Names of banks, the most trusted first. */
+  /** The value of the first of these banks that claims one, most trusted first. */
   | { readonly authority: readonly string[] }
   /** The name under which the host passes the function. */
   | { readonly function: string };
 
-/** What every field has, whatever its type. */
+/** The settings that every field has, whatever its type. */
 export interface FieldCommon {
-  /** A letter, then letters, digits, `_`, `.` or `-`; at most 64. */
+  /**
+   * The field's name: a letter followed by letters, digits, `_`, `.` or `-`, at most 64 characters in all.
+   */
   readonly name: string;
-  /** The header names a table may call it by, see `columnKey`. */
+  /** The column headers that match this field; see `columnKey`. */
   readonly columns: readonly string[];
-  /** Whether a record may lack it; it is then `null`. Never so for a key field. */
+  /** Whether the value may be `null`. A key field is never optional. */
   readonly optional: boolean;
   /**
-   * What it means that a record lacks it: that it has none (`value`, also where this is left out), or nothing (`abstain`): the
-   * bank then makes no claim for the field, as one that lacks the record makes none where absence is no say. Only an
-   * optional field can be lacking.
+   * The meaning of a null in an optional field. With `value` (the default), the bank claims that the field
+   * has no value. With `abstain`, the bank makes no claim about the field.
    */
   readonly empty?: 'value' | 'abstain';
-  /** Applied in this order to text before it is read. */
+  /** The steps that are applied, in order, to a text before it is parsed. */
   readonly normalise: readonly NormaliseStep[];
-  /** What decides the field where a disputed key's versions differ in it. */
+  /** The rule that decides the field if the versions of a disputed key differ in it. */
   readonly resolve: ResolveRule;
   /**
-   * How far two values may lie apart and still support each other when a conflict is resolved, in the units of the
-   * field's `Value` (a decimal's last digit, days, milliseconds); null for none. Equality of records ignores it.
+   * The largest difference at which two values still support each other in a conflict, or null for none. The
+   * unit is that of the field's `Value`: a decimal's last digit, days or milliseconds. Record equality
+   * ignores the tolerance.
    */
   readonly tolerance: bigint | null;
-  /** The least value of an integer or a decimal, in units of its last digit: a record with a lesser one is refused. */
+  /**
+   * The minimum of an integer or decimal, in units of its last digit. A record with a smaller value is
+   * refused.
+   */
   readonly min?: bigint;
-  /** The greatest, likewise. */
+  /**
+   * The maximum of an integer or decimal, in units of its last digit. A record with a larger value is
+   * refused.
+   */
   readonly max?: bigint;
-  /** Its values are masked in all that is written for people. It changes nothing of what banks learn from each other. */
+  /**
+   * Set if the field's values are redacted in all output for people. This does not change what banks learn
+   * from each other.
+   */
   readonly sensitive?: true;
-  /** It is the date that the schema names under `asOf`. */
+  /** Set if this is the date field that the schema's `asOf` names. */
   readonly asOf?: true;
 }
 
 /** One column of the reconciled table. */
 export type Field = FieldCommon & FieldKind;
 
-/** Bytes of the longest integer or decimal. */
+/** The maximum length in bytes of an integer or decimal. */
 export const MAX_INTEGER_BYTES = 64;
-/** The greatest integer, or decimal in units of its last digit: 2^511 − 1. The least is −2^511. */
+/** The largest integer, or decimal in units of its last digit: 2^511 − 1. The smallest is −2^511. */
 export const MAX_INTEGER = (1n << 511n) - 1n;
-/** Most digits after the point. */
+/** The maximum number of digits after the decimal point. */
 export const MAX_SCALE = 38;
-/** Most UTF-8 bytes a string field may be declared with. */
+/** The largest `maxLength` of a string field, in UTF-8 bytes. */
 export const MAX_STRING_BYTES = 16_384;
-/** UTF-8 bytes of a string field that declares no `maxLength`. */
+/** The default `maxLength` of a string field, in UTF-8 bytes. */
 export const DEFAULT_STRING_BYTES = 1024;
 /** The POSIX `%y` rule: 00–68 are 2000–2068, 69–99 are 1969–1999. */
 export const DEFAULT_PIVOT = 69;
 
-/** What a field or a function may be called. It bars `__proto__` and names an object would reorder. */
+/**
+ * The pattern for names of fields and functions. It excludes `__proto__`, and numeric names, which objects
+ * would reorder.
+ */
 export const FIELD_NAME: RegExp = /^[A-Za-z][A-Za-z0-9_.-]{0,63}$/;
-/** Most fields of a schema. */
+/** The maximum number of fields in a schema. */
 export const MAX_FIELDS = 256;
-/** Most fields of a key. */
+/** The maximum number of fields in a key. */
 export const MAX_KEY_FIELDS = 16;
-/** UTF-8 bytes of a schema's, a field's or a bank's name. */
+/** The maximum length in UTF-8 bytes of the name of a schema, field or bank. */
 export const MAX_NAME_BYTES = 64;
-/** UTF-8 bytes of any other text of a schema: a column, an enum's value, a map's entry. */
+/**
+ * The maximum length in UTF-8 bytes of any other text in a schema, such as a column header or an enum value.
+ */
 export const MAX_LABEL_BYTES = 256;
-/** Most header names of a field. */
+/** The maximum number of column headers for one field. */
 export const MAX_COLUMNS = 32;
-/** Most date formats of a field. */
+/** The maximum number of date formats for one field. */
 export const MAX_FORMATS = 16;
-/** Most steps of normalisation of a field. */
+/** The maximum number of normalisation steps for one field. */
 export const MAX_STEPS = 16;
-/** Most entries of one map of normalisation. */
+/** The maximum number of entries in a `map` step. */
 export const MAX_MAP_ENTRIES = 4096;
-/** Most characters that a text is padded to. */
+/** The maximum length of a `pad` step, in characters. */
 export const MAX_PAD = 256;
-/** Most values of an enum. */
+/** The maximum number of values in an enum. */
 export const MAX_ENUM_VALUES = 256;
-/** Most banks an authority rule names. */
+/** The maximum number of banks in an `authority` rule. */
 export const MAX_AUTHORITIES = 256;
 
-/** Whether a record that has this value for the field makes no claim for it. */
+/** Returns whether a value is an abstention: a null in a field that is declared with `empty: 'abstain'`. */
 export const isAbstention = ({ empty }: Pick<Field, 'empty'>, value: unknown): boolean =>
   value === null && empty === 'abstain';
 
-/** Whether records under a schema may make no claim for some field. */
+/** Returns whether any field of a schema allows abstentions. */
 export const mayAbstain = ({ fields }: { readonly fields: readonly Pick<Field, 'empty'>[] }): boolean =>
   fields.some(({ empty }) => empty === 'abstain');
 
-/** Whether values of this type are bigints on a line, so that median, mean, latest and a tolerance have a meaning. */
+/**
+ * Returns whether values of a type are ordered bigints, so that median, mean, latest and tolerances apply.
+ */
 export function isOrdered(type: FieldType): boolean {
   return type === 'integer' || type === 'decimal' || type === 'date' || type === 'timestamp';
 }

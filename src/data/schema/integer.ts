@@ -3,9 +3,9 @@ import { type Codec, encodingError } from '../../crypto/encoding/encoding.js';
 import { MAX_INTEGER_BYTES } from './field.js';
 
 /**
- * A bigint as a length byte and that many bytes of big-endian two's complement, the fewest that hold it: zero has none,
- * there is no negative zero, and a superfluous leading byte is refused, so that every integer has one form. At most
- * {@link MAX_INTEGER_BYTES} bytes.
+ * The canonical codec for a bigint: a length byte, then the shortest big-endian two's complement, of at most
+ * {@link MAX_INTEGER_BYTES} bytes. Zero has length 0. Decoding refuses redundant leading bytes, so every
+ * integer has one encoding.
  */
 export const integerCodec: Codec<bigint> = {
   write: (writer, value) => {
@@ -22,7 +22,7 @@ export const integerCodec: Codec<bigint> = {
     out[0] = length;
     let rest = value;
     for (let at = length; at > 0; rest >>= 48n) {
-      // Six bytes at a time as a number: bigint arithmetic costs an allocation each step.
+      // Process six bytes at a time as a number, because every bigint operation allocates.
       let low = Number(BigInt.asUintN(48, rest));
       for (const stop = Math.max(0, at - 6); at > stop; at--) {
         out[at] = low % 256;
@@ -50,7 +50,7 @@ export const integerCodec: Codec<bigint> = {
   },
 };
 
-/** The integer whose canonical bytes begin at `at`, when it has at most six; null for a longer one. */
+/** Decodes the canonical integer at offset `at` if it has at most six bytes, and returns null otherwise. */
 export function smallInteger(bytes: Uint8Array, at: number): bigint | null {
   const length = bytes[at]!;
   if (length > 6) return null;
@@ -59,7 +59,7 @@ export function smallInteger(bytes: Uint8Array, at: number): bigint | null {
   return BigInt(length === 0 ? 0 : signed(value, length));
 }
 
-/** Writes the canonical bytes of a safe integer from `at` on, and returns where they end. */
+/** Writes the canonical bytes of a safe integer at offset `at`, and returns the end offset. */
 export function writeSafeInteger(value: number, bytes: Uint8Array, at: number): number {
   const length = smallLength(value);
   const high = Math.floor(value / 2 ** 32);
@@ -68,10 +68,10 @@ export function writeSafeInteger(value: number, bytes: Uint8Array, at: number): 
   return at + 1 + length;
 }
 
-/** Below this in magnitude, integers have up to six bytes, and are numbers here: bigints are slow. */
+/** Integers below this magnitude fit in six bytes, and are handled as numbers because bigints are slow. */
 const SMALL = 2 ** 47;
 
-/** Fewest bytes of two's complement that hold a {@link SMALL} integer; none for zero. */
+/** Returns the length of the shortest two's complement of a safe integer, or 0 for zero. */
 function smallLength(value: number): number {
   if (value === 0) return 0;
   const magnitude = value < 0 ? -value - 1 : value;
@@ -80,13 +80,13 @@ function smallLength(value: number): number {
   return length;
 }
 
-/** What so many bytes, read without a sign, are as two's complement. */
+/** Reinterprets an unsigned number of `length` bytes as two's complement. */
 const signed = (value: number, length: number): number => {
   const range = 2 ** (8 * length);
   return value >= range / 2 ? value - range : value;
 };
 
-/** Fewest bytes of two's complement that hold `value`: one bit more than its magnitude, or none for zero. */
+/** Returns the length of the shortest two's complement of `value`, or 0 for zero. */
 function byteLength(value: bigint): number {
   if (value === 0n) return 0;
   const magnitude = value < 0n ? -value - 1n : value;

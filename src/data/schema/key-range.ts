@@ -5,23 +5,26 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type Field, MAX_LABEL_BYTES } from './field.js';
 import { formatValue, parseValue, type Value, valueError } from './value.js';
 
-/** Most partitions of one table. */
+/** The maximum number of partitions of one table. */
 export const MAX_PARTITIONS = 1024;
 
-/** One of the ranges into which all keys are divided. Each states the whole division. */
+/** One of the key ranges into which a table is divided. Each partition describes the whole division. */
 export interface Partition {
-  /** Which it is, from 0. */
+  /** The index of this partition, from 0. */
   readonly index: number;
-  /** How many there are, 1 to 1,024. */
+  /** The number of partitions, from 1 to 1,024. */
   readonly count: number;
   /**
-   * The values of the first key field at which partitions 1, 2, … begin, ascending, as reconciled.csv writes them; text is
-   * ordered by its UTF-8 bytes. None for equal ranges of a hash of the whole key.
+   * The ascending values of the first key field at which partitions 1, 2, … begin, formatted as in
+   * reconciled.csv. Text is ordered by its UTF-8 bytes. An empty list means equal ranges of a hash of the
+   * whole key.
    */
   readonly bounds: readonly string[];
 }
 
-/** Bounds sizes; {@link partitionProblem} checks the sense. */
+/**
+ * The codec for a partition. It enforces only size limits; {@link partitionProblem} validates the content.
+ */
 export const partitionCodec: Codec<Partition> = struct<Partition>({
   index: u16,
   count: u16,
@@ -31,7 +34,7 @@ export const partitionCodec: Codec<Partition> = struct<Partition>({
 const isBelow = (a: Value, b: Value): boolean =>
   typeof a === 'string' && typeof b === 'string' ? compareBytes(utf8(a), utf8(b)) < 0 : a! < b!;
 
-/** What is wrong with a partition of keys that begin with this field, or null. */
+/** Returns the problem with a partition whose first key field is `field`, or null. */
 export function partitionProblem({ index, count, bounds }: Partition, field: Field): string | null {
   if (!Number.isInteger(count) || count < 1 || count > MAX_PARTITIONS)
     return `the count is not from 1 to ${MAX_PARTITIONS}`;
@@ -56,7 +59,7 @@ export function partitionProblem({ index, count, bounds }: Partition, field: Fie
   return null;
 }
 
-/** What of a schema says where a key belongs. */
+/** The parts of a schema that determine the partition of a key. */
 interface PartitionedSchema {
   readonly fields: readonly Field[];
   readonly keyIndexes: readonly number[];
@@ -65,7 +68,7 @@ interface PartitionedSchema {
 
 const parsedBounds = new WeakMap<Partition, readonly Value[]>();
 
-/** The partition of a record whose key is checked. */
+/** Returns the index of a record's partition. The key must already be validated. */
 export function rangeOf(
   { fields, keyIndexes, partition }: PartitionedSchema,
   values: readonly Value[],
@@ -92,7 +95,10 @@ export function rangeOf(
   return low;
 }
 
-/** @throws `VALUE_INVALID` for a record of another partition */
+/**
+ * Checks that a record belongs to the schema's partition.
+ * @throws `VALUE_INVALID` otherwise
+ */
 export function expectInRange(schema: PartitionedSchema, values: readonly Value[]): void {
   if (!schema.partition) return;
   const [found, { index }] = [rangeOf(schema, values), schema.partition];

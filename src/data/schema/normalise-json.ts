@@ -1,11 +1,14 @@
 import * as v from 'valibot';
 import { NAMED_STEPS, type NormaliseStep } from './field.js';
 
-/** Whether a value is an object with members, as JSON has them. */
+/** Returns whether a value is an object other than null or an array. */
 export const isPlainObject = (input: unknown): input is Record<string, unknown> =>
   typeof input === 'object' && input !== null && !Array.isArray(input);
 
-/** An object read with `Object.entries`: valibot's own record drops keys like `constructor` without a word. */
+/**
+ * Validates an object that is later read with `Object.entries`. Valibot's own `record` silently drops keys
+ * such as `constructor`.
+ */
 export const plainObject = v.custom<Record<string, unknown>>(isPlainObject, 'is not an object');
 
 const textMap = v.pipe(
@@ -16,7 +19,7 @@ const textMap = v.pipe(
   ),
 );
 
-/** The steps of normalisation as JSON has them. */
+/** The JSON form of a list of normalisation steps. */
 export const stepsShape = v.array(
   v.union(
     [
@@ -30,7 +33,7 @@ export const stepsShape = v.array(
   ),
 );
 
-/** One step, in the form of Unicode in which text is normalised. */
+/** Converts one step from its JSON form, with its texts normalised to NFC. */
 export function defineStep(step: v.InferOutput<typeof stepsShape>[number]): NormaliseStep {
   if (typeof step === 'string') return step;
   if ('dropPrefix' in step) return { dropPrefix: step.dropPrefix.normalize('NFC') };
@@ -40,7 +43,10 @@ export function defineStep(step: v.InferOutput<typeof stepsShape>[number]): Norm
   return { map: new Map(entries.map(([from, to]) => [from.normalize('NFC'), to.normalize('NFC')])) };
 }
 
-/** Steps from parsed JSON, or what is wrong with it; see `stepsIssue` for what else must hold. */
+/**
+ * Converts parsed JSON to steps, or returns a description of the problem. `stepsIssue` performs further
+ * checks.
+ */
 export function defineSteps(json: unknown): NormaliseStep[] | string {
   if (!Array.isArray(json)) return 'is not a list of steps';
   const result = v.safeParse(stepsShape, json, { abortEarly: true });

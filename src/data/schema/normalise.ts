@@ -1,15 +1,16 @@
 import type { NormaliseStep } from './field.js';
 
 /**
- * Text after the steps, in their order. Form C of Unicode (UAX #15) is applied before the first and after the last, so
- * that canonically equivalent texts are equal and a map meets the form its keys are kept in.
+ * Applies normalisation steps to a text, in order. Unicode NFC (UAX #15) is applied before the first step and
+ * after the last, so that canonically equivalent texts are equal and match the keys of a `map`.
  *
- * Spaces are what ECMAScript calls white space: every `Zs` of Unicode (U+00A0 among them), tab, line ends and U+FEFF.
- * Format characters are Unicode's category `Cf`: zero-width spaces and joiners, soft hyphens, marks of direction; joiners
- * mean something in some scripts, so the step is for codes rather than names in those. `nfkc` also unites what only looks
- * different, such as ligatures and letters of full width. Case and form C are the engine's Unicode version's: banks on
- * engines of different age may differ in characters newer than the older one, which shows as a break and never as
- * disagreement.
+ * Spaces are ECMAScript white space: Unicode category `Zs` (including U+00A0), tabs, line ends and U+FEFF.
+ * Format characters are category `Cf`: zero-width spaces and joiners, soft hyphens and direction marks.
+ * Joiners are meaningful in some scripts, so strip them from codes rather than names. `nfkc` also folds
+ * ligatures, full-width letters and the like.
+ *
+ * Case mapping and NFC follow the runtime's Unicode version. Banks on different runtimes may therefore differ
+ * on new characters, which causes a break but never disagreement on the result.
  */
 export function normaliseText(steps: readonly NormaliseStep[], text: string): string {
   let out = composed(text);
@@ -17,10 +18,10 @@ export function normaliseText(steps: readonly NormaliseStep[], text: string): st
   return steps.length === 0 ? out : composed(out);
 }
 
-/** Below the combining marks nothing decomposes for good or composes (UAX #15, NFC_Quick_Check). */
+/** Characters that NFC may change. Text below U+0300 is always in NFC (UAX #15, NFC_Quick_Check). */
 const MAY_CHANGE = /[\u0300-\uffff]/;
 
-/** A text in Unicode form C. */
+/** Returns a text in Unicode normalisation form C (NFC). */
 export const composed = (text: string): string => (MAY_CHANGE.test(text) ? text.normalize('NFC') : text);
 
 function applyStep(step: NormaliseStep, text: string): string {
@@ -47,12 +48,15 @@ function applyStep(step: NormaliseStep, text: string): string {
   }
 }
 
-/** Filled up by code points, so that none is counted twice. */
+/** Pads a text on the left. The length is counted in code points, so a surrogate pair counts once. */
 function padded(text: string, length: number, filler: string): string {
   return filler.repeat(Math.max(0, length - [...text].length)) + text;
 }
 
-/** What two column names share when they match: the name without space around it, ignoring case, and how much space is in it. */
+/**
+ * Returns the form in which column names are compared: NFC, trimmed, in lower case, and with white space
+ * collapsed.
+ */
 export function columnKey(name: string): string {
   return name.normalize('NFC').trim().replace(/\s+/g, ' ').toLowerCase();
 }

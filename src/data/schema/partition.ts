@@ -3,20 +3,25 @@ import { buildSchema, type Schema, schemaError } from './schema.js';
 import { checkValue, type Value } from './value.js';
 
 /**
- * Divides a table into k, for epochs that run side by side. Every possible key is in exactly one of them. Each schema has a
- * digest of its own, and refuses the records of the others wherever they come from.
+ * Divides a table's schema into k partitions, whose epochs can run in parallel. Every possible key belongs to
+ * exactly one partition. Each resulting schema has its own digest and refuses the records of other
+ * partitions.
  *
- * @param k 1 to 1,024
- * @param bounds the k − 1 values of the first key field at which partitions 1, 2, … begin, as reconciled.csv writes them: a
- * query can then select a partition. Left out, the ranges are equal ones of a public hash of the key.
- * @throws `SCHEMA_INVALID`, also for a schema that is a partition already
+ * @param k the number of partitions, from 1 to 1,024
+ * @param bounds the k − 1 values of the first key field at which partitions 1, 2, … begin, formatted as in
+ * reconciled.csv, so that a query can select a partition. By default, the partitions are equal ranges of a
+ * public hash of the key.
+ * @throws `SCHEMA_INVALID` for invalid arguments, or if the schema is already a partition
  */
 export function partition(schema: Schema, k: number, bounds: readonly string[] = []): Schema[] {
   if (schema.partition) schemaError('partition', 'a partition is not divided again: divide the whole');
   return allPartitions(buildSchema({ ...schema, partition: { index: 0, count: k, bounds } }));
 }
 
-/** All partitions of the division that this schema is one of, in order; none of a whole table. */
+/**
+ * Returns all partitions of the division that a schema belongs to, in order. The list is empty for an
+ * undivided table.
+ */
 export function allPartitions(schema: Schema): Schema[] {
   const own = schema.partition;
   return own
@@ -27,10 +32,10 @@ export function allPartitions(schema: Schema): Schema[] {
 }
 
 /**
- * The index of the partition that a record belongs to.
- * @param schema any of the partitions; of a whole table the answer is 0
- * @param values the record, in the schema's order
- * @throws `VALUE_INVALID` when a key field's value is not its field's
+ * Returns the index of the partition that a record belongs to.
+ * @param schema any of the partitions; for an undivided table the result is 0
+ * @param values the record, in schema order
+ * @throws `VALUE_INVALID` if a key field has an invalid value
  */
 export function partitionOf(schema: Schema, values: readonly Value[]): number {
   for (const f of schema.keyIndexes) checkValue(schema.fields[f]!, values[f] ?? null);

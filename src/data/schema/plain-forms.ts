@@ -1,16 +1,17 @@
 /**
- * The forms in which nearly all cells are written, read letter by letter: a regular expression takes several times as long,
- * which a million records feel. Each gives what the general reading of the same text gives, or nothing.
+ * Fast parsers for the plain forms in which nearly all cells are written. They scan characters directly,
+ * because regular expressions take several times as long. Each returns the same result as the general parser,
+ * or null.
  */
 
 const ZERO = 0x30;
 const POINT = 0x2e;
 const MINUS = 0x2d;
 
-/** Digits that a number holds whatever they are. */
+/** The number of decimal digits that a double always holds exactly. */
 const MAX_EXACT_DIGITS = 15;
 
-/** The number that so many digits from `from` on are; NaN when one of them is none. */
+/** Parses `count` digits starting at `from`. Returns NaN if any character is not a digit. */
 function digits(text: string, from: number, count: number): number {
   let number = 0;
   for (let i = from; i < from + count; i++) {
@@ -21,7 +22,10 @@ function digits(text: string, from: number, count: number): number {
   return number;
 }
 
-/** `-12.5` times 10^scale: digits, at most one point among them, and a minus or none; null for another form. */
+/**
+ * Parses a number such as `-12.5` (an optional minus, digits and at most one point), scaled by 10^scale.
+ * Returns null for any other form.
+ */
 export function plainDecimal(text: string, scale: number): bigint | null {
   const units = plainUnits(text, scale);
   return units === null ? null : BigInt(units);
@@ -29,7 +33,7 @@ export function plainDecimal(text: string, scale: number): bigint | null {
 
 const POWERS = Array.from({ length: MAX_EXACT_DIGITS + 1 }, (_, i) => Number(10n ** BigInt(i)));
 
-/** {@link plainDecimal} as a whole number of at most 15 digits, which is exact. */
+/** Returns {@link plainDecimal} as a number. It has at most 15 digits, so it is exact. */
 export function plainUnits(text: string, scale: number): number | null {
   const start = text.charCodeAt(0) === MINUS ? 1 : 0;
   const point = text.indexOf('.', start);
@@ -43,7 +47,7 @@ export function plainUnits(text: string, scale: number): number | null {
   return Number.isNaN(magnitude) ? null : start === 1 ? -magnitude : magnitude;
 }
 
-/** Year, month and day of ten letters `yyyy-MM-dd` from the beginning of a text; null for another form. */
+/** Parses `yyyy-MM-dd` at the start of a text into year, month and day. Returns null for any other form. */
 export function plainDay(text: string): readonly [year: number, month: number, day: number] | null {
   if (text.charCodeAt(4) !== MINUS || text.charCodeAt(7) !== MINUS) return null;
   const year = digits(text, 0, 4);
@@ -52,7 +56,10 @@ export function plainDay(text: string): readonly [year: number, month: number, d
   return Number.isNaN(year + month + day) ? null : [year, month, day];
 }
 
-/** Milliseconds since midnight of `HH:mm:ssZ` or `HH:mm:ss.SSSZ` after a day and a T; null for another form. */
+/**
+ * Parses the time in `yyyy-MM-ddTHH:mm:ssZ` or `yyyy-MM-ddTHH:mm:ss.SSSZ` into milliseconds since midnight.
+ * Returns null for any other form.
+ */
 export function plainTime(text: string): number | null {
   const hasFraction = text.length === 24;
   if (!hasFraction && text.length !== 20) return null;
@@ -66,8 +73,11 @@ export function plainTime(text: string): number | null {
   return Number.isNaN(fraction) ? null : ((hour * 60 + minute) * 60 + second) * 1000 + fraction;
 }
 
-/** What databases and spreadsheets write for nothing. A person may be called Null: it is only said. */
+/**
+ * Words that databases and spreadsheets write for null. They are only reported and never converted, because a
+ * person may be called Null.
+ */
 export const NULL_WORD = /^(\\N|null|\(null\)|<null>|n\/a|#n\/a|<na>|nan)$/i;
 
-/** Whether a text is such a word. */
+/** Returns whether a text matches {@link NULL_WORD}. */
 export const isNullWord = (text: string): boolean => text.length <= 6 && NULL_WORD.test(text);

@@ -138,7 +138,7 @@ function parseShape<S extends v.GenericSchema>(shape: S, input: unknown, root: s
   return schemaError(pathOf(root, first.path ?? []), describeIssue(first));
 }
 
-/** What a shape expects of a value, without the notation of the validator; rules with words of their own keep them. */
+/** Rephrases a valibot type error in plain words. Custom messages are returned unchanged. */
 function describeIssue({ expected, received, message }: v.BaseIssue<unknown>): string {
   if (!/^Invalid (key|type)/.test(message) || expected === null) return message;
   if (received === 'undefined') return 'is missing';
@@ -156,7 +156,7 @@ const NOUNS: Readonly<Record<string, string>> = {
   Object: 'an object',
 };
 
-/** `fields.name.columns[1]`, as the checks of the whole schema write it. */
+/** Formats a valibot path in the style of other schema errors, such as `fields.name.columns[1]`. */
 function pathOf(root: string, items: readonly v.IssuePathItem[]): string {
   return items.reduce((path, { type, key }) => {
     if (type === 'array') return `${path}[${String(key)}]`;

@@ -1,3 +1,9 @@
+/**
+ * Schemas, which define a table's fields, its key and the rules that resolve conflicts. This file validates a
+ * schema and gives it the canonical bytes that a manifest signs. `schema-json.ts` reads `schema.json`,
+ * `field.ts` defines the field types, and `value.ts` parses, checks and formats their values.
+ */
+
 import { type Codec, encode, list, oneOf, struct, text, u32 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { extended } from '../../crypto/encoding/extended.js';
@@ -8,7 +14,7 @@ import { fieldCodec } from './field-codec.js';
 import { type Partition, partitionCodec, partitionProblem } from './key-range.js';
 import { columnKey } from './normalise.js';
 
-/** Why a schema was refused; `path` leads to the fault, e.g. `fields.balance.scale`. */
+/** The reason why a schema is invalid. `path` locates the problem, for example `fields.balance.scale`. */
 export type SchemaError = { readonly code: 'SCHEMA_INVALID'; readonly path: string; readonly reason: string };
 
 /** Throws a typed {@link SchemaError}. */
@@ -21,55 +27,57 @@ export function schemaError(path: string, reason: string): never {
 }
 
 /**
- * What an absent record means. `vote`: the table is replicated, so a bank that lacks a key says that it should not be
- * there. `abstain`: views are partial, so a bank that lacks a key says nothing about it.
+ * The meaning of a missing record. With `vote`, the table is replicated, so a bank that lacks a key votes
+ * that it should not exist. With `abstain`, each bank has only part of the table, so a bank that lacks a key
+ * says nothing about it.
  */
 export type AbsencePolicy = 'vote' | 'abstain';
 
-/** How the banks work breaks off. */
+/** The settings for investigating and overriding breaks. */
 export interface BreakPolicy {
-  /** Reason codes: 1 to 64, each of up to 32 letters, digits, `_` and `-`. */
+  /** The reason codes: 1 to 64 codes, each of up to 32 letters, digits, `_` and `-`. */
   readonly reasons: readonly string[];
-  /** Banks that must sign an override, up to 256; f + 1 must, whatever this says. More than there are forbids overrides. */
+  /**
+   * The number of banks that must sign an override, up to 256. At least f + 1 must always sign. A number
+   * above the size of the consortium forbids overrides.
+   */
   readonly overrideBanks: number;
 }
 
 /** The reason codes of a schema that lists none. */
 export const DEFAULT_REASONS = ['timing', 'own-error', 'their-error', 'rounding', 'duplicate', 'other'];
 
-/** The reason codes that hold under a schema. */
+/** Returns the reason codes that apply under a schema. */
 export const reasonsOf = ({ breaks }: SchemaBody): readonly string[] => breaks?.reasons ?? DEFAULT_REASONS;
 
-/** What the banks say a schema is; all of it is under its digest. */
+/** The definition of a schema, all of which is covered by its digest. */
 export interface SchemaBody {
-  /** 1 to 64 bytes. */
+  /** The name of the schema, 1 to 64 bytes. */
   readonly name: string;
-  /** 1 to 2^32 − 1. */
+  /** The version of the schema, from 1 to 2^32 − 1. */
   readonly version: number;
-  /** What it means that a bank lacks a record: a vote for absence (`vote`), or no say (`abstain`). */
+  /** Whether a bank that lacks a record votes for its absence (`vote`) or abstains (`abstain`). */
   readonly absence: AbsencePolicy;
   /** Names of the fields that identify a record, in the order in which they are hashed. */
   readonly key: readonly string[];
-  /** In the order of the reconciled table. */
+  /** The fields, in the order of the reconciled table. */
   readonly fields: readonly Field[];
-  /** The range of keys that it is confined to; left out for a whole table. */
+  /** The key range that the schema is restricted to. It is omitted for an undivided table. */
   readonly partition?: Partition;
-  /** Left out where the defaults hold. */
+  /** The settings for breaks. They are omitted if the defaults apply. */
   readonly breaks?: BreakPolicy;
 }
 
-/**
- * A checked schema, made by `defineSchema` or {@link schemaCodec} only. It never changes: its digest is signed.
- */
+/** A validated, immutable schema. Create one with `defineSchema` or decode one with {@link schemaCodec}. */
 export interface Schema extends SchemaBody {
-  /** The place in `fields` of every key field, in the order of `key`. */
+  /** The index in `fields` of each key field, in the order of `key`. */
   readonly keyIndexes: readonly number[];
-  /** SHA-256 of the canonical bytes in the domain `schema`, 32 bytes. */
+  /** The SHA-256 digest of the canonical bytes in the hash domain `schema`, 32 bytes. */
   readonly digest: Uint8Array;
 }
 
 /**
- * Checks a schema as a whole and computes what follows from it.
+ * Validates a schema definition, and returns it frozen with its key indexes and digest.
  * @throws {@link SchemaError}
  */
 export function buildSchema(body: SchemaBody): Schema {
@@ -118,7 +126,7 @@ function checkFields({ fields }: SchemaBody): void {
   for (const field of fields) {
     const issue = fieldIssue(field, byName);
     if (issue) schemaError(fieldPath(field, issue), issue.reason);
-    // A column that two fields answer to could be read into either: refused here, not in each file.
+    // A column that matches two fields would be ambiguous in every file, so the schema is refused.
     for (const [i, column] of field.columns.entries()) {
       const owner = ownerOf.get(columnKey(column));
       if (owner !== undefined && owner !== field.name)
@@ -161,7 +169,7 @@ function checkKey({ key, fields }: SchemaBody): number[] {
     if (!field) return schemaError(`key[${i}]`, `${JSON.stringify(name)} is not a field`);
     if (key.indexOf(name) !== i) schemaError(`key[${i}]`, `${JSON.stringify(name)} is in the key twice`);
     if (field.optional) schemaError(`fields.${name}.optional`, 'a key field cannot be optional');
-    // Records with different keys are different records: there is never a conflict about a key to resolve.
+    // Records with different keys are different records, so a key field never has a conflict to resolve.
     if (field.resolve !== 'majority') schemaError(`fields.${name}.resolve`, 'a key field is never resolved');
     if (field.tolerance !== null) schemaError(`fields.${name}.tolerance`, 'a key field has no tolerance');
     return index;
@@ -177,7 +185,10 @@ const tableCodec = struct<Omit<SchemaBody, 'name' | 'partition' | 'breaks'>>({
   fields: list(fieldCodec, MAX_FIELDS, 'fields') as Codec<readonly Field[]>,
 });
 
-/** A partition stands first, after an empty name, which no schema has: a whole table spends no byte on it. */
+/**
+ * Encodes a schema without its break settings. A partition is written first, marked by an empty name, which
+ * no schema has. An undivided table therefore spends no bytes on it.
+ */
 const plainCodec: Codec<SchemaBody> = {
   write: (writer, body) => {
     if (body.partition) {
@@ -205,8 +216,8 @@ const bodyCodec = extended<SchemaBody, 'breaks'>(
 );
 
 /**
- * The canonical form of a schema, which the manifest signs (its JSON is never signed). Reading checks as strictly as
- * `defineSchema`, and throws its {@link SchemaError} or an `EncodingError`.
+ * The canonical codec for a schema. A manifest signs these bytes, never the JSON. Decoding validates as
+ * strictly as `defineSchema`, and throws a {@link SchemaError} or an `EncodingError`.
  */
 export const schemaCodec: Codec<Schema> = {
   write: (writer, schema) => bodyCodec.write(writer, schema),

@@ -8,13 +8,19 @@ import { plainDecimal } from './plain-forms.js';
 import { REDACTED } from './redaction.js';
 
 /**
- * A cell. By the field's type: integer, the number; decimal, the number times 10^scale; date, days since 1970-01-01;
- * timestamp, milliseconds since 1970-01-01T00:00:00Z; string and enum, the text, never empty; boolean. `null` is the
- * absence of an optional field. No float is a value.
+ * The value of one field. Floats are never used.
+ * - integer: the number.
+ * - decimal: the number times 10^scale.
+ * - date: days since 1970-01-01.
+ * - timestamp: milliseconds since 1970-01-01T00:00:00Z.
+ * - string and enum: the text, which is never empty.
+ * - boolean: true or false.
+ *
+ * An optional field without a value is `null`.
  */
 export type Value = bigint | string | boolean | null;
 
-/** Why a value was refused. `reason` reads after the field's name. */
+/** The reason why a value is invalid. `reason` is phrased to follow the field's name. */
 export type ValueError = { readonly code: 'VALUE_INVALID'; readonly field: string; readonly reason: string };
 
 /** Throws a typed {@link ValueError}. */
@@ -22,20 +28,21 @@ export function valueError(field: string, reason: string): never {
   throw new ConcordatError<ValueError>({ code: 'VALUE_INVALID', field, reason }, `"${field}" ${reason}`);
 }
 
-/** Longer than the longest number any field takes. */
+/** A limit on the length of a number's text, above what any field needs. */
 const MAX_NUMBER_LENGTH = 256;
 
 const MIN_INTEGER = -MAX_INTEGER - 1n;
 const MIN_TIME = MIN_DAY * DAY_MS;
 const MAX_TIME = (MAX_DAY + 1n) * DAY_MS - 1n;
 
-/** Text as an error shows it: quoted, at most 40 characters. */
+/** Quotes a text for an error message, truncated to 40 characters. */
 export const quoteText = (text: string): string =>
   JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 
 /**
- * Checks that `value` is one of `field`'s.
- * @throws {@link ValueError} naming the field: wrong type, out of bounds, an empty text, a text that is not in form C.
+ * Checks that a value is valid for a field.
+ * @throws {@link ValueError} for a wrong type, a value out of bounds, an empty text, or a text that is not in
+ * NFC
  */
 export function checkValue(field: Field, value: Value): void {
   if (value === null) {
@@ -82,14 +89,14 @@ function checkText(name: string, value: Value, maxLength: number): void {
 function textProblem(text: string, maxLength: number): string | null {
   if (text === '') return 'is empty';
   if (!text.isWellFormed()) return 'has a lone surrogate';
-  // No unit takes more than three bytes.
+  // A UTF-16 unit takes at most three bytes, so short texts need no exact count.
   if (3 * text.length > maxLength && utf8Length(text) > maxLength) return `is longer than ${maxLength} bytes`;
   return composed(text) === text ? null : 'is not in Unicode form C';
 }
 
 /**
- * Text of a value for output, empty for null: `12.50`, `2017-12-15`, `2017-12-15T08:30:00Z`, `true`.
- * {@link parseValue} reads it back to the same value.
+ * Formats a value, for example as `12.50`, `2017-12-15`, `2017-12-15T08:30:00Z` or `true`. Null gives an
+ * empty text. {@link parseValue} reads the text back to the same value.
  */
 export function formatValue(field: Field, value: Value): string {
   if (typeof value !== 'bigint') return value === null ? '' : String(value);
@@ -105,7 +112,7 @@ export function formatValue(field: Field, value: Value): string {
   }
 }
 
-/** @internal `value` / 10^scale, with all digits of the scale */
+/** @internal Formats `value` / 10^scale with exactly `scale` digits after the point. */
 export function formatDecimal(value: bigint, scale: number): string {
   const digits = (value < 0n ? -value : value).toString().padStart(scale + 1, '0');
   const whole = digits.slice(0, digits.length - scale);
@@ -113,13 +120,15 @@ export function formatDecimal(value: bigint, scale: number): string {
 }
 
 /**
- * The value that `text` stands for. No step of `normalise` is applied (see {@link readValue}); space around anything but
- * a string is ignored. Empty text is absence: null for an optional field, else refused.
+ * Parses a text into a value of the field, without applying its `normalise` steps (see {@link readValue}).
+ * Surrounding space is ignored except in strings. An empty text is null for an optional field, and is refused
+ * otherwise.
  *
- * Integers and decimals: an optional sign (a minus may be U+2212) and ASCII digits. A decimal with more digits than its
- * scale is refused unless they are zeros: nothing is rounded. Booleans: true, false, yes, no, 1, 0 in any case, and the first
- * letters of these words. Dates: `yyyy-MM-dd`, then the field's formats; a text that two of them read as different days is
- * refused. Timestamps: ISO 8601 with a zone.
+ * - Integers and decimals: an optional sign (the minus may be U+2212) and ASCII digits. Nothing is rounded,
+ * so digits beyond the scale must be zeros.
+ * - Booleans: true, false, yes, no, their first letters, 1 or 0, in any case.
+ * - Dates: `yyyy-MM-dd` or the field's formats. A text that two formats read as different dates is refused.
+ * - Timestamps: ISO 8601 with a zone.
  *
  * @throws {@link ValueError}
  */
@@ -132,7 +141,7 @@ export function parseValue(field: Field, text: string): Value {
 }
 
 /**
- * The value of a cell as a bank's table has it: {@link parseValue} of the text after the field's `normalise` steps.
+ * Applies the field's `normalise` steps to a cell's text, and parses it with {@link parseValue}.
  * @throws {@link ValueError}
  */
 export function readValue(field: Field, text: string): Value {
@@ -176,9 +185,9 @@ function readKind(field: Field, text: string): Value {
 }
 
 /**
- * `text` times 10^scale, exactly, or null when it is no plain decimal number, has digits beyond the scale that are not
- * zeros, or is over 256 characters, which no value needs: text is bounded before it becomes a number, since that takes
- * more than linear time.
+ * Parses a decimal number exactly, scaled by 10^scale. Returns null if the text is not a plain decimal, has
+ * non-zero digits beyond the scale, or exceeds 256 characters. The length is checked first, because parsing a
+ * bigint takes more than linear time.
  */
 export function parseDecimal(text: string, scale: number): bigint | null {
   if (text.length > MAX_NUMBER_LENGTH) return null;
@@ -195,7 +204,7 @@ export function parseDecimal(text: string, scale: number): bigint | null {
 type DateField = Extract<Field, { readonly type: 'date' }>;
 const expected = (field: DateField): string => ['yyyy-MM-dd', ...field.formats].join(', ');
 
-/** Compiled formats of each list, for as long as the list lives. */
+/** The cache of compiled formats for each list of formats. */
 const readers = new WeakMap<readonly string[], readonly DateReader[]>();
 
 function readDate({ name, formats, pivot, sensitive }: DateField, text: string): bigint | null {
@@ -208,9 +217,9 @@ function readDate({ name, formats, pivot, sensitive }: DateField, text: string):
 }
 
 /**
- * The day that a text means, as `yyyy-MM-dd` or in one of the formats; null when in none. A text that two formats read as
- * different days is refused: the order in which formats are listed says nothing of what one bank meant by it.
- * @throws {@link ValueError}
+ * Parses a date as `yyyy-MM-dd` or in one of the formats, or returns null if none matches.
+ * @throws {@link ValueError} if two formats give different dates, because the order of the formats does not
+ * show what a bank meant
  */
 export function readDay(
   field: string,

@@ -5,14 +5,15 @@ import type { SketchItems } from './sketch-items.js';
 import { ITEM_LANES, lanesToBytes } from './sketch-key.js';
 
 /**
- * The key ids of the items of a data set, and who has which: an open hash table over the two lanes of an id. Who knows the
- * key makes k records share a path through it with as many tries for each as the square of the table's size.
+ * An index from key ids to the items of a dataset, as an open-addressing hash table over the two 32-bit lanes
+ * of an id. Even with the sketch key, making a record follow a chosen probe sequence takes about the square
+ * of the table size in tries.
  */
 export class KeyIds {
-  /** Items whose id is that of an earlier one, ascending: they are not found. */
+  /** The ascending positions of items whose id equals an earlier item's. Lookups never return them. */
   readonly repeated: readonly number[];
   readonly #lanes: Uint32Array;
-  /** Position + 1 of an item, or 0. At most half full. */
+  /** The hash table: each slot holds an item's position + 1, or 0 if it is empty. It is at most half full. */
   readonly #slots: Int32Array;
 
   constructor(items: SketchItems) {
@@ -27,25 +28,25 @@ export class KeyIds {
     this.repeated = repeated;
   }
 
-  /** The position of the first item with this id (hex), −1 when there is none. */
+  /** Returns the position of the first item with this id (in hex), or −1. */
   find(id: string): number {
     if (id.length !== 2 * KEY_ID_LENGTH) return -1;
     const bytes = fromHex(id);
     return this.#slots[this.#slotOf(littleEndian32(bytes, 0) >>> 0, littleEndian32(bytes, 4) >>> 0)]! - 1;
   }
 
-  /** The id (hex) of the item at a position. */
+  /** Returns the id (in hex) of the item at a position. */
   at(position: number): string {
     return toHex(lanesToBytes(this.#lanes, ITEM_LANES * position, KEY_ID_LENGTH));
   }
 
-  /** The first four bytes of the id at a position, as a big-endian number. */
+  /** Returns the first four bytes of the id at a position, as a big-endian number. */
   prefix(position: number): number {
     const lane = this.#lanes[ITEM_LANES * position]!;
     return ((lane << 24) | ((lane & 0xff00) << 8) | ((lane >>> 8) & 0xff00) | (lane >>> 24)) >>> 0;
   }
 
-  /** The slot of the item with this id, or the empty one where it would be. */
+  /** Returns the slot of the item with this id, or the empty slot where it would go. */
   #slotOf(low: number, high: number): number {
     const mask = this.#slots.length - 1;
     const step = high | 1;

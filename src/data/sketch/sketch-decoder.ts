@@ -37,69 +37,85 @@ import { decodeSymbols, MAX_SKETCH_SYMBOLS, SYMBOL_LANES, Symbols } from './sket
 export class SketchDecoder {
   readonly #local: Sketch;
   readonly #limit: number;
-  /** Remote symbols minus local symbols, minus the items found. */
+  /** The remote symbols minus the local symbols, minus the items found so far. */
   readonly #residual = new Symbols();
-  /** Counts of the difference before anything was found, less what is taken for granted: the estimate is made from them. */
+  /**
+   * The symbol counts of the difference before peeling, without the assumed items. The estimate is based on
+   * them.
+   */
   readonly #counts: number[] = [];
   readonly #found = new ItemTable(0);
   readonly #cursors = new Cursors(0);
-  /** For each found item +1 when only the remote side holds it, −1 when only the local side does. */
+  /** The side of each found item: +1 if only the remote side holds it, −1 if only the local side does. */
   readonly #sides: (1 | -1)[] = [];
   readonly #remoteOnly: Uint8Array[] = [];
   readonly #localOnly: Uint8Array[] = [];
   readonly #hash = new Uint32Array(HASH_LANES);
   #complete = false;
-  /** Items that were not found but taken for granted: the first of those found. */
+  /** The number of items given to {@link assume}. They are the first entries of `#found`. */
   #assumed = 0;
   #remoteCount = 0;
   #failure: SketchError | null = null;
 
   /**
-   * A decoder that has taken in nothing yet.
-   * @param local the sketch of the local items; many decoders may share it
-   * @param limit most symbols to accept in all
+   * Creates a decoder that has received no symbols.
+   * @param local the sketch of the local items, which many decoders may share
+   * @param limit the maximum total number of symbols to accept
    */
   constructor(local: Sketch, limit: number = MAX_SKETCH_SYMBOLS) {
     this.#local = local;
     this.#limit = Math.min(limit, MAX_SKETCH_SYMBOLS);
   }
 
-  /** Symbols accepted so far; the next to ask for. */
+  /** The number of symbols received so far, which is also the index of the next symbol to request. */
   get received(): number {
     return this.#residual.length;
   }
 
-  /** Whether every difference is found: nothing is left in any symbol. Needs at least one symbol. */
+  /**
+   * Whether all differences have been found, so that every symbol is empty. It is false before the first
+   * symbol.
+   */
   get complete(): boolean {
     return this.#complete;
   }
 
-  /** Items the remote side says it holds, 0 before symbol 0. To be checked against what it committed to. */
+  /**
+   * The number of items that the remote side claims to hold, or 0 before the first symbol. The caller should
+   * compare it with the remote commitment.
+   */
   get remoteCount(): number {
     return this.#remoteCount;
   }
 
   /**
-   * By how many items one side holds more than the other, besides what was taken for granted: at least so many are
-   * differences. 0 before symbol 0.
+   * The absolute difference between the sizes of the two sets, not counting assumed items. It is a lower
+   * bound on the number of differences, and 0 before the first symbol.
    */
   get surplus(): number {
     return Math.abs(this.#counts[0] ?? 0);
   }
 
-  /** Items found that only the remote side holds, 24 bytes each; all of them when {@link complete}. */
+  /**
+   * The items found so far that only the remote side holds, 24 bytes each. The list is final once {@link
+   * complete} is true.
+   */
   get remoteOnly(): readonly Uint8Array[] {
     return this.#remoteOnly;
   }
 
-  /** Items found that only the local side holds, 24 bytes each; all of them when {@link complete}. */
+  /**
+   * The items found so far that only the local side holds, 24 bytes each. The list is final once {@link
+   * complete} is true.
+   */
   get localOnly(): readonly Uint8Array[] {
     return this.#localOnly;
   }
 
   /**
-   * How many differences there seem to be besides what was taken for granted: exact when {@link complete}, else from the
-   * counts received, with a relative standard error of about √(2 / received). See `symbolsFor` for how many symbols to ask for.
+   * Estimates the number of differences, not counting assumed items. The result is exact once {@link
+   * complete} is true. Until then its relative standard error is about √(2 / received). `symbolsFor` turns it
+   * into a number of symbols to request.
    */
   estimate(): number {
     const found = this.#found.size - this.#assumed;
@@ -108,10 +124,11 @@ export class SketchDecoder {
   }
 
   /**
-   * Takes it for granted that the remote side holds these items and the local side does not: they are not looked for, and
-   * cost no symbols. Were one of them not held there, the decoder would not become {@link complete}.
+   * Assumes that the remote side holds these items and the local side does not, so that they cost no symbols.
+   * If the assumption is wrong, the decoder does not become {@link complete}. Call this before adding any
+   * symbols.
    *
-   * @param items 24 bytes each, none of them twice or held locally; before any symbols
+   * @param items distinct items of 24 bytes each, none of which is held locally
    */
   assume(items: readonly Uint8Array[]): void {
     const { table } = SketchItems.fromItems(this.#local.items.key, items);
@@ -121,12 +138,12 @@ export class SketchDecoder {
   }
 
   /**
-   * Takes the next symbols, in the sketch's order, and finds what they let it find.
+   * Adds the next symbols of the remote sketch, in order, and peels as many items as possible.
    *
-   * @param symbols wire bytes of any number of whole symbols, untrusted
-   * @throws `SKETCH_MALFORMED` when they are not; nothing has changed then.
-   * @throws `SKETCH_INCONSISTENT` when no set of items has these symbols; the decoder then refuses all further calls
-   * with the same error, and what it found so far means nothing.
+   * @param symbols the untrusted encoding of any number of whole symbols
+   * @throws `SKETCH_MALFORMED` if the encoding is invalid; the decoder is then unchanged
+   * @throws `SKETCH_INCONSISTENT` if no set of items has these symbols; the decoder then throws the same
+   * error on every further call, and its results are meaningless
    */
   add(symbols: Uint8Array): void {
     if (this.#failure) sketchError(this.#failure);
@@ -139,7 +156,7 @@ export class SketchDecoder {
     this.#complete = this.#isEmpty();
   }
 
-  /** Appends remote minus local minus what is already found. */
+  /** Appends the remote symbols minus the local symbols and the items already found. */
   #append(remote: Symbols): void {
     const from = this.received;
     const to = from + remote.length;
@@ -157,7 +174,10 @@ export class SketchDecoder {
     for (let i = this.#assumed; i < this.#found.size; i++) this.#subtract(i, null);
   }
 
-  /** Moves the cursor of a found item to the end of the symbols, taking it out of each it passes. */
+  /**
+   * Subtracts a found item from its remaining symbols, and appends those that may have become pure to
+   * `changed`.
+   */
   #subtract(found: number, changed: number[] | null): void {
     const cursors = this.#cursors;
     const { lanes, hashes: tags } = this.#found;
@@ -181,7 +201,10 @@ export class SketchDecoder {
     }
   }
 
-  /** Whether a symbol holds one item: its count says so, the checksum fits, and that item is mapped there. */
+  /**
+   * Returns whether a symbol holds exactly one item: its count is ±1, the checksum matches, and the item maps
+   * to this symbol.
+   */
   #isPure(symbol: number): boolean {
     const { counts, lanes } = this.#residual;
     if (counts[symbol] !== 1 && counts[symbol] !== -1) return false;
@@ -195,22 +218,26 @@ export class SketchDecoder {
     return cursors.next[found] === symbol;
   }
 
-  /** Records the one item of a symbol, unless that contradicts what is known. */
+  /** Records the item of a pure symbol, or fails if that contradicts what is already known. */
   #accept(symbol: number, side: 1 | -1): void {
     const lanes = this.#residual.lanes;
     const at = symbol * SYMBOL_LANES;
     const held = this.#local.items.table.has(lanes, at, this.#hash, 0);
-    // An item both sides hold cancels before peeling; one that neither holds was made up, or taken out too often.
+    // An item that both sides hold cancels before peeling. An item that neither holds was forged or
+    // subtracted too often.
     if (side === 1 && held) this.#fail('held-by-both');
     if (side === -1 && !held) this.#fail('held-by-neither');
-    // Each item found empties a symbol for good. Without this bound, and without remembering items, crafted symbols
-    // could give and take one item for ever.
+    // Each found item empties one symbol permanently. Without this bound and the check for repeats, crafted
+    // symbols could add and remove one item forever.
     if (this.#found.size - this.#assumed === this.received) this.#fail('more-items-than-symbols');
     if (!this.#remember(lanes, at, this.#hash, 0, side)) this.#fail('twice');
     (side === 1 ? this.#remoteOnly : this.#localOnly).push(lanesToBytes(lanes, at, SKETCH_ITEM_LENGTH));
   }
 
-  /** Puts an item among those found, to be taken out of every symbol; false when it is there already. */
+  /**
+   * Adds an item to the found items, which are subtracted from every symbol. Returns false if it is already
+   * there.
+   */
   #remember(lanes: Uint32Array, from: number, tags: Uint32Array, at: number, side: 1 | -1): boolean {
     if (!this.#found.add(lanes, from, tags, at)) return false;
     const found = this.#found.size - 1;

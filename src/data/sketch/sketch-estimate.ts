@@ -2,15 +2,15 @@ import { density } from './sketch-mapping.js';
 import { MAX_SKETCH_SYMBOLS } from './sketch-symbols.js';
 
 /**
- * Estimates the size d of a symmetric difference from the counts of coded symbols of that difference, before any item
- * was taken out.
+ * Estimates the size d of a symmetric difference from the counts of its coded symbols, before any peeling.
  *
- * Symbol i holds each differing item independently with probability ρ(i), so with d₁ the difference of both sizes (the
- * count of symbol 0), (count − d₁·ρ)² has mean d·ρ(1 − ρ). The mean over symbols 1 … m − 1 of that square over ρ(1 − ρ)
- * is unbiased, with relative standard error about √(2/(m − 1)): 18% at 64 symbols, 9% at 256.
+ * Symbol i holds each differing item independently with probability ρ(i). Let d₁ be the difference of the set
+ * sizes, which is the count of symbol 0. Then (count − d₁·ρ)² has mean d·ρ(1 − ρ). Averaging that square
+ * divided by ρ(1 − ρ) over symbols 1 … m − 1 gives an unbiased estimate. Its relative standard error is about
+ * √(2/(m − 1)): 18% at 64 symbols and 9% at 256.
  *
- * @param counts from symbol 0 on
- * @returns at least |d₁|; nothing better than that for fewer than two symbols
+ * @param counts the counts, starting at symbol 0
+ * @returns at least |d₁|, and exactly that for fewer than two symbols
  */
 export function estimateDifferences(counts: ArrayLike<number>): number {
   const surplus = counts[0] ?? 0;
@@ -24,32 +24,46 @@ export function estimateDifferences(counts: ArrayLike<number>): number {
 }
 
 /**
- * Symbols worth sending unasked, 7.5 kB: 150 differences decode from them 997 times in 1000, and more are estimated to
- * within 9%. Fewer estimate worse, and so ask for more than 3.5 times the differing items' own bytes now and then.
+ * The number of symbols to send before any request (7.5 kB). They decode 150 differences 997 times in 1000,
+ * and estimate larger differences to within 9%. Fewer symbols give worse estimates, which occasionally cause
+ * requests for more than 3.5 times the bytes of the differing items.
  */
 export const FIRST_SYMBOLS = 256;
 
-/** Symbols a difference needs at most from about 200 differences on: 1.36 to 1.42 in the median, 1.6 in the tail. */
+/**
+ * The symbols needed for each difference, from about 200 differences on: 1.36 to 1.42 in the median, and 1.6
+ * in the tail.
+ */
 const SYMBOLS_PER_DIFFERENCE = 1.4;
-/** Small differences have a long tail: two items may share all but their 50th symbol. */
+/**
+ * Extra symbols for small differences, which have a long tail: two items may share every symbol up to the
+ * 50th.
+ */
 const SMALL_DIFFERENCE_SYMBOLS = 32;
-/** Standard errors by which the estimate may be too low: one in 700 estimates is lower. */
+/**
+ * The number of standard errors by which an estimate is assumed to be too low at most. One in 700 estimates
+ * is lower.
+ */
 const UNDERESTIMATE_SIGMAS = 3;
-/** Standard errors by which it may be too high, before somebody is said to differ too much, or to send too much. */
+/**
+ * The number of standard errors by which an estimate may be too high before a bank is judged to differ or
+ * send too much.
+ */
 const OVERESTIMATE_SIGMAS = 6;
 
 /**
- * How many symbols to have in all, from symbol 0 on, so that decoding succeeds with probability above 99.8%, over the
- * error of the estimate and the luck of decoding. The caller asks once, for this many less those received.
+ * Returns the total number of symbols with which decoding succeeds with probability above 99.8%, allowing for
+ * the error of the estimate. The caller requests this number minus those already received.
  *
- * The estimate, over the true number, is distributed as χ² over its received − 1 degrees of freedom; the Wilson-Hilferty
- * approximation gives its low quantile. With the default received, total symbols are 1.7 to 2.1 for each of 150
- * differences or more (51 to 62 bytes) in the median, and at most 2.8 in all but one run of 10,000. A dishonest sender
- * may drive the estimate anywhere: bound the result before asking.
+ * The ratio of the estimate to the true number follows χ² divided by its `received − 1` degrees of freedom,
+ * and the Wilson-Hilferty approximation gives its low quantile. With the default `received` and at least 150
+ * differences, the result is 1.7 to 2.1 symbols (51 to 62 bytes) for each difference in the median, and at
+ * most 2.8 in all but one run in 10,000. A Byzantine sender can force any estimate, so bound the result
+ * before requesting.
  *
- * @param estimate from the decoder
- * @param received symbols the estimate was made from
- * @returns at most {@link MAX_SKETCH_SYMBOLS}, at least `received`
+ * @param estimate the decoder's estimate
+ * @param received the number of symbols on which the estimate is based
+ * @returns a number from `received` to {@link MAX_SKETCH_SYMBOLS}
  */
 export function symbolsFor(estimate: number, received: number = FIRST_SYMBOLS): number {
   const differences = estimate / quantile(received, -UNDERESTIMATE_SIGMAS);
@@ -58,8 +72,9 @@ export function symbolsFor(estimate: number, received: number = FIRST_SYMBOLS): 
 }
 
 /**
- * Symbols worth sending unasked where there were so many differences the last time, and they come by chance: room for three
- * standard deviations of such a count more, and never fewer than small differences take.
+ * Returns the number of symbols to send before any request, given the number of differences last time. It
+ * assumes that differences arise at random and allows for three standard deviations more. It is never below
+ * what small differences need.
  */
 export function symbolsForRepeat(differences: number): number {
   const wanted = SYMBOLS_PER_DIFFERENCE * (differences + UNDERESTIMATE_SIGMAS * Math.sqrt(differences));
@@ -67,41 +82,47 @@ export function symbolsForRepeat(differences: number): number {
 }
 
 /**
- * How many differences there are at least: that fewer give such an estimate is next to impossible.
+ * Returns a lower bound on the number of differences. Fewer differences give this estimate only with
+ * negligible probability.
  *
- * @param estimate from the decoder
- * @param received symbols the estimate was made from
+ * @param estimate the decoder's estimate
+ * @param received the number of symbols on which the estimate is based
  */
 export function minDifferences(estimate: number, received: number): number {
   return estimate / quantile(received, OVERESTIMATE_SIGMAS);
 }
 
 /**
- * The estimate that a difference gives at most: that it gives a higher one is next to impossible.
+ * Returns an upper bound on the estimate for a known number of differences, which is exceeded only with
+ * negligible probability.
  *
  * @param differences the size of the difference
- * @param received symbols that the estimate is made from
+ * @param received the number of symbols on which the estimate is based
  */
 export function maxEstimate(differences: number, received: number): number {
   return differences * quantile(received, OVERESTIMATE_SIGMAS);
 }
 
-/** Symbols a difference is given room for, where differences are bounded and not estimated: half as many again as it takes. */
+/**
+ * The symbols allowed for each difference if their number is bounded rather than estimated: about 1.5 times
+ * what decoding needs.
+ */
 const BOUNDED_SYMBOLS_PER_DIFFERENCE = 2;
-/** As above for few differences: sixteen, of eight keys, are then listed from 160 symbols. */
+/** Extra symbols for small bounds. Eight keys, or sixteen differences, thus get 160 symbols. */
 const BOUNDED_EXTRA_SYMBOLS = 128;
 
 /**
- * Symbols, from symbol 0 on, that list the differences of so many keys but with negligible probability. A key that both
- * sides hold in different versions is two differences.
- *
- * @param keys on which two sets differ at most
+ * Returns the number of symbols that decodes the differences of at most `keys` keys, except with negligible
+ * probability. A key that both sides hold in different versions counts as two differences.
  */
 export function symbolsForBound(keys: number): number {
   return Math.min(MAX_SKETCH_SYMBOLS, 2 * BOUNDED_SYMBOLS_PER_DIFFERENCE * keys + BOUNDED_EXTRA_SYMBOLS);
 }
 
-/** The estimate over the true number at so many standard errors from its mean (Wilson-Hilferty). */
+/**
+ * Returns the ratio of the estimate to the true number at `errors` standard errors from the mean
+ * (Wilson-Hilferty).
+ */
 function quantile(received: number, errors: number): number {
   const spread = 2 / (9 * Math.max(8, received - 1));
   const root = 1 - spread + errors * Math.sqrt(spread);

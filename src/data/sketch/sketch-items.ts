@@ -11,22 +11,23 @@ import {
 } from './sketch-key.js';
 
 /**
- * A growing set of items with their tags, in flat arrays, and an index to find one by its bytes.
+ * A growable set of items and their hashes in flat arrays, indexed by content.
  *
- * The index is an open hash table probed from one tag lane in steps of another: making k items share a probe path takes
- * about 2^(2·log2 size) evaluations for each, so that even who knows the key cannot make lookups quadratic.
+ * The index is an open-addressing hash table with double hashing. Making an item follow a chosen probe
+ * sequence takes about the square of the table size in evaluations, so even a holder of the sketch key cannot
+ * make lookups quadratic.
  */
 export class ItemTable {
-  /** Items held. */
+  /** The number of items. */
   size = 0;
-  /** Items, {@link ITEM_LANES} lanes each. */
+  /** The items, {@link ITEM_LANES} lanes each. */
   lanes: Uint32Array;
-  /** Their tags, {@link HASH_LANES} lanes each. */
+  /** The hashes of the items, {@link HASH_LANES} lanes each. */
   hashes: Uint32Array;
-  /** Position + 1 of an item, or 0. At most half full. */
+  /** The hash table: each slot holds an item's position + 1, or 0 if it is empty. It is at most half full. */
   #slots: Int32Array;
 
-  /** @param capacity items to make room for; more may be added */
+  /** @param capacity the initial capacity in items */
   constructor(capacity: number) {
     const room = Math.max(8, capacity);
     this.lanes = new Uint32Array(room * ITEM_LANES);
@@ -34,12 +35,12 @@ export class ItemTable {
     this.#slots = new Int32Array(2 ** Math.ceil(Math.log2(2 * room)));
   }
 
-  /** Whether the item at `lanes[from..]`, whose tag is `tag[at..]`, is held. */
+  /** Returns whether the set contains the item at `lanes[from..]`, whose hash is at `hashes[at..]`. */
   has(lanes: Uint32Array, from: number, tag: Uint32Array, at: number): boolean {
     return this.#slots[this.#slot(lanes, from, tag, at)] !== 0;
   }
 
-  /** Adds an item and its tag; returns false, and adds nothing, when it is held already. */
+  /** Adds an item and its hash. Returns false, and adds nothing, if the item is already present. */
   add(lanes: Uint32Array, from: number, tag: Uint32Array, at: number): boolean {
     if (2 * (this.size + 1) > this.#slots.length) this.#grow();
     const slot = this.#slot(lanes, from, tag, at);
@@ -51,12 +52,12 @@ export class ItemTable {
     return true;
   }
 
-  /** The 24 bytes of the item at `position`. */
+  /** Returns the 24 bytes of the item at `position`. */
   bytes(position: number): Uint8Array {
     return lanesToBytes(this.lanes, position * ITEM_LANES, SKETCH_ITEM_LENGTH);
   }
 
-  /** The slot that holds the item, or the empty one where it would be put. */
+  /** Returns the slot that holds the item, or the empty slot where it would go. */
   #slot(lanes: Uint32Array, from: number, tag: Uint32Array, at: number): number {
     const mask = this.#slots.length - 1;
     const step = tag[at + 1]! | 1;
@@ -82,19 +83,22 @@ export class ItemTable {
   }
 }
 
-/** A record's digests, as a data set holds them. */
+/** The two digests of a record. */
 export interface DigestPair {
-  /** 32 bytes. */
+  /** The key digest, 32 bytes. */
   readonly keyDigest: Uint8Array;
-  /** 32 bytes. */
+  /** The record digest, 32 bytes. */
   readonly digest: Uint8Array;
 }
 
-/** The items of one data set under one view's key: made once, then read by its sketch and by decoders. */
+/**
+ * The items of one dataset under one sketch key. They are computed once and shared by the sketch and its
+ * decoders.
+ */
 export class SketchItems {
-  /** The key that the items are under. */
+  /** The sketch key under which the items were computed. */
   readonly key: SketchKey;
-  /** @internal the items in their order. */
+  /** @internal The items, in insertion order. */
   readonly table: ItemTable;
 
   private constructor(key: SketchKey, table: ItemTable) {
@@ -102,15 +106,15 @@ export class SketchItems {
     this.table = table;
   }
 
-  /** Items held. */
+  /** The number of items. */
   get size(): number {
     return this.table.size;
   }
 
   /**
-   * The items of these records.
-   * @throws `SKETCH_DUPLICATE_ITEM` when two records give one item: the same record twice, or a collision of both its
-   * 192 keyed bits. Different records whose key ids collide (64 bits) are different items and are kept apart.
+   * Computes the items of the given records. Records whose 64-bit key ids collide still give different items.
+   * @throws `SKETCH_DUPLICATE_ITEM` if two records give the same item, which takes the same record twice or a
+   * collision in all 192 bits
    */
   static fromRecords(key: SketchKey, records: readonly DigestPair[]): SketchItems {
     return SketchItems.#build(key, records.length, (i, lanes) =>
@@ -119,7 +123,7 @@ export class SketchItems {
   }
 
   /**
-   * The items of these rows of a store, in their order.
+   * Computes the items of the given rows of a store, in that order.
    * @throws `SKETCH_DUPLICATE_ITEM`, as {@link SketchItems.fromRecords} does
    * @internal
    */
@@ -137,7 +141,7 @@ export class SketchItems {
   }
 
   /**
-   * The set of these 24-byte items.
+   * Builds a set from 24-byte items.
    * @throws `SKETCH_DUPLICATE_ITEM`, `BYTES_WRONG_LENGTH`
    */
   static fromItems(key: SketchKey, items: readonly Uint8Array[]): SketchItems {
@@ -147,7 +151,10 @@ export class SketchItems {
     });
   }
 
-  /** The set in a {@link SketchItems.list}; null unless these bytes are so many items, ascending. */
+  /**
+   * Decodes the output of {@link SketchItems.list}. Returns null unless the bytes are exactly `size` items in
+   * ascending order.
+   */
   static fromList(key: SketchKey, list: Uint8Array, size: number): SketchItems | null {
     if (list.length !== SKETCH_ITEM_LENGTH * size) return null;
     const items = Array.from({ length: size }, (_, i) =>
@@ -157,12 +164,15 @@ export class SketchItems {
     return ascend ? SketchItems.fromItems(key, items) : null;
   }
 
-  /** All items, 24 bytes each, ascending: the order of the records would tell of their keys' digests. */
+  /**
+   * Returns all items concatenated in ascending order. Keeping the order of the records would leak
+   * information about their key digests.
+   */
   list(): Uint8Array {
     return joinBytes(Array.from({ length: this.size }, (_, i) => this.table.bytes(i)).sort(compareBytes));
   }
 
-  /** The items of this set that another one under the same key lacks, 24 bytes each. */
+  /** Returns the items that are missing from another set under the same sketch key, 24 bytes each. */
   without(other: SketchItems): Uint8Array[] {
     const { size, lanes, hashes: tags } = this.table;
     const places = Array.from({ length: size }, (_, i) => i);

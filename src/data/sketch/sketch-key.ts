@@ -4,31 +4,37 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { littleEndian32, SIPHASH_KEY_LENGTH, sipHashKey, sipHashLanes } from '../../crypto/hashes/siphash.js';
 import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../conflict/conflict-row.js';
 
-/** Bytes of the key a sketch is made under. */
+/** The length of a sketch key in bytes. */
 export const SKETCH_KEY_LENGTH = 32;
-/** Bytes of an item: keyed key id, then keyed version digest. */
+/** The length of an item in bytes. An item is a key id followed by a version digest. */
 export const SKETCH_ITEM_LENGTH = KEY_ID_LENGTH + VERSION_DIGEST_LENGTH;
-/** An item as 32-bit lanes, little-endian. */
+/** The length of an item in lanes, which are little-endian 32-bit words. */
 export const ITEM_LANES = SKETCH_ITEM_LENGTH / 4;
-/** A tag as 32-bit lanes: the checksum, a step for hash tables, and two that seed the index sequence. */
+/**
+ * The length of an item's hash in lanes: the checksum, a probe step for hash tables, and two lanes that seed
+ * the index sequence.
+ */
 export const HASH_LANES = 4;
 
-/** The bits of a version digest, in its first lane, that are alike under every key: the first two bytes. */
+/**
+ * The mask of the bits in a version digest's first lane that do not depend on the sketch key: its first two
+ * bytes.
+ */
 const KEYLESS_BITS = 0xffff;
 
-/** Why a sketch or its decoder refused. */
+/** The reason why a sketch or its decoder rejected its input. */
 export type SketchError =
-  /** Two items are the same 24 bytes: they would cancel. */
+  /** Two items have the same 24 bytes, so they would cancel out. */
   | { readonly code: 'SKETCH_DUPLICATE_ITEM'; readonly position: number }
   /** The caller asked for symbols outside 0 … limit. */
   | { readonly code: 'SKETCH_RANGE'; readonly from: number; readonly count: number; readonly limit: number }
-  /** These bytes are not a whole number of canonical symbols, or more of them than the limit. */
+  /** The bytes are not a whole number of canonical symbols, or exceed the limit on symbols. */
   | {
       readonly code: 'SKETCH_MALFORMED';
       readonly reason: 'truncated' | 'count' | 'limit';
       readonly symbol: number;
     }
-  /** The symbols are not those of any set of items, given the local items. */
+  /** No set of items has these symbols, given the local items. */
   | {
       readonly code: 'SKETCH_INCONSISTENT';
       readonly reason: 'held-by-both' | 'held-by-neither' | 'twice' | 'more-items-than-symbols';
@@ -44,14 +50,14 @@ export function sketchError(detail: SketchError): never {
 }
 
 /**
- * The pseudo-random functions of one view's sketches, all derived from its 32-byte key: key ids, version digests, and the
- * tag (checksum and index sequence) of an item.
+ * The pseudo-random functions of one view's sketches, derived from its 32-byte sketch key. They compute key
+ * ids, version digests, and the hash of an item (its checksum and index sequence).
  *
- * Each is SipHash-2-4 under its own key. The view's key is opened only after records are fixed, so whoever chose records
- * chose inputs of functions then unknown: they can neither make items collide nor make their XOR vanish. Whoever knows
- * the key (the leader, before it opens it) gets no such promise: SipHash resists nobody who holds its key. What leans on
- * a version digest after the key is open leans on the 256-bit record digest under it, which is a SHA-256 output, not a
- * free choice.
+ * Each function is SipHash-2-4 under its own subkey. The sketch key is revealed only after records are fixed,
+ * so whoever chose the records cannot make items collide or make their XOR vanish. This does not hold against
+ * the leader, who knows the key earlier: SipHash gives no protection against a holder of its key. Once the
+ * key is public, a version digest relies on the underlying 256-bit record digest being a SHA-256 output
+ * rather than a free choice.
  */
 export class SketchKey {
   readonly #id: Uint32Array;
@@ -62,7 +68,8 @@ export class SketchKey {
   readonly #out = new Uint32Array(4);
 
   /**
-   * @param key 32 bytes. The leader of a view knows its key in advance and can search for colliding ids; other banks cannot.
+   * @param key the sketch key, 32 bytes. The leader of a view knows it in advance and can search for
+   * colliding ids; other banks cannot.
    * @throws `BYTES_WRONG_LENGTH`
    */
   constructor(key: Uint8Array) {
@@ -72,30 +79,30 @@ export class SketchKey {
     this.#check = sipHashKey(hash('sketch-check', key).subarray(0, SIPHASH_KEY_LENGTH));
   }
 
-  /** The 8-byte id of a key under this view's key. */
+  /** Returns the 8-byte id of a record's key. */
   keyId(keyDigest: Uint8Array): Uint8Array {
     this.#prf(this.#id, keyDigest, 'key digest');
     return lanesToBytes(this.#out, 0, KEY_ID_LENGTH);
   }
 
   /**
-   * The 16-byte digest of a version under this view's key. Its first two bytes are those of the record digest, under every
-   * key: a conflict table shows a few first bits of versions that it withholds, and shown anew in each epoch they would add up
-   * to a digest.
+   * Returns the 16-byte version digest of a record. Its first two bytes are copied from the record digest and
+   * do not depend on the sketch key. A conflict table shows a few leading bits of withheld versions, and
+   * fresh bits in every epoch would add up to a whole digest.
    */
   versionDigest(recordDigest: Uint8Array): Uint8Array {
     this.#versionOf(recordDigest);
     return lanesToBytes(this.#out, 0, VERSION_DIGEST_LENGTH);
   }
 
-  /** The 24-byte item of a record: `keyId ‖ versionDigest`. */
+  /** Returns the 24-byte item of a record: `keyId ‖ versionDigest`. */
   item(keyDigest: Uint8Array, recordDigest: Uint8Array): Uint8Array {
     const lanes = new Uint32Array(ITEM_LANES);
     this.itemLanes(keyDigest, recordDigest, lanes, 0);
     return lanesToBytes(lanes, 0, SKETCH_ITEM_LENGTH);
   }
 
-  /** {@link item} as lanes, written into `out` at `to`. */
+  /** Writes the {@link item} of a record as 32-bit lanes into `out`, starting at index `to`. */
   itemLanes(keyDigest: Uint8Array, recordDigest: Uint8Array, out: Uint32Array, to: number): void {
     this.#prf(this.#id, keyDigest, 'key digest');
     out[to] = this.#out[0]!;
@@ -104,7 +111,10 @@ export class SketchKey {
     for (let i = 0; i < 4; i++) out[to + 2 + i] = this.#out[i]!;
   }
 
-  /** @internal {@link itemLanes} of the digests that stand at one place of two arrays, without a view of each. */
+  /**
+   * @internal Computes {@link itemLanes} from the digests at offset `at` of two arrays, without creating
+   * views of them.
+   */
   storedLanes(keyDigests: DataView, recordDigests: DataView, at: number, out: Uint32Array): void {
     const pair = this.#pair;
     for (let i = 0; i < 8; i++) {
@@ -117,7 +127,10 @@ export class SketchKey {
     out[2] = (out[2]! & ~KEYLESS_BITS) | (pair[8]! & KEYLESS_BITS);
   }
 
-  /** The tag of the item at lanes `from`, into `out[0..4)`. Depends on all 24 bytes, so that no tag is XOR-linear. */
+  /**
+   * Writes the hash of the item at index `from` of `lanes` into the first four lanes of `out`. The hash
+   * covers all 24 bytes and is not XOR-linear.
+   */
   hashItem(lanes: Uint32Array, from: number, out: Uint32Array): void {
     sipHashLanes(this.#check, lanes, from, ITEM_LANES, out);
   }
@@ -134,19 +147,22 @@ export class SketchKey {
   }
 }
 
-/** `length` bytes of little-endian lanes from `from` on. */
+/** Converts little-endian lanes, starting at index `from`, to `length` bytes. */
 export function lanesToBytes(lanes: Uint32Array, from: number, length: number): Uint8Array {
   const bytes = new Uint8Array(length);
   for (let i = 0; i < length; i++) bytes[i] = lanes[from + (i >>> 2)]! >>> (8 * (i & 3));
   return bytes;
 }
 
-/** The SipHash key of a view's key ids, 16 bytes. Neither the view's key nor that of its version digests follows from it. */
+/**
+ * Derives the 16-byte SipHash key for key ids from a sketch key. It reveals neither the sketch key nor the
+ * key for version digests.
+ */
 export function idKeyOf(key: Uint8Array): Uint8Array {
   return hash('sketch-id', key).slice(0, SIPHASH_KEY_LENGTH);
 }
 
-/** {@link SketchKey.keyId} for whoever has only {@link idKeyOf} the view's key. */
+/** Computes {@link SketchKey.keyId} from the result of {@link idKeyOf} alone. */
 export function keyIdUnder(idKey: Uint8Array, keyDigest: Uint8Array): Uint8Array {
   const lanes = Uint32Array.from({ length: 8 }, (_, i) => littleEndian32(keyDigest, 4 * i));
   const out = new Uint32Array(4);

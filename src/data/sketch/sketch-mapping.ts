@@ -1,43 +1,43 @@
 import { HASH_LANES } from './sketch-key.js';
 
 /**
- * The coded symbols each item is mapped to: Yang, Gilad, Alizadeh, "Practical Rateless Set Reconciliation" (SIGCOMM
- * 2024), §4. Symbol i holds each item independently with density ρ(i) = 1/(1 + i/2), so every item is in symbol 0, and
- * in about 2·ln(m/2) of the first m.
+ * The mapping from items to coded symbols, following Yang, Gilad and Alizadeh, "Practical Rateless Set
+ * Reconciliation" (SIGCOMM 2024), §4. Symbol i holds each item independently with probability ρ(i) = 1/(1 +
+ * i/2). Every item is therefore in symbol 0, and in about 2·ln(m/2) of the first m symbols.
  *
- * From symbol i the next one is beyond i + x with probability ∏ (1 − ρ(i+k)) = (i+1)(i+2) / ((i+x+1)(i+x+2)). Setting
- * that equal to a uniform V gives next = ⌈√((i+1)(i+2)/V + ¼) − 3/2⌉, exactly the distribution and not its
- * approximation. Products, quotients and square roots of doubles are correctly rounded by IEEE 754, where powers and
- * logarithms are not: so every platform walks the same indices, also above 2^32.
+ * After symbol i, an item's next symbol lies beyond i + x with probability ∏ (1 − ρ(i+k)) = (i+1)(i+2) /
+ * ((i+x+1)(i+x+2)). Setting this equal to a uniform V gives next = ⌈√((i+1)(i+2)/V + ¼) − 3/2⌉, which is the
+ * exact distribution rather than an approximation. IEEE 754 rounds products, quotients and square roots
+ * correctly, unlike powers and logarithms, so every platform computes the same indexes, even above 2^32.
  */
 
-/** The share ρ(i) of items that symbol i holds. */
+/** Returns the fraction ρ(i) of items that symbol i holds. */
 export function density(symbol: number): number {
   return 2 / (symbol + 2);
 }
 
 /**
- * Positions in the index sequences of many items. Each sequence is drawn by its own xoroshiro64** (Blackman, Vigna),
- * seeded with two lanes of the item's tag.
+ * The current positions of many items in their sequences of symbol indexes. Each item has its own
+ * xoroshiro64** generator (Blackman and Vigna), seeded with two lanes of the item's hash.
  */
 export class Cursors {
-  /** The next symbol each item is in; the sequence starts at 0. Doubles: an index may exceed 2^32. */
+  /** The next symbol of each item, starting at 0. Indexes may exceed 2^32, so they are stored as doubles. */
   next: Float64Array;
   #state: Uint32Array;
 
-  /** @param capacity items; grows with {@link start} */
+  /** @param capacity the initial number of cursors; {@link start} adds more as needed */
   constructor(capacity: number) {
     this.next = new Float64Array(Math.max(1, capacity));
     this.#state = new Uint32Array(2 * this.next.length);
   }
 
-  /** Puts cursor `at` before the first symbol of the item whose tag stands at that position of `tags`. */
+  /** Resets cursor `at` to symbol 0, for the item whose hash is at `position` in `hashes`. */
   start(at: number, tags: Uint32Array, position: number): void {
     if (at >= this.next.length) this.#grow();
     this.next[at] = 0;
     const low = tags[position * HASH_LANES + 2]!;
     const high = tags[position * HASH_LANES + 3]!;
-    // The generator's one bad state is zero.
+    // The generator must not start in the all-zero state.
     this.#state[2 * at] = low === 0 && high === 0 ? 1 : low;
     this.#state[2 * at + 1] = high;
   }

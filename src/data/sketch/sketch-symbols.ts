@@ -1,26 +1,29 @@
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
 import { ITEM_LANES, SKETCH_ITEM_LENGTH, sketchError } from './sketch-key.js';
 
-/** Lanes of a symbol: the XOR of its items, then the XOR of their checksums. */
+/** The length of a symbol in lanes: the XOR of its items, then the XOR of their checksums. */
 export const SYMBOL_LANES = ITEM_LANES + 1;
-/** Most symbols a sketch gives and a decoder takes, enough for about a million differences. */
+/** The maximum number of symbols in a sketch, enough for about a million differences. */
 export const MAX_SKETCH_SYMBOLS = 2 ** 21;
 
 const FIXED_LENGTH = SKETCH_ITEM_LENGTH + 4;
 const MAX_COUNT = 2 ** 30;
 
-/** Fewest and most bytes of a symbol: a count of one to five bytes, the XOR of items, the XOR of checksums. */
+/**
+ * The minimum length of an encoded symbol: a one-byte count, the XOR of its items and the XOR of their
+ * checksums.
+ */
 export const MIN_SYMBOL_LENGTH = FIXED_LENGTH + 1;
-/** See {@link MIN_SYMBOL_LENGTH}. */
+/** The maximum length of an encoded symbol, which has a five-byte count. */
 export const MAX_SYMBOL_LENGTH = FIXED_LENGTH + 5;
 
-/** A growing run of coded symbols, from symbol 0 on, in flat arrays. */
+/** A growable sequence of coded symbols in flat arrays. */
 export class Symbols {
-  /** Symbols held. */
+  /** The number of symbols. */
   length = 0;
-  /** Items in each, negative in a difference of sketches. */
+  /** The number of items in each symbol. It can be negative in the difference of two sketches. */
   counts = new Int32Array(64);
-  /** {@link SYMBOL_LANES} lanes of each. */
+  /** The contents of the symbols, {@link SYMBOL_LANES} lanes each. */
   lanes = new Uint32Array(64 * SYMBOL_LANES);
 
   /** Appends empty symbols up to `length`. */
@@ -36,9 +39,9 @@ export class Symbols {
     this.length = Math.max(this.length, length);
   }
 
-  /** Puts an item into a symbol, or (sign −1) takes it out. */
+  /** Adds an item to a symbol, or removes it if `sign` is −1. */
   mix(symbol: number, items: Uint32Array, from: number, checksum: number, sign: 1 | -1): void {
-    // Unrolled: this is run some fifteen times for every item of a data set.
+    // The loop is unrolled because it runs about fifteen times for every item of a dataset.
     const { lanes } = this;
     const at = symbol * SYMBOL_LANES;
     this.counts[symbol]! += sign;
@@ -51,7 +54,7 @@ export class Symbols {
     lanes[at + ITEM_LANES]! ^= checksum;
   }
 
-  /** Whether nothing is left in a symbol: count, items and checksums all zero. */
+  /** Returns whether a symbol's count, items and checksums are all zero. */
   isEmpty(symbol: number): boolean {
     if (this.counts[symbol] !== 0) return false;
     const at = symbol * SYMBOL_LANES;
@@ -61,12 +64,13 @@ export class Symbols {
 }
 
 /**
- * The bytes of symbols `from … from + count`: for each its count as LEB128, the XOR of its items and the XOR of their
- * checksums, little-endian. 29 or 30 bytes each for data sets of up to 100,000 records but the first few symbols.
+ * Encodes `count` symbols, starting at `from`. Each is its count in LEB128, then the XOR of its items and the
+ * XOR of their checksums, little-endian. For up to 100,000 records, all but the first few symbols take 29 or
+ * 30 bytes.
  *
- * Four bytes of checksum are enough: a sum of several items passes for one with probability 2^−32, times the density of
- * its symbol (the decoder also demands that the item be mapped there), and is then still to be found or missed in the
- * local set and to leave every symbol zero.
+ * A four-byte checksum is enough. A sum of several items passes as a single item with probability 2^−32 times
+ * the symbol's density, because the decoder also checks that the item maps to that symbol. It must then still
+ * be consistent with the local set and leave every symbol empty.
  */
 export function encodeSymbols(symbols: Symbols, from: number, count: number): Uint8Array {
   const out = new Uint8Array(count * MAX_SYMBOL_LENGTH);
@@ -83,11 +87,11 @@ export function encodeSymbols(symbols: Symbols, from: number, count: number): Ui
 }
 
 /**
- * The symbols of these bytes, all of them, strictly: what {@link encodeSymbols} would not write is refused. A sender's
- * own counts are never negative, and symbol 0 holds every item, so that no count may exceed `items`.
+ * Decodes symbols strictly, refusing anything that {@link encodeSymbols} would not write. A sender's counts
+ * are never negative, and none may exceed that of symbol 0, which holds every item.
  *
- * @param limit most symbols to accept, checked before anything is allocated
- * @param items the count of symbol 0, or null when symbol 0 is the first of these
+ * @param limit the maximum number of symbols, which is checked before anything is allocated
+ * @param items the count of symbol 0, or null if the bytes start with symbol 0
  * @throws `SKETCH_MALFORMED`
  */
 export function decodeSymbols(bytes: Uint8Array, limit: number, items: number | null): Symbols {
@@ -104,7 +108,7 @@ export function decodeSymbols(bytes: Uint8Array, limit: number, items: number | 
       const byte = bytes[offset++];
       if (byte === undefined) sketchError({ code: 'SKETCH_MALFORMED', reason: 'truncated', symbol });
       count += (byte & 127) * 2 ** shift;
-      // A zero last byte is a longer form of the same number; a fifth byte with more to come exceeds any count.
+      // A final zero byte is a non-minimal encoding, and a varint of more than five bytes exceeds any count.
       if ((byte === 0 && shift > 0) || count > most || (shift === 28 && byte >= 128))
         sketchError({ code: 'SKETCH_MALFORMED', reason: 'count', symbol });
       if (byte < 128) break;

@@ -1,22 +1,33 @@
+/**
+ * Set reconciliation with a rateless invertible Bloom lookup table (IBLT), following Yang, Gilad and
+ * Alizadeh, "Practical Rateless Set Reconciliation" (SIGCOMM 2024). Two banks find the records in which they
+ * differ with traffic proportional to the difference. This file encodes a sketch, and `sketch-decoder.ts`
+ * decodes it.
+ *
+ * Beyond the paper, items are computed under a sketch key that changes with every view (`sketch-key.ts`), and
+ * the receiver estimates the difference from the first symbols so that it can request the rest at once
+ * (`sketch-estimate.ts`).
+ */
+
 import type { SketchItems } from './sketch-items.js';
 import { HASH_LANES, ITEM_LANES, sketchError } from './sketch-key.js';
 import { Cursors } from './sketch-mapping.js';
 import { encodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from './sketch-symbols.js';
 
 /**
- * A keyed rateless sketch of a data set (an invertible Bloom lookup table without an end): an unlimited sequence of
- * coded symbols, of which about 1.4 for each difference let another holder of the key list every difference.
+ * A keyed rateless sketch of a dataset: an unbounded sequence of coded symbols. About 1.4 symbols for each
+ * difference let another holder of the sketch key list all differences.
  *
- * The first m symbols are the same however they are asked for, so a receiver that needs more asks for the rest only.
- * Symbols are kept, at 32 bytes each.
+ * The sequence does not depend on how it is requested, so a receiver that needs more symbols requests only
+ * the additional ones. Computed symbols are cached, at 32 bytes each.
  */
 export class Sketch {
-  /** What it is a sketch of. */
+  /** The items that the sketch encodes. */
   readonly items: SketchItems;
   readonly #cursors: Cursors;
   readonly #symbols = new Symbols();
 
-  /** The sketch of these items, which are kept and not copied. */
+  /** Creates the sketch of these items, without copying them. */
   constructor(items: SketchItems) {
     this.items = items;
     this.#cursors = new Cursors(items.size);
@@ -24,8 +35,9 @@ export class Sketch {
   }
 
   /**
-   * The wire bytes of symbols `from … from + count − 1`.
-   * @throws `SKETCH_RANGE` beyond {@link MAX_SKETCH_SYMBOLS} or when an argument is no count.
+   * Returns the encoding of `count` symbols, starting at index `from`.
+   * @throws `SKETCH_RANGE` if an argument is not a non-negative integer or the range exceeds {@link
+   * MAX_SKETCH_SYMBOLS}
    */
   symbols(from: number, count: number): Uint8Array {
     const limit = MAX_SKETCH_SYMBOLS;
@@ -40,7 +52,7 @@ export class Sketch {
     return encodeSymbols(this.first(from + count), from, count);
   }
 
-  /** @internal The symbols themselves, at least the first `length`; not to be changed. */
+  /** @internal Returns at least the first `length` symbols, which the caller must not modify. */
   first(length: number): Symbols {
     const symbols = this.#symbols;
     if (length <= symbols.length) return symbols;

@@ -1,16 +1,19 @@
-/** What a row must meet to be read, as it is written. */
+/** A parsed condition of a dialect's `where`, which a row must meet to be read. */
 export interface Condition {
-  /** Of a field, or of a column. */
+  /** The name of a field or column. */
   readonly name: string;
   readonly operator: '=' | '!=' | '<' | '<=' | '>' | '>=';
-  /** Alternatives; more than one only with `=` and `!=`. Empty for no value. */
+  /** The values to compare with. Only `=` and `!=` allow more than one. An empty text stands for null. */
   readonly values: readonly string[];
 }
 
-/** What is said of a text that is none. */
+/** The description of the expected syntax, for error messages. */
 export const CONDITION_FORM = 'a name, one of = != < <= > >=, and a value, as "currency = EUR|USD"';
 
-/** Null for a text that is no condition. SQL's `<>`, `==` and quotes are none: taken for values they would match nothing. */
+/**
+ * Parses a condition, or returns null if it is invalid. SQL's `<>`, `==` and quotes are refused, because as
+ * part of a value they would silently match nothing.
+ */
 export function parseCondition(text: unknown): Condition | null {
   const [, name, operator, rest = ''] =
     (typeof text === 'string' && /^([^=!<>]+)(!=|[<>]=?|=)([^=<>]*)$/.exec(text)) || [];

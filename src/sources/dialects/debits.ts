@@ -1,19 +1,22 @@
 import { isPlainObject } from '../../data/schema/normalise-json.js';
 
-/** Marks in a column beside a number that say whether it is a debit, such as `D` and `C`, or `S` and `H`. */
+/** A column of debit/credit indicators, such as `D` and `C`, or `S` and `H`. */
 export interface DebitMarks {
-  /** The name of the column that has them. */
+  /** The name of the indicator column. */
   readonly column: string;
-  /** Marks of a debit, as the column has them. */
+  /** The indicators that mean a debit. */
   readonly debit: readonly string[];
-  /** Marks of a credit. */
+  /** The indicators that mean a credit. */
   readonly credit: readonly string[];
 }
 
-/** Where a bank says of a number that it is a debit: the name of a column that has the debits, or marks. */
+/**
+ * The way a table marks an amount as a debit: the name of a separate column of debits, or an indicator
+ * column.
+ */
 export type Debits = string | DebitMarks;
 
-/** What is wrong with debits by the field's name as JSON has them; null when nothing. */
+/** Validates the JSON of a dialect's `debits`, and returns the problem or null. */
 export function debitsProblem(value: unknown): string | null {
   const isName = (name: unknown): boolean => typeof name === 'string' && name.trim() !== '';
   const areWords = (words: unknown): boolean =>

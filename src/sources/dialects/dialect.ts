@@ -1,3 +1,9 @@
+/**
+ * Dialects, which describe how one bank formats its tables: delimiters, encodings, number and date formats,
+ * and row filters. To add a setting, extend {@link Dialect}, {@link PLAIN_DIALECT} and `CHECKS` here, and
+ * apply it in `sources/table`.
+ */
+
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { compileDateFormat } from '../../data/schema/date-format.js';
 import {
@@ -14,81 +20,99 @@ import { MAX_CELLS } from '../readers/csv/parser.js';
 import { CONDITION_FORM, parseCondition } from './condition.js';
 import { type Debits, debitsProblem } from './debits.js';
 
-/** Why a dialect was refused. */
+/** The reason why a dialect is invalid. */
 export type DialectError = {
   readonly code: 'DIALECT_INVALID';
-  /** The member at fault, such as `decimal`; empty for the whole. */
+  /** The invalid member, such as `decimal`, or an empty text for the dialect as a whole. */
   readonly member: string;
   readonly reason: string;
 };
 
 /**
- * How one bank writes its tables. It is the reader's affair and no part of the schema: banks that write differently agree on
- * the same records. Nothing of it is guessed; what is not declared has the value of {@link PLAIN_DIALECT}.
+ * The format in which one bank writes its tables. A dialect is local to the bank and not part of the schema,
+ * so banks with different formats can agree on the same records. Nothing is guessed: undeclared settings have
+ * their value from {@link PLAIN_DIALECT}.
  */
 export interface Dialect {
-  /** Between cells: one of {@link DELIMITERS}. */
+  /** The cell delimiter, one of {@link DELIMITERS}. */
   readonly delimiter: string;
-  /** Around a cell that holds a delimiter or a line end: `"` or `'`; null when quotes are letters like others. */
+  /**
+   * The quote around a cell that contains a delimiter or line end: `"` or `'`. Null makes quotes ordinary
+   * characters.
+   */
   readonly quote: string | null;
-  /** Within quotes, before a character that stands for itself: `\\`, as MySQL and Spark write it; null where quotes are doubled. */
+  /**
+   * The escape character within quotes: a backslash, as MySQL and Spark write, or null if quotes are doubled.
+   */
   readonly escape: string | null;
-  /** Between whole and fraction of a number: `.` or `,`. */
+  /** The decimal separator: `.` or `,`. */
   readonly decimal: string;
   /**
-   * Between groups of three digits: `.`, `,`, `'`, or a space, which stands for U+0020, U+00A0, U+2009 and U+202F alike; null
-   * for none. A number that has it in any other place is refused.
+   * The thousands separator: `.`, `,`, `'`, a space, or null for none. A space also matches U+00A0, U+2009
+   * and U+202F. A number with a misplaced separator is refused.
    */
   readonly thousands: string | null;
-  /** Beside a leading sign: `(12.50)` and `12.50-` for −12.50, as declared. */
+  /** The notations for negative numbers besides a leading sign: `(12.50)` and `12.50-`. */
   readonly negative: readonly ('parentheses' | 'trailing')[];
-  /** Null for what the reader does when nothing is declared: UTF-8, or windows-1252 with a notice. */
+  /**
+   * The text encoding. With null, the file is read as UTF-8, or failing that as windows-1252 with a notice.
+   */
   readonly encoding: Encoding | null;
-  /** Lines before the header, such as titles and a spreadsheet's `sep=`. */
+  /** The number of lines to skip before the header, such as titles or a spreadsheet's `sep=`. */
   readonly skipLines: number;
   /**
-   * Names of the columns, in their order, of a file that has no header (one that has another than is meant is skipped by
-   * `skipLines`); empty for a column that nobody needs. Null where the first row has them.
+   * The column names of a file without a header, in order, or null if the first row has them. Use an empty
+   * name for an unneeded column. To replace a header, also skip it with `skipLines`.
    */
   readonly columns: readonly string[] | null;
   /**
-   * Where the bank says of a number that it is a debit, by the field's name: a column that has the debits (the field's own
-   * has the credits), or marks beside it. A debit counts as a number below zero, whatever sign it is written with.
+   * The way debits are marked, by field name: a separate column of debits (the field's own column then has
+   * the credits), or an indicator column. A debit becomes a negative number, whatever sign it is written
+   * with.
    */
   readonly debits: Readonly<Record<string, Debits>>;
-  /** How many of a decimal's digits are its fraction, by the field's name, where no mark is written: 123450 for 1234.50. */
+  /**
+   * The number of implied decimal places, by field name, for decimals without a separator: 2 reads 123450 as
+   * 1234.50.
+   */
   readonly impliedDecimals: Readonly<Record<string, number>>;
-  /** Rows after the last record, such as totals. */
+  /** The number of rows to ignore at the end, such as totals. */
   readonly footerRows: number;
-  /** Words that stand for an empty cell, as `NULL` or `n/a`, compared with the whole cell without space around it. */
+  /**
+   * Words that stand for an empty cell, such as `NULL` or `n/a`. They are compared with the whole trimmed
+   * cell.
+   */
   readonly nulls: readonly string[];
   /**
-   * Steps that the text of a field goes through before those of the schema, by the field's name: what only this bank
-   * writes, such as a currency's sign beside an amount.
+   * Normalisation steps that run before the schema's, by field name. They remove what only this bank writes,
+   * such as a currency symbol.
    */
   readonly normalise: Readonly<Record<string, readonly NormaliseStep[]>>;
   /**
-   * How this bank writes days beside `yyyy-MM-dd`, in the notation of a date field's `formats`, whose place they take; they
-   * are those of timestamps too: Oracle writes `dd-MMM-yy`, spreadsheets `M/d/yyyy` or `d/M/yyyy`. A text that two of them
-   * read as different days is refused.
+   * The date formats that are accepted besides `yyyy-MM-dd`. They use the notation of a date field's
+   * `formats`, replace those, and also apply to timestamps. Oracle writes `dd-MMM-yy`, and spreadsheets write
+   * `M/d/yyyy` or `d/M/yyyy`. A text that two formats read as different dates is refused.
    */
   readonly dateFormats: readonly string[];
-  /** Whether a `date` may be a moment at midnight, as spreadsheets and databases write it; the time must be 00:00. */
+  /** Whether a `date` may be written as a timestamp at exactly 00:00, as spreadsheets and databases do. */
   readonly dateFromMidnight: boolean;
-  /** Whether a `date` may be a spreadsheet's number of days: 45657 is 2024-12-31. */
+  /** Whether a `date` may be a spreadsheet's serial number: 45657 is 2024-12-31. */
   readonly serialDates: boolean;
-  /** Offset from UTC of timestamps that state none, as `Z`, `+01:00`; null refuses them. A zone with a summer time is none. */
+  /**
+   * The UTC offset, such as `Z` or `+01:00`, of timestamps that state none. Null refuses them. Zones with
+   * daylight saving time are not supported.
+   */
   readonly zone: string | null;
-  /** Whether digits of a time finer than a millisecond are dropped; else they must be zeros. */
+  /** Whether digits finer than a millisecond are dropped. Otherwise they must be zeros. */
   readonly dropMicroseconds: boolean;
   /**
-   * Conditions that a row must all meet to be read, as `currency = EUR|USD` or `booked >= 2025-01-01`. A field is compared by its
-   * value, any other column as text. What they leave out is counted in a notice.
+   * Conditions that a row must all meet to be read, such as `currency = EUR|USD` or `booked >= 2025-01-01`. A
+   * field is compared by value, and any other column as text. A notice counts the excluded rows.
    */
   readonly where: readonly string[];
 }
 
-/** RFC 4180 in UTF-8, with a point before the fraction and nothing between thousands. */
+/** The default dialect: RFC 4180 in UTF-8, with a decimal point and no thousands separator. */
 export const PLAIN_DIALECT: Dialect = {
   delimiter: ',',
   quote: '"',
@@ -112,15 +136,15 @@ export const PLAIN_DIALECT: Dialect = {
   where: [],
 };
 
-/** What may stand between cells: the last is U+0001, as Hive and FIX have it. */
+/** The supported cell delimiters. The last is U+0001, which Hive and FIX use. */
 export const DELIMITERS: readonly string[] = [',', ';', '\t', '|', '~', '^', '\u0001'];
 
-/** Most lines or rows that may be declared to be none of the table's. */
+/** The limit on `skipLines` and `footerRows`. */
 const MAX_SKIPPED_ROWS = 1000;
 const MAX_NULLS = 32;
 const MAX_COLUMN_LENGTH = 256;
 
-/** What each member must be; each says what is wrong, or null. */
+/** The validator of each member, which returns a description of the problem or null. */
 const CHECKS: { readonly [M in keyof Dialect]: (value: unknown) => string | null } = {
   delimiter: oneOf(DELIMITERS),
   quote: oneOf(['"', "'", null]),
@@ -250,7 +274,8 @@ export function defineDialect(json: unknown): Dialect {
 }
 
 /**
- * Refuses a dialect that has something to say of what is no field of the schema, or of numbers where it has none.
+ * Checks that the dialect's per-field settings name fields of the schema, and that those have a suitable
+ * type.
  * @throws {@link DialectError}
  */
 export function expectDialectFields(dialect: Dialect, fields: readonly Field[]): void {

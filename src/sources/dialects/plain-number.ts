@@ -1,14 +1,15 @@
 import type { Dialect } from './dialect.js';
 
-/** Any space that a file may have between digits when a space is declared. */
+/** The kinds of space that are accepted if the thousands separator is a space. */
 const SPACES = /[\u0020\u00a0\u2009\u202f]/gu;
 
-/** Digits in groups of three; or of two before the last three, as India has them: 1,23,456. */
+/** Digits in groups of three, or in Indian grouping such as 1,23,456. */
 const GROUPED = /^(?:[0-9]{1,3}(?:,[0-9]{3})+|[0-9]{1,2}(?:,[0-9]{2})+,[0-9]{3})$/;
 
 /**
- * A number as the dialect writes it, in the plain form that fields read: an optional `-`, digits, a point and digits. Null
- * when it is not written so: a mark where none belongs is never passed over.
+ * Converts a number from the dialect's notation to the plain form that fields parse: an optional `-`, digits,
+ * and an optional point with digits. Returns null if the text does not follow the dialect. A misplaced
+ * separator is never ignored.
  */
 export function plainNumber(dialect: Dialect, text: string): string | null {
   let digits = text;

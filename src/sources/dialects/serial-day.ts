@@ -1,11 +1,17 @@
-/** Days from 1899-12-30, which spreadsheets count from, to 1970-01-01. */
+/** The serial number of 1970-01-01. Spreadsheets count days from 1899-12-30. */
 const SERIAL_EPOCH = 25_569n;
-/** The first number from which the count is right: spreadsheets have a 29 February 1900. */
+/**
+ * The first correct serial number. Earlier ones are off by one, because spreadsheets assume a 29 February
+ * 1900.
+ */
 const FIRST = 61n;
-/** 9999-12-31. */
+/** The serial number of 9999-12-31. */
 const LAST = 2_958_465n;
 
-/** A spreadsheet's number of days, of the system that begins in 1900, as days since 1970-01-01; null for what is none. */
+/**
+ * Converts a spreadsheet's serial date (in the 1900 date system) to days since 1970-01-01, or returns null if
+ * it is invalid.
+ */
 export function serialDay(text: string): bigint | null {
   const digits = /^([0-9]{2,7})(?:[.,]0+)?$/.exec(text)?.[1];
   const serial = BigInt(digits ?? '0');

@@ -1,16 +1,21 @@
+/**
+ * The decoding of a file's bytes into text. Decoding is strict, and errors give the position of the first
+ * invalid byte (`error-position.ts`). Files in other formats are recognised and refused with advice.
+ */
+
 import { decodeWindows1252 } from '../dialects/windows-1252.js';
 import { tableError } from '../table/table-error.js';
 import { type ChunkedText, decodeUtf8InChunks } from '../table/text-pieces.js';
 import { decodeStrictly, type Encoding } from './encodings.js';
 import { hasUtf8Bom, hasUtf16Bom, legacyFault, utf8Fault, utf16Fault } from './error-position.js';
 
-/** The text of a table file. */
+/** The decoded text of a file. */
 export interface TableText extends ChunkedText {
-  /** What was done beyond the letter of the file, without its name. */
+  /** Notices about assumptions made while decoding, without the file's name. */
   readonly notices: readonly string[];
 }
 
-/** How files of other kinds begin, and what they are. */
+/** The magic numbers of other file formats, each with a description and advice. */
 const KINDS: readonly (readonly [magic: string, kind: string])[] = [
   [
     'PK\u0003\u0004',
@@ -29,7 +34,7 @@ const KINDS: readonly (readonly [magic: string, kind: string])[] = [
   ['{1:F01', 'a SWIFT message: name it .sta if it is an MT940'],
 ];
 
-/** Beginnings of texts that are no tables, after a byte-order mark and white space. */
+/** The patterns that start text formats other than CSV, after any byte-order mark and white space. */
 const TEXTS: readonly (readonly [pattern: RegExp, kind: string])[] = [
   [/^<\?xml|^<Document[\s>]/, 'XML: convert it to CSV, or name it .xml if it is camt.053'],
   [/^<(!doctype |html|head|body|meta|style|div)/i, 'HTML, perhaps a page that says why there is no file'],
@@ -44,14 +49,14 @@ const TEXTS: readonly (readonly [pattern: RegExp, kind: string])[] = [
 ];
 
 /**
- * The text of a file in the encoding that was declared for it.
+ * Decodes a table file in its declared encoding.
  *
- * With none declared: UTF-8, with or without a byte-order mark. A file that is not UTF-8 anywhere is read as windows-1252,
- * with a notice; one that is UTF-8 but for some bytes is refused with the place of the first, since another encoding would
- * turn all its other letters into something else.
+ * If none is declared, the file is read as UTF-8, with or without a byte-order mark. If it is invalid and has
+ * no valid multi-byte character at all, it is read as windows-1252, with a notice. A file that mixes valid
+ * and invalid UTF-8 is refused, because another encoding would corrupt its valid characters.
  *
- * @throws {@link TableError} `CSV_ENCODING` with the place of the first byte that is none of the encoding's;
- * `CSV_NOT_A_TABLE` for a file of another kind, such as a spreadsheet.
+ * @throws {@link TableError} `CSV_ENCODING` with the position of the first invalid byte; `CSV_NOT_A_TABLE`
+ * for another format, such as a spreadsheet
  */
 export function decodeTable(file: string, bytes: Uint8Array, encoding: Encoding | null): TableText {
   const start = String.fromCharCode(...bytes.subarray(0, 16));
@@ -62,14 +67,14 @@ export function decodeTable(file: string, bytes: Uint8Array, encoding: Encoding 
   return decoded;
 }
 
-/** As {@link decodeTable}, of a text of any kind. */
+/** Decodes a file like {@link decodeTable}, without checking that it is a table. */
 export function decodeText(file: string, bytes: Uint8Array, encoding: Encoding | null): TableText {
   return encoding === null
     ? decodeUndeclared(file, bytes)
     : { ...decodeDeclared(file, bytes, encoding), notices: [] };
 }
 
-/** A notice of {@link decodeText} without the word of the file that it quotes. */
+/** Removes the quoted word of the file from a notice of {@link decodeText}. */
 export const redactNotice = (notice: string): string => notice.replace(/: ".*"\)/s, ')');
 
 function notATable(file: string, kind: string): never {
@@ -126,7 +131,7 @@ function decodeUndeclared(file: string, bytes: Uint8Array): TableText {
   if (text !== null) return { ...text, notices: [] };
   if (isEbcdic(bytes)) return notATable(file, 'in EBCDIC, as mainframes write: convert it to UTF-8');
   const { offset, line, letters, faults } = utf8Fault(bytes);
-  // A few sequences of another encoding can be taken for letters of UTF-8.
+  // Text in another encoding can contain a few valid UTF-8 sequences by chance.
   if (letters > 0 && faults > letters)
     return notEncoded(
       file,
@@ -152,17 +157,19 @@ function decodeUndeclared(file: string, bytes: Uint8Array): TableText {
   };
 }
 
-/** Digits and most letters of EBCDIC are above ASCII, and its space and line ends are other bytes than there. */
+/**
+ * Returns whether the bytes look like EBCDIC: mostly above ASCII, and without an ASCII space or line feed.
+ */
 function isEbcdic(bytes: Uint8Array): boolean {
   const start = bytes.subarray(0, 4096);
   const high = start.reduce((count, byte) => count + (byte >= 0x80 ? 1 : 0), 0);
   return 2 * high > start.length && !start.includes(0x20) && !start.includes(0x0a);
 }
 
-/** Most bytes that are shown on either side of one that is no ASCII. */
+/** The maximum number of bytes shown on each side of a non-ASCII byte. */
 const AROUND = 12;
 
-/** What stands around a byte up to spaces and marks, for a person to see whether its letter is right. */
+/** Returns the word around a byte, so that a person can check whether it was decoded correctly. */
 function wordAt(bytes: Uint8Array, offset: number): Uint8Array {
   const isOfWord = (byte: number | undefined): boolean =>
     byte !== undefined && (byte >= 0x80 || /[A-Za-z0-9]/.test(String.fromCharCode(byte)));

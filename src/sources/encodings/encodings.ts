@@ -1,6 +1,6 @@
 import { decodeWindows1252 } from '../dialects/windows-1252.js';
 
-/** Encodings of one or more bytes a letter, other than UTF-8 and UTF-16, by their names in the WHATWG Encoding Standard. */
+/** The supported encodings other than UTF-8 and UTF-16, by their names in the WHATWG Encoding Standard. */
 const LEGACY = [
   'windows-1252',
   'iso-8859-1',
@@ -18,18 +18,21 @@ const LEGACY = [
   'gb18030',
 ] as const;
 
-/** Encodings of text that a table file may be declared to have. */
+/** The text encodings that a dialect may declare. */
 export const ENCODINGS = ['utf-8', 'utf-16', 'utf-16le', 'utf-16be', ...LEGACY] as const;
 /**
- * One of {@link ENCODINGS}. `utf-16` takes the order of bytes from the mark that the file must begin with; `iso-8859-1` is
- * read as windows-1252, which has letters where it has controls.
+ * One of {@link ENCODINGS}. `utf-16` requires a byte-order mark. `iso-8859-1` is read as windows-1252, which
+ * has printable characters in place of the C1 controls.
  */
 export type Encoding = (typeof ENCODINGS)[number];
 
-/** An encoding whose text has no byte-order mark. */
+/** An encoding other than UTF-8 and UTF-16, which has no byte-order mark. */
 export type LegacyEncoding = (typeof LEGACY)[number];
 
-/** The text, without its byte-order mark, or null when the bytes are not of that encoding, or the platform has none of it. */
+/**
+ * Decodes bytes and strips any byte-order mark. Returns null if the bytes are invalid or the platform lacks
+ * the encoding.
+ */
 export function decodeStrictly(encoding: Exclude<Encoding, 'utf-16'>, bytes: Uint8Array): string | null {
   if (encoding === 'windows-1252' || encoding === 'iso-8859-1') return decodeWindows1252(bytes);
   try {
@@ -39,7 +42,9 @@ export function decodeStrictly(encoding: Exclude<Encoding, 'utf-16'>, bytes: Uin
   }
 }
 
-/** Whether text in this encoding may begin with these bytes, which may end within a letter. */
+/**
+ * Returns whether the bytes are the start of a valid text in this encoding. They may end within a character.
+ */
 export function isValidPrefix(encoding: LegacyEncoding, bytes: Uint8Array): boolean {
   try {
     new TextDecoder(encoding, { fatal: true }).decode(bytes, { stream: true });

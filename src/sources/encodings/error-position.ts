@@ -1,20 +1,20 @@
 import { decodeStrictly, isValidPrefix, type LegacyEncoding } from './encodings.js';
 
-/** Where bytes stop being of an encoding: from 0, and the line from 1. */
+/** The position of the first invalid byte: its offset from 0 and its line from 1. */
 export interface EncodingErrorPosition {
   readonly offset: number;
   readonly line: number;
 }
 
-/** Whether a file begins with a byte-order mark of UTF-16. */
+/** Returns whether the bytes start with a UTF-16 byte-order mark. */
 export const hasUtf16Bom = ([a, b]: Uint8Array): boolean =>
   (a === 0xff && b === 0xfe) || (a === 0xfe && b === 0xff);
-/** Whether a file begins with the mark of UTF-8. */
+/** Returns whether the bytes start with a UTF-8 byte-order mark. */
 export const hasUtf8Bom = ([a, b, c]: Uint8Array): boolean => a === 0xef && b === 0xbb && c === 0xbf;
 
 /**
- * Where bytes stop being UTF-8 (RFC 3629, table of section 4), the line of that place from 1, how many letters of more
- * than one byte the whole has that are well-formed, and how many bytes that are of none.
+ * Locates the first byte that is not valid UTF-8 (RFC 3629, section 4). Also counts the valid multi-byte
+ * characters (`letters`) and the invalid bytes (`faults`) in the whole input.
  */
 export function utf8Fault(
   bytes: Uint8Array,
@@ -39,7 +39,7 @@ export function utf8Fault(
   return { ...(fault ?? { offset: bytes.length, line }), letters, faults };
 }
 
-/** Whether these bytes are UTF-8, which is told in a fraction of the time that their text takes. */
+/** Returns whether the bytes are valid UTF-8. This is much faster than decoding them. */
 export function isUtf8(bytes: Uint8Array): boolean {
   for (let at = 0; at < bytes.length; ) {
     const length = bytes[at]! < 0x80 ? 1 : sequenceAt(bytes, at);
@@ -49,7 +49,7 @@ export function isUtf8(bytes: Uint8Array): boolean {
   return true;
 }
 
-/** The length of the well-formed sequence that begins here; 0 when none does. */
+/** Returns the length of the valid UTF-8 sequence at offset `at`, or 0 if there is none. */
 function sequenceAt(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!;
   if (first < 0x80) return 1;
@@ -73,7 +73,7 @@ function sequenceAt(bytes: Uint8Array, at: number): number {
   return length;
 }
 
-/** Where bytes stop being UTF-16: half a pair of surrogates, or half a unit. */
+/** Locates the first error in UTF-16: an unpaired surrogate or an incomplete unit. */
 export function utf16Fault(bytes: Uint8Array, isLittle: boolean): EncodingErrorPosition {
   const unitAt = (at: number): number =>
     at + 1 < bytes.length ? bytes[at + (isLittle ? 1 : 0)]! * 256 + bytes[at + (isLittle ? 0 : 1)]! : 0;
@@ -89,7 +89,10 @@ export function utf16Fault(bytes: Uint8Array, isLittle: boolean): EncodingErrorP
   return { offset: Math.max(0, bytes.length - 1), line };
 }
 
-/** Where bytes stop being of such an encoding. In none of them a line feed is part of a letter, so that lines stand alone. */
+/**
+ * Locates the first error in a legacy encoding. None of them uses a line feed within a character, so each
+ * line is decoded separately.
+ */
 export function legacyFault(bytes: Uint8Array, encoding: LegacyEncoding): EncodingErrorPosition {
   let line = 1;
   for (let from = 0; from < bytes.length; line++) {
@@ -102,7 +105,7 @@ export function legacyFault(bytes: Uint8Array, encoding: LegacyEncoding): Encodi
         if (isValidPrefix(encoding, bytes.subarray(from, middle))) good = middle;
         else bad = middle;
       }
-      // What breaks off within a letter is at fault from its first byte on.
+      // If the error is within a multi-byte character, report its first byte.
       while (decodeStrictly(encoding, bytes.subarray(from, good)) === null) good--;
       return { offset: good, line };
     }

@@ -7,24 +7,27 @@ import { plainNumber } from '../dialects/plain-number.js';
 import { USUAL_FORMATS } from '../table/cell-hint.js';
 import type { TableSample } from './sample.js';
 
-/** A cell that is not empty, without space around it. */
+/** A trimmed, non-empty cell. */
 interface Cell {
   readonly line: number;
   readonly text: string;
-  /** Whether its source held no text, so that marks do not apply. */
+  /**
+   * Whether the source stored a number or time rather than text, so that the dialect's separators do not
+   * apply.
+   */
   readonly isTyped: boolean;
 }
 
-/** What the cells of one column of one file may be. */
+/** The inferred type of one column of one file, with the questions that it raises. */
 export interface ColumnGuess {
-  /** Null where no cell has a value. */
+  /** The type, or null if all cells are empty. */
   readonly type: 'string' | 'integer' | 'decimal' | 'date' | 'timestamp' | 'boolean' | null;
   readonly scale?: number;
   readonly format?: string;
   readonly questions: readonly string[];
 }
 
-/** Longer cells are texts. */
+/** The length above which a cell is always taken to be a string. */
 const MAX_PARSED_LENGTH = 80;
 const SEPARATORS = [
   ['.', null],
@@ -36,13 +39,16 @@ const SEPARATORS = [
   ['.', ' '],
 ] as const;
 const reader = (format: string) => ({ format, read: compileDateFormat(format) });
-/** With the rivals of the usual ones, so that a text with two readings is seen to have them. */
+/** The usual date formats and their lookalikes, so that ambiguous dates are detected. */
 const FORMATS = [
   ...USUAL_FORMATS,
   ...['M.d.yyyy', 'M-d-yyyy', 'M.d.yy', 'yy.M.d', 'yy/M/d', 'ddMMyyyy', 'MMddyyyy'].map(reader),
 ];
 
-/** A guess for each column of a sample whose rows are as wide as its header, and the dialect in which all of them hold. */
+/**
+ * Infers the type of each column, and a dialect under which all of them can be read. Every row of the sample
+ * must be as wide as its header.
+ */
 export function guessColumns(sample: TableSample): {
   guesses: ColumnGuess[];
   dialect: Record<string, unknown>;
@@ -54,7 +60,7 @@ export function guessColumns(sample: TableSample): {
       .filter(({ text }) => text !== '' && !given.nulls.includes(text)),
   );
   const written = columns.map((cells) => cells.filter(({ isTyped }) => !isTyped));
-  // One file has one way of writing: that which reads most of its columns comes first.
+  // A file uses one notation throughout, so prefer the one that parses the most columns.
   const ranked = <T>(ways: readonly T[], reads: (way: T, text: string) => unknown): T[] =>
     ways
       .map((way) => ({
@@ -100,7 +106,9 @@ export function guessColumns(sample: TableSample): {
 const all = (cells: readonly Cell[], read: (text: string) => unknown): boolean =>
   cells.every(({ text }) => text.length <= MAX_PARSED_LENGTH && read(text) !== null);
 
-/** The question, with the line of the first cell that raises it; none if no cell does. */
+/**
+ * Returns the question, prefixed with the line of the first cell that matches, or nothing if no cell does.
+ */
 function ask(cells: readonly Cell[], pattern: RegExp, question: string): string[] {
   const cell = cells.find(({ text }) => text.length <= MAX_PARSED_LENGTH && pattern.test(text));
   return cell ? [`Line ${cell.line} ${question}`] : [];

@@ -1,3 +1,9 @@
+/**
+ * Schema inference, which proposes a schema and dialects from samples of the banks' tables. `sample.ts` takes
+ * the samples and `column.ts` infers the type of each column. Every assumption becomes a question that a
+ * person must answer before the schema can be used.
+ */
+
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { DEFAULT_STRING_BYTES, MAX_STRING_BYTES } from '../../data/schema/field.js';
@@ -8,14 +14,17 @@ import { TableLoader } from '../table/table-loader.js';
 import { type ColumnGuess, guessColumns } from './column.js';
 import type { TableSample } from './sample.js';
 
-/** What a person has to settle. */
+/** A question that a person must answer about a proposed schema. */
 export interface Question {
   /** The member of the schema file that the answer goes into, such as `fields.amount`. */
   readonly about: string;
   readonly question: string;
 }
 
-/** A schema file. `defineSchema` refuses it for as long as it has a question, and it always has some. */
+/**
+ * The content of a proposed schema file. It always has questions, and `defineSchema` refuses it until they
+ * are removed.
+ */
 export interface ProposedSchema {
   readonly questions: Question[];
   readonly name: string;
@@ -33,14 +42,17 @@ interface Column {
   readonly bank: string;
   readonly header: string;
   readonly guess: ColumnGuess;
-  /** By row; empty for a word that is declared to be nothing. */
+  /** The cell of each row. Words that the dialect declares as null are replaced by empty texts. */
   readonly texts: readonly string[];
 }
 
-/** Fields among which a key of two is looked for. */
+/** The number of leading candidate fields that are searched for a two-field key. */
 const MAX_PAIR_FIELDS = 8;
 
-/** Proposes one schema for these samples. Columns are one field if their headers match; nothing else joins them. */
+/**
+ * Proposes one schema for all samples. Columns of different files become one field only if their headers
+ * match.
+ */
 export function inferSchema(name: string, samples: readonly TableSample[]): ProposedSchema {
   const questions: Question[] = [];
   const asking = (about: string) => (question: string) => void questions.push({ about, question });
@@ -87,7 +99,10 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
   return { questions, ...schema, dialects: Object.fromEntries(dialects) };
 }
 
-/** Reads a sample as it will be read; says where that fails, if it does. */
+/**
+ * Reads a sample with the proposed schema and dialect. Returns the first bad line or the error code, or null
+ * on success.
+ */
 function trialRead(schema: object, dialect: object, { bank, columns, rows }: TableSample): string | null {
   try {
     const head = { name: bank, header: { line: 1, cells: columns }, notices: [] };
@@ -198,7 +213,7 @@ function kindOf(columns: readonly Column[], ask: (question: string) => void): Fi
   return { type, scale };
 }
 
-/** Single fields whose texts differ in all rows of each sample; failing that, pairs. */
+/** Returns the single fields that are unique within every sample, or else the pairs of fields that are. */
 function candidateKeys(fields: ReadonlyMap<string, readonly Column[]>): string[][] {
   const isUnique = (key: string[]): boolean =>
     fields.get(key[0]!)!.every(({ texts }, s) => {

@@ -9,23 +9,24 @@ import { tableError } from '../table/table-error.js';
 export interface TableSample {
   readonly bank: string;
   readonly columns: readonly string[];
-  /** Those of them that were not read, since their types have no exact values. */
+  /** The columns that were not read, because their types have no exact values. */
   readonly inexact?: readonly string[];
   readonly rows: readonly SourceRow[];
-  /** Whether the table has no more. */
+  /** Whether the sample is the whole table. */
   readonly isComplete: boolean;
-  /** What `defineDialect` takes: what was declared, and what had to be assumed to get at the rows. */
+  /** The dialect as JSON: the declared settings, and those that were assumed in order to read the rows. */
   readonly dialect: Readonly<Record<string, unknown>>;
-  /** Questions about what was assumed. */
+  /** Questions about those assumptions. */
   readonly questions: readonly string[];
 }
 
-/** Rows by which delimiters are compared. */
+/** The number of rows on which each candidate delimiter is tested. */
 const DELIMITER_TEST_ROWS = 50;
 
 /**
- * At most `limit` rows of a CSV file.
- * @param declared as `defineDialect` takes it; nothing of it is questioned
+ * Samples at most `limit` rows of a CSV file, and guesses its encoding and delimiter unless they are
+ * declared.
+ * @param declared the declared dialect as JSON, which is not questioned
  * @throws `TableError`, `CsvSyntaxError`, `DialectError`
  */
 export function csvSample(
@@ -68,7 +69,7 @@ export function csvSample(
   };
 }
 
-/** Whether most of the first rows have as many cells as the first, and that more than one. */
+/** Returns whether the first row has several cells and most of the leading rows have the same number. */
 function isTable(text: string, dialect: Dialect): boolean {
   const widths: number[] = [];
   try {

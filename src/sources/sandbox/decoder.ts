@@ -1,29 +1,34 @@
 import type { ColumnBatch, DecodedCell } from '../apart.js';
 import type { SourceRow } from '../table/source-row.js';
 
-/** An open file. Nothing is closed: the process ends. Whatever is thrown becomes a `SourceError`. */
+/**
+ * A binary file that is open in the decoder process. It needs no closing, because the process exits. Any
+ * error that it throws becomes a `SourceError`.
+ */
 export interface Decoder {
   readonly header: SourceRow;
-  /** After the last batch, the rows that were held back as a footer. */
+  /** The rows that were held back as a footer. The list is complete after the last batch. */
   readonly footer?: readonly SourceRow[];
-  /** Returns the notices. */
+  /** Yields the rows in batches, and finally returns the notices. */
   batches(wanted: ReadonlySet<number>): AsyncGenerator<ColumnBatch | SourceRow[], string[]>;
 }
 
-/** Thrown at a bound; becomes `SOURCE_TOO_LARGE`. */
+/** The error for an exceeded limit, which becomes `SOURCE_TOO_LARGE`. */
 export class LimitExceeded extends Error {}
 
-/** Throws unless a count is within its bound. */
+/** Throws {@link LimitExceeded} unless `count` is at most `limit`. */
 export function expectAtMost(count: number, limit: number, what: string): void {
   if (!(count <= limit)) throw new LimitExceeded(`it has more than ${limit} ${what}`);
 }
 
-/** Most characters that are handed over at once; a dictionary makes many of few bytes. */
+/**
+ * The maximum number of characters in one batch. A dictionary can expand a few bytes into many characters.
+ */
 export const MAX_BATCH_LENGTH = 2 ** 26;
-/** Most rows of a file. */
+/** The maximum number of rows in a file. */
 export const MAX_ROWS = 2 ** 30;
 
-/** Columns as they are sent. */
+/** Packs columns for sending to the parent process; see `ColumnBatch`. */
 export function packColumns(columns: readonly (readonly DecodedCell[] | null)[]): ColumnBatch['columns'] {
   let length = 0;
   return columns.map((cells) => {

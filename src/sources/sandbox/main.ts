@@ -1,3 +1,9 @@
+/**
+ * The program of the sandboxed process that decodes binary formats. Decoders trust the sizes that a file
+ * states, so a crafted file could exhaust memory, loop or crash; here that ends only this process. To add a
+ * binary format, list its decoder in `KINDS`.
+ */
+
 import { on, once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { ConcordatError } from '../../crypto/encoding/error.js';
@@ -18,7 +24,11 @@ const KINDS: Record<
   duckdb: ['@duckdb/node-api@1.5.6-r.1', () => import('../readers/duckdb/decoder.js')],
 };
 
-/** In a thread, since a decoder that runs wild gives no timer a turn. A limit on the heap would miss buffers and native code. */
+/**
+ * The source of a watchdog thread, which kills the process if it exceeds its memory limit or its parent
+ * exits. It is a thread because a runaway decoder blocks timers. A heap limit would not cover buffers and
+ * native code.
+ */
 const WATCHDOG = `
   const { workerData: { bytes, parent }, parentPort } = require('node:worker_threads');
   const look = () => {
@@ -53,7 +63,7 @@ async function serve(task: DecoderTask): Promise<void> {
     answer({ notices: step.value, footer: decoder.footer ?? [] });
   } catch (error) {
     if (error instanceof LimitExceeded) sourceError('SOURCE_TOO_LARGE', task.path, error.message);
-    // DuckDB has a limit of its own, which may strike before the watch does.
+    // DuckDB has its own memory limit, which may be reached before the watchdog acts.
     if (error instanceof Error && error.message.startsWith('Out of Memory Error'))
       sourceError(
         'SOURCE_TOO_LARGE',

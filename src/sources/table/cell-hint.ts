@@ -7,9 +7,9 @@ import { plainNumber } from '../dialects/plain-number.js';
 import { serialDay } from '../dialects/serial-day.js';
 
 /**
- * What to do about a cell that is no value of its field: above all what to declare, where the text would be one in another
- * dialect; null where nothing is known. It is only said, never done: most such texts have another reading too.
- * @param text without space around it
+ * Returns advice for a cell that failed to parse, usually the dialect setting under which it would parse, or
+ * null. The advice is never applied automatically, because most such texts have more than one reading.
+ * @param text the trimmed cell
  */
 export function cellHint(field: Field, text: string, dialect: Dialect): string | null {
   if (text === '' && field.type === 'decimal')
@@ -44,7 +44,7 @@ function numberHint(field: NumberField, text: string, dialect: Dialect): string 
   return isNumber ? 'in a dialect, a "replace" under "normalise" can take out what is no number' : null;
 }
 
-/** The first two numbers that a text is with other marks, each with what to declare. */
+/** Returns up to two readings of a number under other separators, each with the settings to declare. */
 function otherNumbers(field: NumberField, text: string, dialect: Dialect): string[] {
   if (!/^[-+(]?[0-9.,' \u00a0\u2009\u202f]+[-)]?$/.test(text)) return [];
   const found = new Map<string, string>();
@@ -66,7 +66,7 @@ function otherNumbers(field: NumberField, text: string, dialect: Dialect): strin
   return [...found].slice(0, 2).map(([value, declared]) => `${declared} makes it ${value}`);
 }
 
-/** Ways to write a day that banks' files have; each is an example of its kind. */
+/** The date formats that are common in banks' files. */
 export const USUAL_FORMATS = [
   ...['d.M.yyyy', 'd/M/yyyy', 'M/d/yyyy', 'd-M-yyyy', 'yyyy/M/d', 'yyyy.M.d', 'yyyyMMdd'],
   ...['d.M.yy', 'd/M/yy', 'M/d/yy', 'd-MMM-yy', 'd-MMM-yyyy', 'd MMM yyyy', 'MMM d, yyyy'],
@@ -93,7 +93,7 @@ function dateHint(text: string, dialect: Dialect): string | null {
     : `in a dialect, "serialDates": true makes it ${formatDay(day)}, as spreadsheets count days`;
 }
 
-/** Which formats would read a day, one for each reading. */
+/** Suggests formats that would parse a date, one for each distinct reading. */
 function formatHints(text: string, what: string): string[] {
   const found = new Map<bigint, string>();
   for (const { format, read } of USUAL_FORMATS) {

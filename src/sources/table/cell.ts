@@ -17,10 +17,10 @@ import { cellHint } from './cell-hint.js';
 import type { SourceRow } from './source-row.js';
 
 /**
- * The value of a cell as a bank that writes in this dialect has it: the dialect's steps for the field, those of its
- * `normalise`, then the dialect's empty words and marks, then `parseValue`. Control characters but tab and line ends are
- * refused.
- * @throws {@link ValueError}, which says what to declare where the text would be a value in another dialect
+ * Parses a cell that is written in a dialect. It applies the dialect's normalisation steps, then the field's,
+ * then the dialect's null words and notations, and finally `parseValue`. Control characters other than tabs
+ * and line ends are refused.
+ * @throws {@link ValueError}, with a suggested dialect setting if one would make the cell valid
  */
 export function readCell(field: Field, text: string, dialect: Dialect): Value {
   const normalised = normalisedCell(field, text, dialect);
@@ -37,12 +37,12 @@ export function readCell(field: Field, text: string, dialect: Dialect): Value {
   }
 }
 
-/** Dialects without their marks in numbers. */
+/** The cache of dialects with their number separators reset to the plain ones. */
 const withoutSeparators = new WeakMap<Dialect, Dialect>([[PLAIN_DIALECT, PLAIN_DIALECT]]);
 
 /**
- * {@link readCell} of a cell in its row. What the source held as a number is not read as the bank writes texts: its 1.234 is
- * never 1234, neither by a mark for thousands nor by a step that takes such marks out.
+ * Parses a cell of a row like {@link readCell}. A cell that the source stored as a number is exempt from the
+ * dialect's separators and must not be changed by normalisation, so that its 1.234 is never read as 1234.
  * @throws {@link ValueError}
  */
 export function readCellAt(field: Field, row: SourceRow, column: number, dialect: Dialect): Value {
@@ -64,8 +64,8 @@ function normalisedCell(field: Field, text: string, dialect: Dialect): string {
 }
 
 /**
- * The first control character (category Cc) but tab and line ends, which are layout: such drive terminals and cut texts short. A
- * file read in the wrong encoding has some, too.
+ * Returns the first control character (category Cc) other than a tab or line end, or null. Such characters
+ * can drive terminals or truncate texts, and also result from reading a file in the wrong encoding.
  */
 function controlIn(text: string): number | null {
   return CONTROL.exec(text)?.[0].charCodeAt(0) ?? null;
@@ -110,7 +110,9 @@ function numberOf({ name }: Field, text: string, dialect: Dialect): string {
   return `${plain.startsWith('-') ? '-' : ''}${padded.slice(0, -digits)}.${padded.slice(-digits)}`;
 }
 
-/** The day of a text that has a time of day after it, which must be midnight: as it is written, whatever the zone. */
+/**
+ * Strips the time of day from a date, if it has one. The time must be midnight as written, whatever the zone.
+ */
 function withoutMidnight(field: string, text: string): string {
   const parts = timeParts(text);
   if (parts === null) return text;

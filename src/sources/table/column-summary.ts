@@ -4,51 +4,53 @@ import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
 import type { Dialect } from '../dialects/dialect.js';
 
-/** Cells of a column that are kept to be shown. */
+/** The number of sample cells kept for each column. */
 const SAMPLES = 3;
 
-/** One cell as the file has it, and what was read. */
+/** A sample cell, with its original text and its parsed value. */
 export interface CellSample {
   /** The physical line, from 1. */
   readonly line: number;
-  /** The cell, as it stands in the file. */
+  /** The text of the cell, as in the file. */
   readonly text: string;
-  /** As results show it; empty for no value. */
+  /** The parsed value, formatted as in results. It is empty for null. */
   readonly value: string;
 }
 
-/** How a column of a file was read. */
+/** A summary of how one column of a file was read. */
 export interface ColumnSummary {
   /** The field's name. */
   readonly field: string;
-  /** The header as the file has it, without space around it; null when the file has no column for an optional field. */
+  /** The trimmed header, or null if the file has no column for this optional field. */
   readonly column: string | null;
-  /** Cells that had a value; also of rows that were left out for another cell. */
+  /** The number of cells with a value, including those in rows that were skipped because of another cell. */
   readonly values: number;
-  /** Cells that had none. */
+  /** The number of cells without a value. */
   readonly empty: number;
-  /** Cells that are no value of the field. */
+  /** The number of cells that are invalid for the field. */
   readonly bad: number;
-  /** The first of these, at most 200 characters of it, and what is wrong with it. */
+  /** The first invalid cell, with at most 200 characters of its text and the reason. */
   readonly firstBad: { readonly line: number; readonly text: string; readonly reason: string } | null;
-  /** The first cells with different texts. */
+  /** The first few cells with distinct texts. */
   readonly samples: readonly CellSample[];
-  /** Decimals with more digits after the mark than the field's scale, all of them zeros: how many, and the first. */
+  /**
+   * The count and the first of the decimals that have more digits than the field's scale, all of them zeros.
+   */
   readonly surplus: { readonly count: number; readonly first: CellSample } | null;
   /**
-   * Decimals that would be whole numbers if their mark were one for thousands, where no other cell of the column speaks
-   * against it: how many, and the first.
+   * The count and the first of the decimals whose separator could be a thousands separator. It is null if
+   * another cell of the column rules that out.
    */
   readonly thousandfold: { readonly count: number; readonly first: CellSample } | null;
-  /** Texts that usually stand for an empty cell, such as `NULL` and `\\N`, and were read as texts: how many, and the first. */
+  /** The count and the first of the cells that were read as text but usually mean null, such as `NULL`. */
   readonly nullWords: { readonly count: number; readonly first: CellSample } | null;
 }
 
-/** Gathers a {@link ColumnSummary} as rows are read. */
+/** Builds a {@link ColumnSummary} while rows are read. */
 export class ColumnSummariser {
   readonly #field: Field;
   readonly #decimal: string;
-  /** Of a decimal, else −1. */
+  /** The scale of a decimal field, or −1 for other types. */
   readonly #scale: number;
   #values = 0;
   #empty = 0;
@@ -58,15 +60,14 @@ export class ColumnSummariser {
   readonly #surplus = new SampleCounter();
   readonly #grouped = new SampleCounter();
   readonly #nullWords = new SampleCounter();
-  /** Whether a number of the column cannot have marks for thousands. */
+  /** Whether the column's separator is known to be a decimal separator. */
   #hasPoint = false;
 
-  /** @param dialect of the file */
   constructor(field: Field, dialect: Pick<Dialect, 'decimal' | 'thousands'>) {
     this.#field = field;
     this.#scale = field.type === 'decimal' ? field.scale : -1;
     this.#decimal = dialect.decimal;
-    // Where one for thousands is declared, the other is told apart.
+    // A declared thousands separator removes the ambiguity.
     this.#hasPoint = dialect.thousands !== null;
   }
 
@@ -87,8 +88,10 @@ export class ColumnSummariser {
   }
 
   /**
-   * Counts a cell without its value, which is null just if the text is empty and is no word for null.
-   * @returns false, having done nothing, where the cell may be one to show: {@link add} takes it then
+   * Counts an unparsed cell, whose value must be null exactly if the text is empty, and must not be a word
+   * such as `NULL`.
+   * @returns false, without counting, if the cell may be needed as a sample; the caller must then use {@link
+   * add}
    */
   count(text: string, isTyped: boolean): boolean {
     if (this.#samples.length < SAMPLES && this.#samples.every((known) => known.text !== text)) return false;
@@ -130,7 +133,7 @@ export class ColumnSummariser {
   }
 }
 
-/** How many cells something is so of, and the first. */
+/** Counts the cells that have some property, and keeps the first as a sample. */
 class SampleCounter {
   #count = 0;
   #first: CellSample | null = null;
@@ -145,7 +148,10 @@ class SampleCounter {
   }
 }
 
-/** What a person should look at in a column, in one sentence without the file's name; null when nothing. */
+/**
+ * Returns a one-sentence warning about a column, without the file name, or null if there is nothing to
+ * report.
+ */
 export function columnNotice(reading: ColumnSummary, field: Field): string | null {
   const told = nullNotice(reading) ?? separatorNotice(reading, field);
   return told === null ? null : `column ${JSON.stringify(reading.column)}: ${told}`;

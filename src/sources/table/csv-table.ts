@@ -10,8 +10,8 @@ import { tableError } from './table-error.js';
 import type { ChunkedText } from './text-pieces.js';
 
 /**
- * The header of a CSV text, and its rows as they are asked for.
- * @param schema lets an error say what to declare
+ * Reads the header of a CSV text, and returns it with a lazy iterator over the rows.
+ * @param schema lets errors suggest dialect settings
  * @throws {@link TableError}
  */
 export function csvTable(
@@ -21,9 +21,10 @@ export function csvTable(
   schema?: Schema,
 ): TableInfo & { readonly rows: Generator<CsvRow> } {
   const { text } = source;
-  // Without a schema nobody knows what is sensitive.
+  // Without a schema, any text may be sensitive.
   const notices = schema && !hasSensitive(schema) ? source.notices : source.notices.map(redactNotice);
-  // Names of columns in another encoding than it was read in match nothing.
+  // Include the encoding notices in hints, because column names that were read in the wrong encoding do not
+  // match.
   const hinted = (hint: typeof missingHint) => (): string | null =>
     [schema && hint(schema, text, dialect), ...notices].filter(Boolean).join('; ') || null;
   const all = rowsOf(file, source, dialect, hinted(malformedHint));
@@ -40,14 +41,14 @@ export function csvTable(
   };
 }
 
-/** The names of the columns: the first row, unless they are declared. */
+/** Returns the declared column names, or else consumes the first row. */
 function headerRow(rows: Generator<CsvRow>, file: string, { columns, skipLines }: Dialect): CsvRow {
   if (columns !== null) return { line: skipLines + 1, cells: columns };
   const first = rows.next();
   return first.done ? tableError({ code: 'CSV_EMPTY', file }) : first.value;
 }
 
-/** The rows of a text, with the file's name in what is thrown, and what to declare where the text looks otherwise. */
+/** Parses the rows, and adds the file name and a hint to syntax errors. */
 function* rowsOf(
   file: string,
   { text, more }: ChunkedText,
@@ -66,7 +67,7 @@ function* rowsOf(
   }
 }
 
-/** All rows but the last `count`, which stay in `waiting`; a header is never one of them. */
+/** Yields all rows except the last `count`, which remain in `waiting`. The header is never held back. */
 function* withoutFooter(
   rows: Generator<CsvRow>,
   count: number,

@@ -5,20 +5,20 @@ import type { Dialect } from '../dialects/dialect.js';
 import { readCellAt } from './cell.js';
 import type { SourceRow } from './source-row.js';
 
-/** The cells that have to do with one number of a row. */
+/** The two cells that make up one signed amount. */
 export interface DebitCells {
   readonly row: SourceRow;
-  /** The place of the field's own column. */
+  /** The index of the field's own column. */
   readonly own: number;
-  /** That of the debits, or of their marks. */
+  /** The index of the debit column or the indicator column. */
   readonly other: number;
 }
 
 /**
- * A number of which the bank says elsewhere in the row that it is a debit: it is then below zero, whatever sign it is written
- * with, since some write one and some do not.
+ * Parses an amount that another column may mark as a debit. A debit becomes negative whatever sign it is
+ * written with, because some banks write a sign and others do not.
  *
- * @param at its `place` is set to the column that the value, or the fault, is in
+ * @param at receives the index of the column that holds the value or the error
  * @throws {@link ValueError}
  */
 export function readDebit(
@@ -44,7 +44,7 @@ export function readDebit(
   }
   if (cells[other]!.trim() === '') return read(own);
   if (cells[own]!.trim() === '') return belowZero(read(other));
-  // One of them may be a zero that stands for nothing.
+  // Both cells are filled, so one of them must be a zero placeholder.
   const credit = read(own);
   const debit = read(other);
   if (credit && debit) valueError(field.name, 'has a number here and in the column of credits');

@@ -4,26 +4,26 @@ import type { Dialect } from '../dialects/dialect.js';
 import type { CsvRow } from '../readers/csv/parser.js';
 import { tableError } from './table-error.js';
 
-/** Where a file has the schema's fields. */
+/** The mapping from a schema's fields to the columns of a table. */
 export interface ColumnMapping {
   /** The column names as the file has them. */
   readonly names: readonly string[];
-  /** For each field of the schema its column, or −1 when the file lacks an optional one. */
+  /** The column index of each field, or −1 for an optional field that the table lacks. */
   readonly columnOf: readonly number[];
-  /** For each field the column that has its debits, or marks of them, or −1. */
+  /** The index of each field's debit column or indicator column, or −1. */
   readonly debitOf: readonly number[];
-  /** Columns that belong to no field, as the file has them. */
+  /** The names of the columns that belong to no field. */
   readonly unknown: readonly string[];
 }
 
 /**
- * Matches a file's first row with the schema's fields: names are equal after trimming every kind of space and ignoring
- * case (`columnKey`).
+ * Maps the schema's fields to the columns of a header. Names are compared by `columnKey`, which ignores case
+ * and extra space.
  *
- * @param debits of the file's dialect
- * @param hint what is said where a field's column is missing
- * @throws {@link TableError} `CSV_COLUMN_MISSING` for a field that is not optional, and for one of debits; `CSV_COLUMN_AMBIGUOUS` when two
- * columns answer to one field, since either could be the one that was meant.
+ * @param debits the `debits` setting of the dialect
+ * @param hint returns advice to include if a column is missing
+ * @throws {@link TableError} `CSV_COLUMN_MISSING` if a required field or a debit column is missing;
+ * `CSV_COLUMN_AMBIGUOUS` if two columns match one field
  */
 export function matchHeader(
   schema: Schema,
@@ -78,7 +78,7 @@ export function matchHeader(
   return { names: row.cells, columnOf, debitOf, unknown: unknown.filter((name) => !taken.has(name)) };
 }
 
-/** The field that each column name belongs to, by {@link columnKey}. */
+/** Returns a map from each column name's {@link columnKey} to the index of its field. */
 export function fieldsByColumn(schema: Schema): Map<string, number> {
   const fieldOf = new Map<string, number>();
   for (const [field, { columns }] of schema.fields.entries())

@@ -7,10 +7,13 @@ import { isNullWord, plainDay, plainTime, plainUnits } from '../../data/schema/p
 import type { Schema } from '../../data/schema/schema.js';
 import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
 
-/** Writes the canonical bytes of a text that is not empty; returns where they end, or −1 if it is not of the plain form. */
+/**
+ * Writes the canonical bytes of a non-empty cell. Returns their end offset, or −1 if the cell is not in plain
+ * form.
+ */
 type CellWriter = (text: string, bytes: Uint8Array, at: number) => number;
 
-/** What a dialect may declare that has no bearing on what a cell in a plain form means. */
+/** The dialect settings that do not affect the meaning of a cell in plain form. */
 const IRRELEVANT_SETTINGS: readonly string[] = [
   'where',
   'delimiter',
@@ -24,12 +27,13 @@ const IRRELEVANT_SETTINGS: readonly string[] = [
   'zone',
   'dropMicroseconds',
 ];
-/** Longest text: its length in bytes has two bytes. */
+/** The longest text that the fast path handles, so that its byte length fits in a two-byte varint. */
 const MAX_TEXT = 4096;
 
 /**
- * Rows whose cells are all in the plain forms, from text straight to canonical bytes, without a bigint or an array of values.
- * It gives what `readCell` and `encodeRecord` give, or nothing: it refuses no row, it leaves it to them.
+ * A fast path that encodes a row directly from text to canonical bytes, without bigints or an array of
+ * values, if all its cells are in plain form. It produces the same bytes as `readCell` and `encodeRecord`, or
+ * nothing. It never rejects a row, but leaves it to those functions.
  */
 export class PlainRowEncoder {
   readonly #bytes = new Uint8Array(MAX_RECORD_BYTES + 4 * MAX_TEXT);
@@ -57,7 +61,11 @@ export class PlainRowEncoder {
       : null;
   }
 
-  /** The canonical bytes of a row, until the next call. A value is null just where its cell is empty, and none is a word for null. */
+  /**
+   * Returns the canonical bytes of a row, valid until the next call, or null if the row needs the general
+   * path. In an encoded row a value is null exactly if its cell is empty, and no value is a word such as
+   * `NULL`.
+   */
   record(cells: readonly string[]): Uint8Array | null {
     const fields = this.#fields;
     if (!fields) return null;
@@ -75,7 +83,7 @@ export class PlainRowEncoder {
     return bytes.subarray(0, at);
   }
 
-  /** The canonical bytes of that row's key. */
+  /** Returns the canonical bytes of the key of the row that was just encoded. */
   key(): Uint8Array {
     let end = 0;
     for (const i of this.schema.keyIndexes)
@@ -102,7 +110,7 @@ function kindWriter(field: Field): CellWriter {
     case 'integer':
     case 'decimal': {
       const scale = field.type === 'decimal' ? field.scale : 0;
-      // Bounds that a number rounds are far beyond 15 digits.
+      // Converting a bound to a number rounds it only far beyond the 15 digits that are handled here.
       const [min, max] = [Number(field.min ?? -Infinity), Number(field.max ?? Infinity)];
       return (text, bytes, at) => {
         const units = plainUnits(text, scale);
@@ -150,7 +158,10 @@ const indexWriter =
     return place < 0 ? -1 : at + 1;
   };
 
-/** Length and UTF-8 of a text in form C without controls and surrogates. */
+/**
+ * Writes the length and UTF-8 bytes of a text. Returns −1 if the text is too long, is not in NFC, or has
+ * control characters or surrogates.
+ */
 function writeText(text: string, maxLength: number, bytes: Uint8Array, at: number): number {
   let end = at + 1;
   let mayCompose = false;

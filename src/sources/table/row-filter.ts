@@ -9,16 +9,19 @@ import { type ColumnMapping, fieldsByColumn } from './header.js';
 import type { SourceRow } from './source-row.js';
 import { tableError } from './table-error.js';
 
-/** What a dialect says of cells: {@link PLAIN_DIALECT} itself where it only chooses rows. */
+/**
+ * Returns the dialect for parsing cells. If a dialect only filters rows, this is {@link PLAIN_DIALECT}
+ * itself, which has a fast path.
+ */
 export function cellDialect(dialect: Dialect): Dialect {
   const isPlain =
     dialect.where.length > 0 && JSON.stringify({ ...dialect, where: [] }) === JSON.stringify(PLAIN_DIALECT);
   return isPlain ? PLAIN_DIALECT : dialect;
 }
 
-/** The conditions of a dialect's `where` over one table. */
+/** Applies the conditions of a dialect's `where` to the rows of one table. */
 export class RowFilter {
-  /** Columns of no field that it reads. */
+  /** The indexes of the columns that the conditions read and that belong to no field. */
   readonly columns: number[] = [];
   readonly #tests: readonly {
     readonly text: string;
@@ -27,7 +30,7 @@ export class RowFilter {
   }[];
 
   /**
-   * @param read the value of a field in a row; throws `ValueError`
+   * @param read parses the value of a field in a row, and may throw `ValueError`
    * @throws {@link TableError} `CSV_FILTER_INVALID`
    */
   constructor(
@@ -49,7 +52,10 @@ export class RowFilter {
     });
   }
 
-  /** False only where a condition is known not to hold: a cell that cannot be read leaves its row in, to be refused as bad. */
+  /**
+   * Returns false only if a condition is known to fail. A row with an unreadable cell is kept, so that it is
+   * reported as bad.
+   */
   keeps(row: SourceRow): boolean {
     if (row.cells.length !== this.header.names.length) return true;
     for (const test of this.#tests) {
@@ -60,7 +66,10 @@ export class RowFilter {
     return true;
   }
 
-  /** One for each condition; a row counts for the first that it fails. */
+  /**
+   * One notice for each condition, with the number of rows that it excluded. A row counts for the first
+   * condition that it fails.
+   */
   get notices(): string[] {
     return this.#tests.map(
       ({ text, left }) => `${JSON.stringify(text)} leaves out ${left} ${left === 1 ? 'row' : 'rows'}`,
@@ -115,7 +124,7 @@ export class RowFilter {
   }
 }
 
-/** A sheet's 0 is a database's 0.00. */
+/** Strips trailing fractional zeros, so that a sheet's 0 equals a database's 0.00. */
 const withoutScale = (text: string): string => text.replace(/^(-?\d+)(?:(\.\d*[1-9])|\.)0*$/, '$1$2');
 
 function meets(value: Value, operator: Condition['operator'], wanted: readonly Value[]): boolean {

@@ -16,26 +16,32 @@ import { SorterInput } from './sorter-input.js';
 import type { SourceRow } from './source-row.js';
 import { type BadCell, type BadRow, tableError } from './table-error.js';
 
-/** What fills a data set in memory, see {@link Dataset.build}. */
+/** The functions that build a dataset in memory; see {@link Dataset.build}. */
 type DatasetBuilder = ReturnType<typeof Dataset.builder>;
 
-/** UTF-16 units of a bad cell that are kept to be shown. */
+/** The number of UTF-16 units of a bad cell that are kept for display. */
 const MAX_CELL_SHOWN = 200;
-/** Most bad rows at the end of a file that are taken for a footer. */
+/** The maximum number of trailing bad rows for which a footer is suggested. */
 const MAX_FOOTER = 5;
-/** Most rows that may be bad: a file with more is not the one that was meant, and each takes memory. */
+/** The maximum number of bad rows. Each takes memory, and a file with more is probably the wrong file. */
 export const MAX_BAD_ROWS = 100_000;
 
-/** The rows of one table as they are read: what became of each. */
+/**
+ * Parses the rows of one table, adds their records to a dataset, and keeps track of bad, repeated and skipped
+ * rows.
+ */
 export class RowLoader {
-  /** Lines of the rows in the data set, by their number there. */
+  /** The line of each row in the in-memory dataset, by row number. */
   readonly #lines: number[] = [];
   readonly #bad: BadRow[] = [];
   readonly #columns: readonly ColumnSummariser[];
-  /** Keys of rows that cannot be read, with their lines: what such a row holds is not known, and a twin of it may be wrong. */
+  /**
+   * The keys and lines of bad rows. Their content is unknown, so another row with the same key cannot be
+   * trusted.
+   */
   readonly #unreadable: { readonly values: readonly Value[]; readonly line: number }[] = [];
   #lastKeyed = 0;
-  /** Numbers of cells that rows have, the first two. */
+  /** The first two distinct row widths seen. */
   readonly #widths = new Set<number>();
   readonly #repeated = new RowCounter();
   readonly #skipped = new RowCounter();
@@ -55,7 +61,7 @@ export class RowLoader {
     return this.#bad[0];
   }
 
-  /** In the order of the file. */
+  /** The bad rows, in file order. */
   get badRows(): BadRow[] {
     return this.#bad.sort((a, b) => a.line - b.line);
   }
@@ -84,7 +90,7 @@ export class RowLoader {
     ];
   }
 
-  /** Adds a row's record, or notes what is wrong with the row. */
+  /** Adds a row's record, or records why the row is bad. */
   add(row: SourceRow): void {
     const { names } = this.header;
     if (!row.faults && isFillerRow(row)) {
@@ -100,7 +106,10 @@ export class RowLoader {
     else this.#addValues(row);
   }
 
-  /** Tells the columns of a row that was taken without its values; one that is to be shown is read after all. */
+  /**
+   * Updates the column summaries for a row that was added unparsed. A cell that is needed as a sample is
+   * parsed after all.
+   */
   #count(row: SourceRow): void {
     const { columnOf, debitOf } = this.header;
     const { line, cells, typed } = row;
@@ -144,7 +153,10 @@ export class RowLoader {
     }
   }
 
-  /** To be called after the last row: drops records under whose key another row could not be read, and looks for a footer. */
+  /**
+   * Finishes the dataset after the last row. It drops records whose key also has a bad row, and adds hints to
+   * bad rows.
+   */
   end(): Dataset {
     this.#hintAtFooter();
     this.#hintAtWidth();
@@ -163,7 +175,10 @@ export class RowLoader {
     return this.target.end();
   }
 
-  /** Of all rows under one key at once, what a data set in memory is told of them one by one. */
+  /**
+   * Handles all rows with one key for a dataset on disk, with the same results as `#onDuplicate` and `end`
+   * give in memory.
+   */
   #resolveDuplicates([first, ...later]: readonly KeyedRow[], suspect: UnreadableRow | undefined): boolean {
     const { schema } = this;
     let key: string | null = null;
@@ -180,7 +195,7 @@ export class RowLoader {
     return key === null && !suspect;
   }
 
-  /** Says of rows after the last one that has a key that they may be a footer. */
+  /** Suggests `footerRows` if a few bad rows follow the last row with a valid key. */
   #hintAtFooter(): void {
     const after = this.#bad.findIndex(({ line }) => line > this.#lastKeyed);
     const count = this.#bad.length - after;
@@ -192,7 +207,10 @@ export class RowLoader {
     };
   }
 
-  /** Says so where all rows have one number of cells, and the header another: some programs end rows, but not the header, in a comma. */
+  /**
+   * Adds a hint if all rows have one width and the header another. Some programs end every row, but not the
+   * header, with a comma.
+   */
   #hintAtWidth(): void {
     const [first] = this.#bad;
     if (!first || this.#widths.size !== 1 || this.#widths.has(this.header.names.length)) return;
@@ -203,14 +221,14 @@ export class RowLoader {
     };
   }
 
-  /** The values of a row, undefined where a cell is none of its field's, and what is wrong with these cells. */
+  /** Parses a row. Returns its values, with undefined for invalid cells, and the errors of those cells. */
   #read(row: SourceRow): { values: (Value | undefined)[]; faults: BadCell[] } {
     const { names, columnOf } = this.header;
     const { line, cells } = row;
     const faults: BadCell[] = [];
     const values = this.schema.fields.map((_, i) => {
       if (columnOf[i]! < 0) return null;
-      // The column that is being read, which may be that of debits.
+      // The column being read, which `#valueOf` may change to the debit column.
       const at = { place: columnOf[i]! };
       try {
         const value = this.#valueOf(i, row, at);
@@ -219,7 +237,7 @@ export class RowLoader {
       } catch (error) {
         if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
         const text = cells[at.place]!;
-        // Whatever its column: what cannot be read there may have slipped out of a sensitive one.
+        // Redact bad cells in every column, because a sensitive value may have shifted into the wrong one.
         const isHidden = (text.trim() !== '' || row.faults?.has(at.place)) && hasSensitive(this.schema);
         const reason = isHidden
           ? redactedReason(this.schema.fields[i]!)
@@ -233,12 +251,15 @@ export class RowLoader {
     return { values, faults };
   }
 
-  /** The value of a field that has a column, without a note of it. @throws {@link ValueError} */
+  /**
+   * Parses a field that has a column, without updating the summaries.
+   * @throws {@link ValueError}
+   */
   peek(field: number, row: SourceRow): Value {
     return this.#valueOf(field, row, { place: this.header.columnOf[field]! });
   }
 
-  /** The value of a field; `at` has the column that it, or what is wrong with it, is in. */
+  /** Parses a field, and sets `at` to the column that holds the value or the error. */
   #valueOf(i: number, row: SourceRow, at: { place: number }): Value {
     const field = this.schema.fields[i]!;
     const other = this.header.debitOf[i]!;
@@ -261,7 +282,7 @@ export class RowLoader {
 
   #refuseConflict(line: number, other: number, key: string, wasIn: boolean): void {
     this.#refuse(line, `line ${other} has the key ${JSON.stringify(key)} too, and differs`);
-    // Noted once, however many rows have the key.
+    // Report the first row only once, however many rows have its key.
     if (wasIn) this.#refuse(other, `line ${line} has the key ${JSON.stringify(key)} too, and differs`);
   }
 
@@ -277,11 +298,11 @@ const unreadableDuplicate = (line: number): string => `line ${line} has the same
 const cells = (count: number): string => (count === 1 ? 'one cell' : `${count} cells`);
 
 /**
- * Whether a row cannot be a record, whatever the schema: spreadsheets write rows of empty cells, which no key is, database tools
- * draw lines under headers, and DOS ended files with a U+001A.
+ * Returns whether a row is filler under any schema: empty cells as spreadsheets write, a ruled line as
+ * database tools draw under headers, or the U+001A that ends a DOS file.
  */
 function isFillerRow({ cells }: SourceRow): boolean {
-  // Nearly every row begins with a digit or a letter.
+  // Fast path: nearly every row starts with a digit or a letter.
   const first = cells[0]?.charCodeAt(0) ?? 0;
   if ((first >= 0x30 && first <= 0x39) || ((first | 0x20) >= 0x61 && (first | 0x20) <= 0x7a)) return false;
   if (cells.every((cell) => cell.trim() === '' || cell === DOS_END)) return true;
@@ -295,7 +316,7 @@ function isFillerRow({ cells }: SourceRow): boolean {
 const DOS_END = '\u001a';
 const RULER = /^[-=+*_ ]*$/;
 
-/** How many rows something is so of, and the first. */
+/** Counts the rows that have some property, and keeps the first line. */
 class RowCounter {
   #count = 0;
   #first = 0;

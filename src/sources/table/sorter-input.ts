@@ -8,7 +8,6 @@ import { readValue, type Value } from '../../data/schema/value.js';
 import type { Dialect } from '../dialects/dialect.js';
 import { PlainRowEncoder } from './plain-row-encoder.js';
 
-/** As much of a source's row as matters here. */
 interface Row {
   readonly line: number;
   readonly cells: readonly string[];
@@ -16,13 +15,16 @@ interface Row {
   readonly faults?: unknown;
 }
 
-/** The three ways of a row into a sorter, the cheapest first: known from the last reading, all plain, or as values. */
+/**
+ * Feeds rows to a `RecordSorter` by the cheapest of three paths: reusing the record from the previous read,
+ * encoding plain cells directly, or encoding parsed values.
+ */
 export class SorterInput {
   readonly #plain: PlainRowEncoder;
   readonly #fingerprinter: RowFingerprinter | null;
   #fingerprint: Int32Array | null = null;
 
-  /** @param places by field its column and that of its debits, −1 for none */
+  /** @param places the column of each field and the column of its debits, or −1 for none */
   constructor(
     private readonly schema: Schema,
     private readonly places: { readonly columnOf: readonly number[]; readonly debitOf: readonly number[] },
@@ -39,7 +41,10 @@ export class SorterInput {
       );
   }
 
-  /** Whether the row is taken without its values. Then, debits aside, a value is null just where a cell is empty, and no word for null. */
+  /**
+   * Tries to add a row without parsing its values, and returns whether that worked. If so, apart from fields
+   * with debits, a value is null exactly if its cell is empty, and no value is a word such as `NULL`.
+   */
   tryAddUnparsed({ line, cells, typed, faults }: Row): boolean {
     this.#fingerprint = null;
     if (faults) return false;
@@ -51,7 +56,7 @@ export class SorterInput {
     return true;
   }
 
-  /** Whether a plain row is of the schema's partition. */
+  /** Returns whether a plain row belongs to the schema's partition. */
   #isInRange(cells: readonly string[]): boolean {
     const { partition, fields, keyIndexes } = this.schema;
     if (!partition) return true;
@@ -61,8 +66,9 @@ export class SorterInput {
   }
 
   /**
-   * Adds the row that was just not taken. It is remembered only if what {@link tryAddUnparsed} promises holds of it.
-   * @throws as `encodeRecord` does
+   * Adds the parsed values of the row that {@link tryAddUnparsed} just declined. Its fingerprint is stored
+   * only if the row meets that method's guarantee.
+   * @throws the errors of `encodeRecord`
    */
   add({ line, cells }: Row, values: readonly Value[]): void {
     const { columnOf, debitOf } = this.places;

@@ -1,28 +1,37 @@
-/** One row of a table, wherever it is kept. Cells are texts, so that no number is a float on its way. */
+/** One row of a table from any source. Cells are texts, so that no number passes through a float. */
 export interface SourceRow {
-  /** Where a person finds it, from 1: the line of a text, the row of a sheet, the number of a row of a result. */
+  /**
+   * The position for error messages, from 1: the line of a text file, the row of a sheet, or the row number
+   * of a query result.
+   */
   readonly line: number;
-  /** In the order of the header; empty for null. */
+  /** The cells in header order. An empty text means null. */
   readonly cells: readonly string[];
   /**
-   * By column, whether the source held a number, day or time and not a text. Such a cell is written plainly (`-1234.5`, ISO
-   * 8601), and a dialect's marks for fractions and thousands do not apply to it.
+   * Whether each column was stored as a number, date or time rather than as text. Such a cell is in plain
+   * form (`-1234.5`, ISO 8601), and the dialect's decimal and thousands separators do not apply to it.
    */
   readonly typed?: readonly boolean[];
-  /** By column, why a cell has no exact value, in words that follow its name. The row is bad if a field reads that column. */
+  /**
+   * The reasons why cells have no exact value, by column, phrased to follow the field's name. The row is bad
+   * if a field reads such a column.
+   */
   readonly faults?: ReadonlyMap<number, string>;
 }
 
-/** What is known of a table before its rows are read. */
+/** The name, header and notices of a table. */
 export interface TableInfo {
-  /** What errors and notices call it; never holds a password. */
+  /** The name of the table in errors and notices. It never contains a password. */
   readonly name: string;
   /** The names of the columns. */
   readonly header: SourceRow;
-  /** What was done beyond the letter of the source, without its name; complete after the last row. */
+  /**
+   * Notices about assumptions made while reading, without the table's name. The list is complete after the
+   * last row.
+   */
   readonly notices: readonly string[];
-  /** The rows that `footerRows` of its dialect took off; complete after the last row. */
+  /** The rows that the dialect's `footerRows` removed. The list is complete after the last row. */
   readonly footer?: readonly SourceRow[];
-  /** What to say where the column of a field is missing. */
+  /** Returns advice to include in the error if a field's column is missing. */
   readonly hint?: () => string | null;
 }

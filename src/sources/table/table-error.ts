@@ -1,36 +1,42 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/** One cell that is no value of its field. */
+/** A cell that is invalid for its field. */
 export interface BadCell {
-  /** Its header as the file has it, without space around it. */
+  /** The trimmed header of its column. */
   readonly column: string;
-  /** At most 200 characters of its text. */
+  /** The text of the cell, truncated to 200 characters. */
   readonly cell: string;
-  /** What is wrong with it, in words. */
+  /** A human-readable reason. */
   readonly reason: string;
 }
 
-/** One row of a table that was not read. */
+/** A row of a table that was rejected. */
 export interface BadRow {
-  /** As the caller named it. */
+  /** The name of the file, as given by the caller. */
   readonly file: string;
   /** The physical line on which the row starts, from 1. */
   readonly line: number;
-  /** The header of the first cell at fault as the file has it, or null when the row as a whole is. */
+  /** The header of the first invalid cell, or null if the problem concerns the whole row. */
   readonly column: string | null;
-  /** The text of that cell, at most 200 characters of it, or null when the row as a whole is at fault. */
+  /** The text of that cell, truncated to 200 characters, or null if the problem concerns the whole row. */
   readonly cell: string | null;
-  /** What is wrong with the row, or with its first cell at fault, in words. */
+  /** A human-readable reason why the row, or its first invalid cell, was rejected. */
   readonly reason: string;
-  /** Its further cells at fault. */
+  /** The other invalid cells of the row. */
   readonly more: readonly BadCell[];
 }
 
-/** Why a table was refused. `file` is as the caller named it; lines count from 1, of the file as it is. */
+/**
+ * The reason why a table was refused. `file` is the name given by the caller, and physical lines are numbered
+ * from 1.
+ */
 export type TableError =
   /** There is no header. */
   | { readonly code: 'CSV_EMPTY'; readonly file: string }
-  /** In bytes for a file, characters for a cell, cells for a row; `line` is null for a whole file. */
+  /**
+   * A limit is exceeded. It counts bytes for a file, characters for a cell and cells for a row. `line` is
+   * null for a whole file.
+   */
   | {
       readonly code: 'CSV_TOO_LARGE';
       readonly file: string;
@@ -38,11 +44,11 @@ export type TableError =
       readonly what: 'file' | 'row' | 'cell';
       readonly limit: number;
     }
-  /** Another kind of file than text, or text that is no table; `kind` says which, with what to do. */
+  /** The file is in another format. `kind` names the format and says what to do. */
   | { readonly code: 'CSV_NOT_A_TABLE'; readonly file: string; readonly kind: string }
   /**
-   * Bytes that are not of the encoding. `offset` counts from 0; `byte` is the one there, null at the end of the file.
-   * `line` is null where lines cannot be told.
+   * The bytes are invalid in the encoding. `offset` counts from 0, and `byte` is the byte there, or null at
+   * the end of the file. `line` is null if it cannot be determined.
    */
   | {
       readonly code: 'CSV_ENCODING';
@@ -52,11 +58,11 @@ export type TableError =
       readonly byte: number | null;
       readonly reason: string;
     }
-  /** No CSV, for the reason given. */
+  /** The text is not valid CSV. */
   | { readonly code: 'CSV_MALFORMED'; readonly file: string; readonly line: number; readonly reason: string }
   /**
-   * No column of the file answers to a field that is not optional; `columns` are the names that would. `hint` says what the
-   * file looks like instead, such as another delimiter, with what to declare; null when it looks like nothing known.
+   * No column matches a required field. `columns` are the accepted names. `hint` suggests a cause and a
+   * dialect setting, such as another delimiter, or is null.
    */
   | {
       readonly code: 'CSV_COLUMN_MISSING';
@@ -66,7 +72,7 @@ export type TableError =
       readonly columns: readonly string[];
       readonly hint: string | null;
     }
-  /** More than one column, `columns` as the file has them, answers to a field. */
+  /** Several columns, listed in `columns`, match one field. */
   | {
       readonly code: 'CSV_COLUMN_AMBIGUOUS';
       readonly file: string;
@@ -74,16 +80,16 @@ export type TableError =
       readonly field: string;
       readonly columns: readonly string[];
     }
-  /** More rows than `limit` are no records, the last of them in `line`: the file cannot be the one that was meant. */
+  /** More than `limit` rows are bad, so this is probably the wrong file. `line` is the last of them. */
   | {
       readonly code: 'CSV_TOO_MANY_BAD_ROWS';
       readonly file: string;
       readonly line: number;
       readonly limit: number;
     }
-  /** A condition of `where` that cannot be tested on this table. */
+  /** A condition of `where` cannot be evaluated on this table. */
   | { readonly code: 'CSV_FILTER_INVALID'; readonly file: string; readonly reason: string }
-  /** A row that is no record. */
+  /** A row is not a valid record. */
   | ({ readonly code: 'CSV_ROW_INVALID' } & BadRow);
 
 const quoted = (names: readonly string[]): string => names.map((name) => JSON.stringify(name)).join(', ');

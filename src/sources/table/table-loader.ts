@@ -1,3 +1,9 @@
+/**
+ * The conversion of rows of text cells, from any reader, into a dataset. `header.ts` maps columns to fields,
+ * `row-filter.ts` applies the dialect's conditions, `cell.ts` parses cells, and `row-loader.ts` handles bad
+ * and duplicate rows. Nothing here uses Node.js.
+ */
+
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { RecordSorter } from '../../data/paged/record-sorter.js';
 import { Dataset } from '../../data/records/dataset.js';
@@ -12,19 +18,19 @@ import { SorterInput } from './sorter-input.js';
 import type { SourceRow, TableInfo } from './source-row.js';
 import { type BadRow, tableError } from './table-error.js';
 
-/** A table as read. */
+/** The result of reading a table. */
 export interface ReadTable {
   /** The records of all rows that were read. */
   readonly dataset: Dataset;
-  /** One sentence each on what was done beyond the letter of the file, or what a person should look at. */
+  /** One-sentence notices about assumptions that were made, and about anything that a person should check. */
   readonly notices: readonly string[];
-  /** Rows left out, in the order of the file; always empty without `skipBadRows`. */
+  /** The skipped rows, in file order. The list is always empty without `skipBadRows`. */
   readonly badRows: readonly BadRow[];
-  /** How the column of each field was read, in the order of the schema. */
+  /** A summary of each field's column, in schema order. */
   readonly columns: readonly ColumnSummary[];
 }
 
-/** Rows of any source on their way into a data set, by the rules and with the errors that `readCsv` states. */
+/** Loads the rows of any source into a dataset, with the rules and errors that `readCsv` documents. */
 export class TableLoader {
   readonly #header: ColumnMapping;
   readonly #rows: RowLoader;
@@ -35,7 +41,7 @@ export class TableLoader {
     private readonly head: TableInfo,
     dialect: Dialect,
     private readonly skipBadRows: boolean,
-    /** Where records go that are not to be in memory. */
+    /** The destination for a dataset on disk. Without it, the dataset is built in memory. */
     sorter?: RecordSorter,
   ) {
     expectDialectFields(dialect, schema.fields);
@@ -47,7 +53,7 @@ export class TableLoader {
     );
   }
 
-  /** The columns that are read, from 0. */
+  /** The indexes of the columns that are needed. */
   get wanted(): ReadonlySet<number> {
     return new Set(
       [...this.#header.columnOf, ...this.#header.debitOf, ...this.#filter.columns].filter(
@@ -86,7 +92,10 @@ export class TableLoader {
     return { dataset, notices, badRows, columns };
   }
 
-  /** An export that was cut off has a record where its total should be. It is only said, since a total may read as one too. */
+  /**
+   * Warns if a footer row parses as a record, as in a truncated export. This is only a notice, because a
+   * total may parse as a record too.
+   */
   #footerNotice(): string[] {
     const lost = this.head.footer?.find((row) => this.#readsAsRecord(row));
     return lost
@@ -107,7 +116,7 @@ export class TableLoader {
   }
 }
 
-/** What the header has too much or too little of, that is no fault. */
+/** Returns notices about ignored columns and about optional fields without a column. */
 function headerNotices(schema: Schema, { unknown, columnOf }: ColumnMapping): string[] {
   const notices: string[] = [];
   if (unknown.length > 0) {

@@ -1,19 +1,28 @@
 import { decodeStrictly } from '../encodings/encodings.js';
 import { isUtf8 } from '../encodings/error-position.js';
 
-/** Bytes that become text at once: that of a whole file would take up to twice as much memory as the file, beside it. */
+/**
+ * The number of bytes decoded at a time. The text of a whole file would take up to twice the file's size in
+ * extra memory.
+ */
 const CHUNK_BYTES = 2 ** 20;
 const LF = 0x0a;
 
-/** A text of which the rest may not be there yet. */
+/** A text that may be delivered in chunks. */
 export interface ChunkedText {
-  /** Its beginning, up to the end of a line, or all of it. */
+  /** The whole text, or its first chunk, which ends at a line end. */
   readonly text: string;
-  /** The next piece, up to the end of a line, and null after the last; left out where `text` is all. */
+  /**
+   * Returns the next chunk, which ends at a line end, or null after the last. It is omitted if `text` is
+   * complete.
+   */
   readonly more?: () => string | null;
 }
 
-/** The text of a file in UTF-8 without its byte-order mark, in pieces when it is long; null when it is not UTF-8. */
+/**
+ * Decodes UTF-8 without its byte-order mark, in chunks if the input is long. Returns null if the bytes are
+ * not UTF-8.
+ */
 export function decodeUtf8InChunks(bytes: Uint8Array): ChunkedText | null {
   if (bytes.length <= CHUNK_BYTES) {
     const text = decodeStrictly('utf-8', bytes);
@@ -21,7 +30,7 @@ export function decodeUtf8InChunks(bytes: Uint8Array): ChunkedText | null {
   }
   if (!isUtf8(bytes)) return null;
   let end = 0;
-  // A mark within the text is a letter.
+  // A U+FEFF at the start of a later chunk is an ordinary character.
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   const more = (): string | null => {
     if (end === bytes.length) return null;

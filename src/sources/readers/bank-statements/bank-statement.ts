@@ -2,33 +2,39 @@ import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { formatDay } from '../../../data/schema/date.js';
 import type { SourceRow } from '../../table/source-row.js';
 
-/** Why a file of account statements was refused. It names no amount, account or text of the file. */
+/**
+ * The reason why a file of bank statements was refused. It never quotes an amount, account or text from the
+ * file.
+ */
 export type BankStatementError = {
-  /** It is not of its format; entries do not add up to balances or totals; a page is missing, or a statement is there twice. */
+  /**
+   * The kind of failure: the file is malformed, its entries do not add up to its balances or totals, or a
+   * page is missing or a statement is repeated.
+   */
   readonly code: 'SOURCE_STATEMENT_MALFORMED' | 'SOURCE_STATEMENT_UNBALANCED' | 'SOURCE_STATEMENT_SEQUENCE';
-  /** The file. */
+  /** The name of the file. */
   readonly source: string;
-  /** From 1. */
+  /** The line number, from 1. */
   readonly line: number;
-  /** In words. */
+  /** A human-readable reason. */
   readonly reason: string;
 };
 
-/** Digits after the point at which amounts are held: the most that ISO 20022 allows. */
+/** The number of decimal places with which amounts are stored, which is the most that ISO 20022 allows. */
 export const AMOUNT_SCALE = 5;
 
-/** One booking. Texts are empty where there is none; days count from 1970-01-01. */
+/** One booked entry. Missing texts are empty, and dates are days since 1970-01-01. */
 export interface Booking {
   readonly line: number;
   readonly booked: bigint;
   readonly valueDate: bigint | null;
-  /** What it adds to the balance, times 10^5. */
+  /** The signed change to the balance, times 10^5. */
   readonly amount: bigint;
   readonly isReversal: boolean;
   readonly bankReference: string;
   readonly ownerReference: string;
   readonly code: string;
-  /** What one format has alone, by column. */
+  /** The format-specific texts, by column name. */
   readonly texts: Record<string, string>;
 }
 
@@ -36,18 +42,18 @@ export interface Booking {
 export interface Balance {
   readonly line: number;
   readonly currency: string;
-  /** Times 10^5. */
+  /** The signed balance, times 10^5. */
   readonly amount: bigint;
-  /** Whether it stands between two pages. */
+  /** Whether this is an intermediate balance between two pages. */
   readonly isInterim: boolean;
 }
 
-/** A statement, or a page of one. */
+/** A bank statement, or one page of it. */
 export interface BankStatement {
-  /** All that the file says to tell it from others of its account. */
+  /** The identifiers that distinguish this statement from others of the same account. */
   readonly id: string;
   readonly account: string;
-  /** Its place among those of the account, and that of the page; 0 or NaN where the file does not say. */
+  /** The statement's sequence number. Like `page`, it is 0 or NaN if the file does not give it. */
   readonly number: number;
   readonly page: number;
   readonly opening: Balance;
@@ -55,13 +61,16 @@ export interface BankStatement {
   readonly entries: readonly Booking[];
 }
 
-/** What is found wrong or odd in one file. */
+/** Reports the errors and collects the notices of one file. */
 export class Diagnostics {
   readonly #noted = new Map<string, { line: number; count: number }>();
 
   constructor(private readonly source: string) {}
 
-  /** @throws {@link BankStatementError} */
+  /**
+   * Rejects the file.
+   * @throws {@link BankStatementError}
+   */
   refuse(line: number, reason: string, kind: 'MALFORMED' | 'UNBALANCED' | 'SEQUENCE' = 'MALFORMED'): never {
     const { source } = this;
     throw new ConcordatError<BankStatementError>(
@@ -99,11 +108,13 @@ const COLUMNS = [
 const TYPED = [true];
 
 /**
- * The entries of statements as rows.
+ * Checks bank statements and converts their entries to table rows.
  *
- * References repeat or are missing, and two equal payments are two. So `occurrence` numbers the entries of one account, currency,
- * day and reference, and `amount_occurrence` those of one amount instead: by content, not by the order of the file.
- * @param texts the format's own columns
+ * References can repeat or be missing, and two equal payments must stay distinct. `occurrence` therefore
+ * numbers the entries with the same account, currency, date and reference, and `amount_occurrence` does the
+ * same with the amount instead of the reference. The numbering follows the entries' content, not their order
+ * in the file.
+ * @param texts the format-specific columns
  * @throws {@link BankStatementError}
  */
 export function statementTable(
@@ -179,7 +190,10 @@ function checkBalances(statements: readonly BankStatement[], remarks: Diagnostic
     if (closing.isInterim) remarks.refuse(closing.line, 'a page is missing after this one', 'SEQUENCE');
 }
 
-/** By numbers too: all statements of an account that is swept every night open and close alike. */
+/**
+ * Checks that a statement follows the previous one. Sequence numbers are compared as well as balances,
+ * because an account that is swept every night always opens and closes with the same balance.
+ */
 function checkSequence(before: BankStatement | undefined, next: BankStatement, remarks: Diagnostics): void {
   const { line, amount, isInterim } = next.opening;
   const follows = before?.closing.amount === amount;
@@ -195,10 +209,16 @@ function checkSequence(before: BankStatement | undefined, next: BankStatement, r
     remarks.note(line, 'the numbers of the statements have a gap: one may be missing');
 }
 
-/** A copy may have an id of its own, and the statement of a month has the entries of its days: `occurrence` would count both. */
+/**
+ * Detects repeated statements and entries, which `occurrence` would count twice. A copy may have its own id,
+ * and a monthly statement repeats the entries of the daily ones.
+ */
 function checkRepeats(statements: readonly BankStatement[], remarks: Diagnostics): void {
   const seen = new Set<string>();
-  /** By account, and by entry: the first page of the statement that is being read, or that had it. */
+  /**
+   * The index of the first page of each account's current statement. `origins` has the same for the statement
+   * in which each entry first appeared.
+   */
   const current = new Map<string, number>();
   const origins = new Map<string, number>();
   for (const [place, { id, account, opening, closing, entries }] of statements.entries()) {

@@ -8,7 +8,7 @@ import {
   type Diagnostics,
 } from './bank-statement.js';
 
-/** Columns that camt.053 has alone. */
+/** The columns that only camt.053 provides. */
 export const CAMT053_TEXTS: readonly string[] = [
   'uetr',
   'debtor',
@@ -28,7 +28,7 @@ const MAX_DEPTH = 32;
 const MAX_NAME = 64;
 const MAX_PATHS = 10_000;
 
-/** The header, a statement, a balance or an entry: the texts of its elements by their paths within it. */
+/** A group header, statement, balance or entry, with the texts of its elements by relative path. */
 class Section {
   readonly #texts = new Map<string, string[]>();
 
@@ -49,7 +49,10 @@ class Section {
     return this.#texts.get(path) ?? [];
   }
 
-  /** The text of the first of these elements that has one; empty if none does. */
+  /**
+   * Returns the first non-empty text among these paths, or an empty text. An element that occurs twice is
+   * refused.
+   */
   one(...paths: string[]): string {
     for (const path of paths) {
       const [text, second] = this.all(path);
@@ -67,14 +70,14 @@ class Section {
     );
   }
 
-  /** The indicator alone gives the sign, also of a reversal. */
+  /** Returns the signed amount. The credit/debit indicator alone gives the sign, even for a reversal. */
   amount(): bigint {
     const mark = this.one('CdtDbtInd');
     if (mark !== 'CRDT' && mark !== 'DBIT') this.refuse('CdtDbtInd is neither CRDT nor DBIT');
     return mark === 'DBIT' ? -this.number('Amt') : this.number('Amt');
   }
 
-  /** The day as the bank wrote it, whatever the zone. */
+  /** Returns the date as the bank wrote it, ignoring any time zone, or null if the element is missing. */
   day(path: string): bigint | null {
     if (this.all(path).length === 0) return null;
     const [day = ''] = /^.{10}(?=$|[TZ+-])/.exec(this.one(`${path}/Dt`, `${path}/DtTm`)) ?? [];
@@ -93,8 +96,9 @@ class Section {
 }
 
 /**
- * Statements from the events of an XML parser over ISO 20022 camt.053.001.02 or .08, one document or several, in an envelope or
- * not. What is read is checked; the rest is not held against the XSD. Methods throw {@link BankStatementError}.
+ * Builds bank statements from XML parser events for ISO 20022 camt.053.001.02 or .08. It accepts several
+ * documents, with or without an envelope. It validates the elements that it reads, but does not check the
+ * rest against the XSD. Methods throw {@link BankStatementError}.
  */
 export class Camt053Parser {
   readonly #statements: BankStatement[] = [];
@@ -102,13 +106,16 @@ export class Camt053Parser {
   readonly #parts: Section[] = [];
   #balances: Section[] = [];
   #entries: Booking[] = [];
-  /** Of all entries of the statement, booked or not. */
+  /** All entries of the current statement, booked or not. */
   #listed: { line: number; currency: string; amount: bigint; isCredit: boolean; isBooked: boolean }[] = [];
   #nextPage = { number: 1, line: 1 };
 
   constructor(private readonly remarks: Diagnostics) {}
 
-  /** @param currency its attribute `Ccy` */
+  /**
+   * Handles an opening tag.
+   * @param currency the element's `Ccy` attribute
+   */
   open(line: number, namespace: string, name: string, currency: string | undefined): void {
     if (this.#open.length === MAX_DEPTH || name.length > MAX_NAME)
       this.remarks.refuse(line, 'elements are deeper, or their names longer, than any of the standard');
@@ -195,7 +202,7 @@ export class Camt053Parser {
     const closing = balance(['CLBD'], () => interim.pop(), !part.flag('StmtPgntn/LastPgInd', true));
     const foreign = this.#listed.find(({ currency, isBooked }) => isBooked && currency !== opening.currency);
     if (foreign) this.remarks.refuse(foreign.line, 'the entry is not in the currency of the balances');
-    // On a page the summary may be that of all pages.
+    // The summary on one page of a statement may cover all pages, so it cannot be checked.
     if (!opening.isInterim && !closing.isInterim) this.#checkSummary(part);
     const account = part.one('Acct/Id/IBAN', 'Acct/Id/Othr/Id') || part.refuse('there is no account');
     this.#statements.push({
@@ -210,7 +217,10 @@ export class Camt053Parser {
     [this.#balances, this.#entries, this.#listed] = [[], [], []];
   }
 
-  /** Finds what balances cannot: missing entries that cancel. The totals may be of all entries, or of the booked ones. */
+  /**
+   * Checks the transaction summary, which reveals missing entries that cancel out in the balances. The totals
+   * may cover all entries or only the booked ones.
+   */
   #checkSummary(part: Section): void {
     for (const [name, side] of [
       ['TtlNtries', null],

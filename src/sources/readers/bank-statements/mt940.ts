@@ -8,10 +8,10 @@ import {
   type Diagnostics,
 } from './bank-statement.js';
 
-/** Columns that MT940 has alone: the second line of field 61, and field 86. */
+/** The columns that only MT940 provides: the second line of field 61, and field 86. */
 export const MT940_TEXTS: readonly string[] = ['details', 'information'];
 
-/** The days of the opening and the closing balance; some banks write 000000. */
+/** The dates of the opening and closing balances. They may be null, because some banks write 000000. */
 type Period = readonly [bigint | null, bigint | null];
 
 interface MessageField {
@@ -20,17 +20,20 @@ interface MessageField {
   readonly lines: string[];
 }
 
-/** Only these begin a field: a line of a narrative may begin with the `:26:` of a time of day. */
+/**
+ * The field tags that are recognised. The list is closed because a narrative line may start with, say, the
+ * `:26:` of a time of day.
+ */
 const TAG = /^:(20|21|25P?|28C?|6[02][FM]|61|64|65|86|NS|13D|34F|90[CD]):/;
 const BALANCE = /^([CD])(\d{6})([A-Z]{3})(\d{1,15},\d{0,14})$/;
 const ENTRY = /^(\d{6})(\d{4}| {4})?(R?[CD])[A-Z]?(\d{1,15},\d{0,14})([A-Z][A-Z0-9 ]{3})(.*)$/s;
 const MAX_FIELD_LINES = 1000;
-/** Two-digit years from here on are of 1900. */
+/** The first two-digit year that belongs to the 1900s. */
 const PIVOT = 80;
 
 /**
- * The statements of a text of SWIFT MT940 messages, in their FIN blocks or bare. Lengths of references and narratives are not
- * held to the standard's, which banks exceed; field 86 is not taken apart.
+ * Parses SWIFT MT940 messages, with or without their FIN blocks. The standard's length limits on references
+ * and narratives are not enforced, because banks exceed them. Field 86 is kept as one text.
  * @throws {@link BankStatementError}
  */
 export function parseMt940(text: string, remarks: Diagnostics): BankStatement[] {
@@ -40,7 +43,7 @@ export function parseMt940(text: string, remarks: Diagnostics): BankStatement[] 
     const { tag, line } = field;
     if (/^(34|90)/.test(tag)) remarks.refuse(line, `:${tag}: is of an MT942, which has no balances`);
     if (tag === 'NS') remarks.note(line, "a field :NS:, which is not SWIFT's, is not read");
-    // Available balances and remarks follow the closing one.
+    // Skip the available balances and remarks that follow a closing balance.
     else if (fields.length > 0 || !/^(64|65|86)/.test(tag)) fields.push(field);
     if (!tag.startsWith('62')) continue;
     statements.push(statementOf(fields, remarks));
@@ -83,7 +86,7 @@ function statementOf(fields: readonly MessageField[], remarks: Diagnostics): Ban
   for (const field of fields) {
     if (field.tag === '61') entries.push(entryOf(field, [opening.day, closing.day], remarks));
     const texts = entries.at(-1)?.texts;
-    // Lines are broken at a width, also within words.
+    // Lines are wrapped at a fixed width, even within words, so they are joined without a space.
     if (field.tag === '86' && texts)
       texts.information = `${texts.information ? `${texts.information} ` : ''}${field.lines.join('')}`;
   }
@@ -143,7 +146,7 @@ function entryOf(
           'the entry date is no day of the statement, nor within half a year of the value date',
         ))
       : valueDate,
-    // The reversal of a credit takes money away.
+    // The reversal of a credit is a debit.
     amount: amountOf(amount, mark === 'D' || mark === 'RC', line, remarks),
     isReversal: mark.startsWith('R'),
     ownerReference: reference(owners),
@@ -170,7 +173,10 @@ function civil(text: string): [year: number, month: number, day: number] {
   return [year + (year < PIVOT ? 2000 : 1900), month, day];
 }
 
-/** The one day MMDD of the period, however far back it is valued; else the one within half a year of the value date. */
+/**
+ * Finds the year of an MMDD entry date. It takes the unique such date in the statement's period, or else the
+ * one within half a year of the value date.
+ */
 function entryDate(text: string, valued: bigint, period: Period): bigint | null {
   const within = ([from, to]: Period): bigint | null => {
     if (from === null || to === null) return null;

@@ -9,13 +9,16 @@ import { Diagnostics, statementTable } from './bank-statement.js';
 import { CAMT053_TEXTS, Camt053Parser } from './camt053.js';
 import { MT940_TEXTS, parseMt940 } from './mt940.js';
 
-/** An entry of MT940 may be of 20 bytes, and is an object in memory. */
+/**
+ * The size limit for MT940 files. It is low because an entry of only 20 bytes becomes an object in memory.
+ */
 const MAX_MT940_BYTES = 2 ** 25;
 const CHUNK_LENGTH = 2 ** 18;
 
 /**
- * The entries of a file of SWIFT MT940 statements, of up to 32 MiB. All of it is read, and checked against its balances, before
- * a row is given. `statementSchema` has schemas for them.
+ * Opens a file of SWIFT MT940 bank statements, of up to 32 MiB, as a table of their entries. The whole file
+ * is read and checked against its balances before any row is returned. `statementSchema` provides matching
+ * schemas.
  * @throws `BankStatementError`, `SourceError`, `TableError`
  */
 export async function openMt940(path: string, { dialect }: SourceOptions = {}): Promise<Source> {
@@ -34,8 +37,9 @@ export async function openMt940(path: string, { dialect }: SourceOptions = {}): 
 }
 
 /**
- * As {@link openMt940}, of ISO 20022 camt.053.001.02 or .08, up to 256 MiB; documents that each begin with `<?xml` may follow one
- * another. Needs the package `saxes`. A document type is refused, so no entity of one is expanded or fetched.
+ * Opens a file of ISO 20022 camt.053.001.02 or .08 bank statements, of up to 256 MiB, like {@link openMt940}.
+ * The file may contain several documents that each start with `<?xml`. It needs the optional package `saxes`.
+ * A DOCTYPE is refused, so no custom entity is expanded or fetched.
  * @throws `BankStatementError`, `SourceError`, `TableError`
  */
 export async function openCamt053(path: string, { dialect }: SourceOptions = {}): Promise<Source> {
@@ -51,7 +55,7 @@ export async function openCamt053(path: string, { dialect }: SourceOptions = {})
     const document = text.slice(from, text[to - 1] === '\ufeff' ? to - 1 : to);
     const parser = new SaxesParser({ xmlns: true });
     const line = (): number => before + parser.line;
-    // The parser's own words may quote the text.
+    // The parser's own message is not used, because it may quote confidential text.
     parser.on('error', () =>
       remarks.refuse(line(), `not well-formed XML, or cut short, at column ${parser.column}`),
     );

@@ -2,13 +2,14 @@ import { schemaError } from '../../../data/schema/schema.js';
 import { CAMT053_TEXTS } from './camt053.js';
 import { MT940_TEXTS } from './mt940.js';
 
-/** Names of the ready schemas for account statements. */
+/** The names of the built-in schemas for bank statements. */
 export const STATEMENT_SCHEMAS: readonly string[] = ['statement', 'statement-by-amount', 'camt053', 'mt940'];
 
 /**
- * A ready schema as `defineSchema` takes it. `statement` has what both formats say alike; `statement-by-amount` does without
- * references; `camt053` and `mt940` add the texts of one format, as sensitive fields. Amounts have three decimals.
- * @throws {@link SchemaError} for another name
+ * Returns a built-in schema for bank statements, as JSON for `defineSchema`. `statement` has the fields that
+ * both formats share, and `statement-by-amount` does not use references. `camt053` and `mt940` add the texts
+ * of one format as sensitive fields. Amounts have three decimals.
+ * @throws {@link SchemaError} for an unknown name
  */
 export function statementSchema(name: string): Record<string, unknown> {
   if (!STATEMENT_SCHEMAS.includes(name)) schemaError('name', `is none of ${STATEMENT_SCHEMAS.join(', ')}`);

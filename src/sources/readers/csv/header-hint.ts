@@ -4,14 +4,14 @@ import { DELIMITERS, type Dialect } from '../../dialects/dialect.js';
 import { fieldsByColumn } from '../../table/header.js';
 import { type CsvRow, parseCsv } from './parser.js';
 
-/** Lines in which a header is looked for, after a file did not begin with one. */
+/** The number of rows that are searched for a header. */
 const SCANNED_LINES = 30;
-/** What is looked at of a file, in UTF-16 units: hints must not cost as much as reading. */
+/** The number of UTF-16 units that are examined, so that a hint costs much less than reading the file. */
 const SCANNED_LENGTH = 65_536;
 
 /**
- * What a file looks like whose first row is not the schema's header: another delimiter, lines before the header, no header at
- * all. It is only said, never acted on. Null when nothing better is seen.
+ * Suggests why a file's first row is not the expected header: another delimiter, lines before the header, or
+ * no header at all. Returns null if it finds no explanation. The suggestion is never applied automatically.
  */
 export function missingHint(schema: Schema, text: string, dialect: Dialect): string | null {
   const start = text.slice(0, SCANNED_LENGTH);
@@ -23,13 +23,16 @@ export function missingHint(schema: Schema, text: string, dialect: Dialect): str
 }
 
 interface LikelyHeader {
-  /** Cells that are names of the schema's columns. */
+  /** The number of cells that match column names of the schema. */
   readonly matched: number;
   readonly delimiter: string;
   readonly line: number;
 }
 
-/** The line with most names of the schema's columns, with any delimiter; null when there is none. */
+/**
+ * Finds the line and delimiter that match the most column names of the schema, or returns null if none
+ * matches.
+ */
 function likelyHeader(schema: Schema, start: string, dialect: Dialect): LikelyHeader | null {
   const fieldOf = fieldsByColumn(schema);
   const matches = (row: CsvRow): number => row.cells.filter((cell) => fieldOf.has(columnKey(cell))).length;
@@ -52,7 +55,10 @@ function headerHint({ delimiter, line }: LikelyHeader, dialect: Dialect): string
     : `line ${line} looks like the header: declare ${declare.join(' and ')} in a dialect`;
 }
 
-/** What a file without such a line looks like: records from its first line on, or no delimiter in it. */
+/**
+ * Returns a hint for a file in which no header was found: it may start with records, or have no known
+ * delimiter.
+ */
 function noHeaderHint(schema: Schema, start: string, dialect: Dialect): string | null {
   const needed = schema.fields.filter(({ optional }) => !optional).length;
   const widest = [dialect.delimiter, ...DELIMITERS]
@@ -62,14 +68,14 @@ function noHeaderHint(schema: Schema, start: string, dialect: Dialect): string |
     return DELIMITERS.some((delimiter) => widest.cells[0]!.includes(delimiter))
       ? 'its first line is one cell in quotes: export it again without quotes around whole lines'
       : 'its first line has no delimiter that is known: columns of fixed width have to be separated first';
-  // Headers have names; a number among them is a record's.
+  // A row that contains a number is probably a record rather than a header.
   if (!widest.cells.some((cell) => /^[-+(]?[0-9][-0-9.,:/ ]*\)?$/.test(cell.trim()))) return null;
   const delimiter =
     widest.delimiter === dialect.delimiter ? '' : ` and "delimiter": ${JSON.stringify(widest.delimiter)}`;
   return `its first line looks like a record: where a file has no header, declare its "columns"${delimiter} in a dialect`;
 }
 
-/** What to declare for a text whose quotes are not those of the dialect; null when nothing is seen. */
+/** Suggests dialect settings for a text with a quoting error, or returns null. */
 export function malformedHint(schema: Schema, text: string, dialect: Dialect): string | null {
   const start = text.slice(0, SCANNED_LENGTH);
   const header = likelyHeader(schema, start, dialect);
@@ -92,12 +98,15 @@ function firstRows(text: string, delimiter: string, dialect: Dialect): CsvRow[] 
       rows.push(row);
     }
   } catch {
-    // Cut off in the middle of a cell, or no CSV with this delimiter: what was read before counts.
+    // The text is truncated within a cell, or is not CSV with this delimiter. Use the rows read so far.
   }
   return rows;
 }
 
-/** The column name of a file that is most like one of a field's, null when none is alike in half of its letters. */
+/**
+ * Returns the unknown column name that is most similar to one of a field's `columns`, or null if none matches
+ * in at least half of its characters.
+ */
 export function nearestColumn(unknown: readonly string[], columns: readonly string[]): string | null {
   let nearest: { name: string; share: number } | null = null;
   for (const name of unknown)
@@ -110,7 +119,7 @@ export function nearestColumn(unknown: readonly string[], columns: readonly stri
   return nearest?.name ?? null;
 }
 
-/** Letters to insert, delete or replace to make one text of the other (Levenshtein). */
+/** Returns the Levenshtein distance between two texts. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {

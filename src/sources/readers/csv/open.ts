@@ -13,8 +13,8 @@ const CHUNK_BYTES = 2 ** 16;
 const MAX_LINE_BYTES = 2 ** 24;
 
 /**
- * A CSV file of any size, read as `readCsv` reads bytes. It is streamed, unless it is in UTF-16, or in an encoding other than
- * UTF-8 that is not declared: such a file is read whole, up to 256 MiB.
+ * Opens a CSV file of any size, to be read by the same rules as `readCsv`. The file is streamed, unless it is
+ * in UTF-16 or in an undeclared encoding other than UTF-8. Such a file is read whole, up to 256 MiB.
  * @throws `SourceError`, `TableError`
  */
 export async function openCsv(path: string, options: SourceOptions = {}): Promise<Source> {
@@ -59,11 +59,14 @@ interface Chunk {
   readonly offset: number;
 }
 
-/** Whole lines: but for UTF-16, no encoding has the byte of a line end within a letter. */
+/**
+ * Reads a file in chunks of whole lines. Apart from UTF-16, no supported encoding uses a line-end byte within
+ * a character.
+ */
 function* chunksOf(file: SourceFile): Generator<Chunk> {
   for (let offset = 0, length = CHUNK_BYTES; offset < file.size; ) {
     const bytes = file.read(offset, Math.min(offset + length, file.size));
-    // A CR in the last place may have its LF after it.
+    // A CR in the last byte may be followed by an LF, so do not split there.
     const end =
       offset + length >= file.size
         ? bytes.length

@@ -1,6 +1,6 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 
-/** Why text is not CSV. Lines count from 1, as an editor does. */
+/** A CSV syntax error. Lines are numbered from 1. */
 export type CsvSyntaxError =
   | { readonly code: 'CSV_MALFORMED'; readonly line: number; readonly reason: string }
   | {
@@ -12,19 +12,19 @@ export type CsvSyntaxError =
 
 /** One record of a CSV text. */
 export interface CsvRow {
-  /** The physical line on which the row starts; a quoted cell may hold more lines. */
+  /** The physical line on which the row starts. A quoted cell may span more lines. */
   readonly line: number;
   readonly cells: readonly string[];
 }
 
-/** Most UTF-16 units of a cell. */
+/** The maximum length of a cell in UTF-16 units. */
 export const MAX_CELL_LENGTH = 1_048_576;
-/** Most cells of a row. */
+/** The maximum number of cells in a row. */
 export const MAX_CELLS = 4096;
 
 /**
- * What separates cells, what encloses one that holds such a mark, and within it comes before a character that stands for itself;
- * null for nothing. One UTF-16 unit each.
+ * The special characters of a CSV file, each one UTF-16 unit: the cell delimiter, the quote, and the escape
+ * character within quotes. Null disables the quote or the escape.
  */
 export interface CsvSyntax {
   readonly delimiter: string;
@@ -38,18 +38,18 @@ const LF = 0x0a;
 const CR = 0x0d;
 
 /**
- * The rows of a CSV text (RFC 4180), one by one.
+ * Parses CSV text (RFC 4180) and yields its rows.
  *
- * Lines may end in CRLF, LF or CR; the last need not end. A quoted cell may hold commas, line ends and doubled quotes.
- * A quote inside a cell that does not begin with one stands for itself, as spreadsheets read it. Lines with nothing on
- * them are skipped. Nothing is trimmed.
+ * Lines may end in CRLF, LF or CR, and the last line needs no ending. A quoted cell may contain delimiters,
+ * line ends and doubled quotes. A quote inside an unquoted cell is an ordinary character, as in spreadsheets.
+ * Empty lines are skipped, and nothing is trimmed.
  *
- * @param firstChunk the text, or as much of it as ends with a line
- * @param syntax others than the comma and the double quote
- * @param skip physical lines before the first row, which are not read
- * @param more gives the next piece of the text, which ends with a line too, and null after the last
- * @throws {@link CsvSyntaxError}, when the fault is reached: a quoted cell that does not end, or goes on after its
- * closing quote; a cell over {@link MAX_CELL_LENGTH} units or a row over {@link MAX_CELLS} cells.
+ * @param firstChunk the whole text, or a first part that ends at a line end
+ * @param syntax the special characters; comma and double quote by default
+ * @param skip the number of physical lines to skip before the first row
+ * @param more returns the next chunk, which also ends at a line end, or null after the last
+ * @throws {@link CsvSyntaxError} on reaching a quoted cell that is unterminated or continues after its
+ * closing quote, a cell over {@link MAX_CELL_LENGTH} units, or a row over {@link MAX_CELLS} cells
  */
 export function* parseCsv(
   firstChunk: string,
@@ -58,14 +58,17 @@ export function* parseCsv(
   more: () => string | null = () => null,
 ): Generator<CsvRow> {
   const delimiter = syntax.delimiter.charCodeAt(0);
-  // A unit that no text has at this place: NaN, which equals nothing.
+  // NaN equals nothing, so it disables a special character.
   const quote = syntax.quote === null ? Number.NaN : syntax.quote.charCodeAt(0);
   const escapes = syntax.escape ? syntax.escape.charCodeAt(0) : Number.NaN;
   let text = firstChunk;
   let at = 0;
   let line = 1;
 
-  /** Whether there is more to read: between rows nothing before it is needed any more. */
+  /**
+   * Returns whether any input is left, and loads the next chunk if needed. It discards the old chunk, so call
+   * it only between rows.
+   */
   const hasMore = (): boolean => {
     for (; at >= text.length; at = 0) {
       const next = more();
@@ -75,7 +78,7 @@ export function* parseCsv(
     return true;
   };
 
-  /** Steps over one line end, which there is. */
+  /** Advances past the line end at the current position. */
   const endLine = (): void => {
     at += text.charCodeAt(at) === CR && text.charCodeAt(at + 1) === LF ? 2 : 1;
     line++;
@@ -99,7 +102,7 @@ export function* parseCsv(
       if (unit === escapes && at + 1 < text.length) {
         cell += text.slice(from, at);
         from = ++at;
-        // A line end that is escaped is still one to count.
+        // An escaped line end must still be counted, so leave it for the next iteration.
         if (text.charCodeAt(at) !== LF && text.charCodeAt(at) !== CR) at++;
         continue;
       }

@@ -7,33 +7,33 @@ import { type ReadTable, TableLoader } from '../../table/table-loader.js';
 
 export type { ReadTable };
 
-/** Most bytes of a table file. */
+/** The maximum size in bytes of a table file that is read whole. */
 export const MAX_TABLE_BYTES = 268_435_456;
 
-/** How {@link readCsv} reads. */
+/** The options of {@link readCsv}. */
 export interface ReadCsvOptions {
-  /** What errors and notices call the file. */
+  /** The name of the file in errors and notices. */
   readonly file: string;
-  /** Leave bad rows out and list them, rather than refuse the file at the first; false by default. */
+  /** Whether to skip and list bad rows instead of failing at the first one; false by default. */
   readonly skipBadRows?: boolean;
-  /** How the file is written; {@link PLAIN_DIALECT} by default. */
+  /** The dialect of the file; {@link PLAIN_DIALECT} by default. */
   readonly dialect?: Dialect;
 }
 
 /**
- * A bank's records from the bytes of a CSV file with a header.
+ * Reads the bytes of a CSV file with a header into a dataset.
  *
- * Encoding and kind of the file are `decodeTable`'s, the syntax is `parseCsv`'s, the header's match `matchHeader`'s, a cell's
- * reading `readCell`'s. Columns of no field are ignored, with a notice; an optional field without a column is null in every
- * record, with a notice that names the column most like it. A row is bad when it has not as many cells as the header, when a
- * cell is no value of its field, when it is too long for a record, or when another row has its key: a row that repeats an
- * earlier one whole is left out with a notice; of rows that differ under one key none is kept, since a reader cannot know
- * which is right, and neither is one under whose key another row is bad. Rows of nothing but empty cells, or of lines drawn
- * with dashes, are passed over with a notice.
+ * Columns that match no field are ignored. An optional field without a column is null in every record. Rows
+ * that contain only empty cells or ruled lines are skipped, and an exact repeat of a row counts once. Each of
+ * these cases produces a notice.
  *
- * @throws {@link TableError}: `CSV_EMPTY`, `CSV_TOO_LARGE`, `CSV_NOT_A_TABLE`, `CSV_ENCODING`, `CSV_MALFORMED`,
- * `CSV_COLUMN_MISSING`, `CSV_COLUMN_AMBIGUOUS`, `CSV_TOO_MANY_BAD_ROWS` always; `CSV_ROW_INVALID` unless
- * `skipBadRows`; `DialectError` when the dialect has steps for what is no field.
+ * A row is bad if its width differs from the header's, a cell is invalid, the record is too long, or another
+ * row with the same key differs or is bad. None of the conflicting rows for a key is kept, because the reader
+ * cannot know which is right.
+ *
+ * @throws {@link TableError} `CSV_EMPTY`, `CSV_TOO_LARGE`, `CSV_NOT_A_TABLE`, `CSV_ENCODING`,
+ * `CSV_MALFORMED`, `CSV_COLUMN_MISSING`, `CSV_COLUMN_AMBIGUOUS` or `CSV_TOO_MANY_BAD_ROWS`; `CSV_ROW_INVALID`
+ * unless `skipBadRows` is set; `DialectError` if the dialect names an unknown field
  */
 export function readCsv(schema: Schema, bytes: Uint8Array, options: ReadCsvOptions): ReadTable {
   const { file, skipBadRows = false, dialect = PLAIN_DIALECT } = options;

@@ -9,12 +9,12 @@ import type { SourceFile } from '../../source-file.js';
 const TYPED = /^(U?(TINYINT|SMALLINT|INTEGER|BIGINT|HUGEINT)|BIGNUM|DECIMAL\([\d, ]+\)|DATE|TIME[A-Z_ ]*)$/;
 const TEXT = /^(VARCHAR|BOOLEAN|UUID|ENUM\(.*\))$/s;
 
-/** A table or query of a DuckDB file, each value cast to text by DuckDB. */
+/** Opens a table or query of a DuckDB file. DuckDB itself casts each value to text. */
 export async function decode(
   file: SourceFile,
   { path, query: chosen, memoryMiB }: DecoderTask,
 ): Promise<Decoder> {
-  // It would open files of other kinds too, and guess their types.
+  // DuckDB would also open other file formats and guess their types.
   if (file.read(8, 12).toString() !== 'DUCK') throw new Error('it is not a DuckDB file');
   const instance = await DuckDBInstance.create(resolve(path), {
     access_mode: 'READ_ONLY',
@@ -42,7 +42,7 @@ export async function decode(
         if (!typed[i] && !TEXT.test(types[i]!)) columnTypeError(path, names[i]!, types[i]!);
       const total = Number((await connection.runAndReadAll(`SELECT count(*) ${from}`)).value(0, 0));
       expectAtMost(total, MAX_ROWS, 'rows');
-      // Behind a mark, since the package drops a U+FEFF at the beginning of a text.
+      // Prefix each text with a dot, because the package drops a leading U+FEFF.
       const texts = names.map((_, i) => (wanted.has(i) ? `'.' || coalesce(c${i}::VARCHAR, '')` : 'NULL'));
       let read = 0;
       for await (const chunk of await connection.stream(`SELECT ${texts.join(', ')} ${from}`)) {
@@ -53,7 +53,7 @@ export async function decode(
         read += chunk.rowCount;
         if (read > total) break;
       }
-      // A stream that fails ends like one that is complete.
+      // A failed stream ends just like a complete one, so compare the row count.
       if (read !== total)
         throw new Error(
           `the query broke off after ${read} of ${total} rows; run it in DuckDB to see why, and if it ends well there, raise "memoryMiB"`,

@@ -1,5 +1,5 @@
 /**
- * Records from DuckDB files. It needs the optional package `@duckdb/node-api`.
+ * The reader for DuckDB files. It needs the optional package `@duckdb/node-api`.
  *
  * @packageDocumentation
  */
@@ -9,9 +9,10 @@ import { expectSupportedOptions } from '../../options.js';
 import type { Source, SourceOptions } from '../../source.js';
 
 /**
- * A table or query of a DuckDB file, streamed; positions count rows from 1. The file is opened to be read only, in UTC, with no
- * access to other files, the network or extensions. Wanted columns of floats, and nested ones, are refused.
- * It is decoded in a child process, within `memoryMiB` and `timeoutSeconds`.
+ * Opens a table or query of a DuckDB file for streaming. Rows are numbered from 1. The file is opened
+ * read-only, in UTC, without access to other files, the network or extensions. Floating-point and nested
+ * columns are refused if they are needed. The file is decoded in a child process, limited by `memoryMiB` and
+ * `timeoutSeconds`.
  * @throws `SourceError`
  */
 export async function openDuckdb(path: string, options: SourceOptions = {}): Promise<Source> {

@@ -26,7 +26,10 @@ function damaged(what: string): never {
   throw new Error(`it is damaged: ${what}`);
 }
 
-/** A Parquet file. The package unpacks pages to physical values; what they mean is decided here, since it would make floats. */
+/**
+ * Opens a Parquet file. hyparquet only unpacks pages into physical values. Their conversion is done here,
+ * because the package would produce floats.
+ */
 export async function decode(file: SourceFile): Promise<Decoder> {
   const tail = file.read(file.size - 8, file.size);
   if (tail.toString('latin1', 4) !== 'PAR1')
@@ -41,7 +44,7 @@ export async function decode(file: SourceFile): Promise<Decoder> {
   const counts = metadata.row_groups.map((group) => Number(group.num_rows));
   if (counts.some((count) => count < 0) || counts.reduce((sum, count) => sum + count, 0) !== total)
     damaged('its groups have not as many rows as it says');
-  // Spark marks so the files in which it counted old days by the Julian calendar.
+  // Spark sets these keys on files whose old dates use the Julian calendar.
   const isHybrid = metadata.key_value_metadata?.some(({ key }) =>
     /^org\.apache\.spark\.legacy(DateTime|INT96)$/.test(key),
   );
@@ -91,7 +94,7 @@ function exactFormatter(
   };
 }
 
-/** One column of one group of rows, of which one page is in memory. */
+/** A reader for one column of one row group, which keeps one page in memory. */
 class ColumnChunk {
   readonly #meta: ColumnMetaData;
   readonly #end: number;

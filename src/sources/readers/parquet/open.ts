@@ -1,5 +1,5 @@
 /**
- * Records from Parquet files. It needs the optional packages `hyparquet` and `fzstd`.
+ * The reader for Parquet files. It needs the optional packages `hyparquet` and `fzstd`.
  *
  * @packageDocumentation
  */
@@ -9,9 +9,10 @@ import { expectSupportedOptions } from '../../options.js';
 import type { Source, SourceOptions } from '../../source.js';
 
 /**
- * A Parquet file, a page of each wanted column at a time; positions count rows from 1. Decimals and times are made from the
- * integers in the file. Wanted columns of floats, and nested ones, are refused. Checksums of pages are checked where there are any.
- * It is decoded in a child process, within `memoryMiB` and `timeoutSeconds`.
+ * Opens a Parquet file, which is read one page of each needed column at a time. Rows are numbered from 1.
+ * Decimals and times are converted exactly from the stored integers. Floating-point and nested columns are
+ * refused if they are needed. Page checksums are verified if present. The file is decoded in a child process,
+ * limited by `memoryMiB` and `timeoutSeconds`.
  * @throws `SourceError`
  */
 export async function openParquet(path: string, options: SourceOptions = {}): Promise<Source> {

@@ -3,9 +3,9 @@ import { DAY_MS, formatDay, MAX_DAY, MIN_DAY } from '../../../data/schema/date.j
 import { formatDecimal } from '../../../data/schema/value.js';
 import type { DecodedCell } from '../../apart.js';
 
-/** A value of a physical type. */
+/** A value of a Parquet physical type. */
 export type PhysicalValue = number | bigint | boolean | Uint8Array;
-/** The exact text of a stored value. */
+/** Converts a physical value to its exact text. */
 export type ValueFormatter = (value: PhysicalValue) => DecodedCell;
 
 const OUT_OF_RANGE = { fault: 'is not within the years 1 to 9999' };
@@ -14,11 +14,17 @@ const JULIAN_DAY_OF_1970 = 2_440_588n;
 const MAX_DECIMAL_BYTES = 64;
 const MAX_SCALE = 154;
 
-/** What a column says that it is: its logical type, else the older converted one, else the physical. */
+/**
+ * Returns a column's declared type: its logical type, or else its legacy converted type, or else its physical
+ * type.
+ */
 export const typeOf = (element: SchemaElement): string =>
   element.logical_type?.type ?? element.converted_type ?? element.type ?? 'nested';
 
-/** How the values of a column are written (Parquet's "Logical Types"); null for a type that has no exact text. */
+/**
+ * Returns the formatter for a column, following Parquet's "Logical Types", or null if the type has no exact
+ * text.
+ */
 export function formatterOf(element: SchemaElement): ValueFormatter | null {
   const { type, logical_type: logical } = element;
   const name = typeOf(element);
@@ -48,7 +54,7 @@ function integerFormatter(element: SchemaElement, bits: number): ValueFormatter 
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** The writer of texts. */
+/** Formats a value as UTF-8 text. */
 export function utf8(value: PhysicalValue): DecodedCell {
   try {
     return strict.decode(value as Uint8Array);
@@ -69,7 +75,7 @@ function decimalFormatter(scale: number): ValueFormatter | null {
   };
 }
 
-/** A book has few days, and many rows of each. */
+/** The cache of formatted dates. A dataset has few distinct dates and many rows for each. */
 const days = new Map<number, DecodedCell>();
 
 function day(count: number): DecodedCell {
@@ -83,7 +89,10 @@ function day(count: number): DecodedCell {
 
 const TWO_DIGITS = Array.from({ length: 60 }, (_, i) => String(i).padStart(2, '0'));
 
-/** Of a count of 10^-digits seconds since 1970. Those within one day are below 2^53. */
+/**
+ * Returns the formatter for timestamps in units of 10^−digits seconds since 1970. The count within one day is
+ * below 2^53, so it fits a number.
+ */
 function timestampFormatter(digits: number, zone: string): ValueFormatter {
   const second = 10 ** digits;
   const whole = 86_400n * BigInt(second);
@@ -104,7 +113,10 @@ function timestampFormatter(digits: number, zone: string): ValueFormatter {
   };
 }
 
-/** Spark means UTC by these, and Impala the local time: the file does not say, so a dialect must. */
+/**
+ * The formatter for INT96 timestamps, without a zone. Spark writes them in UTC and Impala in local time, so
+ * the dialect must declare the zone.
+ */
 const local = timestampFormatter(9, '');
 const int96: ValueFormatter = (value) =>
   local(

@@ -1,5 +1,5 @@
 /**
- * Records from PostgreSQL. It needs the optional package `pg`.
+ * The reader for PostgreSQL. It needs the optional package `pg`.
  *
  * @packageDocumentation
  */
@@ -9,11 +9,14 @@ import { expectSupportedOptions, limitsOf, queryOf } from '../../options.js';
 import { BATCH_ROWS, type Source, type SourceOptions } from '../../source.js';
 import { columnTypeError, importOptional, sourceError, sourceFailed } from '../../source-error.js';
 
-/** Types by their numbers in `pg_type`; a domain comes as its base. */
+/** The OID of `boolean` in `pg_type`. The server reports a domain under the OID of its base type. */
 const BOOLEAN = 16;
-/** Integers, numeric, date, timestamps. */
+/** The OIDs of the integer types, numeric, date and the timestamp types. */
 const TYPED = new Set([20, 21, 23, 1700, 1082, 1114, 1184]);
-/** Their text depends on rounding, a locale or a setting. All others are read as the server writes them. */
+/**
+ * The types whose text depends on rounding, a locale or a setting. All others are read as the server formats
+ * them.
+ */
 const REFUSED = new Map([
   [17, 'bytea'],
   [700, 'real'],
@@ -24,13 +27,14 @@ const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL DateSt
   SET LOCAL IntervalStyle = 'iso_8601'; SET LOCAL client_encoding = 'UTF8'; SET LOCAL cursor_tuple_fraction = 1`;
 
 /**
- * A `table` or `query`, by a cursor on the server in one read-only transaction in UTC: all rows are of the moment at which it was
- * opened. Positions count rows from 1. Values come as the server's texts; wanted columns of floats, money and bytes are refused.
- * The server is trusted not to send more in one batch than fits in memory.
+ * Opens a `table` or `query` through a server-side cursor, in one read-only transaction in UTC, so that all
+ * rows come from one snapshot. Rows are numbered from 1. Values are read as the server's text.
+ * Floating-point, money and bytea columns are refused if they are needed. The server is trusted not to send a
+ * batch that exceeds memory.
  *
- * @param address `postgres://user@host:port/database`, without a password. Another machine must show a certificate for its name,
- * unless the URL has an `sslmode`.
- * @throws `SourceError`, which never holds the password
+ * @param address `postgres://user@host:port/database`, without a password. A remote server must present a
+ * valid certificate for its name, unless the URL sets `sslmode`.
+ * @throws `SourceError`, which never contains the password
  */
 export async function openPostgres(address: string, options: SourceOptions = {}): Promise<Source> {
   const url = databaseUrl(address);
@@ -44,7 +48,7 @@ export async function openPostgres(address: string, options: SourceOptions = {})
   let client: InstanceType<typeof pg.Client> | undefined;
   const close = async (): Promise<void> => {
     const ended = client?.end();
-    // A server that has gone silent would never close its side.
+    // An unresponsive server would never close its side of the connection.
     client?.connection.stream.destroy();
     await ended;
   };
@@ -70,13 +74,14 @@ export async function openPostgres(address: string, options: SourceOptions = {})
         getTypeParser: (type: number) => (text: string) => (type === BOOLEAN ? String(text === 't') : text),
       },
     });
-    // A connection that breaks between two batches fails the next.
+    // If the connection breaks between two batches, the next fetch reports it.
     client.on('error', () => {});
     await client.connect();
     await client.query(`${BEGIN}; SET LOCAL statement_timeout = ${timeoutMs}`);
-    // Off is no way around a policy: a query from which one might hide rows then fails, as that of pg_dump does.
+    // Turning row security off does not bypass a policy. It makes the query fail if a policy might hide rows,
+    // as in pg_dump.
     await client.query(`SET LOCAL row_security = ${options.rowSecurity ? 'on' : 'off'}`);
-    // The extended protocol takes one statement, so that none can end the transaction and go on.
+    // The extended protocol allows only one statement, so the query cannot end the transaction and run more.
     const declare = { text: `DECLARE records NO SCROLL CURSOR FOR ${query}`, queryMode: 'extended' };
     await client.query(declare);
     return fetch(0);

@@ -5,21 +5,30 @@ import { expectAtMost } from '../../sandbox/decoder.js';
 
 const MAX_PARTS = 10_000;
 const MAX_PART_BYTES = 2 ** 31;
-/** Sheets are packed to a tenth or a twentieth; DEFLATE can reach a thousandth. */
+/**
+ * The maximum compression ratio, against zip bombs. Real sheets reach 10 to 20, while DEFLATE can reach
+ * 1,000.
+ */
 const MAX_RATIO = 200;
 const MAX_DEPTH = 64;
 const MAX_TEXT = 2 ** 18;
 
-/** Attributes by their names as written. */
+/** The attributes of an XML element, by their names as written. */
 export type Attributes = Readonly<Record<string, string | undefined>>;
 
-/** Hears of elements, by their names without a prefix. `text` is what stands before the closing tag, since the last tag. */
+/**
+ * Callbacks for XML elements, whose names are given without a prefix. `text` is the text between the previous
+ * tag and the closing tag.
+ */
 export interface Visitor {
   open?(name: string, attributes: Attributes, parent: string | undefined): void;
   close?(name: string, text: string, parent: string | undefined): void;
 }
 
-/** The XML parts of a workbook, streamed and held to their checksums. Nothing is unpacked to a disk. */
+/**
+ * The ZIP archive of a workbook. Its XML parts are streamed and checked against their checksums, and nothing
+ * is unpacked to disk.
+ */
 export class Archive {
   private constructor(
     private readonly zip: yauzl.ZipFile,
@@ -42,11 +51,11 @@ export class Archive {
     for await (const _ of this.steps(part, visitor));
   }
 
-  /** As `visit`, with a pause after each piece. */
+  /** Streams a part to a visitor like `visit`, but yields after each chunk. */
   async *steps(part: string, visitor: Visitor): AsyncGenerator<void> {
     const entry = this.parts.get(part.toLowerCase());
     if (!entry) throw new Error(`it is no workbook: it lacks ${part}`);
-    // The package holds a part to the size that it states.
+    // yauzl enforces the declared size of a part, so checking that size is enough.
     expectAtMost(
       entry.uncompressedSize,
       Math.min(MAX_PART_BYTES, 2 ** 20 + MAX_RATIO * entry.compressedSize),

@@ -8,10 +8,13 @@ import { numberCell } from './numbers.js';
 import { isTrue, readWorkbook, unescaped, type Workbook } from './workbook.js';
 
 const MAX_SHEET_ROWS = 2 ** 20;
-/** Of all cells, an empty one as one: few bytes can name a long shared text, or a far column. */
+/**
+ * The limit on the total length of all cells, with one character added for each cell. A few bytes can refer
+ * to a long shared string or a distant column.
+ */
 const MAX_SHEET_LENGTH = 2 ** 30;
 
-/** A sheet of a workbook. Its header is the first row with anything in it, after the rows that a dialect skips. */
+/** Opens a sheet of a workbook. Its header is the first non-empty row after those that the dialect skips. */
 export async function decode(file: SourceFile, task: DecoderTask): Promise<Decoder> {
   if (file.read(0, 2).toString() !== 'PK') throw new Error('it is no .xlsx workbook, or one with a password');
   const archive = await Archive.open(task.path);
@@ -48,7 +51,7 @@ interface Row extends SourceRow {
   faults?: Map<number, string>;
 }
 
-/** Gathers rows from the elements of a sheet (ECMA-376 part 1, 18.3.1). */
+/** Collects rows from the XML elements of a sheet (ECMA-376 part 1, 18.3.1). */
 class Sheet implements Visitor {
   readonly rows: Row[] = [];
   readonly notices = new Map<string, string>();
@@ -160,7 +163,10 @@ function cellOf(book: Workbook, type: string, style: number, stored: string): De
   }
 }
 
-/** From 0, of a reference such as `AB12`; −1 for what is none in this row. */
+/**
+ * Returns the column index (from 0) of a cell reference such as `AB12`, or −1 if it is not a reference to
+ * this row.
+ */
 function columnOf(reference: string, line: number): number {
   const [, letters = '', row] = /^([A-Z]{1,3})(\d+)$/.exec(reference) ?? [];
   return Number(row) === line

@@ -3,19 +3,25 @@ import { formatDecimal } from '../../../data/schema/value.js';
 import type { DecodedCell } from '../../apart.js';
 import { serialDay } from '../../dialects/serial-day.js';
 
-/** What a format makes of a number: a day, a day with a time, a time alone, digits in a pattern, or so many digits at least. */
+/**
+ * The way a cell format displays a number: as a date (`day`), a date and time (`moment`), a time alone,
+ * digits in a pattern, or a plain number with this minimum count of digits.
+ */
 export type NumberFormat = 'day' | 'moment' | 'time' | 'pattern' | number;
 
-/** Every decimal of so many digits comes back from the nearest double. */
+/** The number of significant digits that always survive conversion to a double and back. */
 const DIGITS = 15;
 const DAYS_TO_1904 = 1462;
 const DAY = Number(DAY_MS);
 
-/** Of a number format (ECMA-376 part 1, 18.8.30 and 31), by its code where the workbook has one. */
+/**
+ * Classifies a number format (ECMA-376 part 1, 18.8.30 and 18.8.31) by its code if the workbook defines one,
+ * or else by its id.
+ */
 export function numberFormatOf(id: number, code: string | undefined): NumberFormat {
   if (code === undefined) return builtIn(id);
   const bare = code.replace(/"[^"]*"|[\\_*].|\[(?![hms]+\])[^\]]*\]|General/gi, ' ').split(';')[0]!;
-  // Beside places for digits, letters are those of a currency.
+  // A format with digit placeholders is not a date, and any letters in it are a currency.
   if (!/[#0?]/.test(bare.replace(/s\]?[.,]0+/i, 's'))) {
     if (/[hs[]/i.test(bare)) return /[dy]/i.test(bare) ? 'moment' : 'time';
     return /[dmy]/i.test(bare) ? 'day' : 1;
@@ -34,8 +40,9 @@ function builtIn(id: number): NumberFormat {
 const significant = (text: string): string => text.replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '');
 
 /**
- * The text of a number cell. A sheet holds doubles, and writes 1.1 as 1.1000000000000001: such a cell is the one decimal of at
- * most 15 digits that has this double, and a fault where there is none.
+ * Returns the text of a numeric cell. Sheets store doubles, and may write 1.1 as 1.1000000000000001. The
+ * result is the unique decimal of at most 15 digits that rounds to the stored double, or a fault if there is
+ * none.
  */
 export function numberCell(stored: string, format: NumberFormat, is1904: boolean): DecodedCell {
   if (stored.length > 100 || !/^[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d{1,3})?$/i.test(stored))
@@ -71,7 +78,7 @@ function dayCell(serial: number, format: 'day' | 'moment', is1904: boolean): Dec
     return {
       fault: 'is not between March 1900 and 9999, where spreadsheets agree on days: store it as text',
     };
-  // Some write 15 digits of a day's number: a millisecond must be within the last of them.
+  // Some programs write only 15 digits of a serial date, so accept a whole millisecond within the last digit.
   if (Math.abs(serial - milliseconds / DAY) > 10 ** (String(Math.floor(serial)).length - DIGITS))
     return { fault: 'is a time between two milliseconds' };
   const ofDay = milliseconds % DAY;

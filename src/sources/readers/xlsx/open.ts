@@ -1,5 +1,5 @@
 /**
- * Records from Excel workbooks. It needs the optional packages `yauzl` and `saxes`.
+ * The reader for Excel workbooks. It needs the optional packages `yauzl` and `saxes`.
  *
  * @packageDocumentation
  */
@@ -9,9 +9,10 @@ import { expectSupportedOptions } from '../../options.js';
 import type { Source, SourceOptions } from '../../source.js';
 
 /**
- * One sheet of a workbook (ECMA-376), streamed; positions are its row numbers. A cell that shows an error, a number of more than 15
- * digits and a formula that was never computed make their row bad. What a spreadsheet lost before it saved cannot be seen.
- * It is decoded in a child process, within `memoryMiB` and `timeoutSeconds`.
+ * Opens one sheet of a workbook (ECMA-376) for streaming. Rows keep the sheet's row numbers. A row is bad if
+ * a needed cell holds an error, a number of more than 15 digits, or a formula that was never computed.
+ * Precision that the spreadsheet lost before saving cannot be detected. The file is decoded in a child
+ * process, limited by `memoryMiB` and `timeoutSeconds`.
  * @throws `SourceError`
  */
 export async function openXlsx(path: string, options: SourceOptions = {}): Promise<Source> {

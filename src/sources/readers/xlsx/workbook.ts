@@ -5,25 +5,28 @@ import { sourceError } from '../../source-error.js';
 import type { Archive } from './archive.js';
 import { type NumberFormat, numberFormatOf } from './numbers.js';
 
-/** What the cells of a sheet are read by. */
+/** The workbook data that is needed to interpret the cells of a sheet. */
 export interface Workbook {
-  /** The part that has the sheet. */
+  /** The name of the archive part that contains the sheet. */
   readonly sheet: string;
   readonly strings: readonly string[];
   readonly styles: readonly NumberFormat[];
   readonly is1904: boolean;
-  /** Whether it says that the results of its formulas are still to be computed; libraries write zeros there. */
+  /**
+   * Whether the workbook declares that its formulas have yet to be computed. Libraries then store zeros as
+   * their results.
+   */
   readonly isUncomputed: boolean;
 }
 
-/** An `xsd:boolean`. */
+/** Parses an `xsd:boolean`. */
 export const isTrue = (text: string | undefined): boolean => text === '1' || text === 'true';
 
-/** An `ST_Xstring`: `_x000D_` is a carriage return. */
+/** Decodes an `ST_Xstring`, in which `_x000D_`, for example, is a carriage return. */
 export const unescaped = (text: string): string =>
   text.replace(/_x([0-9A-Fa-f]{4})_/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
 
-/** Finds the sheet that is meant, and reads what its cells refer to. */
+/** Finds the requested sheet, and reads the shared strings and styles that its cells refer to. */
 export async function readWorkbook(archive: Archive, { path, sheet }: DecoderTask): Promise<Workbook> {
   const main = (await relations(archive, '/')).find(({ type }) => type === 'officeDocument')?.part;
   if (!main) throw new Error('it is no workbook');
@@ -83,7 +86,7 @@ async function readStrings(archive: Archive, part: string): Promise<string[]> {
   let runs = '';
   await archive.visit(part, {
     close(name, text, parent) {
-      // `rPh` says how the text is spoken.
+      // `rPh` holds phonetic hints, which are not part of the text.
       if (name === 't' && parent !== 'rPh') runs += unescaped(text);
       if (name !== 'si') return;
       strings.push(runs);
