@@ -10,19 +10,17 @@ import { readToken } from '../../node/operator/access.js';
 import { type OperatorServer, serveOperator } from '../../node/operator/server.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import {
+  address,
   CheckedFile,
   type ConfigProblem,
-  formatProblem,
-  hasLog,
-  storeFolder,
-} from '../../node/service/config.js';
-import {
-  address,
   configSchema,
   epochsSchema,
+  formatProblem,
+  hasLog,
   parseHostPort,
+  storeFolder,
   strictSection,
-} from '../../node/service/config-schema.js';
+} from '../../node/service/config.js';
 import { inspectNode } from '../../node/service/inspect.js';
 import { errorFields, NodeLog, openLogger } from '../../node/service/logger.js';
 import { ledgerOf } from '../../node/service/result-writer.js';

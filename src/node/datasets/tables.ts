@@ -32,7 +32,7 @@ export async function readTableFiles(
   folder?: string,
 ): Promise<TableReadResult[]> {
   expectDistinct(files.map(({ file }) => file));
-  const readings: TableReadResult[] = [];
+  const results: TableReadResult[] = [];
   for (const each of files) {
     const { file, dialect } = each;
     onProgress(`reading ${file}`);
@@ -43,14 +43,14 @@ export async function readTableFiles(
         skipBadRows: true,
         state,
       });
-      readings.push({ ...each, table, failure: null });
+      results.push({ ...each, table, failure: null });
     } catch (failure) {
       // A disk that keeps no records is no fault of this file: the next would fare alike, and `check` knows no state folder.
       if (!isConcordatError(failure) || isConcordatError(failure, 'STORAGE_FAILED')) throw failure;
-      readings.push({ ...each, table: null, failure });
+      results.push({ ...each, table: null, failure });
     }
   }
-  return readings;
+  return results;
 }
 
 function expectDistinct(files: readonly string[]): void {
@@ -94,40 +94,40 @@ export interface BadRowPolicy {
  */
 export function collectTables(
   schema: Schema,
-  readings: readonly TableReadResult[],
-  skipping: BadRowPolicy,
+  results: readonly TableReadResult[],
+  policy: BadRowPolicy,
   check: string | null,
 ): BankTables {
-  const bad = readings.flatMap(({ table }) => table?.badRows ?? []);
-  const failed = readings.filter(({ table }) => table === null);
-  const mayStay = skipping.skipBadRows && schema.absence === 'abstain';
-  const faults = failed.length + (mayStay ? 0 : bad.length);
-  if (faults > 0) {
+  const bad = results.flatMap(({ table }) => table?.badRows ?? []);
+  const failed = results.filter(({ table }) => table === null);
+  const maySkip = policy.skipBadRows && schema.absence === 'abstain';
+  const errors = failed.length + (maySkip ? 0 : bad.length);
+  if (errors > 0) {
     const first = failed[0];
     const listed = check === null ? '' : `, which ${check} lists`;
-    const more = faults === 1 ? '' : `; ${counted(faults - 1, 'more fault')}${listed}`;
+    const more = errors === 1 ? '' : `; ${counted(errors - 1, 'more fault')}${listed}`;
     if (first) throwFileError(first, more);
     const { file, line, column, reason } = bad[0]!;
     return unreadable(
       file,
-      `${formatPosition(file, line, column)}: ${reason}${adviceFor(schema, skipping)}${more}`,
+      `${formatPosition(file, line, column)}: ${reason}${adviceFor(schema, policy)}${more}`,
       line,
     );
   }
-  const rows = readings.reduce((sum, { table }) => sum + table!.dataset.size, bad.length);
-  if (skipping.isTooMany(bad.length, rows))
+  const rows = results.reduce((sum, { table }) => sum + table!.dataset.size, bad.length);
+  if (policy.isTooMany(bad.length, rows))
     usageError(
       `${counted(bad.length, 'row')} of ${rows} cannot be read, more than --max-bad-rows allows${check === null ? '' : `; ${check} lists them`}`,
     );
   return {
-    datasets: readings.map(({ bank, table }) => ({ id: bank, dataset: table!.dataset })),
-    notices: readings.flatMap(({ bank, file, table }) =>
+    datasets: results.map(({ bank, table }) => ({ id: bank, dataset: table!.dataset })),
+    notices: results.flatMap(({ bank, file, table }) =>
       table!.notices.map((notice) => ({ bank, file, text: notice.slice(file.length + 2) })),
     ),
     badRows: bad,
-    columns: readings.map(({ bank, table }) => ({ bank, columns: table!.columns })),
+    columns: results.map(({ bank, table }) => ({ bank, columns: table!.columns })),
     skippedByBank: new Map(
-      readings.flatMap(({ bank, table }) =>
+      results.flatMap(({ bank, table }) =>
         table!.badRows.length > 0 ? [[bank, table!.badRows.length] as const] : [],
       ),
     ),

@@ -80,7 +80,7 @@ export interface LedgerBreak {
   readonly key: string;
   /** The field, or `(record)` or `(existence)`. */
   readonly field: string;
-  /** Its state when it was last seen. */
+  /** Its state when it was last observation. */
   readonly class: 'unresolved' | 'unvouched' | 'divergent';
   /** Who held what then. */
   readonly sides: readonly LedgerSide[];
@@ -153,18 +153,18 @@ export interface BreakLedger {
    * Says who works here from now on, signed with the bank's identity key. Needs a sealed epoch.
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
-  setPolicy(people: readonly LedgerPerson[], pen: SignFunction): void;
+  setPolicy(people: readonly LedgerPerson[], sign: SignFunction): void;
   /**
    * Appends a statement, signed with the person's key, if the policy allows it.
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
-  act(act: LedgerAction, pen: SignFunction): void;
+  act(act: LedgerAction, sign: SignFunction): void;
   /**
    * Signs with the bank's identity key that its record in this break is mended by epoch `due`.
    * @returns the path of the file, for the other banks
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
-  promise(id: string, due: number, pen: SignFunction): string;
+  promise(id: string, due: number, sign: SignFunction): string;
   /**
    * Verifies and keeps the promise of any bank, given as the text of its file.
    * @returns the path of the copy
@@ -174,15 +174,15 @@ export interface BreakLedger {
   /** All promises, by the epoch in which they are due. */
   promises(): LedgerPromise[];
   /**
-   * The register of overrides that was sealed last; null before the first.
+   * The overrideSet of overrides that was sealed last; null before the first.
    * @throws `INPUT_UNREADABLE`, also where this bank lacks it
    */
   lastOverrideSet(): OverrideSet | null;
   /**
-   * Keeps a register for the next epochs; false, and keeps nothing, if too few banks have signed it.
+   * Keeps a overrideSet for the next epochs; false, and keeps nothing, if too few banks have signed it.
    * @throws `OUTPUT_FAILED`
    */
-  offer(register: OverrideSet): boolean;
+  offer(overrideSet: OverrideSet): boolean;
   /** The registers to start an epoch with. A file that cannot be read is told of, and left out. */
   offered(onFault: (error: unknown) => void): OverrideSet[];
   /**

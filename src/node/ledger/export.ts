@@ -37,16 +37,16 @@ export const promiseText = ({ bank, due, verdict, why }: BreakRow['promises'][nu
 
 /** The bytes of a file of these breaks. No cell of it is run by a spreadsheet. @throws `USAGE_INVALID` beyond the rows of a sheet */
 export async function exportBreaks(
-  lines: readonly BreakRow[],
+  breaks: readonly BreakRow[],
   format: (typeof EXPORT_FORMATS)[number],
 ): Promise<Uint8Array> {
-  if (format === 'json') return Buffer.from(jsonText({ version: 1, breaks: lines }));
+  if (format === 'json') return Buffer.from(jsonText({ version: 1, breaks }));
   const rows = [
     [...SCALAR_COLUMNS, 'sides', 'promises'],
-    ...lines.map((line) => [
-      ...SCALAR_COLUMNS.map((name) => line[name] ?? ''),
-      sideTexts(line).join(' | '),
-      line.promises.map(promiseText).join(' | '),
+    ...breaks.map((row) => [
+      ...SCALAR_COLUMNS.map((name) => row[name] ?? ''),
+      sideTexts(row).join(' | '),
+      row.promises.map(promiseText).join(' | '),
     ]),
   ];
   return format === 'xlsx'

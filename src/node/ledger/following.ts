@@ -20,18 +20,18 @@ export interface TrackedBreak {
  * @param begins the epoch since which one that is new or changed counts as what it is
  */
 export function trackBreaks(
-  followed: Map<string, TrackedBreak>,
+  tracked: Map<string, TrackedBreak>,
   { banks }: Manifest,
   { epoch, inputs }: DraftHeader,
-  sighted: readonly (readonly [string, BreakObservation])[],
+  observed: readonly (readonly [string, BreakObservation])[],
   begins: number,
 ): void {
-  for (const [id, seen] of sighted) {
-    const old = followed.get(id);
-    const isSame = old?.cleared === null && old.observation.secret.facts === seen.secret.facts;
-    followed.set(id, {
-      observation: seen,
-      keys: [...new Set(old?.keys).add(seen.secret.key)],
+  for (const [id, observation] of observed) {
+    const old = tracked.get(id);
+    const isSame = old?.cleared === null && old.observation.secret.facts === observation.secret.facts;
+    tracked.set(id, {
+      observation,
+      keys: [...new Set(old?.keys).add(observation.secret.key)],
       first: old?.first ?? epoch,
       last: epoch,
       since: isSame ? old.since : begins,
@@ -41,8 +41,8 @@ export function trackBreaks(
   }
   // A bank that differed and is no input may have fixed nothing.
   const away = banks.flatMap(({ id }, bank) => (inputs.includes(bank) ? [] : [id]));
-  const isUnheard = (side: BreakObservation['sides'][number]): boolean =>
+  const isAbsentDissenter = (side: BreakObservation['sides'][number]): boolean =>
     side.holds !== 'agreed' && side.banks.some((bank) => away.includes(bank));
-  for (const each of followed.values())
-    if (each.last < epoch && !each.observation.sides.some(isUnheard)) each.cleared ??= epoch;
+  for (const each of tracked.values())
+    if (each.last < epoch && !each.observation.sides.some(isAbsentDissenter)) each.cleared ??= epoch;
 }

@@ -32,60 +32,60 @@ export class LedgerJournal {
   ) {}
 
   /**
-   * @param keep makes it durable, once it is known to hold
+   * @param persist makes it durable, once it is known to hold
    * @throws `LEDGER_REFUSED`, and is as before
    */
-  add(manifest: Manifest, act: JournalAction, signed: SignedStatementText, keep = () => {}): void {
-    if (act.bank !== this.bank) ledgerError('the statement is of another bank');
-    if (act.previous !== this.head || act.epoch < this.#epoch)
+  add(manifest: Manifest, action: JournalAction, signed: SignedStatementText, persist = () => {}): void {
+    if (action.bank !== this.bank) ledgerError('the statement is of another bank');
+    if (action.previous !== this.head || action.epoch < this.#epoch)
       ledgerError('the statement does not follow the last one in the journal');
-    if (act.type === 'policy') {
-      expectSigned(this.suite, manifest.banks[manifest.indexOf(act.bank)]?.identity, signed, act.bank);
+    if (action.type === 'policy') {
+      expectSigned(this.suite, manifest.banks[manifest.indexOf(action.bank)]?.identity, signed, action.bank);
       for (const member of ['name', 'key'] as const)
-        if (new Set(act.people.map((each) => each[member])).size < act.people.length)
+        if (new Set(action.people.map((each) => each[member])).size < action.people.length)
           ledgerError(`two people have one ${member}`);
-      keep();
-      this.people = act.people;
+      persist();
+      this.people = action.people;
     } else {
       const person =
-        this.people.find(({ name }) => name === act.by) ??
-        ledgerError(`${act.by} is not in the bank’s policy`);
-      expectSigned(this.suite, fromHex(person.key), signed, act.by);
-      const work = this.work.get(act.break) ?? { actions: [] };
-      const change = this.#change(manifest, act, person, sha256Hex(signed.text));
-      keep();
-      this.work.set(act.break, {
+        this.people.find(({ name }) => name === action.by) ??
+        ledgerError(`${action.by} is not in the bank’s policy`);
+      expectSigned(this.suite, fromHex(person.key), signed, action.by);
+      const work = this.work.get(action.break) ?? { actions: [] };
+      const change = this.#change(manifest, action, person, sha256Hex(signed.text));
+      persist();
+      this.work.set(action.break, {
         ...work,
         ...change,
-        ...(act.comment && { comment: act.comment }),
-        actions: [...work.actions, act],
+        ...(action.comment && { comment: action.comment }),
+        actions: [...work.actions, action],
       });
     }
-    [this.head, this.#epoch] = [sha256Hex(signed.text), act.epoch];
+    [this.head, this.#epoch] = [sha256Hex(signed.text), action.epoch];
     this.length++;
   }
 
   #change(
     { schema }: Manifest,
-    act: BreakWork['actions'][number],
+    action: BreakWork['actions'][number],
     { name, key, may }: Person,
     digest: string,
   ): Partial<BreakWork> {
-    if (act.type === 'assign')
-      return this.people.some((each) => each.name === act.owner)
-        ? { owner: act.owner }
-        : ledgerError(`${act.owner} is not in the bank’s policy`);
-    if (act.type === 'comment') return {};
-    const right = act.type === 'propose' ? 'propose' : 'approve';
-    if (!may.includes(right)) ledgerError(`${name} may not ${act.type}`);
-    if (act.type === 'propose') {
-      if (!reasonsOf(schema).includes(act.reason))
+    if (action.type === 'assign')
+      return this.people.some((each) => each.name === action.owner)
+        ? { owner: action.owner }
+        : ledgerError(`${action.owner} is not in the bank’s policy`);
+    if (action.type === 'comment') return {};
+    const right = action.type === 'propose' ? 'propose' : 'approve';
+    if (!may.includes(right)) ledgerError(`${name} may not ${action.type}`);
+    if (action.type === 'propose') {
+      if (!reasonsOf(schema).includes(action.reason))
         ledgerError(`the reason is none of ${reasonsOf(schema).join(', ')}`);
-      return { proposal: { ...act, digest, key } };
+      return { proposal: { ...action, digest, key } };
     }
-    if (act.type !== 'approve') return { proposal: undefined };
-    const { proposal } = this.work.get(act.break) ?? {};
-    if (proposal?.digest !== act.proposal || proposal.approver || proposal.facts !== act.facts)
+    if (action.type !== 'approve') return { proposal: undefined };
+    const { proposal } = this.work.get(action.break) ?? {};
+    if (proposal?.digest !== action.proposal || proposal.approver || proposal.facts !== action.facts)
       ledgerError('no such proposal waits for approval');
     if (proposal.by === name || proposal.key === key)
       ledgerError('who proposed a resolution cannot approve it');
@@ -96,7 +96,12 @@ export class LedgerJournal {
 }
 
 /** What a person signed, in a line. */
-export function actionText(act: BreakWork['actions'][number]): string {
-  const what = act.type === 'assign' ? ` to ${act.owner}` : act.type === 'propose' ? ` as ${act.reason}` : '';
-  return `${act.at.slice(0, 10)}, after epoch ${act.epoch}, ${act.by}: ${act.type}${what}${act.comment && `, “${act.comment}”`}`;
+export function actionText(action: BreakWork['actions'][number]): string {
+  const what =
+    action.type === 'assign'
+      ? ` to ${action.owner}`
+      : action.type === 'propose'
+        ? ` as ${action.reason}`
+        : '';
+  return `${action.at.slice(0, 10)}, after epoch ${action.epoch}, ${action.by}: ${action.type}${what}${action.comment && `, “${action.comment}”`}`;
 }

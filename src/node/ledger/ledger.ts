@@ -118,9 +118,11 @@ export class Ledger {
     const file = join(folder, 'sightings.json');
     if (existsSync(file)) {
       const { breaks, unnamed } = readJsonAs(observationsShape, file);
-      const sighted = breaks.map((seen) => [this.#pseudonym(seen.secret.identity), seen] as const);
+      const observed = breaks.map(
+        (observation) => [this.#pseudonym(observation.secret.identity), observation] as const,
+      );
       // Where older folders were moved away, what was resolved in their time stays so.
-      trackBreaks(this.#tracked, manifest, seal.header, sighted, this.epoch < 0 ? 0 : epoch);
+      trackBreaks(this.#tracked, manifest, seal.header, observed, this.epoch < 0 ? 0 : epoch);
       this.unnamed = unnamed;
     }
     const earlier = this.epochs.get(this.epoch)?.seal;
@@ -168,11 +170,14 @@ export class Ledger {
 
   #judge(signed: SignedStatementText): PromiseStatement & PromiseVerdict {
     const { suite, manifestAt } = this.options;
-    const pledge = parseJsonAs(promiseShape, signed.text, 'the promise');
-    const manifest = this.#manifestOf(pledge);
-    expectSigned(suite, manifest.banks[manifest.indexOf(pledge.bank)]?.identity, signed, pledge.bank);
-    if (pledge.due <= pledge.epoch) ledgerError(`a promise is for an epoch after ${pledge.epoch}`);
-    return { ...pledge, ...judgePromise(pledge, manifestAt(pledge.epoch), this.epochs, this.epoch, suite) };
+    const statement = parseJsonAs(promiseShape, signed.text, 'the promise');
+    const manifest = this.#manifestOf(statement);
+    expectSigned(suite, manifest.banks[manifest.indexOf(statement.bank)]?.identity, signed, statement.bank);
+    if (statement.due <= statement.epoch) ledgerError(`a promise is for an epoch after ${statement.epoch}`);
+    return {
+      ...statement,
+      ...judgePromise(statement, manifestAt(statement.epoch), this.epochs, this.epoch, suite),
+    };
   }
 
   /** All promises, or those about a key that has gone by these digests or tags. */
@@ -251,14 +256,14 @@ export class Ledger {
       readonly break?: string;
       readonly [member: string]: unknown;
     },
-    pen: SignFunction,
+    sign: SignFunction,
   ): void {
-    const line = body.break === undefined ? null : this.row(body.break);
+    const row = body.break === undefined ? null : this.row(body.break);
     const proposal =
-      body.type === 'approve' ? (line?.proposal ?? ledgerError('no proposal waits for approval')) : undefined;
-    const about = line && { facts: line.facts, comment: '', proposal };
+      body.type === 'approve' ? (row?.proposal ?? ledgerError('no proposal waits for approval')) : undefined;
+    const about = row && { facts: row.facts, comment: '', proposal };
     this.append(
-      signStatement({ ...this.statementHeader(), previous: this.journal.head, ...about, ...body }, pen),
+      signStatement({ ...this.statementHeader(), previous: this.journal.head, ...about, ...body }, sign),
     );
   }
 
@@ -268,10 +273,10 @@ export class Ledger {
     if (act.epoch !== this.epoch || act.consortium !== toHex(this.manifest.consortiumId))
       ledgerError('the statement is not of the last epoch');
     if (act.type !== 'policy') {
-      const line = this.row(act.break);
-      if (line.facts !== act.facts || (act.type === 'approve' && line.proposal !== act.proposal))
+      const row = this.row(act.break);
+      if (row.facts !== act.facts || (act.type === 'approve' && row.proposal !== act.proposal))
         ledgerError('the break has changed meanwhile: look at it again');
-      if (act.type === 'propose' && line.approver) ledgerError('the break is resolved: reopen it first');
+      if (act.type === 'propose' && row.approver) ledgerError('the break is resolved: reopen it first');
     }
     const file = join(this.options.ledger, 'journal', `${String(this.journal.length).padStart(8, '0')}.json`);
     this.journal.add(this.#manifestOf(act), act, signed, () => createJsonFile(file, signed));
@@ -279,15 +284,21 @@ export class Ledger {
   }
 
   /** Signs, as the bank, that its record was wrong and is fixed by epoch `due`. @returns the file, for the other banks */
-  promise(id: string, due: number, pen: SignFunction): string {
-    const { observation: seen, last } = this.#find(id);
-    const side = seen.sides.find(({ banks }) => banks.includes(this.options.bank));
+  promise(id: string, due: number, sign: SignFunction): string {
+    const { observation, last } = this.#find(id);
+    const side = observation.sides.find(({ banks }) => banks.includes(this.options.bank));
     if (last !== this.epoch || !side || side.holds === 'agreed')
       ledgerError('this bank did not differ there in the last epoch');
     return this.adopt(
       signStatement(
-        { type: 'promise', ...this.statementHeader(), key: seen.secret.key, wrong: seen.secret.own, due },
-        pen,
+        {
+          type: 'promise',
+          ...this.statementHeader(),
+          key: observation.secret.key,
+          wrong: observation.secret.own,
+          due,
+        },
+        sign,
       ),
     );
   }
@@ -345,7 +356,7 @@ export class Ledger {
         existsSync(file) && new OverrideSetStore(this.options, manifest, suite).read(file).version;
       if (seal.header.overrides && !edition) withoutOverrideSet.push(epoch);
       if (edition && !(seal.header.overrides && equalBytes(edition.contents, seal.header.overrides.contents)))
-        ledgerError(`${file} is not the register that was sealed`);
+        ledgerError(`${file} is not the overrideSet that was sealed`);
     }
     return {
       dryRun: this.manifest.dryRun,

@@ -25,7 +25,7 @@ const observationShape = v.object({
     facts: hex32,
     key: hex32,
     own: v.nullable(hex32),
-    /** Where `key` and `own` are tags: the key's plain digest and its witness, if that is sure to be true. */
+    /** Where `key` and `own` are tags: the key's plain digest and its element, if that is sure to be true. */
     opening: v.optional(v.tuple([hex32, hex32])),
   }),
   key: v.string(),
@@ -58,17 +58,17 @@ export function ledgerFiles(
       'draft.json',
       jsonText({ version: 1, canonical: toHex(encode(draftCodec(manifest.size), draft)) }),
     );
-    const register = overrideSetIn(draft);
-    if (register) files.set('overrides.json', jsonText(overrideSetDocument(manifest, register)));
+    const overrideSet = overrideSetIn(draft);
+    if (overrideSet) files.set('overrides.json', jsonText(overrideSetDocument(manifest, overrideSet)));
   }
   if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
   const { schema } = manifest;
   const decided = new Set(manifest.oprf && outcome.explanations.map((each) => toHex(each.keyDigest)));
-  const masking = new Redactor(schema);
+  const redactor = new Redactor(schema);
   const breaks = outcome.breaks.flatMap((found): BreakObservation[] => {
     const plain = nameBreak(schema, found, () => undefined);
-    const shown = masking.redact(plain);
-    // After masking, so that keys are numbered as in breaks.csv.
+    const shown = redactor.redact(plain);
+    // After redactor, so that keys are numbered as in breaks.csv.
     if (!found.entry) return [];
     const field = found.field ?? `(${found.about})`;
     // Not who agrees: that a bystander was away changes no break.
@@ -78,7 +78,7 @@ export function ledgerFiles(
     const facts = [found.state, plain.agreed, differing.map((side) => JSON.stringify(side)).sort()];
     const own = found.sides.find(({ banks }) => banks.includes(bank))?.entry;
     const vouched = own ?? (decided.has(toHex(found.entry.keyDigest)) ? found.entry : null);
-    const witness = vouched && keyElementOf(vouched).oprfElement;
+    const element = vouched && keyElementOf(vouched).oprfElement;
     return [
       {
         secret: {
@@ -86,7 +86,7 @@ export function ledgerFiles(
           facts: sha256Hex(JSON.stringify(facts)),
           key: toHex(found.entry.keyDigest),
           own: own ? toHex(own.digest) : null,
-          ...(witness && { opening: [toHex(keyDigest(schema, vouched.values)), toHex(witness)] }),
+          ...(element && { opening: [toHex(keyDigest(schema, vouched.values)), toHex(element)] }),
         },
         key: shown.keyText!,
         field,

@@ -11,7 +11,7 @@ import { ledgerError } from './statements.js';
 type Proposed = Omit<Override, 'number'>;
 type Epochs = Pick<Ledger, 'epochs' | 'manifest'>;
 
-/** Finds the witness (hex) of an override's key among the last breaks that this bank saw under the tags in force. */
+/** Finds the element (hex) of an override's key among the last breaks that this bank saw under the tags in force. */
 function knownElements({ epochs, manifest }: Epochs): (override: Proposed) => string | undefined {
   const file = [...epochs.values()]
     .filter((each) => haveSameOprfKey(each.manifest, manifest))
@@ -23,17 +23,17 @@ function knownElements({ epochs, manifest }: Epochs): (override: Proposed) => st
     known.get(toHex(readOverride(manifest.schema, { ...plain, number: 0 }).keyDigest));
 }
 
-/** An override with the witness of its key, under the private profile. @throws `LEDGER_REFUSED`, `VALUE_INVALID` */
+/** An override with the element of its key, under the private profile. @throws `LEDGER_REFUSED`, `VALUE_INVALID` */
 export function withOprfElement(ledger: Epochs, override: Proposed): Proposed {
   if (!ledger.manifest.oprf) return override;
-  const witness =
+  const element =
     knownElements(ledger)(override) ??
     ledgerError('the profile is private: a bank proposes overrides only for keys that its last breaks name');
-  return { ...override, oprfElement: fromHex(witness) };
+  return { ...override, oprfElement: fromHex(element) };
 }
 
 /**
- * Under a false witness an override would find no row. Returns the numbers of those that this bank cannot check.
+ * Under a false element an override would find no row. Returns the numbers of those that this bank cannot check.
  * @throws `LEDGER_REFUSED` where it knows another one
  */
 export function checkOprfElements(ledger: Epochs, overrides: readonly Override[]): number[] {
@@ -42,7 +42,7 @@ export function checkOprfElements(ledger: Epochs, overrides: readonly Override[]
   for (const each of overrides) {
     const known = find(each);
     if (known && each.oprfElement && known !== toHex(each.oprfElement))
-      ledgerError(`override ${each.number} has a false witness of its key`);
+      ledgerError(`override ${each.number} has a false element of its key`);
   }
   return overrides.filter((each) => !find(each)).map(({ number }) => number);
 }

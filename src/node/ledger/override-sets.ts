@@ -20,7 +20,7 @@ import { asInput, inputError } from '../../system/errors.js';
 import { replaceFile } from '../../system/output.js';
 import { epochFolders, pathsIn, readJsonAs } from './files.js';
 
-/** A register as people are shown it, sensitive fields masked. */
+/** A overrideSet as people are shown it, sensitive fields masked. */
 export function overrideSetSummary(
   { schema, banks }: Manifest,
   { version: edition, overrides }: OverrideSet,
@@ -41,13 +41,13 @@ export function overrideSetSummary(
   };
 }
 
-/** The file of a register, which goes from bank to bank. Nothing is masked: who signs must see what. */
-export const overrideSetDocument = (manifest: Manifest, register: OverrideSet) => ({
+/** The file of a overrideSet, which goes from bank to bank. Nothing is masked: who signs must see what. */
+export const overrideSetDocument = (manifest: Manifest, overrideSet: OverrideSet) => ({
   format: 'concordat-overrides',
   version: 1,
   consortiumId: toHex(manifest.consortiumId),
-  ...overrideSetSummary(manifest, register, true),
-  canonical: toHex(encode(overrideSetCodec, register)),
+  ...overrideSetSummary(manifest, overrideSet, true),
+  canonical: toHex(encode(overrideSetCodec, overrideSet)),
 });
 
 /** Where a bank has its results and its ledger. */
@@ -64,24 +64,25 @@ export class OverrideSetStore {
     private readonly suite: Suite,
   ) {}
 
-  /** A register whose signatures hold, however few they are. @throws `INPUT_UNREADABLE` */
+  /** A overrideSet whose signatures hold, however few they are. @throws `INPUT_UNREADABLE` */
   read(file: string): OverrideSet {
     const { manifest, suite } = this;
     const json = readJsonAs(v.looseObject({ canonical: v.string() }), file);
-    const register = asInput(file, () =>
+    const overrideSet = asInput(file, () =>
       checkOverrideSet(manifest, decode(overrideSetCodec, fromHex(json.canonical))),
     );
-    if (!matchesJson(json, overrideSetDocument(manifest, register)))
+    if (!matchesJson(json, overrideSetDocument(manifest, overrideSet)))
       inputError(file, 'it is of another manifest, or what it shows is not what its bytes say');
-    if (!isCertified(manifest, suite, register.version, 0)) inputError(file, 'a signature does not verify');
-    return register;
+    if (!isCertified(manifest, suite, overrideSet.version, 0))
+      inputError(file, 'a signature does not verify');
+    return overrideSet;
   }
 
   /** Keeps one that enough banks signed, for the node to bring. @returns whether they have */
-  offer(register: OverrideSet): boolean {
-    if (!isCertified(this.manifest, this.suite, register.version)) return false;
+  offer(overrideSet: OverrideSet): boolean {
+    if (!isCertified(this.manifest, this.suite, overrideSet.version)) return false;
     mkdirSync(this.#folder, { recursive: true, mode: 0o750 });
-    replaceFile(this.#fileOf(register.version), jsonText(overrideSetDocument(this.manifest, register)));
+    replaceFile(this.#fileOf(overrideSet.version), jsonText(overrideSetDocument(this.manifest, overrideSet)));
     return true;
   }
 
@@ -109,8 +110,8 @@ export class OverrideSetStore {
       const edition = asInput(file, () => readSeal(json, this.manifest)).header.overrides;
       if (!edition) continue;
       const kept = [join(folder, 'overrides.json'), this.#fileOf(edition)].find((each) => existsSync(each));
-      const register = kept && this.read(kept);
-      if (register && this.#fileOf(register.version) === this.#fileOf(edition)) return register;
+      const overrideSet = kept && this.read(kept);
+      if (overrideSet && this.#fileOf(overrideSet.version) === this.#fileOf(edition)) return overrideSet;
       inputError(
         folder,
         `edition ${edition.number} of the overrides is not here: get it from another bank, and run "breaks adopt"`,

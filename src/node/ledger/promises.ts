@@ -36,50 +36,50 @@ export interface PromiseVerdict {
 }
 
 /**
- * Judges a promise by the conflict table under the first seal, from its due epoch on, of which its bank is an input. That bank
+ * Judges a promise by the conflict table manifest the first seal, from its due epoch on, of which its bank is an input. That bank
  * vouched for its column, so nobody's word is taken. No epoch can be skipped for a more convenient one.
  * @throws `LEDGER_REFUSED` where a draft is not the sealed one
  */
 export function judgePromise(
-  pledge: PromiseStatement,
-  under: Manifest,
+  statement: PromiseStatement,
+  manifest: Manifest,
   epochs: ReadonlyMap<number, StoredEpoch>,
   last: number,
   suite: Suite,
 ): PromiseVerdict {
-  for (let epoch = pledge.due; epoch <= last; epoch++) {
-    const filed = epochs.get(epoch);
-    if (!filed || !equalBytes(filed.manifest.schema.digest, under.schema.digest))
+  for (let epoch = statement.due; epoch <= last; epoch++) {
+    const stored = epochs.get(epoch);
+    if (!stored || !equalBytes(stored.manifest.schema.digest, manifest.schema.digest))
       return { verdict: 'unproven', why: `epoch ${epoch} is not here, or has another schema` };
-    if (!haveSameOprfKey(filed.manifest, under))
+    if (!haveSameOprfKey(stored.manifest, manifest))
       return { verdict: 'unproven', why: `epoch ${epoch} has another key of tags` };
-    const place = filed.seal.header.inputs.indexOf(filed.manifest.indexOf(pledge.bank));
-    if (place < 0) continue;
-    const [verdict, why] = verdictByTable(pledge, filed, place, suite);
-    if (verdict === 'kept' && isVacuous(pledge, epochs.get(pledge.epoch), suite))
-      return { verdict: 'unproven', why: `epoch ${pledge.epoch} shows nothing that it had to mend` };
+    const position = stored.seal.header.inputs.indexOf(stored.manifest.indexOf(statement.bank));
+    if (position < 0) continue;
+    const [verdict, why] = verdictByTable(statement, stored, position, suite);
+    if (verdict === 'kept' && isVacuous(statement, epochs.get(statement.epoch), suite))
+      return { verdict: 'unproven', why: `epoch ${statement.epoch} shows nothing that it had to mend` };
     return { verdict, why: `in epoch ${epoch} ${why}` };
   }
-  return last < pledge.due
-    ? { verdict: 'pending', why: `epoch ${pledge.due} is not sealed yet` }
-    : { verdict: 'unproven', why: `${pledge.bank} has been no input since it was due` };
+  return last < statement.due
+    ? { verdict: 'pending', why: `epoch ${statement.due} is not sealed yet` }
+    : { verdict: 'unproven', why: `${statement.bank} has been no input since it was due` };
 }
 
-/** Whether keys and records go by the same names under two manifests of one schema. */
+/** Whether keys and records go by the same names manifest two manifests of one schema. */
 export const haveSameOprfKey = (a: Manifest, b: Manifest): boolean =>
   equalOrAbsent(a.oprf?.commitments[0] ?? null, b.oprf?.commitments[0] ?? null);
 
 /** Whether it was as good as kept when it was made, as is any promise about a digest that is of no key. */
-function isVacuous(pledge: PromiseStatement, made: StoredEpoch | undefined, suite: Suite): boolean {
+function isVacuous(statement: PromiseStatement, made: StoredEpoch | undefined, suite: Suite): boolean {
   if (!made) return false;
-  const place = made.seal.header.inputs.indexOf(made.manifest.indexOf(pledge.bank));
-  return place < 0 || verdictByTable(pledge, made, place, suite)[0] === 'kept';
+  const position = made.seal.header.inputs.indexOf(made.manifest.indexOf(statement.bank));
+  return position < 0 || verdictByTable(statement, made, position, suite)[0] === 'kept';
 }
 
 function verdictByTable(
-  pledge: PromiseStatement,
-  { folder, manifest, seal, disclosureDebt: owed }: StoredEpoch,
-  place: number,
+  statement: PromiseStatement,
+  { folder, manifest, seal, disclosureDebt }: StoredEpoch,
+  position: number,
   suite: Suite,
 ): [PromiseVerdict['verdict'], string] {
   const file = join(folder, 'draft.json');
@@ -91,35 +91,35 @@ function verdictByTable(
   const { header } = seal;
   if (!matchesHeader(draft) || !equalBytes(draftDigest(draft.header), draftDigest(header)))
     ledgerError(`${file} is not the draft that was sealed`);
-  const rule = tableRule(manifest, { disclosureDebt: owed }, header);
+  const rule = tableRule(manifest, { disclosureDebt }, header);
   const table = unlessRefused(() =>
     decode(conflictTableCodec(header.inputs.length, rule, maxTableRows(manifest)), draft.table),
   );
   if (!table) return ['unproven', 'the table cannot be read without the seals before it'];
   const key = new SketchKey(sketchKeyOf(manifest, suite.vrf.proofToHash(draft.saltProof)));
-  const id = key.keyId(fromHex(pledge.key));
+  const id = key.keyId(fromHex(statement.key));
   const row = table.rows.find((each) => equalBytes(each.id, id));
   if (!row) return ['kept', 'no two banks differ on the key'];
-  const { classification: standing } = row;
-  const version = row.column[place]!;
+  const { classification } = row;
+  const version = row.column[position]!;
   if (version === 0) {
-    if (standing.exists === false) return ['kept', 'it lacks the key, as agreed'];
-    if (pledge.wrong === null) return ['broken', 'it still lacks the key'];
-    if (standing.exists) return ['broken', 'it lacks a key that exists'];
-    return standing.class === 'unvouched'
+    if (classification.exists === false) return ['kept', 'it lacks the key, as agreed'];
+    if (statement.wrong === null) return ['broken', 'it still lacks the key'];
+    if (classification.exists) return ['broken', 'it lacks a key that exists'];
+    return classification.class === 'unvouched'
       ? ['kept', 'it has withdrawn the record']
       : ['unproven', 'it is open whether the key exists'];
   }
-  if (standing.class === 'unvouched' || standing.exists === false)
+  if (classification.class === 'unvouched' || classification.exists === false)
     return ['broken', 'it holds a key that too few hold'];
-  if (standing.class === 'settled')
-    return version === standing.winner
+  if (classification.class === 'settled')
+    return version === classification.winner
       ? ['kept', 'it holds the agreed record']
       : ['broken', 'it differs from the agreed record'];
   const shown = row.digests[version - 1];
   return shown &&
-    pledge.wrong &&
-    toHex(key.item(fromHex(pledge.key), fromHex(pledge.wrong))) === toHex(id) + toHex(shown)
+    statement.wrong &&
+    toHex(key.item(fromHex(statement.key), fromHex(statement.wrong))) === toHex(id) + toHex(shown)
     ? ['broken', 'it still holds the record that it called wrong']
     : ['unproven', 'the key is in dispute'];
 }

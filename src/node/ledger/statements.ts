@@ -62,9 +62,9 @@ export type SignedStatementText = v.InferOutput<typeof signedShape>;
 /** With it a statement is no digest of 32 bytes, which is what the protocol signs. */
 export const STATEMENT_PREFIX = 'concordat/1/ledger-of-breaks/statement\n';
 
-export function signStatement(statement: object, pen: SignFunction): SignedStatementText {
+export function signStatement(statement: object, sign: SignFunction): SignedStatementText {
   const text = JSON.stringify(statement);
-  return { text, signature: toHex(pen(utf8(STATEMENT_PREFIX + text))) };
+  return { text, signature: toHex(sign(utf8(STATEMENT_PREFIX + text))) };
 }
 
 /** @param signed whose text is JSON @throws {@link LedgerError} */

@@ -50,7 +50,7 @@ function oprfMetrics({ manifest: { oprf: guessing }, oprf: tags }: NodeStatus): 
     family('concordat_tags_kept', 'Tags that this bank has on disk.', standing.kept),
     family(
       'concordat_tags_awaited',
-      'Tags that it is still buying.',
+      'Tags that it is still request.',
       progress ? progress.total - progress.done : 0,
     ),
     family(

@@ -95,11 +95,11 @@ export class Monitor {
 
   /** Why the node could not take part in an epoch now; empty when it could. */
   get notReadyReasons(): string[] {
-    const { failure, notReadyReason: hindrance, linked, manifest } = this.status();
+    const { failure, notReadyReason, linked, manifest } = this.status();
     const needed = manifest.quorum - 1;
     const few =
       linked.length < needed && `linked to ${linked.length} of the other banks, and a quorum takes ${needed}`;
-    return [failure, hindrance, few].filter((reason) => typeof reason === 'string');
+    return [failure, notReadyReason, few].filter((reason) => typeof reason === 'string');
   }
 
   /** Of the bank of this name in the manifest. */

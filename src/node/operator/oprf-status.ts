@@ -109,19 +109,19 @@ export class OprfStatusTracker {
   ensureOutputs(tags: NodeTags, dataset: Dataset): boolean {
     if (this.#request?.dataset.deref() === dataset) return this.#request.isOver;
     const { log, wake, fail } = this.dependencies;
-    const [buying, start] = [{ dataset: new WeakRef(dataset), isOver: false }, performance.now()];
-    this.#request = buying;
+    const [request, start] = [{ dataset: new WeakRef(dataset), isOver: false }, performance.now()];
+    this.#request = request;
     this.wait = null;
     tags.buy(dataset).then(
       (report) => {
-        if (this.#request !== buying) return;
-        [buying.isOver, this.progress, this.#pollAt] = [true, null, 0];
+        if (this.#request !== request) return;
+        [request.isOver, this.progress, this.#pollAt] = [true, null, 0];
         this.wait = null;
         log.write('info', 'tagged', { ...report, durationMs: Math.round(performance.now() - start) });
         wake();
       },
       (error) => {
-        // A signer is still buying for an earlier host.
+        // A signer is still request for an earlier host.
         if (isConcordatError(error, 'TAGS_UNAVAILABLE')) this.#request = null;
         else fail(error);
       },

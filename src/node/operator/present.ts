@@ -52,12 +52,12 @@ export function peersSection(monitor: Monitor, last: PastEpoch | null, faulty: R
   const rows = manifest.banks
     .filter(({ id }) => id !== monitor.bank)
     .map(({ id }) => {
-      const { sent, received, refused, lastReceivedAt: heardAt } = monitor.traffic(id);
+      const { sent, received, refused, lastReceivedAt } = monitor.traffic(id);
       return {
         cells: [
           html`<strong>${id}</strong> ${faulty.has(id) ? badge('bad', 'proven faulty') : ''}`,
           linked.includes(id) ? badge('good', 'up') : badge('bad', 'down'),
-          heardAt ? time(heardAt) : 'not yet',
+          lastReceivedAt ? time(lastReceivedAt) : 'not yet',
           !last ? '' : last.inputs.includes(id) ? 'included' : badge('odd', 'left out'),
           byteSize(sent),
           byteSize(received),
@@ -87,7 +87,7 @@ export function oprfSection(monitor: Monitor): Html {
   ].flatMap((text) => (text ? html`<p class="callout">${text}.</p>` : []));
   const now = progress
     ? html`<label>Buying tags: ${grouped(progress.done)} of ${grouped(progress.total)} <progress value="${progress.done}" max="${progress.total}"></progress></label>`
-    : `This bank keeps ${counted(standing.kept, 'tag')}, and is buying none.`;
+    : `This bank keeps ${counted(standing.kept, 'tag')}, and is request none.`;
   const rows = meters.map(({ bank, used, drawn, left, total, refused }) => ({
     cells: [
       html`<strong>${bank}</strong> ${silent.has(bank) ? badge('odd', 'did not reply') : ''}`,

@@ -69,7 +69,7 @@ export async function operatorView(
     hasSensitive(monitor.status().manifest.schema),
   );
 
-  const { bank, notReadyReasons: unready } = monitor;
+  const { bank, notReadyReasons } = monitor;
   const status = monitor.status();
   const { manifest, linked } = status;
   const faults = faultsOf(status, listed);
@@ -84,8 +84,8 @@ export async function operatorView(
     { id: 'evidence', title: 'Evidence', content: evidenceSection(faults) },
     { id: 'notices', title: 'Notices', content: noticesSection(monitor) },
   ];
-  const verdict = status.failure ? 'Failed' : unready.length > 0 ? 'Not ready' : 'Ready';
-  if (unready.length > 0) troubles.unshift(`${verdict}: ${unready.join('; ')}`);
+  const verdict = status.failure ? 'Failed' : notReadyReasons.length > 0 ? 'Not ready' : 'Ready';
+  if (notReadyReasons.length > 0) troubles.unshift(`${verdict}: ${notReadyReasons.join('; ')}`);
   const peers = `${linked.length} of ${manifest.size - 1}`;
   const warnings = monitor.notices.filter(({ level }) => level !== 'info').length;
   const tiles = [
@@ -100,7 +100,7 @@ export async function operatorView(
     tile(warnings, warnings === 1 ? 'notice to look at' : 'notices to look at', warnings > 0 && 'odd'),
   ];
   const { markup } =
-    html`<div class="title"><h1>${bank}</h1><span class="verdict ${unready.length > 0 ? 'bad' : 'good'}">${verdict}</span></div>
+    html`<div class="title"><h1>${bank}</h1><span class="verdict ${notReadyReasons.length > 0 ? 'bad' : 'good'}">${verdict}</span></div>
 <p class="soft">${manifest.body.name}${manifest.dryRun ? ' (a rehearsal)' : ''} · ${toleranceInWords(manifest.size, manifest.faults)} · profile ${manifest.profile} · manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in UTC</p>
 <div>${troubles.map((text) => html`<p class="callout">${text}.</p>`)}</div>
 <dl class="tiles">${tiles}</dl>

@@ -106,12 +106,12 @@ export function writeShare(
 /** A bank's share under a manifest, 32 bytes, checked against its commitments. @throws `INPUT_UNREADABLE` */
 export function readShare(
   folder: string,
-  { oprf: guessing, banks }: Pick<Shareholders, 'banks'> & { readonly oprf?: OprfTerms | null | undefined },
+  { oprf, banks }: Pick<Shareholders, 'banks'> & { readonly oprf?: OprfTerms | null | undefined },
   bank: string,
   secrets: BankSecrets,
 ): Uint8Array {
-  if (!guessing) inputError(folder, 'the manifest has no key of tags');
-  const path = shareFile(folder, guessing, bank);
+  if (!oprf) inputError(folder, 'the manifest has no key of tags');
+  const path = shareFile(folder, oprf, bank);
   if (!existsSync(path))
     inputError(
       path,
@@ -120,7 +120,7 @@ export function readShare(
   const share = readSecret(path, secrets);
   if (
     !isShareOf(
-      guessing,
+      oprf,
       banks.findIndex(({ id }) => id === bank),
       share,
     )

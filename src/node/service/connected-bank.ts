@@ -1,7 +1,14 @@
+/**
+ * Assembles a running bank for one session: its store or remote signer, its links, and the channels that the
+ * service adds.
+ */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
+import type { OverrideSet } from '../../protocol/config/register.js';
+import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
@@ -17,6 +24,7 @@ import type { TagEvent, TagOptions } from '../oprf/contract.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
 import { connectSigner } from '../signer/connect.js';
+import type { SealedOutput } from '../storage/store.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
 import {
   LINK_REFUSALS,
@@ -25,29 +33,34 @@ import {
   type PeerTransport,
 } from '../transport/contract.js';
 import { tlsTransport } from '../transport/tls.js';
+import type { NodeConfig } from './config.js';
 import { hasLog, storeFolder } from './config.js';
-import type { NodeConfig } from './config-schema.js';
-import { MAX_RECONFIGURATION_BYTES, openForwarding } from './forwarding.js';
-import { errorFields } from './logger.js';
-import { OverrideProvider } from './overriding.js';
+import { errorFields, type NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
-import { epochFolder, readProgress } from './result-writer.js';
+import { MAX_RECONFIGURATION_BYTES, openForwarding } from './reconfiguration.js';
+import { readProgress } from './result-writer.js';
 import type { Session } from './session.js';
 import { type CollectorHost, SealSignatureCollector } from './signature-collector.js';
 import { postQuantumTopic, rootTopic } from './signature-topics.js';
 import type { ConnectedBank, NodeSetup, SessionDependencies } from './types.js';
 
-/** Ups and downs of one link that are told in ten seconds. */
+/** The number of times in ten seconds that one link going up, or down, is logged. */
 const MAX_LOGGED_FLAPS = 8;
 
-/** Each manifest has a signer of its own: that of a successor listens at the first one's socket with `-E` behind. */
+/**
+ * Returns the socket of a configuration's remote signer. Each manifest has its own; a successor's has `-E`
+ * appended, where E is its first epoch.
+ */
 export const signerSocket = (socket: string, { chain }: ConsortiumConfiguration): string =>
   chain.epoch === 0 ? socket : `${socket}-${chain.epoch}`;
 
 const genesisIdOf = ({ previous, manifest }: ConsortiumConfiguration): Uint8Array =>
   previous ? genesisIdOf(previous) : manifest.consortiumId;
 
-/** What makes links of a kind. @throws `LINK_PACKAGES` */
+/**
+ * Loads the factory for a kind of transport.
+ * @throws `LINK_PACKAGES` if the packages of libp2p are missing
+ */
 export async function loadTransport(
   kind: NodeConfig['transport'],
 ): Promise<(options: LinkOptions) => PeerTransport> {
@@ -56,22 +69,26 @@ export async function loadTransport(
   return libp2pTransport;
 }
 
-/** Opens store or signer, and links. @throws what they do, and leaves nothing open then */
+/**
+ * Opens the bank's store or connects to its remote signer, and starts its links. If that fails, nothing is
+ * left open.
+ * @param statedLog the state of the write-ahead log, if the operator gave one with `--log`
+ */
 export async function openConnectedBank(
   setup: NodeSetup,
-  term: Session,
-  around: SessionDependencies,
-  told: LogState | undefined,
+  session: Session,
+  dependencies: SessionDependencies,
+  statedLog: LogState | undefined,
 ): Promise<ConnectedBank> {
-  const { config, monitor } = around;
+  const { config, monitor } = dependencies;
   const { bank, listen, keys, keepEpochs } = config;
-  const { manifest, chain } = term.consortium;
+  const { manifest, chain } = session.consortium;
   const makeLinks = await loadTransport(config.transport);
   const scheme = await checkedScheme(manifest.banks);
-  const gatherings: SealSignatureCollector[] = [];
+  const collectors: SealSignatureCollector[] = [];
   const identity = keys.signer
-    ? await connectSigner(signerSocket(keys.signer, term.consortium))
-    : await setup.keyring.secretsOf(term.consortium);
+    ? await connectSigner(signerSocket(keys.signer, session.consortium))
+    : await setup.keyring.secretsOf(session.consortium);
   const peers = Object.fromEntries(Object.entries(config.peers).filter(([id]) => manifest.indexOf(id) >= 0));
   try {
     const links = makeLinks({
@@ -80,20 +97,20 @@ export async function openConnectedBank(
       identity,
       peers,
       listen,
-      onEvent: (event) => onLinkEvent(event, term, around),
+      onEvent: (event) => onLinkEvent(event, session, dependencies),
     });
     const transport: Transport = {
       start: (receive) =>
         links.start((from, bytes) => {
           monitor.message('received', manifest.banks[from]!.id, bytes.length);
           const { channel, message } = decodeFrame(bytes);
-          const gathering = gatherings.find(({ topic }) => topic.channel === channel);
-          if (gathering) gathering.receive(from, message);
-          else if (channel === 'start-barrier') term.onBarrierStatus(from, message);
-          // The node serves the remaining channels, or reports that it does not.
+          const collector = collectors.find(({ topic }) => topic.channel === channel);
+          if (collector) collector.receive(from, message);
+          else if (channel === 'start-barrier') session.onBarrierStatus(from, message);
+          // The bank itself handles the remaining channels, or refuses them.
           else if (channel !== 'succession') receive(from, bytes);
-          else if (message.length <= MAX_RECONFIGURATION_BYTES) term.forwarded.set(from, message);
-          else term.onOutput({ type: 'refused', from, code: 'SUCCESSION_TOO_LONG' });
+          else if (message.length <= MAX_RECONFIGURATION_BYTES) session.forwarded.set(from, message);
+          else session.onOutput({ type: 'refused', from, code: 'RECONFIGURATION_TOO_LONG' });
         }),
       send(to, bytes) {
         monitor.message('sent', manifest.banks[to]!.id, bytes.length);
@@ -103,54 +120,58 @@ export async function openConnectedBank(
     };
     const linked = () => links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
     const history = (epoch: number): Promise<Uint8Array[] | null> => node.history(epoch);
-    const gatherer: CollectorHost = {
-      ...{ manifest, index: manifest.indexOf(bank), firstEpoch: chain.epoch },
-      ...{ history, linked, send: transport.send, wake: around.wake },
-      onRefused: (from, code) => term.onOutput({ type: 'refused', from, code }),
-      onFailure: (error) => around.log.alert('error', 'seal not co-signed', errorFields(error)),
+    const host: CollectorHost = {
+      manifest,
+      index: manifest.indexOf(bank),
+      firstEpoch: chain.epoch,
+      history,
+      linked,
+      send: transport.send,
+      wake: dependencies.wake,
+      onRefused: (from, code) => session.onOutput({ type: 'refused', from, code }),
+      onFailure: (error) => dependencies.log.alert('error', 'seal not co-signed', errorFields(error)),
     };
     const cosigner = 'endorse' in identity ? null : new Cosigner(manifest, bank, identity, history);
     if (scheme) {
-      const founding = genesisIdOf(term.consortium);
+      const genesisId = genesisIdOf(session.consortium);
       const sign = (epoch: number) =>
-        node instanceof Node ? cosigner!.sign(epoch, founding) : node.cosign(epoch);
-      const topic = postQuantumTopic(
-        { manifest, genesisId: founding },
-        scheme,
-        (epoch) => epochFolder(config.results, epoch),
-        sign,
-      );
-      gatherings.push(new SealSignatureCollector(topic, gatherer));
+        node instanceof Node ? cosigner!.sign(epoch, genesisId) : node.cosign(epoch);
+      const topic = postQuantumTopic({ manifest, genesisId }, scheme, config.results, sign);
+      collectors.push(new SealSignatureCollector(topic, host));
     }
     const signRoot = (epoch: number): Promise<Uint8Array> =>
       'endorse' in identity
         ? (node as KeylessNode).signRoot(epoch)
-        : signStoredRoot(
-            node,
-            { manifest, index: gatherer.index, secrets: identity, suite: setup.suite },
-            epoch,
-          );
-    const roots = rootTopic(manifest, setup.suite, (epoch) => epochFolder(config.results, epoch), signRoot);
-    gatherings.push(new SealSignatureCollector(roots, gatherer));
-    const overrides = new OverrideProvider(new OverrideSetStore(config, manifest, setup.suite), around.log);
+        : signStoredRoot(node, { manifest, index: host.index, secrets: identity, suite: setup.suite }, epoch);
+    collectors.push(
+      new SealSignatureCollector(rootTopic(manifest, setup.suite, config.results, signRoot), host),
+    );
+    const overrides = new OverrideProvider(
+      new OverrideSetStore(config, manifest, setup.suite),
+      dependencies.log,
+    );
     const common = {
       manifest,
       transport,
       onOutput: (event: Output) => {
         if (event.type === 'sealed') overrides.onSealed(event);
-        term.onOutput(event);
+        session.onOutput(event);
       },
-      onFailure: around.fail,
+      onFailure: dependencies.fail,
     };
-    const log = told ?? (keys.signer ? 'existing' : await logStateOf(config, term.consortium));
+    const log = statedLog ?? (keys.signer ? 'existing' : await logStateOf(config, session.consortium));
     const store = { bank, directory: storeFolder(config.directory, chain.epoch), chain, log, keepEpochs };
     if (!keys.signer)
-      await advancePastPublished({ ...store, manifest }, around.results.progress.published, setup.suite);
+      await advancePastPublished(
+        { ...store, manifest },
+        dependencies.results.progress.published,
+        setup.suite,
+      );
     const onTags = (event: TagEvent): void =>
-      event.type === 'refused' ? term.onOutput(event) : term.oprf!.onEvent(event);
+      event.type === 'refused' ? session.onOutput(event) : session.oprf!.onEvent(event);
     const tags =
       manifest.oprf && !keys.signer
-        ? { ...(await oprfOptionsOf(setup, term.consortium, around)), onEvent: onTags }
+        ? { ...(await oprfOptionsOf(setup, session.consortium, dependencies)), onEvent: onTags }
         : undefined;
     const node =
       'endorse' in identity
@@ -163,24 +184,29 @@ export async function openConnectedBank(
             secrets: identity,
             tags,
           }).finally(() => tags?.share?.fill(0));
-    const { previous } = term.consortium;
-    let old: PeerTransport | undefined;
+    const { previous } = session.consortium;
+    let forwarding: PeerTransport | undefined;
     try {
       if (previous && !keys.signer && previous.manifest.indexOf(bank) >= 0)
-        old = await openForwarding(links, term.consortium, await setup.keyring.secretsOf(previous), config);
+        forwarding = await openForwarding(
+          links,
+          session.consortium,
+          await setup.keyring.secretsOf(previous),
+          config,
+        );
     } catch (error) {
-      around.log.write('info', 'succession not forwarded', errorFields(error));
+      dependencies.log.write('info', 'reconfiguration not forwarded', errorFields(error));
     }
-    setup.keyring.erase(term.consortium);
-    const endForwarding = async (): Promise<void> => {
-      const ending = old?.stop();
-      old = undefined;
+    setup.keyring.erase(session.consortium);
+    const stopForwarding = async (): Promise<void> => {
+      const ending = forwarding?.stop();
+      forwarding = undefined;
       await ending;
     };
     return {
-      collectors: gatherings,
+      collectors,
       tags: node.tags,
-      stopForwarding: endForwarding,
+      stopForwarding,
       linked,
       announce(bytes) {
         for (const to of linked()) transport.send(to, encodeFrame('start-barrier', bytes));
@@ -191,7 +217,7 @@ export async function openConnectedBank(
       catchUp: async () => node.catchUp(),
       history,
       close: () =>
-        node.close().finally(() => Promise.all([endForwarding(), links.stop(), cosigner?.close()])),
+        node.close().finally(() => Promise.all([stopForwarding(), links.stop(), cosigner?.close()])),
     };
   } catch (error) {
     if ('endorse' in identity) await identity.close();
@@ -201,20 +227,29 @@ export async function openConnectedBank(
 
 async function oprfOptionsOf(
   { keyring }: NodeSetup,
-  era: ConsortiumConfiguration,
+  consortium: ConsortiumConfiguration,
   { config, log }: SessionDependencies,
 ): Promise<TagOptions> {
-  const before = era.previous?.manifest;
+  const before = consortium.previous?.manifest;
   return {
-    share: await keyring.shareOf(era, (reason) => log.alert('error', 'no tags served', { reason })),
+    share: await keyring.shareOf(consortium, (reason) =>
+      log.alert('error', 'OPRF share missing', { reason }),
+    ),
+    // The name of this folder is part of the on-disk format.
     directory: join(config.directory, 'tags'),
     isFirstShare:
-      !before || before.indexOf(config.bank) < 0 || before.oprf?.version !== era.manifest.oprf!.version,
+      !before ||
+      before.indexOf(config.bank) < 0 ||
+      before.oprf?.version !== consortium.manifest.oprf!.version,
     threads: config.oprfThreads,
   };
 }
 
-/** Whether what lies beside the stores shows that the bank has been in an epoch of this era. @throws `INPUT_UNREADABLE` */
+/**
+ * Returns whether the files next to the stores show that the bank has joined an epoch under this
+ * configuration.
+ * @throws `INPUT_UNREADABLE`
+ */
 export function hasJoinedEpoch(directory: string, { manifest, chain }: ConsortiumConfiguration): boolean {
   const records = join(directory, 'records');
   return (
@@ -224,13 +259,18 @@ export function hasJoinedEpoch(directory: string, { manifest, chain }: Consortiu
 }
 
 /**
- * What the store of an era is to find, where the operator has not said. A successor's log is new only beside a predecessor's
- * that knows all that the bank has signed: one that replaced a lost disk cannot say that the bank never went over.
+ * Determines the expected state of a configuration's write-ahead log, if the operator did not state it. A
+ * successor's log may start empty only if the predecessor's log records everything that the bank has signed.
+ * A log that replaced a lost one cannot show that the bank never switched over.
  */
-async function logStateOf({ directory, bank }: NodeConfig, era: ConsortiumConfiguration): Promise<LogState> {
-  let before = era.previous;
+async function logStateOf(
+  { directory, bank }: NodeConfig,
+  consortium: ConsortiumConfiguration,
+): Promise<LogState> {
+  let before = consortium.previous;
   while (before && !hasLog(directory, before.chain.epoch)) before = before.previous;
-  if (!before || hasLog(directory, era.chain.epoch) || hasJoinedEpoch(directory, era)) return 'existing';
+  if (!before || hasLog(directory, consortium.chain.epoch) || hasJoinedEpoch(directory, consortium))
+    return 'existing';
   const { manifest, chain } = before;
   const store = await BankStore.open({ directory: storeFolder(directory, chain.epoch), manifest, bank });
   await store.close();
@@ -238,14 +278,15 @@ async function logStateOf({ directory, bank }: NodeConfig, era: ConsortiumConfig
   let isLost = false;
   for (const entry of store.entries.map((bytes) => decode(codec, bytes))) {
     if (entry.type === 'amnesia') isLost = true;
-    else if (entry.type === 'abstained') isLost = entry.through >= era.chain.epoch;
+    else if (entry.type === 'abstained') isLost = entry.through >= consortium.chain.epoch;
   }
   return isLost ? 'lost' : 'init';
 }
 
 /**
- * Does for a process that was killed what `Node.close` does: moves the log past a sealed epoch whose folder is written. Else the
- * bank would wait for that epoch's rows again, in vain where the others went down with it.
+ * Advances the write-ahead log past a sealed epoch whose results are written. `Node.close` normally does
+ * this, but not in a process that was killed. The bank would then wait for that epoch's rows again, forever
+ * if the other banks went down with it.
  */
 async function advancePastPublished(options: StoreOptions, published: number, suite: Suite): Promise<void> {
   if (options.log === 'new' || options.log === 'lost') return;
@@ -264,23 +305,64 @@ async function advancePastPublished(options: StoreOptions, published: number, su
   }
 }
 
-function onLinkEvent(event: LinkEvent, term: Session, { log, monitor }: SessionDependencies): void {
+function onLinkEvent(event: LinkEvent, session: Session, { log, monitor }: SessionDependencies): void {
   const peer = event.bank;
   if (event.type === 'up') {
     log.throttled('info', 'link up', { peer, address: event.address }, MAX_LOGGED_FLAPS);
-    term.announceAgain();
+    session.announceAgain();
   } else if (event.type === 'down') {
     log.throttled('warn', 'link down', { peer, code: event.reason }, MAX_LOGGED_FLAPS);
     monitor.notice('info', `The link to ${peer} went down (${event.reason}).`);
   } else {
     const { reason: code, address, count } = event;
-    if (code === 'queue-full') term.announceAgain();
+    if (code === 'queue-full') session.announceAgain();
     monitor.linkRefused(code, count);
     monitor.notice(
       code === 'unreachable' ? 'info' : 'warn',
       `No link with ${peer ?? 'an unknown caller'} (${code}): ${LINK_REFUSALS[code]}.`,
     );
-    // The transport has gathered repeats already.
+    // The transport has already merged repeated refusals, so this is not throttled.
     log.write('warn', 'link refused', { peer, address, count, code, reason: LINK_REFUSALS[code] });
+  }
+}
+
+/** Supplies a bank with its override sets, stores those that are sealed, and warns if one was passed over. */
+class OverrideProvider {
+  #offered: OverrideSet[] = [];
+
+  constructor(
+    private readonly store: OverrideSetStore,
+    private readonly log: NodeLog,
+  ) {}
+
+  /** Returns the override sets to offer in the epoch that begins. */
+  offers(): OverrideSet[] {
+    this.#offered = this.store.offered((error) =>
+      this.log.alert('error', 'overrides unreadable', { code: errorFields(error).code }),
+    );
+    return this.#offered;
+  }
+
+  /**
+   * Checks and stores the sealed override set. A failure to store it is only logged, because the bank has it
+   * in memory and the other banks have it too.
+   */
+  onSealed({ epoch, seal, draft }: SealedOutput): void {
+    const sealed = seal.header.overrides;
+    const offered = this.#offered.splice(0).at(-1)?.version;
+    if (
+      offered &&
+      (!sealed ||
+        (offered.number >= sealed.number &&
+          epoch <= offered.until &&
+          !equalBytes(offered.contents, sealed.contents)))
+    )
+      this.log.alert('warn', 'overrides passed over', { epoch, version: offered.number });
+    try {
+      const overrideSet = draft && overrideSetIn(draft);
+      if (overrideSet) this.store.offer(overrideSet);
+    } catch (error) {
+      this.log.alert('error', 'overrides not kept', { epoch, code: errorFields(error).code });
+    }
   }
 }

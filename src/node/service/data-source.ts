@@ -7,24 +7,27 @@ import { applySelection, tableFiles } from '../../sources/bank-tables.js';
 import { isUrl, locate } from '../../sources/locate.js';
 import { inputError } from '../../system/errors.js';
 import { collectTables, readTableFiles } from '../datasets/tables.js';
-import type { NodeConfig } from './config-schema.js';
+import type { NodeConfig } from './config.js';
 
-/** A bank's records for an epoch, and what is to be said of how they were read. */
+/** A bank's records for an epoch, with the diagnostics from reading them. */
 export interface EpochRecords {
   readonly dataset: Dataset;
   readonly notices: readonly string[];
-  /** Rows that were left out. */
+  /** The number of bad rows that were skipped. */
   readonly skipped: number;
-  /** Whether the export is still the one that was read, and not too old. Always, of what is no file. */
+  /** Returns whether the export is unchanged and not too old. Always true for a source that is not a file. */
   readonly isCurrent: () => boolean;
 }
 
-/** When an epoch is. */
+/** The circumstances in which an export is read. */
 interface ReadContext {
   readonly epochs?: { readonly timezone: string } | undefined;
-  /** Its scheduled time in milliseconds since 1970, which a bank that is late shares with the others; 0 for none. */
+  /**
+   * The epoch's scheduled time in Unix milliseconds, or 0 for none. A late bank thus selects the same day as
+   * the others.
+   */
   readonly due?: number;
-  /** The folder that keeps digests for the next epoch; a check has none, and writes nothing. */
+  /** The folder that caches digests for the next epoch. Without it nothing is written. */
   readonly cacheFolder?: string;
 }
 
@@ -35,12 +38,12 @@ function dayBefore(time: number, timeZone: string | undefined, days: number): st
 }
 
 /**
- * The one place where a node gets records: by the readers, dialects and refusals of `concordat reconcile`.
- * @param onBadRow hears of every row that cannot be read, with its place and perhaps its content
- * @throws what the reader does; `INPUT_UNREADABLE` for an export that is too old, or changed while it was read
+ * Reads the bank's export for an epoch, with the same readers, dialects and checks as `concordat reconcile`.
+ * @param onBadRow called for every unreadable row; its reason may quote a cell
+ * @throws the reader's errors; `INPUT_UNREADABLE` if the export is too old or changed while it was read
  */
 export async function readRecords(
-  { data, bank, epochs, due, cacheFolder: books }: Pick<NodeConfig, 'data' | 'bank'> & ReadContext,
+  { data, bank, epochs, due, cacheFolder }: Pick<NodeConfig, 'data' | 'bank'> & ReadContext,
   manifest: Manifest,
   epoch: number,
   onBadRow?: (row: { file: string; line: number; column: string | null; reason: string }) => void,
@@ -51,28 +54,22 @@ export async function readRecords(
   const file = data.source.replaceAll('{epoch}', String(epoch));
   const { from } = locate(file);
   if (isUrl(from) && data.maxAgeSeconds) inputError(file, 'a database has no age: leave "maxAgeSeconds" out');
-  const written = () => (isUrl(from) ? undefined : statSync(from, { throwIfNoEntry: false })?.mtimeMs);
-  const before = written();
+  const modifiedAt = () => (isUrl(from) ? undefined : statSync(from, { throwIfNoEntry: false })?.mtimeMs);
+  const before = modifiedAt();
   const isOld = (): boolean =>
     before !== undefined && Date.now() - before > 1000 * (data.maxAgeSeconds ?? Number.POSITIVE_INFINITY);
   if (isOld()) inputError(file, `it is older than ${data.maxAgeSeconds} seconds`);
-  const readings = await readTableFiles(
-    schema,
-    applySelection(tableFiles([file], [bank], { file, schema, dialects: {} }), schema, {
-      asOf,
-      where: data.where,
-    }),
-    () => {},
-    books,
-  );
-  if (written() !== before) inputError(file, 'it changed while it was read');
+  const files = tableFiles([file], [bank], { file, schema, dialects: {} });
+  const selected = applySelection(files, schema, { asOf, where: data.where });
+  const readings = await readTableFiles(schema, selected, () => {}, cacheFolder);
+  if (modifiedAt() !== before) inputError(file, 'it changed while it was read');
   for (const row of readings[0]!.table?.badRows ?? []) onBadRow?.(row);
-  const skipping = { skipBadRows: data.skipBadRows, setting: 'data.skipBadRows', isTooMany: () => false };
+  const policy = { skipBadRows: data.skipBadRows, setting: 'data.skipBadRows', isTooMany: () => false };
   const check = onBadRow ? null : '`concordat node check`';
-  const { datasets, notices, badRows } = collectTables(schema, readings, skipping, check);
+  const { datasets, notices, badRows } = collectTables(schema, readings, policy, check);
   const { dataset } = datasets[0]!;
   expectProvable(manifest, dataset);
   const isCurrent = (): boolean =>
-    before === undefined || (existsSync(from) && written() === before && !isOld());
+    before === undefined || (existsSync(from) && modifiedAt() === before && !isOld());
   return { dataset, isCurrent, notices: notices.map(({ text }) => text), skipped: badRows.length };
 }

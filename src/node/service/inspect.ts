@@ -1,3 +1,8 @@
+/**
+ * Validates `node.json` and everything that it refers to, for `concordat node check` and before a node
+ * starts.
+ */
+
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { loadBls } from '../../crypto/bls/bls-load.js';
@@ -22,32 +27,37 @@ import {
   epochsWith,
   genesisConfiguration,
   latestConfiguration,
+  proposedConfiguration,
   readManifestFile,
 } from './reconfiguration.js';
 import { readProgress } from './result-writer.js';
 import type { NodeSetup } from './types.js';
 
-/** What is looked at. */
+/** The options of {@link inspectNode}. */
 export interface InspectOptions {
-  /** Also what a running node waits for: the export, the signer, its share, successors to come. */
+  /**
+   * Whether to also check what a running node would wait for: the export, the signer, the OPRF key share and
+   * upcoming manifests.
+   */
   readonly thorough?: boolean;
-  /** What the operator says of the store; without it there has to be one. */
+  /** The state of the write-ahead log as given by `--log`. Without it, a log must exist. */
   readonly log?: LogState;
 }
 
 type CheckedConfig = ReturnType<typeof readConfig>;
 
-/** Unreadable rows that are named one by one; the reader counts the rest. */
+/** The number of bad rows that are reported individually. The reader only counts the rest. */
 const MAX_ROWS = 100;
 
 /**
- * Reads a configuration and all that it names. Writes, locks and connects nothing. A mistake hides only what depends on it.
- * @returns no setup where there are mistakes; else its keyring is the caller's to erase
- * @throws `INPUT_UNREADABLE` when the file is no JSON
+ * Reads and checks a node's configuration and the files that it names, without writing, locking or connecting
+ * anything. A problem suppresses only the checks that depend on it.
+ * @returns the problems, and the setup if there are none; the caller must erase the setup's keyring
+ * @throws `INPUT_UNREADABLE` if the file is not JSON
  */
 export async function inspectNode(
   file: string,
-  scope: InspectOptions,
+  options: InspectOptions,
   terminal?: KeystoreTerminal,
 ): Promise<{ setup: NodeSetup | null; mistakes: ConfigProblem[] }> {
   const checked = readConfig(file);
@@ -57,33 +67,33 @@ export async function inspectNode(
   const first = manifest
     ? await checked.check('manifest', () => genesisConfiguration(readManifestFile(manifest, suite)))
     : undefined;
-  const era =
+  const consortium =
     first && successors
       ? await checked.check('successors', () => latestConfiguration(first, successors, suite))
       : first;
   if (transport) await checked.check('transport', () => loadTransport(transport));
-  if (era) checkBanks(checked, era);
-  if (era) await checked.check('manifest', () => checkedScheme(era.manifest.banks));
+  if (consortium) checkBanks(checked, consortium);
+  if (consortium) await checked.check('manifest', () => checkedScheme(consortium.manifest.banks));
   const keyring =
     bank && keys && successors ? new Keyring({ bank, keys, successors }, suite, terminal) : null;
-  await checkKeys(checked, era, keyring, scope);
+  await checkKeys(checked, consortium, keyring, options);
   let proving: NodeSetup['proving'] = {};
-  if (era && keys?.keystore) {
+  if (consortium && keys?.keystore) {
     await checked.check('proofKeys', async () => {
       if (proofKeys)
         proving = {
           prover: await (await import('../../zk/index.js')).openProver({ keys: { file: proofKeys } }),
         };
-      expectProver({ ...proving, manifest: era.manifest });
+      expectProver({ ...proving, manifest: consortium.manifest });
     });
-    await checkLog(checked, era, scope);
+    await checkLog(checked, consortium, options);
   }
-  if (era && scope.thorough) await checkRuntimeInputs(checked, era, keyring, suite);
+  if (consortium && options.thorough) await checkRuntimeInputs(checked, consortium, keyring, suite);
   const mistakes = checked.problems.sort((a, b) => a.line - b.line || a.column - b.column);
   if (mistakes.length === 0)
     return {
       mistakes,
-      setup: { file, config: checked.orThrow(), consortium: era!, suite, keyring: keyring!, proving },
+      setup: { file, config: checked.orThrow(), consortium: consortium!, suite, keyring: keyring!, proving },
     };
   keyring?.erase();
   return { mistakes, setup: null };
@@ -91,17 +101,17 @@ export async function inspectNode(
 
 async function checkLog(
   checked: CheckedConfig,
-  era: ConsortiumConfiguration,
+  consortium: ConsortiumConfiguration,
   { log }: InspectOptions,
 ): Promise<void> {
   const { directory } = checked.valid;
-  if (!directory || log === 'lost' || hasLog(directory, era.chain.epoch)) return;
-  if (await checked.check('directory', () => hasJoinedEpoch(directory, era)))
+  if (!directory || log === 'lost' || hasLog(directory, consortium.chain.epoch)) return;
+  if (await checked.check('directory', () => hasJoinedEpoch(directory, consortium)))
     checked.report(
       'directory',
       `${directory} has no log of the manifest in force, under which this bank has run: start once with --log lost`,
     );
-  else if (!log && !era.earlierEpochs.some((first) => hasLog(directory, first)))
+  else if (!log && !consortium.earlierEpochs.some((first) => hasLog(directory, first)))
     checked.report(
       'directory',
       `${directory} has no log: mount it; or start once with --log new if this bank has never signed, else with --log lost`,
@@ -109,10 +119,10 @@ async function checkLog(
 }
 
 async function checkPaths(checked: CheckedConfig): Promise<void> {
-  const { valid: sound } = checked;
+  const { valid } = checked;
   await checked.check('', () => expectPermissions(checked.file, 'trusted'));
   for (const member of ['manifest', 'successors', 'results', 'directory'] as const) {
-    const path = sound[member];
+    const path = valid[member];
     if (!path) continue;
     await checked.check(member, () => {
       if (member !== 'manifest') expectDirectory(path);
@@ -120,18 +130,21 @@ async function checkPaths(checked: CheckedConfig): Promise<void> {
       if (member === 'directory') readProgress(path);
     });
   }
-  if (sound.results && sound.results === sound.directory)
+  if (valid.results && valid.results === valid.directory)
     checked.report('results', 'must be another folder than directory');
-  const { http } = sound;
+  const { http } = valid;
   if (!http) return;
-  if (http.listen === sound.listen) checked.report('http.listen', 'is where the node listens for banks');
+  if (http.listen === valid.listen) checked.report('http.listen', 'is where the node listens for banks');
   await checked.check(
     'http.tokenFile',
     () => void (existsSync(http.tokenFile) ? readToken : expectFile)(http.tokenFile),
   );
 }
 
-/** Addresses of other banks than the manifest's are no mistake: those banks are about to join, or have left. */
+/**
+ * Checks the bank names and addresses. Addresses of banks outside the manifest are allowed: those banks may
+ * be about to join, or have left.
+ */
 function checkBanks(checked: CheckedConfig, { manifest }: ConsortiumConfiguration): void {
   const { bank, peers, epochs } = checked.valid;
   const ids = manifest.banks.map(({ id }) => id);
@@ -149,9 +162,9 @@ function checkBanks(checked: CheckedConfig, { manifest }: ConsortiumConfiguratio
 
 async function checkKeys(
   checked: CheckedConfig,
-  era: ConsortiumConfiguration | undefined,
+  consortium: ConsortiumConfiguration | undefined,
   keyring: Keyring | null,
-  scope: InspectOptions,
+  options: InspectOptions,
 ): Promise<void> {
   const { keys, bank, successors } = checked.valid;
   if (!keys) return;
@@ -163,41 +176,49 @@ async function checkKeys(
   if (passwordFile && !existsSync(passwordFile))
     checked.report('keys.passwordFile', `${passwordFile} is not there`);
   await checked.check('keys.keystore', async () => {
-    const file = era && successors ? keystoreFile({ keys, successors }, era) : keystore;
+    const file = consortium && successors ? keystoreFile({ keys, successors }, consortium) : keystore;
     expectKeystore(file);
     expectPermissions(file, 'secret');
-    if (era && bank && era.manifest.indexOf(bank) >= 0 && (!passwordFile || existsSync(passwordFile)))
-      (await keyring?.shareOf(era, scope.thorough ? undefined : () => {}))?.fill(0);
+    if (
+      consortium &&
+      bank &&
+      consortium.manifest.indexOf(bank) >= 0 &&
+      (!passwordFile || existsSync(passwordFile))
+    )
+      (await keyring?.shareOf(consortium, options.thorough ? undefined : () => {}))?.fill(0);
   });
 }
 
-/** Explains why the first tagging of so many records under a manifest's new OPRF key takes more than one period; null if it does not. */
+/**
+ * Explains why the OPRF outputs for this many records under a new OPRF key need more than one budget period.
+ * Returns null if they do not.
+ */
 function firstEpochShortfall(
   { manifest, previous }: ConsortiumConfiguration,
   records: number,
 ): string | null {
-  const { oprf: guessing } = manifest;
-  if (!guessing || previous?.manifest.oprf?.version === guessing.version) return null;
+  const { oprf } = manifest;
+  if (!oprf || previous?.manifest.oprf?.version === oprf.version) return null;
   const needed = oprfCost(2 * records);
-  const granted = guessing.allowance + guessing.budget;
+  const granted = oprf.allowance + oprf.budget;
   if (needed <= granted) return null;
-  const periods = Math.ceil((needed - granted) / guessing.budget);
+  const periods = Math.ceil((needed - granted) / oprf.budget);
   return `its ${records} records take ${needed} OPRF evaluations and the manifest grants ${granted}, so this bank would join only after ${periods} renewals of the budget: check that this is the right export, or agree on a manifest with "records" of ${records} or more`;
 }
 
 async function checkRuntimeInputs(
   checked: CheckedConfig,
-  era: ConsortiumConfiguration,
+  consortium: ConsortiumConfiguration,
   keyring: Keyring | null,
   suite: Suite,
 ): Promise<void> {
   const { data, bank = '', keys, directory, successors, peers } = checked.valid;
   const isUsable = (member: string): boolean => !checked.problems.some((each) => each.member === member);
   const epoch = Math.max(
-    era.chain.epoch,
+    consortium.chain.epoch,
     directory && isUsable('directory') ? readProgress(directory).published : 0,
   );
-  const socket = keys?.signer && signerSocket(keys.signer, era);
+  const socket = keys?.signer && signerSocket(keys.signer, consortium);
   if (socket && !existsSync(socket))
     checked.report(
       'keys.signer',
@@ -208,38 +229,35 @@ async function checkRuntimeInputs(
     const reading = await checked.check('data.source', () =>
       readRecords(
         { data, bank, epochs: checked.valid.epochs },
-        era.manifest,
+        consortium.manifest,
         epoch,
         ({ file, line, column, reason }) => {
-          // The first is named by the reader's refusal.
+          // The first bad row is already named in the reader's error.
           if (!data.skipBadRows && rows++ > 0 && rows <= MAX_ROWS)
             checked.report('data.source', `${formatPosition(file, line, column)}: ${reason}`);
         },
       ),
     );
-    const shortfall = reading && epoch === era.chain.epoch && firstEpochShortfall(era, reading.dataset.size);
+    const shortfall =
+      reading && epoch === consortium.chain.epoch && firstEpochShortfall(consortium, reading.dataset.size);
     if (shortfall) checked.report('data.source', shortfall);
   }
   if (!successors || !isUsable('successors')) return;
-  let coming = era;
-  for (const from of epochsWith(successors, 'manifest').filter((each) => each > era.chain.epoch)) {
+  let upcoming = consortium;
+  for (const from of epochsWith(successors, 'manifest').filter((each) => each > consortium.chain.epoch)) {
     const file = join(successors, `${from}.manifest.json`);
     if (from < epoch) checked.report('successors', `${file}: epoch ${from} was sealed without it`);
     await checked.check('successors', async () => {
       expectPermissions(file, 'trusted');
       const manifest = readManifestFile(file, suite);
-      expectCompatibleSuccessor(era.manifest, manifest);
+      expectCompatibleSuccessor(consortium.manifest, manifest);
       if (from < epoch || manifest.indexOf(bank) < 0) return;
-      coming = {
-        manifest,
-        chain: { ...era.chain, epoch: from },
-        earlierEpochs: [...coming.earlierEpochs, coming.chain.epoch],
-      };
+      upcoming = proposedConfiguration(upcoming, manifest, from);
       for (const { id } of manifest.banks)
-        if (peers && id !== bank && era.manifest.indexOf(id) < 0 && !Object.hasOwn(peers, id))
+        if (peers && id !== bank && consortium.manifest.indexOf(id) < 0 && !Object.hasOwn(peers, id))
           checked.report(`peers.${id}`, `is missing, and needed from epoch ${from}`);
       if (keys?.keystore && ['keys', 'keys.keystore', 'keys.passwordFile'].every(isUsable))
-        (await keyring?.shareOf(coming))?.fill(0);
+        (await keyring?.shareOf(upcoming))?.fill(0);
     });
   }
 }

@@ -4,11 +4,14 @@ import { expectPermissions } from '../../system/input.js';
 import { ownIndex } from '../host/own-keys.js';
 import { findPassword, type KeystoreTerminal, unlockKeystore } from '../keys/keystore.js';
 import { eraseShare, readShare, readShareIfPresent, sharesBeside } from '../oprf/share-file.js';
+import type { NodeConfig } from './config.js';
 import { keystoreFile } from './config.js';
-import type { NodeConfig } from './config-schema.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
 
-/** The keystores of a node, each opened once. A password that was typed is kept: nobody is there when the keys change. */
+/**
+ * Opens each keystore of a node once. A password that did not come from a file is kept, because nobody is
+ * there to type it when the keys change.
+ */
 export class Keyring {
   readonly #open = new Map<string, BankSecrets>();
   #password: string | undefined;
@@ -19,13 +22,16 @@ export class Keyring {
     private readonly terminal?: KeystoreTerminal,
   ) {}
 
-  /** @throws `INPUT_UNREADABLE`, `USAGE_INVALID` without a password, `NODE_KEYS_MISMATCH` */
-  async secretsOf(era: ConsortiumConfiguration): Promise<BankSecrets> {
+  /**
+   * Returns the bank's secrets under a configuration.
+   * @throws `INPUT_UNREADABLE`, `NODE_KEYS_MISMATCH`; `USAGE_INVALID` if there is no password
+   */
+  async secretsOf(consortium: ConsortiumConfiguration): Promise<BankSecrets> {
     const { bank, keys } = this.config;
-    const file = keystoreFile(this.config, era);
+    const file = keystoreFile(this.config, consortium);
     const secrets = this.#open.get(file) ?? (await this.#unlock(file, keys));
     try {
-      ownIndex(era.manifest, bank, secrets, this.suite);
+      ownIndex(consortium.manifest, bank, secrets, this.suite);
     } catch (error) {
       if (!this.#open.has(file)) secrets.erase();
       throw error;
@@ -35,29 +41,38 @@ export class Keyring {
   }
 
   /**
-   * The bank's share of the key of tags, for the caller to overwrite; null under the shared profile.
-   * @param onMissing hears that there is none; without it that is an error
-   * @throws as {@link secretsOf}
+   * Returns the bank's share of the OPRF key, or null under the shared profile. The caller must overwrite it
+   * after use.
+   * @param onMissing called if the share's file is missing; without it, that is an error
+   * @throws the errors of {@link secretsOf}
    */
   async shareOf(
-    era: ConsortiumConfiguration,
+    consortium: ConsortiumConfiguration,
     onMissing?: (reason: string) => void,
   ): Promise<Uint8Array | null> {
     const { bank, keys } = this.config;
-    const place = [sharesBeside(keys.keystore!), era.manifest, bank, await this.secretsOf(era)] as const;
-    return era.manifest.oprf && (onMissing ? readShareIfPresent(...place, onMissing) : readShare(...place));
+    const secrets = await this.secretsOf(consortium);
+    const { manifest } = consortium;
+    if (!manifest.oprf) return null;
+    const folder = sharesBeside(keys.keystore!);
+    return onMissing
+      ? readShareIfPresent(folder, manifest, bank, secrets, onMissing)
+      : readShare(folder, manifest, bank, secrets);
   }
 
-  /** Erases the files of shares from before an era that is in force. @throws `OUTPUT_FAILED` */
-  eraseSharesBefore(era: ConsortiumConfiguration): void {
+  /**
+   * Erases the OPRF key shares of all configurations before the one in force.
+   * @throws `OUTPUT_FAILED`
+   */
+  eraseSharesBefore(consortium: ConsortiumConfiguration): void {
     const { bank, keys } = this.config;
-    if (keys.keystore) eraseFormerShares(sharesBeside(keys.keystore), bank, era);
+    if (keys.keystore) eraseFormerShares(sharesBeside(keys.keystore), bank, consortium);
   }
 
-  /** Overwrites all keys, or all but those of an era. */
-  erase(but?: ConsortiumConfiguration): void {
+  /** Overwrites the secrets in memory, except those of the configuration `keep`. */
+  erase(keep?: ConsortiumConfiguration): void {
     for (const [file, secrets] of this.#open) {
-      if (but && file === keystoreFile(this.config, but)) continue;
+      if (keep && file === keystoreFile(this.config, keep)) continue;
       secrets.erase();
       this.#open.delete(file);
     }
@@ -71,14 +86,18 @@ export class Keyring {
   }
 }
 
-/** Erases what a bank has of the sharings before an era that is in force, and names the files. @throws `OUTPUT_FAILED` */
+/**
+ * Erases a bank's OPRF key shares of all configurations before the one in force.
+ * @returns the erased files
+ * @throws `OUTPUT_FAILED`
+ */
 export function eraseFormerShares(
   folder: string,
   bank: string,
-  { manifest: { oprf: guessing }, previous }: ConsortiumConfiguration,
+  { manifest: { oprf }, previous }: ConsortiumConfiguration,
 ): string[] {
   const files: string[] = [];
-  for (let era = previous; guessing && era?.manifest.oprf; era = era.previous)
-    files.push(...eraseShare(folder, era.manifest.oprf, bank, guessing));
+  for (let consortium = previous; oprf && consortium?.manifest.oprf; consortium = consortium.previous)
+    files.push(...eraseShare(folder, consortium.manifest.oprf, bank, oprf));
   return files;
 }

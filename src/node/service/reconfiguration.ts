@@ -1,7 +1,15 @@
-import { existsSync, readdirSync } from 'node:fs';
+/**
+ * Takes a node from one manifest to the next. Operators consent by placing the successor manifest in the
+ * `successors` folder. The nodes exchange consents and signatures in their start barrier statuses, write the
+ * signed reconfiguration to that folder, and forward it to banks that missed it. The handshake is our own
+ * construction.
+ */
+
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { type ChainState, genesisChain, parentOf } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import {
@@ -18,23 +26,26 @@ import { statementDigest } from '../../protocol/signing/statement.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { asInput, inputError } from '../../system/errors.js';
-import { readJson } from '../../system/input.js';
+import { readInput, readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
+import { encodeFrame } from '../host/channels.js';
 import type { KeylessNode } from '../host/keyless-node.js';
+import type { PeerTransport } from '../transport/contract.js';
 import type { ReconfigurationConsent, StartBarrier } from './start-barrier.js';
 
+/** The `format` of a reconfiguration file. This string and the word "succession" in the file's name and members are part of the on-disk format. */
 const FORMAT = 'concordat-handover';
 
-/** A manifest, and where its chain begins. */
+/** One configuration of the consortium: a manifest and the chain state at its first epoch. */
 export interface ConsortiumConfiguration {
   readonly manifest: Manifest;
   readonly chain: ChainState;
-  /** First epochs of the manifests before it. */
+  /** The first epochs of all earlier configurations. */
   readonly earlierEpochs: readonly number[];
   readonly previous?: ConsortiumConfiguration;
 }
 
-/** The epochs E for which there is an `E.kind.json` among the successors, ascending. */
+/** Returns, in ascending order, the epochs E for which `folder` has a file `E.<kind>.json`. */
 export function epochsWith(folder: string, kind: 'manifest' | 'succession'): number[] {
   const names = existsSync(folder) ? readdirSync(folder) : [];
   return names
@@ -43,22 +54,36 @@ export function epochsWith(folder: string, kind: 'manifest' | 'succession'): num
     .sort((a, b) => a - b);
 }
 
-/** A verified manifest. @throws `INPUT_UNREADABLE` */
+/**
+ * Reads and verifies a manifest.
+ * @throws `INPUT_UNREADABLE`
+ */
 export function readManifestFile(file: string, suite: Suite): Manifest {
   const json = readJson(file);
   return asInput(file, () => readManifest(json, suite));
 }
 
-/** The era of a founding. */
+/** Returns the configuration of a genesis manifest. */
 export const genesisConfiguration = (manifest: Manifest): ConsortiumConfiguration => ({
   manifest,
   chain: genesisChain(manifest),
   earlierEpochs: [],
 });
 
+/** Returns the configuration that `manifest` would have from `epoch` on, to check its keys in advance. Its chain state is right only in the epoch. */
+export const proposedConfiguration = (
+  { chain, earlierEpochs }: ConsortiumConfiguration,
+  manifest: Manifest,
+  epoch: number,
+): ConsortiumConfiguration => ({
+  manifest,
+  chain: { ...chain, epoch },
+  earlierEpochs: [...earlierEpochs, chain.epoch],
+});
+
 /**
- * The era in force after all successions in the folder, or those up to epoch `at`. Each proves itself, by a quorum's signatures and the last seal before it,
- * so it may have come from anybody.
+ * Returns the configuration in force after all reconfigurations in `folder` up to epoch `at`. Each is
+ * verified by a quorum's signatures and the last seal before it, so the files may come from anybody.
  * @throws `INPUT_UNREADABLE`
  */
 export function latestConfiguration(
@@ -68,47 +93,61 @@ export function latestConfiguration(
   at = Number.POSITIVE_INFINITY,
 ): ConsortiumConfiguration {
   const later = epochsWith(folder, 'succession').filter((epoch) => epoch > known.chain.epoch && epoch <= at);
-  return later.reduce((era, epoch) => {
+  return later.reduce((consortium, epoch) => {
     const file = reconfigurationFile(folder, epoch);
-    const next = nextConfiguration(era, readJson(file), file, suite);
+    const next = nextConfiguration(consortium, readJson(file), file, suite);
     if (next.chain.epoch !== epoch) inputError(file, `it is of epoch ${next.chain.epoch}`);
     return next;
   }, known);
 }
 
-/** Where the succession from an epoch on is kept. */
-export const reconfigurationFile = (folder: string, epoch: number): string =>
+const reconfigurationFile = (folder: string, epoch: number): string =>
   join(folder, `${epoch}.succession.json`);
 
-/** The era that the JSON of a succession, of any shape, proves to follow. @throws `INPUT_UNREADABLE`, blaming `file` */
+/** Writes the hex-encoded reconfiguration that takes effect in `epoch`, with the last seal before it. */
+function writeReconfiguration(folder: string, epoch: number, encoded: string, seal: object): void {
+  replaceFile(
+    reconfigurationFile(folder, epoch),
+    jsonText({ format: FORMAT, version: 1, succession: encoded, seal }),
+  );
+}
+
+/**
+ * Verifies the untrusted JSON of a reconfiguration file, and returns the configuration that follows
+ * `previous`.
+ * @throws `INPUT_UNREADABLE` for `file`
+ */
 export function nextConfiguration(
   previous: ConsortiumConfiguration,
   json: unknown,
   file: string,
   suite: Suite,
 ): ConsortiumConfiguration {
-  const { manifest, chain, earlierEpochs: earlier } = previous;
+  const { manifest, chain, earlierEpochs } = previous;
   const { format, version, succession, seal: last } = (json ?? {}) as Record<string, unknown>;
   if (format !== FORMAT || version !== 1 || typeof succession !== 'string')
-    inputError(file, 'it is not what a node writes when its manifest is succeeded');
+    inputError(file, 'it is not a reconfiguration file');
   const seal = asInput(file, () => readSeal(last, manifest));
   const epoch = seal.header.epoch + 1;
   return asInput(file, () => {
     checkSeal(manifest, seal, suite);
-    // A successor takes over nothing of a chain but these two.
+    // A successor inherits only the epoch and the parent from the chain.
     const end = { ...chain, epoch, parent: parentOf(epoch - 1, seal.commit.value, seal.root) };
-    const lineage = new ConfigurationHistory(manifest, suite, end);
-    lineage.reconfigure(decodeReconfiguration(fromHex(succession, 'succession'), suite));
+    const history = new ConfigurationHistory(manifest, suite, end);
+    history.reconfigure(decodeReconfiguration(fromHex(succession, 'succession'), suite));
     return {
-      manifest: lineage.manifest,
-      chain: lineage.chain,
-      earlierEpochs: [...earlier, chain.epoch],
+      manifest: history.manifest,
+      chain: history.chain,
+      earlierEpochs: [...earlierEpochs, chain.epoch],
       previous,
     };
   });
 }
 
-/** One bank's part in a change of manifest. It signs only once a quorum consents: until then its operator can take the file back. */
+/**
+ * One bank's part in a reconfiguration. The bank signs only once a quorum consents; until then its operator
+ * can withdraw the manifest.
+ */
 export class ReconfigurationRound {
   #signature: Uint8Array | null = null;
   #done = false;
@@ -126,44 +165,98 @@ export class ReconfigurationRound {
     return { successor: this.successor.consortiumId, signature: this.#signature, done: this.#done };
   }
 
-  /** The banks that consent to the same. */
-  matchingConsents({ statuses: calls }: StartBarrier): [number, ReconfigurationConsent][] {
-    return [...calls].flatMap(([bank, { epoch, consent }]): [number, ReconfigurationConsent][] =>
+  /** Returns the banks that consent to the same manifest from the same epoch, with their consents. */
+  matchingConsents({ statuses }: StartBarrier): [number, ReconfigurationConsent][] {
+    return [...statuses].flatMap(([bank, { epoch, consent }]): [number, ReconfigurationConsent][] =>
       epoch === this.epoch && consent && equalBytes(consent.successor, this.successor.consortiumId)
         ? [[bank, consent]]
         : [],
     );
   }
 
-  /** Signs, collects and writes the succession, as far as the calls allow. @throws as the bank, or `OUTPUT_FAILED` */
+  /**
+   * Signs, collects signatures and writes the reconfiguration, as far as the other banks' statuses allow.
+   * @throws the bank's errors, or `OUTPUT_FAILED`
+   */
   async advance(
-    roll: StartBarrier,
+    barrier: StartBarrier,
     node: Pick<KeylessNode, 'succeed' | 'history'>,
     folder: string,
   ): Promise<void> {
-    const { current: inForce, successor, epoch, suite } = this;
-    const consents = this.matchingConsents(roll);
-    if (consents.length >= inForce.quorum)
+    const { current, successor, epoch, suite } = this;
+    const consents = this.matchingConsents(barrier);
+    if (consents.length >= current.quorum)
       this.#signature ??= (await node.succeed(successor, epoch)).signature;
-    const digest = statementDigest(inForce.consortiumId, reconfigurationStatement(epoch, successor));
+    const digest = statementDigest(current.consortiumId, reconfigurationStatement(epoch, successor));
     for (const [bank, consent] of consents) {
       if (!consent.signature || this.#signed.has(bank) || this.#checked.has(consent)) continue;
       this.#checked.add(consent);
-      if (suite.identity.verify(inForce.banks[bank]!.identity, digest, consent.signature))
+      if (suite.identity.verify(current.banks[bank]!.identity, digest, consent.signature))
         this.#signed.set(bank, consent.signature);
     }
-    if (this.#done || this.#signed.size < inForce.quorum) return;
+    if (this.#done || this.#signed.size < current.quorum) return;
     const signatures = [...this.#signed].map(([bank, signature]) => ({ bank, signature }));
-    const succession = toHex(
-      encodeReconfiguration(assembleReconfiguration(inForce, successor, epoch, signatures, suite)),
-    );
+    const reconfiguration = assembleReconfiguration(current, successor, epoch, signatures, suite);
     const [last] = (await node.history(epoch - 1)) ?? [];
-    if (!last) return; // it came here by a checkpoint, and gets the document from the others
-    const seal = sealDocument(inForce, decode(sealedEpochCodec(inForce.size), last).seal);
-    replaceFile(
-      reconfigurationFile(folder, epoch),
-      jsonText({ format: FORMAT, version: 1, succession, seal }),
-    );
+    // A bank that caught up from a checkpoint lacks the last seal, and gets the file from the others.
+    if (!last) return;
+    const seal = sealDocument(current, decode(sealedEpochCodec(current.size), last).seal);
+    writeReconfiguration(folder, epoch, toHex(encodeReconfiguration(reconfiguration)), seal);
     this.#done = true;
   }
+}
+
+/** The size limit of a forwarded reconfiguration. A larger one must be copied by hand. */
+export const MAX_RECONFIGURATION_BYTES = 1 << 22;
+/** The shortest interval at which one peer is sent the reconfiguration. */
+const FORWARD_INTERVAL_MS = 4000;
+
+/**
+ * Verifies a reconfiguration that a peer forwarded, and stores it in `folder`.
+ * @throws `INPUT_UNREADABLE`, `OUTPUT_FAILED`
+ */
+export function storeForwarded(
+  consortium: ConsortiumConfiguration,
+  bytes: Uint8Array,
+  folder: string,
+  suite: Suite,
+): void {
+  const source = 'the reconfiguration that a peer sent';
+  const text = new TextDecoder().decode(bytes);
+  let json: unknown;
+  try {
+    json = JSON.parse(text);
+  } catch {
+    inputError(source, 'it is not JSON');
+  }
+  const { chain } = nextConfiguration(consortium, json, source, suite);
+  mkdirSync(folder, { recursive: true });
+  // Stores only the verified members. Anything else would reach auditors, and could make the file too large to forward.
+  const { succession, seal } = json as { succession: string; seal: unknown };
+  const { manifest } = consortium;
+  writeReconfiguration(folder, chain.epoch, succession, sealDocument(manifest, readSeal(seal, manifest)));
+}
+
+/**
+ * Accepts links under the previous manifest, and answers any message on them with the reconfiguration, for
+ * banks that missed it. These links dial nobody and decode nothing.
+ */
+export async function openForwarding(
+  links: PeerTransport,
+  consortium: ConsortiumConfiguration,
+  identity: BankSecrets,
+  { bank, successors }: { readonly bank: string; readonly successors: string },
+): Promise<PeerTransport> {
+  const message = encodeFrame(
+    'succession',
+    readInput(reconfigurationFile(successors, consortium.chain.epoch), MAX_RECONFIGURATION_BYTES),
+  );
+  const old = links.beside({ manifest: consortium.previous!.manifest, bank, identity, peers: {} });
+  const quietUntil = new Map<number, number>();
+  await old.start((from) => {
+    if (performance.now() < (quietUntil.get(from) ?? 0)) return;
+    quietUntil.set(from, performance.now() + FORWARD_INTERVAL_MS);
+    old.send(from, message);
+  });
+  return old;
 }

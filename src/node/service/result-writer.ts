@@ -5,45 +5,52 @@ import { sealDocument } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { type BankResult, outcomeFiles } from '../../report/outcome-files.js';
-import { inputError, outputError, systemReason } from '../../system/errors.js';
+import { asOutput, inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { replaceDirectory, replaceFile, temporaryBeside } from '../../system/output.js';
 import { Ledger } from '../ledger/ledger.js';
 import { ledgerFiles } from '../ledger/observations.js';
-import type { NodeConfig } from './config-schema.js';
+import type { NodeConfig } from './config.js';
 import { type ConsortiumConfiguration, latestConfiguration } from './reconfiguration.js';
 
-/** The folder of an epoch. */
+/** Returns the folder for an epoch's results. */
 export const epochFolder = (results: string, epoch: number): string =>
   join(results, String(epoch).padStart(6, '0'));
 
-/** What a node knows of an epoch that it began. */
+/** The details in `epoch.json` about an epoch that this node began. */
 export interface EpochInfo {
-  /** The scheduled time that it was for, by ISO 8601. */
+  /** The scheduled time of the epoch, in ISO 8601. */
   readonly scheduled: string | null;
   readonly records: number;
-  /** Rows left out, and how the export was read; not known after a restart in the epoch. */
+  /** The number of skipped rows. This and the notices are unknown after a restart during the epoch. */
   readonly skipped?: number;
   readonly notices?: readonly string[];
   readonly durationMs?: number;
-  /** The OPRF servers that did not reply. */
+  /** The OPRF servers that did not reply. The name of this member is part of the on-disk format. */
   readonly tags?: { readonly silent: readonly string[] };
 }
 
-/** `complete` with rows; `seal-only` where the bank was away or late; `differs` where it computed what was not sealed. */
+/**
+ * Classifies a result: `complete` if the bank has the sealed rows, `seal-only` if it was offline or late,
+ * `differs` if it computed another result.
+ */
 export const resultState = ({ outcome, seal }: BankResult['sealed']) =>
   outcome === null ? 'seal-only' : equalBytes(outcome.root, seal.root) ? 'complete' : 'differs';
 
-/** What a node remembers besides its store. Nothing that it signs depends on it. */
+/** The contents of `progress.json`. Nothing that the bank signs depends on them. */
 export interface NodeProgress {
-  /** The first epoch that has had no folder. */
+  /** The first epoch whose results have not been written. */
   published: number;
-  /** The scheduled time last served, and up to when this node owes none; milliseconds since 1970. */
+  /** The scheduled time of the last scheduled epoch, in Unix milliseconds. */
   served: number;
+  /** The time up to which no scheduled epoch is outstanding, in Unix milliseconds. */
   since: number;
 }
 
-/** @throws `INPUT_UNREADABLE` */
+/**
+ * Reads `progress.json`, or returns the initial progress if it is missing.
+ * @throws `INPUT_UNREADABLE`
+ */
 export function readProgress(directory: string): NodeProgress {
   const file = join(directory, 'progress.json');
   if (!existsSync(file)) return { published: 0, served: 0, since: Date.now() };
@@ -53,12 +60,15 @@ export function readProgress(directory: string): NodeProgress {
   return { published, served, since };
 }
 
-/** Sealed epochs on their way into folders, in order. A folder appears whole by one rename, and is never changed. */
+/**
+ * Writes sealed epochs to their folders, in order. A folder appears atomically by one rename, and never
+ * changes.
+ */
 export class ResultWriter {
   readonly progress: NodeProgress;
   #isSwept = false;
   #prunedAt = 0;
-  readonly #pending = new Map<number, BankResult & { readonly taking: EpochInfo | null }>();
+  readonly #pending = new Map<number, BankResult & { readonly info: EpochInfo | null }>();
 
   constructor(
     private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'unmaskedBreaks' | 'keepResults'>,
@@ -66,18 +76,18 @@ export class ResultWriter {
     this.progress = readProgress(config.directory);
   }
 
-  /** Epochs that have no folder yet. */
+  /** The epochs that wait to be written, in ascending order. */
   get pending(): number[] {
     return [...this.#pending.keys()].sort((a, b) => a - b);
   }
 
-  add(result: BankResult, taking: EpochInfo | null): void {
+  add(result: BankResult, info: EpochInfo | null): void {
     const { epoch } = result.sealed;
     if (epoch >= this.progress.published && !this.#pending.get(epoch)?.sealed.outcome)
-      this.#pending.set(epoch, { ...result, taking });
+      this.#pending.set(epoch, { ...result, info });
   }
 
-  /** Removes what a process left that was killed while it wrote, and what was pruned. */
+  /** Removes pruned folders, and the temporary files of a process that was killed while writing. */
   #sweep(): void {
     for (const folder of [this.config.results, this.config.directory].filter((each) =>
       statSync(each, { throwIfNoEntry: false })?.isDirectory(),
@@ -87,13 +97,16 @@ export class ResultWriter {
           rmSync(join(folder, name), { recursive: true });
   }
 
-  /** Writes all that waits. @throws `OUTPUT_FAILED`; the rest goes on waiting */
+  /**
+   * Writes all pending epochs.
+   * @throws `OUTPUT_FAILED`; the unwritten epochs stay pending
+   */
   flush(onWritten: (epoch: number, folder: string) => void): void {
     for (const epoch of this.pending) {
       if (!this.#isSwept) this.#sweep();
       this.#isSwept = true;
       const result = this.#pending.get(epoch)!;
-      const { manifest, bank, sealed, taking } = result;
+      const { manifest, bank, sealed, info } = result;
       const folder = epochFolder(this.config.results, epoch);
       const seal = sealDocument(manifest, sealed.seal);
       if (!existsSync(folder)) {
@@ -103,7 +116,7 @@ export class ResultWriter {
             ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks, advice: true })
             : new Map([['seal.json', jsonText(seal)]]);
         for (const [name, text] of ledgerFiles(manifest, bank, sealed)) files.set(name, text);
-        files.set('epoch.json', jsonText({ version: 1, epoch, bank, state, written: new Date(), ...taking }));
+        files.set('epoch.json', jsonText({ version: 1, epoch, bank, state, written: new Date(), ...info }));
         replaceDirectory(folder, files);
       } else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)
         inputError(folder, 'it has the result of another consortium; move it away');
@@ -115,15 +128,16 @@ export class ResultWriter {
   }
 
   /**
-   * Deletes the oldest folder beyond `keepResults`, with all that is in it: one at a call, so that a backlog holds up no epoch. It goes
-   * as it came, by one rename. What is not the folder of an epoch that this node has passed is neither counted nor touched.
+   * Deletes the oldest result folder beyond `keepResults`, atomically by a rename. One call deletes one
+   * folder, so that a backlog does not delay an epoch. Only folders of epochs that this node has passed are
+   * counted or touched.
    * @throws `OUTPUT_FAILED`
    */
   prune(onRemoved: (epoch: number) => void): void {
     const { results, keepResults } = this.config;
     const { published } = this.progress;
     if (keepResults === undefined || this.#prunedAt === published || !existsSync(results)) return;
-    try {
+    asOutput(results, () => {
       this.#sweep();
       const [oldest] = readdirSync(results, { withFileTypes: true })
         .filter((entry) => entry.isDirectory() && /^(\d{6}|[1-9]\d{6,})$/.test(entry.name))
@@ -132,7 +146,7 @@ export class ResultWriter {
         .sort((a, b) => a - b)
         .slice(0, -keepResults);
       if (oldest === undefined) {
-        // Signatures for receipts serve nothing without their folder, and may have come after it went.
+        // Receipt signatures are useless without their folder, and may have arrived after it was deleted.
         for (const name of readdirSync(results)) {
           const epoch = Number(/^(\d{6,})\.signers\.json$/.exec(name)?.[1]);
           if (epoch < published && !existsSync(epochFolder(results, epoch))) rmSync(join(results, name));
@@ -144,25 +158,26 @@ export class ResultWriter {
         onRemoved(oldest);
         this.#sweep();
       }
-    } catch (error) {
-      outputError(results, systemReason(error), { cause: error });
-    }
+    });
   }
 
-  /** Makes the progress durable. @throws `OUTPUT_FAILED` */
+  /**
+   * Writes `progress.json` durably.
+   * @throws `OUTPUT_FAILED`
+   */
   save(): void {
     replaceFile(join(this.config.directory, 'progress.json'), jsonText(this.progress));
   }
 }
 
-/** The ledger over a node's results, which follows changes of the manifest. */
+/** Creates the break ledger over a node's results. It follows reconfigurations. */
 export function ledgerOf(config: NodeConfig, known: ConsortiumConfiguration, suite: Suite): Ledger {
   let latest = known;
   const manifestAt = (epoch: number) => {
     latest = latestConfiguration(latest, config.successors, suite);
-    let era = latest;
-    while (era.previous && era.chain.epoch > epoch) era = era.previous;
-    return era.manifest;
+    let consortium = latest;
+    while (consortium.previous && consortium.chain.epoch > epoch) consortium = consortium.previous;
+    return consortium.manifest;
   };
   return new Ledger({ bank: config.bank, results: config.results, ledger: config.ledger, suite, manifestAt });
 }

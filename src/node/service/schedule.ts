@@ -1,11 +1,22 @@
 import { Cron } from 'croner';
 
-/** A served time further ahead of this clock than an hour is taken for the mistake of a clock, and silences no schedule. */
+/**
+ * Returns the earliest time for repeating work that began at `start` and has just ended, on the monotonic clock. Repeated work thus
+ * takes at most a tenth of the time, however expensive a peer or a file makes it.
+ */
+export const nextAttemptAt = (start: number, minIntervalMs = 1000): number =>
+  start + Math.max(minIntervalMs, 10 * (performance.now() - start));
+
+/**
+ * The tolerated clock skew. A served time that is further ahead is taken for a clock error, and does not
+ * suppress the schedule.
+ */
 const MAX_SKEW_MS = 3_600_000;
 
 /**
- * Which scheduled time is due, by a wall clock that may jump. Times that were missed come to one, the latest; a time that the
- * consortium has served by faster clocks is not asked for again. All are milliseconds since 1970.
+ * Tracks which scheduled time is due, on a wall clock that may jump. Missed times collapse into the latest
+ * one. A time that banks with faster clocks have already served is not requested again. All times are Unix
+ * milliseconds.
  */
 export class Schedule {
   readonly #cron: Cron | null;
@@ -13,7 +24,7 @@ export class Schedule {
   #next: number;
   #lastChecked: number;
 
-  /** @param since up to when nothing is owed */
+  /** @param since the time up to which no epoch is outstanding */
   constructor(
     { cron, timezone }: { readonly cron?: string | undefined; readonly timezone: string },
     since: number,
@@ -23,12 +34,12 @@ export class Schedule {
     this.#next = this.#after(since);
   }
 
-  /** The next scheduled time; infinite where there is none. */
+  /** The next scheduled time, or infinity if there is none. */
   get next(): number {
     return this.#next;
   }
 
-  /** The time that this bank asks an epoch for, or 0. */
+  /** Returns the scheduled time for which this bank requests an epoch, or 0 for none. */
   due(now: number, served: number): number {
     if (now >= this.#next) this.#due = this.#latest(now);
     if (now >= this.#next || now < this.#lastChecked) this.#next = this.#after(now);
@@ -37,22 +48,27 @@ export class Schedule {
     return this.#due;
   }
 
-  /** An epoch takes the records as they are now: what was due is done. */
+  /** Clears the due time, because an epoch has begun with the current records. */
   clearDue(): void {
     this.#due = 0;
   }
 
   #after(time: number): number {
-    // In the hour that comes twice a local time may be read as the earlier one, which would be due for ever.
+    // When daylight saving time ends, a repeated local time may resolve to the earlier instant, which would
+    // be due forever.
     for (let from = time; ; from += 60_000) {
       const next = this.#cron?.nextRun(new Date(from))?.getTime() ?? Number.POSITIVE_INFINITY;
       if (next > time) return next;
     }
   }
 
-  /** By bisection: a year of seconds may have been jumped over. */
+  /**
+   * Finds the latest scheduled time up to `now` by bisection, because the clock may have jumped over millions
+   * of them.
+   */
   #latest(now: number): number {
-    let [latest, limit] = [this.#next, now];
+    let latest = this.#next;
+    let limit = now;
     while (limit - latest >= 1000) {
       const middle = Math.floor((latest + limit) / 2);
       const found = this.#after(middle);

@@ -1,3 +1,12 @@
+/**
+ * The long-running service behind `concordat node`.
+ *
+ * `inspectNode` validates the configuration and yields a setup. {@link NodeService} then runs one `Session`
+ * for each manifest. A session waits at the start barrier, reads the bank's export and hands it to the bank,
+ * which runs the protocol. The service writes the sealed results, collects the signatures that follow a seal,
+ * and carries out reconfigurations. All of this is driven by one loop of ticks.
+ */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,41 +21,52 @@ import { tagHostError } from '../oprf/contract.js';
 import { expectTags } from '../oprf/tag-host.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
 import type { LogState } from '../storage/store.js';
+import type { NodeConfig } from './config.js';
 import { readConfig } from './config.js';
-import type { NodeConfig } from './config-schema.js';
 import { openConnectedBank } from './connected-bank.js';
-import { storeForwarded } from './forwarding.js';
 import { errorFields, type NodeLog } from './logger.js';
 import {
   type ConsortiumConfiguration,
   latestConfiguration,
+  proposedConfiguration,
   ReconfigurationRound,
   readManifestFile,
+  storeForwarded,
 } from './reconfiguration.js';
 import { ResultWriter } from './result-writer.js';
-import { Schedule } from './schedule.js';
+import { nextAttemptAt, Schedule } from './schedule.js';
 import { Session } from './session.js';
 import type { ConnectedBank, NodeSetup, SessionDependencies } from './types.js';
 
-/** What is said for one run, and not in the configuration. */
+/** The options for one run of a node, which are not part of `node.json`. */
 export interface ServiceOptions {
-  /** Asks for one epoch, and ends after it. */
+  /** Whether to request one epoch and stop after it. */
   readonly once?: boolean;
-  /** Asks for epochs, and ends when this one is sealed. */
+  /** The last epoch to request. The node stops when it is sealed. */
   readonly until?: number;
-  /** What the store is to find at the first opening. */
+  /** The expected state of the write-ahead log when the store is first opened. */
   readonly log?: LogState;
 }
 
-/** A turn comes so often by itself, and no sooner after another than the pause, however many calls a peer sends. */
-const [TICK_MS, PAUSE_MS] = [200, 5];
-const [FIRST_RETRY_MS, LAST_RETRY_MS] = [250, 8000];
-/** Least difference between wall clock and monotonic clock that is told. */
+/** The interval between ticks when nothing wakes the service. */
+const TICK_MS = 200;
+/** The shortest pause between ticks, however many messages a peer sends. */
+const PAUSE_MS = 5;
+/** The delay before a failed session is reopened. It doubles up to {@link LAST_RETRY_MS}. */
+const FIRST_RETRY_MS = 250;
+const LAST_RETRY_MS = 8000;
+/** The jump of the wall clock against the monotonic clock above which the operator is warned. */
 const CLOCK_JUMP_MS = 5000;
-/** Failures that pass when space is freed or the signer is back. All others need a person, and end the process. */
+/**
+ * The codes of errors that clear when disk space is freed or the signer is back. Any other error ends the
+ * process.
+ */
 const TRANSIENT_ERRORS = /^(LOG_FAILED|OUTPUT_FAILED|SIGNER_(UNREACHABLE|BUSY|CLOSED))$/;
 
-/** A bank's node from start to stop: one {@link Session} after another, a new one after a failure and for each manifest. */
+/**
+ * Runs a bank's node from start to stop, with a new {@link Session} for each manifest and after each
+ * transient error.
+ */
 export class NodeService {
   readonly monitor: Monitor;
   readonly #results: ResultWriter;
@@ -83,7 +103,10 @@ export class NodeService {
     log.onAlert = (level, sentence) => this.monitor.notice(level, sentence);
   }
 
-  /** Asks for the next epoch. While one is under way, that is the one: requests at several banks make one epoch. */
+  /**
+   * Requests the next epoch, or the current one while it runs, so that requests at several banks lead to one
+   * epoch.
+   */
   request(): { epoch: number } | { refused: string } {
     if (this.#stopAt !== null || !this.#session || !this.#isResumed)
       return { refused: 'the node is starting or stopping' };
@@ -93,7 +116,10 @@ export class NodeService {
     return { epoch: this.#requested };
   }
 
-  /** The transcript of a key's tag, for a receipt of absence. @throws `TagHostError`, or why the node has stopped */
+  /**
+   * Requests the OPRF transcript for a record's key, which a receipt of absence needs.
+   * @throws an error of the OPRF host, or the error that stopped the node
+   */
   async transcript(keyDigest: Uint8Array): Promise<Uint8Array> {
     if (!this.#bank || !this.#isResumed)
       throw tagHostError('TAGS_UNAVAILABLE', 'the node is starting or stopping');
@@ -101,19 +127,23 @@ export class NodeService {
     return expectTags(this.#bank.tags).transcript(keyDigest);
   }
 
-  /** Ends the run once the epoch under way is over for the linked banks, or after `stopMs`; at once when called again. */
+  /**
+   * Stops the node once the linked banks have finished the current epoch, or after `stopMs`. A second call
+   * stops it at once.
+   */
   stop(): void {
     this.#stopAt = this.#stopAt === null ? performance.now() + this.#config.stopMs : 0;
     this.log.write('info', 'stopping');
-    // A signer answers nothing before other banks have confirmed it. The run closes the engine too, and hears how that went.
+    // A remote signer does not answer until other banks have confirmed it, so the wait is aborted here. The
+    // session closes the bank again and receives any error.
     if (!this.#isResumed) this.#bank?.close().catch(() => {});
     this.#wake();
   }
 
   /**
-   * Until it is stopped, has done what was asked, or is in the manifest no more.
-   * @returns false when results are unwritten, or the epoch of `once` left no rows
-   * @throws a failure that does not pass
+   * Runs until the node is stopped, has sealed the requested epochs, or is no longer in the manifest.
+   * @returns false if results remain unwritten, or if the epoch of `once` did not yield the sealed rows
+   * @throws any error that is not transient
    */
   async run(): Promise<boolean> {
     this.#eraseShares();
@@ -121,11 +151,11 @@ export class NodeService {
       try {
         await this.#runSession();
       } catch (error) {
-        const facts = errorFields(error);
-        if (this.#stopAt !== null && /_CLOSED$/.test(facts.code)) break;
-        if (!TRANSIENT_ERRORS.test(facts.code)) throw error;
-        this.#failure = facts.reason;
-        this.log.alert('error', 'out of service', facts);
+        const fields = errorFields(error);
+        if (this.#stopAt !== null && /_CLOSED$/.test(fields.code)) break;
+        if (!TRANSIENT_ERRORS.test(fields.code)) throw error;
+        this.#failure = fields.reason;
+        this.log.alert('error', 'out of service', fields);
         this.#isWoken = false;
         if (this.#stopAt === null) await this.#sleep(this.#retryMs);
         this.#retryMs = Math.min(2 * this.#retryMs, LAST_RETRY_MS);
@@ -139,10 +169,15 @@ export class NodeService {
   }
 
   async #runSession(): Promise<void> {
-    const [era, config] = [this.#consortium, this.#config];
+    const consortium = this.#consortium;
+    const config = this.#config;
     let failure: unknown = null;
-    const around: SessionDependencies = {
-      ...{ config, log: this.log, monitor: this.monitor, results: this.#results, schedule: this.#schedule },
+    const dependencies: SessionDependencies = {
+      config,
+      log: this.log,
+      monitor: this.monitor,
+      results: this.#results,
+      schedule: this.#schedule,
       isRequested: (epoch) =>
         this.options.once || epoch <= Math.max(this.#requested, this.options.until ?? -1),
       wake: () => this.#wake(),
@@ -151,58 +186,65 @@ export class NodeService {
         this.#wake();
       },
     };
-    const term = new Session(era, around);
-    [this.#session, this.#leaveAt] = [term, null];
-    const engine = await openConnectedBank(this.setup, term, around, this.#logState);
-    [this.#bank, this.#logState] = [engine, undefined];
+    const session = new Session(consortium, dependencies);
+    this.#session = session;
+    this.#leaveAt = null;
+    const connected = await openConnectedBank(this.setup, session, dependencies, this.#logState);
+    this.#bank = connected;
+    this.#logState = undefined;
     try {
       if (this.#stopAt !== null) return;
       this.log.write('info', 'listening', {
         listen: config.listen,
-        consortiumId: toHex(era.manifest.consortiumId),
+        consortiumId: toHex(consortium.manifest.consortiumId),
       });
-      await term.resume(engine);
+      await session.resume(connected);
       this.#results.save();
-      [this.#isResumed, this.#failure] = [true, null];
-      this.log.write('info', 'in service', { epoch: term.epoch });
-      while (!(await this.#tick(term, engine))) {
+      this.#isResumed = true;
+      this.#failure = null;
+      this.log.write('info', 'in service', { epoch: session.epoch });
+      while (!(await this.#tick(session, connected))) {
         await this.#sleep(TICK_MS);
         if (failure) throw failure;
       }
     } finally {
-      [this.#bank, this.#isResumed] = [null, false];
-      await engine.close();
+      this.#bank = null;
+      this.#isResumed = false;
+      await connected.close();
     }
   }
 
-  /** @returns whether the term is over */
-  async #tick(term: Session, engine: ConnectedBank): Promise<boolean> {
-    const { epoch } = term;
+  /** Does all work that is due, and returns whether the session is over. */
+  async #tick(session: Session, connected: ConnectedBank): Promise<boolean> {
+    const { epoch } = session;
     const { once, until = Number.POSITIVE_INFINITY } = this.options;
     this.#detectClockJump();
     const isWritten = await this.#publish();
     await this.#attempt('results not pruned', () =>
       this.#results.prune((old) => this.log.write('info', 'results pruned', { epoch: old })),
     );
-    // Who only made up for an epoch stays for the one that the others have come for.
-    const hadOne = once && term.last && !(term.last.wasLate && term.barrier.isWanted(epoch));
-    if (this.#stopAt === null && isWritten && (hadOne || epoch > until)) this.stop();
-    const isClear = await this.#attempt('successor not taken', () =>
-      this.#advanceReconfiguration(term, engine),
+    // With `once`, a bank that only caught up on an epoch stays for the one that the others now request.
+    const isOnceDone = once && session.last && !(session.last.wasLate && session.barrier.isWanted(epoch));
+    if (this.#stopAt === null && isWritten && (isOnceDone || epoch > until)) this.stop();
+    const isSuccessorChecked = await this.#attempt('successor not taken', () =>
+      this.#advanceReconfiguration(session, connected),
     );
-    await term.tick(engine, this.#stopAt === null && isWritten && isClear && epoch === term.epoch);
-    for (const gathering of engine.collectors) await gathering.tick(term.epoch);
-    const isGathering = engine.collectors.some((each) => each.isPending(term.epoch));
+    await session.tick(
+      connected,
+      this.#stopAt === null && isWritten && isSuccessorChecked && epoch === session.epoch,
+    );
+    for (const collector of connected.collectors) await collector.tick(session.epoch);
+    const isCollecting = connected.collectors.some((each) => each.isPending(session.epoch));
     if (this.#stopAt !== null)
       return (
         performance.now() >= this.#stopAt ||
-        !(isGathering || term.isBound || term.isNeededBy(engine.linked()))
+        !(isCollecting || session.isBound || session.isNeededBy(connected.linked()))
       );
-    if (term.barrier.statuses.size === term.consortium.manifest.size) await engine.stopForwarding();
-    this.#checkForwarded(term);
-    if (!this.#isLingering(term, engine) && !isGathering)
-      await this.#attempt('succession not taken', () => this.#switchConfiguration());
-    return this.#consortium !== term.consortium;
+    if (session.barrier.statuses.size === session.consortium.manifest.size) await connected.stopForwarding();
+    this.#checkForwarded(session);
+    if (!this.#isLingering(session, connected) && !isCollecting)
+      await this.#attempt('reconfiguration not applied', () => this.#switchConfiguration());
+    return this.#consortium !== session.consortium;
   }
 
   #publish(): Promise<boolean> {
@@ -214,100 +256,119 @@ export class NodeService {
     );
   }
 
-  /** Takes up the operator's consent to a successor from this epoch on, once sure that the node could run under it. */
-  async #advanceReconfiguration(term: Session, engine: ConnectedBank): Promise<void> {
-    const { epoch, consortium: era } = term;
+  /**
+   * Starts or advances a reconfiguration if the operator has placed a manifest for this epoch. First checks
+   * that the node could run under it.
+   */
+  async #advanceReconfiguration(session: Session, connected: ConnectedBank): Promise<void> {
+    const { epoch, consortium } = session;
     const file = join(this.#config.successors, `${epoch}.manifest.json`);
-    if (epoch === era.chain.epoch || !existsSync(file)) {
-      if (!term.reconfiguration?.consent.signature) term.reconfiguration = null;
-    } else if (term.isBound) this.log.alert('error', 'successor passed over', { epoch });
-    else if (!term.reconfiguration) {
+    if (epoch === consortium.chain.epoch || !existsSync(file)) {
+      if (!session.reconfiguration?.consent.signature) session.reconfiguration = null;
+    } else if (session.isBound) this.log.alert('error', 'successor passed over', { epoch });
+    else if (!session.reconfiguration) {
       for (const path of [this.#config.successors, file]) expectPermissions(path, 'trusted');
       const manifest = readManifestFile(file, this.setup.suite);
-      expectCompatibleSuccessor(era.manifest, manifest);
-      await this.#prepare({
+      expectCompatibleSuccessor(consortium.manifest, manifest);
+      await this.#prepare(proposedConfiguration(consortium, manifest, epoch));
+      if (epoch !== session.epoch) return;
+      session.reconfiguration = new ReconfigurationRound(
+        consortium.manifest,
         manifest,
-        chain: { ...era.chain, epoch },
-        earlierEpochs: [...era.earlierEpochs, era.chain.epoch],
-      });
-      if (epoch !== term.epoch) return;
-      term.reconfiguration = new ReconfigurationRound(era.manifest, manifest, epoch, this.setup.suite);
+        epoch,
+        this.setup.suite,
+      );
       this.monitor.notice('info', `Epoch ${epoch} waits for a quorum to consent to its manifest.`);
       this.log.write('info', 'successor consented to', { epoch, consortiumId: toHex(manifest.consortiumId) });
     }
-    await term.reconfiguration?.advance(term.barrier, engine, this.#config.successors);
+    await session.reconfiguration?.advance(session.barrier, connected, this.#config.successors);
   }
 
-  /** Keys and addresses for an era. Of the configuration, `peers` and `data` are read anew. */
-  async #prepare(era: ConsortiumConfiguration, onNoShare?: () => void): Promise<NodeConfig> {
+  /**
+   * Checks that the node has the keys and addresses for a configuration. Returns its settings, with `peers`
+   * and `data` reread from `node.json`.
+   */
+  async #prepare(consortium: ConsortiumConfiguration, onNoShare?: () => void): Promise<NodeConfig> {
     const { bank, keys } = this.#config;
-    if (era.manifest.indexOf(bank) < 0) return this.#config;
+    if (consortium.manifest.indexOf(bank) < 0) return this.#config;
     const { peers, data } = readConfig(this.setup.file).orThrow();
-    for (const { id } of era.manifest.banks)
+    for (const { id } of consortium.manifest.banks)
       if (id !== bank && !Object.hasOwn(peers, id))
         usageError(`${this.setup.file}: peers has no address of ${id}`);
-    await checkedScheme(era.manifest.banks);
+    await checkedScheme(consortium.manifest.banks);
     if (!keys.signer) {
-      expectProver({ ...this.setup.proving, manifest: era.manifest });
-      (await this.setup.keyring.shareOf(era, onNoShare))?.fill(0);
+      expectProver({ ...this.setup.proving, manifest: consortium.manifest });
+      (await this.setup.keyring.shareOf(consortium, onNoShare))?.fill(0);
     }
     return { ...this.#config, peers, data };
   }
 
-  /** The old links stay until all have the succession, and Δ for that word to arrive; or as long as after any seal. */
+  /**
+   * Returns whether the old links must stay open: until all banks have the reconfiguration plus Δ, but no
+   * longer than after any seal.
+   */
   #isLingering(
-    { reconfiguration: handover, barrier: roll, consortium: { manifest } }: Session,
-    engine: ConnectedBank,
+    { reconfiguration, barrier, consortium: { manifest } }: Session,
+    connected: ConnectedBank,
   ): boolean {
-    if (!handover?.consent.done) return false;
-    // Without a signer, who is away is sent the succession later.
-    const awaited = this.#config.keys.signer ? [...manifest.banks.keys()] : engine.linked();
+    if (!reconfiguration?.consent.done) return false;
+    // A node that holds its own keys forwards the reconfiguration to absent banks later, so it need not wait
+    // for them.
+    const awaited = this.#config.keys.signer ? [...manifest.banks.keys()] : connected.linked();
     const isKnown = awaited.every((bank) =>
-      handover.matchingConsents(roll).some(([each, { done }]) => each === bank && done),
+      reconfiguration.matchingConsents(barrier).some(([each, { done }]) => each === bank && done),
     );
     const at = performance.now() + (isKnown ? manifest.parameters.delta : lingerMs(manifest));
     this.#leaveAt = Math.min(this.#leaveAt ?? at, at);
     return performance.now() < this.#leaveAt;
   }
 
-  /** The peers in turn, in a tenth of the time at most: the sender chooses how many pairings the check takes. */
-  #checkForwarded({ forwarded, consortium: era }: Session): void {
+  /**
+   * Verifies one forwarded reconfiguration, taking the peers in turn. This is rate-limited, because the
+   * sender chooses how many pairings it costs.
+   */
+  #checkForwarded({ forwarded, consortium }: Session): void {
     const [first] = forwarded;
     const start = performance.now();
     if (!first || start < this.#forwardAt) return;
     const [from, bytes] = first;
     forwarded.delete(from);
     try {
-      storeForwarded(era, bytes, this.#config.successors, this.setup.suite);
+      storeForwarded(consortium, bytes, this.#config.successors, this.setup.suite);
       this.#leaveAt = 0;
     } catch (error) {
-      this.log.alert('warn', 'succession refused', {
-        peer: era.manifest.banks[from]!.id,
+      this.log.alert('warn', 'reconfiguration refused', {
+        peer: consortium.manifest.banks[from]!.id,
         code: errorFields(error).code,
       });
     }
-    this.#forwardAt = start + Math.max(1000, 10 * (performance.now() - start));
+    this.#forwardAt = nextAttemptAt(start);
   }
 
   async #switchConfiguration(): Promise<void> {
-    const era = latestConfiguration(this.#consortium, this.#config.successors, this.setup.suite);
-    if (era === this.#consortium) return;
-    // It is in force, whether this bank has a share or not.
-    this.#config = await this.#prepare(era, () => {});
-    this.#consortium = era;
+    const consortium = latestConfiguration(this.#consortium, this.#config.successors, this.setup.suite);
+    if (consortium === this.#consortium) return;
+    // The new manifest is in force even if this bank lacks its OPRF key share.
+    this.#config = await this.#prepare(consortium, () => {});
+    this.#consortium = consortium;
     this.#eraseShares();
     const from = this.#session!.epoch;
-    if (from < era.chain.epoch) this.log.alert('warn', 'epochs skipped', { from, next: era.chain.epoch });
-    const member = era.manifest.indexOf(this.#config.bank) >= 0;
-    this.monitor.notice('info', `Another manifest is in force from epoch ${era.chain.epoch}.`);
+    if (from < consortium.chain.epoch)
+      this.log.alert('warn', 'epochs skipped', { from, next: consortium.chain.epoch });
+    const member = consortium.manifest.indexOf(this.#config.bank) >= 0;
+    this.monitor.notice('info', `Another manifest is in force from epoch ${consortium.chain.epoch}.`);
     this.log.write('info', 'manifest changed', {
-      epoch: era.chain.epoch,
-      consortiumId: toHex(era.manifest.consortiumId),
+      epoch: consortium.chain.epoch,
+      consortiumId: toHex(consortium.manifest.consortiumId),
       member,
     });
   }
 
-  /** Work whose failure is told and tried again, in a tenth of the time at most, while the node goes on serving others. */
+  /**
+   * Runs work whose failure must not stop the node from serving others. A failure is logged as `event`, and
+   * retries are rate-limited.
+   * @returns whether the work ran and succeeded
+   */
   async #attempt(event: string, work: () => void | Promise<void>): Promise<boolean> {
     const start = performance.now();
     if (start < (this.#retryAt.get(event) ?? 0)) return false;
@@ -316,13 +377,16 @@ export class NodeService {
       this.#retryAt.delete(event);
       return true;
     } catch (error) {
-      this.#retryAt.set(event, start + Math.max(1000, 10 * (performance.now() - start)));
+      this.#retryAt.set(event, nextAttemptAt(start));
       this.log.alert('error', event, errorFields(error));
       return false;
     }
   }
 
-  /** Old shares are shares of the key too, or of one that messages were kept under. */
+  /**
+   * Erases old OPRF key shares. They are still shares of the current key, or of an earlier key under which
+   * messages may have been recorded.
+   */
   #eraseShares(): void {
     try {
       this.setup.keyring.eraseSharesBefore(this.#consortium);
@@ -355,14 +419,14 @@ export class NodeService {
   #status(): NodeStatus {
     const { manifest, chain } = this.#session?.consortium ?? this.#consortium;
     const { next } = this.#schedule;
-    const [trouble] = this.#retryAt.keys();
-    const hindrance = this.#isResumed ? (trouble ?? this.#session!.notReadyReason) : 'it is starting';
+    const [failedWork] = this.#retryAt.keys();
+    const notReadyReason = this.#isResumed ? (failedWork ?? this.#session!.notReadyReason) : 'it is starting';
     return {
       manifest,
       epoch: this.#session?.epoch ?? chain.epoch,
       linked: this.#bank?.linked().map((bank) => manifest.banks[bank]!.id) ?? [],
       failure: this.#failure,
-      notReadyReason: this.#stopAt === null ? hindrance : 'it is stopping',
+      notReadyReason: this.#stopAt === null ? notReadyReason : 'it is stopping',
       nextAt: Number.isFinite(next) ? new Date(next) : null,
       oprf: this.#session?.oprf ?? null,
       evidence: this.#session?.evidence ?? [],

@@ -18,6 +18,7 @@ import { readRecords } from './data-source.js';
 import { errorFields } from './logger.js';
 import type { ConsortiumConfiguration, ReconfigurationRound } from './reconfiguration.js';
 import { type EpochInfo, resultState } from './result-writer.js';
+import { nextAttemptAt } from './schedule.js';
 import {
   type BarrierStage,
   type BarrierStatus,
@@ -28,41 +29,49 @@ import {
 } from './start-barrier.js';
 import type { ConnectedBank, SessionDependencies } from './types.js';
 
-/** This bank's way to one epoch. Times are of the monotonic clock. */
+/** This bank's progress towards entering one epoch. */
 interface EpochEntry {
   stage: BarrierStage;
+  /** The scheduled time of the epoch in Unix milliseconds, or 0 for none. */
   due: number;
   dataset?: Dataset;
   isCurrent?: () => boolean;
   info?: EpochInfo;
-  /** From when a quorum is ready. */
+  /** The wait for the remaining banks, which starts when a quorum is ready. */
   timeout?: StragglerTimeout;
+  /** The time at which the bank began the epoch, on the monotonic clock. */
   beganAt?: number;
-  /** Whether others had sealed it by then. */
+  /** Whether other banks had already sealed the epoch when this one began it. */
   wasLate?: boolean;
   unreadable?: { readonly code: string; readonly retryAt: number };
 }
 
 const isoTimeOrNull = (due: number): string | null => (due > 0 ? new Date(due).toJSON() : null);
 
-/** How often a node repeats its call unprompted. Links tell when one may have been lost, so this is a last resort. */
+/**
+ * The interval at which an unchanged status is resent. The links report possible losses, so this is a last
+ * resort.
+ */
 const REPEAT_MS = 60_000;
-/** The first time after a link came up: a bank that forwards a succession answers calls, but not two in four seconds. */
+/**
+ * The first such interval after a link comes up. It exceeds the four seconds for which a bank that forwards a
+ * reconfiguration ignores a peer.
+ */
 const FIRST_REPEAT_MS = 5000;
 
-/** A node under one manifest, from the opening of its store and links to their closing: takes it from epoch to epoch. */
+/** Takes a node from epoch to epoch under one manifest, for as long as its store and links are open. */
 export class Session {
   readonly barrier: StartBarrier;
-  /** Under the private profile. */
+  /** The OPRF status under the private profile, else null. */
   readonly oprf: OprfStatusTracker | null;
   /** The first epoch not known to be sealed. */
   epoch: number;
-  /** While there is one for this epoch, the epoch is not begun. */
+  /** The reconfiguration that is pending for this epoch. The epoch does not begin while there is one. */
   reconfiguration: ReconfigurationRound | null = null;
-  /** The last succession that each peer sent, unchecked. */
+  /** The last reconfiguration that each peer forwarded, not yet verified. */
   readonly forwarded = new Map<number, Uint8Array>();
   evidence: readonly Evidence[] = [];
-  /** The last epoch that was begun and sealed in this term. */
+  /** The last epoch that was begun and sealed in this session. */
   last: { readonly wasLate: boolean; readonly isComplete: boolean; readonly at: number } | null = null;
   #entry: EpochEntry = { stage: 'idle', due: 0 };
   #abstains = false;
@@ -84,12 +93,12 @@ export class Session {
     );
   }
 
-  /** Whether others may count on this bank in the epoch. */
+  /** Whether this bank has announced `go`, so that others may rely on it for the epoch. */
   get isBound(): boolean {
     return this.#entry.stage === 'go';
   }
 
-  /** Why it would take no part in an epoch now. */
+  /** The reason why this bank could not take part in an epoch now, or null. */
   get notReadyReason(): string | null {
     if (this.#statusEpoch < 0) return 'it is starting';
     if (this.#abstains) return 'it has lost its log, and follows without signing';
@@ -98,22 +107,22 @@ export class Session {
     return this.barrier.epoch > this.epoch + 1 ? 'it is catching up' : null;
   }
 
-  /** Whether one of these banks may still need this one for the epoch that it has sealed. */
+  /** Returns whether one of these banks may still need this one to finish the last sealed epoch. */
   isNeededBy(banks: readonly number[]): boolean {
     if (!this.last || performance.now() > this.last.at + lingerMs(this.consortium.manifest)) return false;
     return banks.some((bank) => (this.barrier.statuses.get(bank)?.epoch ?? 0) < this.epoch);
   }
 
-  /** A link has come up, or has given messages up: whoever is behind it may know nothing. */
+  /** Resends the status at the next tick, because a link has come up or has dropped messages. */
   announceAgain(): void {
     this.#repeatAt = 0;
     this.dependencies.wake();
   }
 
   onBarrierStatus(from: number, bytes: Uint8Array): void {
-    const call = decodeBarrierStatus(bytes);
-    if (call) this.barrier.statuses.set(from, call);
-    else this.onOutput({ type: 'refused', from, code: 'CALL_MALFORMED' });
+    const status = decodeBarrierStatus(bytes);
+    if (status) this.barrier.statuses.set(from, status);
+    else this.onOutput({ type: 'refused', from, code: 'START_BARRIER_MALFORMED' });
     this.dependencies.wake();
   }
 
@@ -122,7 +131,8 @@ export class Session {
     monitor.output(event);
     if (event.type === 'sealed') this.#onSealed(event);
     else if (event.type === 'skipped') {
-      const [{ since }, next] = [event, event.chain.epoch];
+      const { since } = event;
+      const next = event.chain.epoch;
       log.write('warn', 'epochs skipped', { since, next });
       monitor.notice(
         'warn',
@@ -146,14 +156,17 @@ export class Session {
     }
   }
 
-  /** Finds where the bank stood: seals that got no folder, and the records of an epoch to which it was bound. */
-  async resume(engine: ConnectedBank): Promise<void> {
+  /**
+   * Recovers after a restart: queues the seals whose results were not written, and reloads the records of an
+   * epoch to which the bank was bound.
+   */
+  async resume(connected: ConnectedBank): Promise<void> {
     const { manifest, chain } = this.consortium;
     const { results, config } = this.dependencies;
-    const { next } = await engine.status();
+    const { next } = await connected.status();
     this.epoch = Math.max(this.epoch, next.epoch);
     for (let epoch = Math.max(chain.epoch, results.progress.published); epoch < next.epoch; ) {
-      const page = (await engine.history(epoch)) ?? [];
+      const page = (await connected.history(epoch)) ?? [];
       for (const bytes of page.slice(0, next.epoch - epoch)) {
         const sealed = missedEpochOutput(decode(sealedEpochCodec(manifest.size), bytes).seal) as SealedOutput;
         results.add({ manifest, bank: config.bank, sealed }, null);
@@ -162,7 +175,7 @@ export class Session {
     }
     if (!existsSync(this.#recordsFile)) return;
     const bytes = readFileSync(this.#recordsFile);
-    // Those of another manifest may be of another schema.
+    // Records stored under another manifest may have another schema.
     if (!equalBytes(bytes.subarray(0, 32), manifest.consortiumId)) return;
     const { epoch, due, dataset } = asInput(this.#recordsFile, () => decode(this.#recordsCodec, bytes));
     if (epoch === this.epoch)
@@ -175,86 +188,90 @@ export class Session {
   }
 
   /**
-   * Does what is due.
-   * @param mayEnter whether to go towards an epoch to which the bank is not bound yet
-   * @throws what store, signer and disk do
+   * Catches up if the bank is behind, advances the start barrier, and begins the epoch when the barrier
+   * opens.
+   * @param mayEnter whether the bank may move towards an epoch to which it is not yet bound
+   * @throws the errors of the store, the signer and the file system
    */
-  async tick(engine: ConnectedBank, mayEnter: boolean): Promise<void> {
-    const { epoch, barrier: roll } = this;
-    const approach = this.#entry;
+  async tick(connected: ConnectedBank, mayEnter: boolean): Promise<void> {
+    const { epoch, barrier } = this;
+    const entry = this.#entry;
     if (this.#statusEpoch < epoch) {
       this.#statusEpoch = epoch;
-      ({ abstains: this.#abstains, evidence: this.evidence } = await engine.status());
+      ({ abstains: this.#abstains, evidence: this.evidence } = await connected.status());
     }
-    if (engine.tags) await this.oprf!.poll(engine.tags);
-    const patience = 4 * this.consortium.manifest.parameters.delta;
-    if (roll.epoch <= epoch) this.#catchUpAt = performance.now() + patience / 4;
+    if (connected.tags) await this.oprf!.poll(connected.tags);
+    const { faults, parameters } = this.consortium.manifest;
+    if (barrier.epoch <= epoch) this.#catchUpAt = performance.now() + parameters.delta;
     else if (performance.now() >= this.#catchUpAt) {
-      // Time for f banks not to answer: asking anew begins with the first again.
-      this.#catchUpAt = performance.now() + patience * (this.consortium.manifest.faults + 1);
-      await engine.catchUp();
+      // Allows time for f banks not to answer, because a new attempt starts with the first bank again.
+      this.#catchUpAt = performance.now() + 4 * parameters.delta * (faults + 1);
+      await connected.catchUp();
     }
-    const isCurrent = (): boolean => epoch === this.epoch && roll.epoch <= epoch + 1;
-    if (approach.stage !== 'go') {
-      if (mayEnter && isCurrent() && !this.reconfiguration) await this.#advanceBarrier(engine, approach);
+    const isCurrent = (): boolean => epoch === this.epoch && barrier.epoch <= epoch + 1;
+    if (entry.stage !== 'go') {
+      if (mayEnter && isCurrent() && !this.reconfiguration) await this.#advanceBarrier(connected, entry);
       else if (epoch === this.epoch) this.#entry = { stage: 'idle', due: 0 };
     }
-    this.#announce(engine);
-    if (isCurrent() && approach.stage === 'go' && approach.beganAt === undefined && roll.mayBegin(epoch))
-      this.#begin(engine, approach);
+    this.#announce(connected);
+    if (isCurrent() && entry.stage === 'go' && entry.beganAt === undefined && barrier.mayBegin(epoch))
+      this.#begin(connected, entry);
   }
 
-  async #advanceBarrier(engine: ConnectedBank, approach: EpochEntry): Promise<void> {
-    const { epoch, barrier: roll } = this;
+  async #advanceBarrier(connected: ConnectedBank, entry: EpochEntry): Promise<void> {
+    const { epoch, barrier } = this;
     const { schedule, results, config, monitor, log } = this.dependencies;
     const { consortiumId, parameters, banks } = this.consortium.manifest;
-    schedule.due(Date.now(), roll.served);
+    schedule.due(Date.now(), barrier.served);
     const own = schedule.due(Date.now(), results.progress.served);
-    // A quorum may take days to come. Until then records are read anew for a later scheduled time, or when the export is out of date.
-    // A scheduled time does not break a tagging off, or one that takes longer than the schedule's period would never end.
-    const isLater = own > approach.due && !this.oprf?.isEvaluating;
-    const isStale = !approach.timeout && (isLater || !approach.isCurrent?.());
-    if (approach.stage === 'idle' || approach.stage === 'asks' || isStale) {
-      approach.stage =
-        own > 0 || this.dependencies.isRequested(epoch) || roll.isRequestedByFollowed(epoch)
-          ? 'asks'
+    // A quorum may take days to form. Until then the records are reread for a later scheduled time, or when
+    // the export is stale. A scheduled time does not interrupt OPRF evaluation, or an evaluation that
+    // outlasts the schedule's period would never finish.
+    const isLater = own > entry.due && !this.oprf?.isEvaluating;
+    const isStale = !entry.timeout && (isLater || !entry.isCurrent?.());
+    if (entry.stage === 'idle' || entry.stage === 'requested' || isStale) {
+      entry.stage =
+        own > 0 || this.dependencies.isRequested(epoch) || barrier.isRequestedByFollowed(epoch)
+          ? 'requested'
           : 'idle';
-      approach.due = own;
-      this.#announce(engine);
-      if (approach.stage === 'asks') monitor.phase(epoch, 'asked');
-      if (engine.tags && !roll.isWanted(epoch))
-        await this.oprf!.prefetch(engine.tags, epoch, () => this.#readRecords(epoch, own));
-      if (!roll.isWanted(epoch) || !(await this.#loadRecords(approach)) || epoch !== this.epoch) return;
+      entry.due = own;
+      this.#announce(connected);
+      if (entry.stage === 'requested') monitor.phase(epoch, 'asked');
+      if (connected.tags && !barrier.isWanted(epoch))
+        await this.oprf!.prefetch(connected.tags, epoch, () => this.#readRecords(epoch, own));
+      if (!barrier.isWanted(epoch) || !(await this.#loadRecords(entry)) || epoch !== this.epoch) return;
       monitor.phase(epoch, 'gathering');
     }
-    if (!engine.tags || this.oprf!.ensureOutputs(engine.tags, approach.dataset!)) approach.stage = 'ready';
-    else approach.stage = this.oprf!.isOutOfBudget ? 'short' : 'tagging';
-    if (approach.stage === 'ready') approach.due = Math.max(own, approach.due, roll.due(epoch));
-    this.#announce(engine);
-    if (approach.stage !== 'ready') return;
+    if (!connected.tags || this.oprf!.ensureOutputs(connected.tags, entry.dataset!)) entry.stage = 'ready';
+    else entry.stage = this.oprf!.isOutOfBudget ? 'out-of-budget' : 'evaluating';
+    if (entry.stage === 'ready') entry.due = Math.max(own, entry.due, barrier.due(epoch));
+    this.#announce(connected);
+    if (entry.stage !== 'ready') return;
     const { gatherMs = 2 * parameters.delta, oprfWaitMs } = config.epochs;
-    if (roll.hasQuorum(epoch))
-      approach.timeout ??= new StragglerTimeout(performance.now(), gatherMs, oprfWaitMs);
-    const earnedMs = this.oprf?.allowedWaitMs(roll.evaluating(epoch, engine.linked())) ?? 0;
-    if (!roll.isWaitOver(epoch) && !approach.timeout?.isOver(performance.now(), earnedMs)) {
-      const ready = roll.reached(epoch, 'ready');
-      const short = roll.outOfBudget(epoch).map((bank) => this.#name(bank));
+    if (barrier.hasQuorum(epoch))
+      entry.timeout ??= new StragglerTimeout(performance.now(), gatherMs, oprfWaitMs);
+    const allowedMs = this.oprf?.allowedWaitMs(barrier.evaluating(epoch, connected.linked())) ?? 0;
+    if (!barrier.isWaitOver(epoch) && !entry.timeout?.isOver(performance.now(), allowedMs)) {
+      const ready = barrier.reached(epoch, 'ready');
+      const short = barrier.outOfBudget(epoch).map((bank) => this.#name(bank));
       log.throttled('info', 'waiting', {
         epoch,
         for: banks.filter((_, bank) => !ready.includes(bank)).map(({ id }) => id),
-        ...(short.length > 0 && { shortOfTags: short }),
+        ...(short.length > 0 && { outOfOprfBudget: short }),
       });
       return;
     }
-    // A bank commits to its records once in an epoch: after a crash it needs these, whatever has become of the export.
+    // A bank commits to its records only once in an epoch, so after a crash it needs these very records, even
+    // if the export has changed.
     replaceFile(
       this.#recordsFile,
-      encode(this.#recordsCodec, { consortiumId, epoch, due: approach.due, dataset: approach.dataset! }),
+      encode(this.#recordsCodec, { consortiumId, epoch, due: entry.due, dataset: entry.dataset! }),
     );
-    approach.stage = 'go';
+    entry.stage = 'go';
   }
 
   #readRecords(epoch: number, due: number) {
+    // The name `books` is part of the on-disk format.
     const { config } = this.dependencies;
     return readRecords(
       { ...config, cacheFolder: join(config.directory, 'books'), due },
@@ -263,23 +280,23 @@ export class Session {
     );
   }
 
-  async #loadRecords(approach: EpochEntry): Promise<boolean> {
+  async #loadRecords(entry: EpochEntry): Promise<boolean> {
     const { epoch } = this;
     const start = performance.now();
-    if (start < (approach.unreadable?.retryAt ?? 0)) return false;
+    if (start < (entry.unreadable?.retryAt ?? 0)) return false;
     try {
-      const due = Math.max(approach.due, this.barrier.due(epoch));
-      const { dataset, isCurrent, ...how } = await this.#readRecords(epoch, due);
-      if (!this.#keepsOprfOutputs(approach.dataset, dataset)) approach.dataset = dataset;
-      approach.isCurrent = isCurrent;
-      approach.info = { scheduled: null, records: dataset.size, ...how };
-      delete approach.unreadable;
-      if (how.skipped > 0) this.dependencies.log.alert('warn', 'rows left out', { epoch, rows: how.skipped });
+      const due = Math.max(entry.due, this.barrier.due(epoch));
+      const { dataset, isCurrent, notices, skipped } = await this.#readRecords(epoch, due);
+      if (!this.#keepsOprfOutputs(entry.dataset, dataset)) entry.dataset = dataset;
+      entry.isCurrent = isCurrent;
+      entry.info = { scheduled: null, records: dataset.size, notices, skipped };
+      delete entry.unreadable;
+      if (skipped > 0) this.dependencies.log.alert('warn', 'rows left out', { epoch, rows: skipped });
       return true;
     } catch (error) {
       const { code } = errorFields(error);
-      approach.unreadable = { code, retryAt: start + Math.max(1000, 10 * (performance.now() - start)) };
-      // The reader's own words may quote a cell.
+      entry.unreadable = { code, retryAt: nextAttemptAt(start) };
+      // The reader's message is not logged, because it may quote a cell.
       this.dependencies.log.alert('error', 'records unreadable', {
         epoch,
         code,
@@ -289,31 +306,34 @@ export class Session {
     }
   }
 
-  /** Records that were read again, and are the same, keep their tagging, however far it has come. */
+  /**
+   * Returns whether a reread dataset equals the previous one, which is then kept together with its OPRF
+   * progress.
+   */
   #keepsOprfOutputs(before: Dataset | undefined, now: Dataset): boolean {
     if (!this.oprf || before?.size !== now.size) return false;
     return now.rows.every((row, i) => equalBytes(now.store.bytes(row), before.store.bytes(before.rows[i]!)));
   }
 
-  #begin(engine: ConnectedBank, approach: EpochEntry): void {
-    const { epoch, barrier: roll } = this;
+  #begin(connected: ConnectedBank, entry: EpochEntry): void {
+    const { epoch, barrier } = this;
     const { results, schedule, log } = this.dependencies;
-    const due = roll.due(epoch);
-    approach.beganAt = performance.now();
-    approach.wasLate = roll.epoch > epoch;
-    approach.info = { ...approach.info!, scheduled: isoTimeOrNull(due) ?? approach.info!.scheduled };
-    if (!approach.wasLate) {
+    const due = barrier.due(epoch);
+    entry.beganAt = performance.now();
+    entry.wasLate = barrier.epoch > epoch;
+    entry.info = { ...entry.info!, scheduled: isoTimeOrNull(due) ?? entry.info!.scheduled };
+    if (!entry.wasLate) {
       schedule.clearDue();
       results.progress.since = Date.now();
       if (due > 0) results.progress.served = due;
     }
     log.write('info', 'epoch begun', {
       epoch,
-      records: approach.info.records,
-      scheduled: approach.info.scheduled,
+      records: entry.info.records,
+      scheduled: entry.info.scheduled,
     });
-    // The seal comes as an output; also that of an epoch which a signer began for an earlier host.
-    engine.reconcile(approach.dataset!, { epoch }).catch((error) => {
+    // The seal arrives as an output, even if a remote signer began the epoch for an earlier process.
+    connected.reconcile(entry.dataset!, { epoch }).catch((error) => {
       if (isConcordatError(error, 'WAL_CONFLICT'))
         log.alert('error', 'epoch left to the others', { epoch, ...errorFields(error) });
       else if (!['NODE_BUSY', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'].includes(errorFields(error).code))
@@ -324,29 +344,24 @@ export class Session {
   #onSealed(sealed: SealedOutput): void {
     const { epoch, seal } = sealed;
     const { results, config, log } = this.dependencies;
-    const {
-      beganAt,
-      info: taking,
-      wasLate = false,
-    }: Partial<EpochEntry> = epoch === this.epoch ? this.#entry : {};
+    const { beganAt, info, wasLate = false }: Partial<EpochEntry> = epoch === this.epoch ? this.#entry : {};
     const at = performance.now();
-    const taken = beganAt === undefined ? null : { ...taking!, durationMs: Math.round(at - beganAt) };
+    const ownInfo =
+      beganAt === undefined
+        ? null
+        : { ...info!, durationMs: Math.round(at - beganAt), ...this.oprf?.takeEpochInfo() };
     const state = resultState(sealed);
-    const tags = taken && this.oprf?.takeEpochInfo();
-    results.add(
-      { manifest: this.consortium.manifest, bank: config.bank, sealed },
-      taken && { ...taken, ...tags },
-    );
+    results.add({ manifest: this.consortium.manifest, bank: config.bank, sealed }, ownInfo);
     const inputs = sealed.inputs.map((bank) => this.#name(bank));
     log.write('info', 'epoch sealed', {
       epoch,
       state,
       root: toHex(seal.root),
       inputs,
-      durationMs: taken?.durationMs,
+      durationMs: ownInfo?.durationMs,
     });
     if (state === 'differs') log.alert('error', 'result differs from the seal', { epoch });
-    if (taken) this.last = { wasLate, isComplete: state === 'complete', at };
+    if (ownInfo) this.last = { wasLate, isComplete: state === 'complete', at };
     this.#advanceTo(epoch + 1);
   }
 
@@ -362,28 +377,29 @@ export class Session {
     this.dependencies.wake();
   }
 
-  #announce(engine: ConnectedBank): void {
+  #announce(connected: ConnectedBank): void {
     const { stage, due } = this.#entry;
     const { results, config } = this.dependencies;
-    const call: BarrierStatus = {
+    const status: BarrierStatus = {
       epoch: this.epoch,
       stage,
       due,
       served: results.progress.served,
       consent: this.reconfiguration?.consent ?? null,
     };
-    const bytes = encodeBarrierStatus(call);
+    const bytes = encodeBarrierStatus(status);
     if (equalBytes(bytes, this.#announced) && performance.now() < this.#repeatAt) return;
-    this.barrier.statuses.set(this.consortium.manifest.indexOf(config.bank), call);
+    this.barrier.statuses.set(this.consortium.manifest.indexOf(config.bank), status);
     this.#announced = bytes;
     this.#repeatAt = performance.now() + (this.#repeatAt === 0 ? FIRST_REPEAT_MS : REPEAT_MS);
-    engine.announce(bytes);
+    connected.announce(bytes);
   }
 
   #name(bank: number): string {
     return this.consortium.manifest.banks[bank]?.id ?? 'unknown';
   }
 
+  /** The file that holds the records of the epoch to which the bank is bound. */
   get #recordsFile(): string {
     return join(this.dependencies.config.directory, 'records');
   }

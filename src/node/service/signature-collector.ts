@@ -4,26 +4,28 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { executorsOf, type Seal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { type Channel, encodeFrame } from '../host/channels.js';
+import { nextAttemptAt } from './schedule.js';
 
 /** The signatures of one kind on one seal. */
 export interface SignatureSet {
-  /** By bank, each verified; at first those that were kept before. */
+  /** The verified signatures by bank index. Initially those that were saved earlier. */
   readonly signatures: Map<number, Uint8Array>;
   verify(bank: number, signature: Uint8Array): boolean;
-  /** This bank's. It may take long, but not this thread. */
+  /** Creates this bank's signature. It may be slow, but does not block this thread. */
   sign(): Promise<Uint8Array>;
-  /** Makes `held` durable. */
+  /** Writes `signatures` durably. */
   save(): void;
 }
 
-/** A kind of signature that executors give after the seal. */
+/** A kind of signature that executors add after the seal. */
 export interface SignatureTopic {
   /** The channel that carries its messages. */
   readonly channel: Channel;
+  /** Loads the signatures for a seal. */
   open(seal: Seal): SignatureSet;
 }
 
-/** What a gathering needs of its node. */
+/** The services that a collector needs from its node. */
 export interface CollectorHost {
   readonly manifest: Manifest;
   readonly index: number;
@@ -37,9 +39,10 @@ export interface CollectorHost {
   onFailure(error: unknown): void;
 }
 
+/** The state of collection for one epoch. */
 interface Round {
   readonly set: SignatureSet;
-  /** Executors from which nothing has come: each has one try. */
+  /** The executors whose signature is outstanding. Each gets one attempt. */
   readonly awaited: Set<number>;
   readonly requesters: Set<number>;
   saved: number;
@@ -47,20 +50,21 @@ interface Round {
   leaveAt: number;
 }
 
-/** The latest epochs, for which signatures are made, asked for and given. */
+/** The number of recent epochs for which signatures are made, requested and sent. */
 const WINDOW = 8;
 const REPEAT_MS = 1000;
-/** Longest that a node stays for f + 1 signatures. */
+/** The longest time that a node stays up to collect f + 1 signatures. */
 const MAX_WAIT_MS = 120_000;
-/** The sender's own signature; without one, a request for the receiver's. */
+/** A message carries the sender's own signature, or null to request the receiver's. */
 const codec = struct({ epoch: u53, signature: nullable(bytes(1 << 13, 'signature')) });
 
 /**
- * Each executor sends its signature to all, and again to who asks. No epoch waits for it. For each epoch of the window a peer can make
- * this node keep and verify one signature, and send one a second.
+ * Collects one kind of signature on recent seals. Each executor sends its signature to all banks, and again
+ * on request. No epoch waits for this. For each epoch in the window, a peer can make this node buffer and
+ * verify one signature, and send one a second.
  */
 export class SealSignatureCollector {
-  /** Null for an epoch that the store has no more. */
+  /** The rounds by epoch. Null marks an epoch that the store has pruned. */
   readonly #rounds = new Map<number, Round | null>();
   readonly #arrived = new Map<number, Map<number, Uint8Array>>();
   #next: number;
@@ -74,24 +78,27 @@ export class SealSignatureCollector {
     this.#next = host.firstEpoch;
   }
 
-  /** Takes a message of the topic's channel. */
+  /** Handles a message on the topic's channel. */
   receive(from: number, bytes: Uint8Array): void {
-    const note = unlessRefused(() => decode(codec, bytes));
-    if (!note) this.host.onRefused(from, 'COSIGNATURE_MALFORMED');
-    else if (!note.signature) this.#rounds.get(note.epoch)?.requesters.add(from);
-    // One that is further ahead is asked for when its time has come.
-    else if (Math.abs(note.epoch - this.#next) <= WINDOW) {
-      this.#arrived.set(note.epoch, (this.#arrived.get(note.epoch) ?? new Map()).set(from, note.signature));
+    const message = unlessRefused(() => decode(codec, bytes));
+    if (!message) this.host.onRefused(from, 'COSIGNATURE_MALFORMED');
+    else if (!message.signature) this.#rounds.get(message.epoch)?.requesters.add(from);
+    // A signature that is further ahead is dropped, and requested later.
+    else if (Math.abs(message.epoch - this.#next) <= WINDOW) {
+      this.#arrived.set(
+        message.epoch,
+        (this.#arrived.get(message.epoch) ?? new Map()).set(from, message.signature),
+      );
       this.host.wake();
     }
   }
 
-  /** Whether links should stay for the seal before epoch `next`. */
+  /** Returns whether the links should stay open for the signatures of the epoch before `next`. */
   isPending(next: number): boolean {
     return next !== this.#next || performance.now() < (this.#rounds.get(next - 1)?.leaveAt ?? 0);
   }
 
-  /** Does what is due for the epochs before `next`, the latest first. What fails is told, and tried again. */
+  /** Advances the rounds of the epochs before `next`, latest first. Failures are reported and retried. */
   async tick(next: number): Promise<void> {
     if (next === this.#next && performance.now() < this.#retryAt) return;
     this.#next = next;
@@ -115,62 +122,63 @@ export class SealSignatureCollector {
     if (!page) this.#rounds.set(epoch, null);
     if (!page?.[0]) return;
     const { seal } = decode(sealedEpochCodec(manifest.size), page[0]);
-    const sheet = this.topic.open(seal);
+    const set = this.topic.open(seal);
     const awaited = new Set(
-      executorsOf(seal.header, manifest.executors).filter((bank) => !sheet.signatures.has(bank)),
+      executorsOf(seal.header, manifest.executors).filter((bank) => !set.signatures.has(bank)),
     );
     const leaveAt = awaited.size > 0 ? performance.now() + MAX_WAIT_MS : 0;
     this.#rounds.set(epoch, {
-      set: sheet,
+      set,
       awaited,
       requesters: new Set(),
-      saved: sheet.signatures.size,
+      saved: set.signatures.size,
       sendAt: 0,
       leaveAt,
     });
   }
 
   #advance(epoch: number, round: Round): void {
-    const { set: sheet, awaited, requesters: askers } = round;
+    const { set, awaited, requesters } = round;
     const { index, manifest } = this.host;
-    const [now, linked] = [performance.now(), this.host.linked()];
+    const now = performance.now();
+    const linked = this.host.linked();
     if (awaited.has(index) && now >= this.#signAt) void this.#sign(epoch, round);
-    // One a turn, so that messages of the next epoch come in between.
+    // Verifies one signature in each tick, so that messages of the next epoch are not held up.
     const [from, signature] = [...(this.#arrived.get(epoch) ?? [])].find(([bank]) => awaited.has(bank)) ?? [
       -1,
     ];
     if (signature) {
       awaited.delete(from);
-      if (sheet.verify(from, signature)) sheet.signatures.set(from, signature);
+      if (set.verify(from, signature)) set.signatures.set(from, signature);
       else this.host.onRefused(from, 'COSIGNATURE_INVALID');
       this.host.wake();
     }
     if (now >= round.sendAt) {
       round.sendAt = now + REPEAT_MS;
-      const own = sheet.signatures.get(index);
+      const own = set.signatures.get(index);
       for (const bank of linked) {
-        if (own && askers.delete(bank)) this.#send(bank, epoch, own);
+        if (own && requesters.delete(bank)) this.#send(bank, epoch, own);
         if (awaited.has(bank)) this.#send(bank, epoch, null);
       }
     }
-    if (sheet.signatures.size > round.saved) sheet.save();
-    round.saved = sheet.signatures.size;
+    if (set.signatures.size > round.saved) set.save();
+    round.saved = set.signatures.size;
     if (!awaited.has(index) && (round.saved > manifest.faults || !linked.some((bank) => awaited.has(bank))))
       round.leaveAt = Math.min(round.leaveAt, now + manifest.parameters.delta);
   }
 
-  async #sign(epoch: number, { set: sheet, awaited, requesters: askers }: Round): Promise<void> {
+  async #sign(epoch: number, { set, awaited, requesters }: Round): Promise<void> {
     const start = performance.now();
     this.#signAt = Number.POSITIVE_INFINITY;
     try {
-      const signature = await sheet.sign();
-      sheet.signatures.set(this.host.index, signature);
+      const signature = await set.sign();
+      set.signatures.set(this.host.index, signature);
       awaited.delete(this.host.index);
-      askers.clear();
+      requesters.clear();
       for (const bank of this.host.linked()) this.#send(bank, epoch, signature);
       this.#signAt = 0;
     } catch (error) {
-      this.#signAt = start + Math.max(REPEAT_MS, 10 * (performance.now() - start));
+      this.#signAt = nextAttemptAt(start, REPEAT_MS);
       this.host.onFailure(error);
     }
     this.host.wake();

@@ -15,67 +15,67 @@ import { asInput, inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectDirectory, replaceFile } from '../../system/output.js';
 import { readSignatures, signaturesJson, signersBeside } from './result-files.js';
+import { epochFolder } from './result-writer.js';
 import type { SignatureTopic } from './signature-collector.js';
 
-/** The signatures that receipts need, as a node gathers them. */
+/** Returns the topic for signatures on the result root, which receipts need. */
 export const rootTopic = (
   manifest: Manifest,
   suite: Suite,
-  folderOf: (epoch: number) => string,
+  results: string,
   sign: (epoch: number) => Promise<Uint8Array>,
 ): SignatureTopic => ({
   channel: 'receipts',
   open({ header: { epoch }, root }) {
-    const file = signersBeside(folderOf(epoch));
-    const holds = (bank: number, signature: Uint8Array): boolean =>
+    const file = signersBeside(epochFolder(results, epoch));
+    const verify = (bank: number, signature: Uint8Array): boolean =>
       isRootSigned({ manifest, epoch, root }, { bank, signature }, suite);
-    const held = new Map<number, Uint8Array>();
+    const signatures = new Map<number, Uint8Array>();
     for (const { bank, signature } of existsSync(file) ? readSignatures(manifest, file) : []) {
-      if (!holds(bank, signature)) inputError(file, 'it has signatures of another result; move it away');
-      held.set(bank, signature);
+      if (!verify(bank, signature)) inputError(file, 'it has signatures of another result; move it away');
+      signatures.set(bank, signature);
     }
     return {
-      signatures: held,
-      verify: holds,
+      signatures,
+      verify,
       sign: () => sign(epoch),
       save() {
         expectDirectory(dirname(file));
         mkdirSync(dirname(file), { recursive: true });
-        replaceFile(
-          file,
-          signaturesJson(
-            manifest.banks,
-            [...held].map(([bank, signature]) => ({ bank, signature })),
-          ),
-        );
+        const list = [...signatures].map(([bank, signature]) => ({ bank, signature }));
+        replaceFile(file, signaturesJson(manifest.banks, list));
       },
     };
   },
 });
 
-/** Beside the folder of an epoch, which never changes, while these grow. */
+/**
+ * Returns the path of an epoch's co-signatures. They lie next to its folder, which never changes, because
+ * more can arrive later.
+ */
 export const cosignaturesBeside = (folder: string): string => `${resolve(folder)}.cosignatures.json`;
 
-/** Post-quantum co-signatures, as a node gathers them. */
+/** Returns the topic for post-quantum co-signatures. */
 export const postQuantumTopic = (
   { manifest, genesisId }: Omit<CosignedSeal, 'seal'>,
   scheme: PostQuantumScheme,
-  folderOf: (epoch: number) => string,
+  results: string,
   sign: (epoch: number) => Promise<Uint8Array>,
 ): SignatureTopic => ({
   channel: 'cosignatures',
   open(seal) {
-    const what = { manifest, seal, genesisId };
-    const [digest, file] = [cosignedDigest(what), cosignaturesBeside(folderOf(seal.header.epoch))];
-    const kept = existsSync(file) ? readJson(file) : cosignaturesDocument(what, new Map());
-    const held = asInput(file, () => readCosignatures(manifest, seal, kept, scheme)).signatures;
+    const subject = { manifest, seal, genesisId };
+    const digest = cosignedDigest(subject);
+    const file = cosignaturesBeside(epochFolder(results, seal.header.epoch));
+    const stored = existsSync(file) ? readJson(file) : cosignaturesDocument(subject, new Map());
+    const signatures = asInput(file, () => readCosignatures(manifest, seal, stored, scheme)).signatures;
     return {
-      signatures: held,
+      signatures,
       verify: (bank, signature) => scheme.verify(manifest.banks[bank]!.postQuantum!.key, digest, signature),
       sign: () => sign(seal.header.epoch),
       save() {
         mkdirSync(dirname(file), { recursive: true });
-        replaceFile(file, jsonText(cosignaturesDocument(what, held)));
+        replaceFile(file, jsonText(cosignaturesDocument(subject, signatures)));
       },
     };
   },

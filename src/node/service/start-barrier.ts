@@ -1,3 +1,10 @@
+/**
+ * The start barrier, by which banks agree when to begin an epoch. It is our own construction, with the f + 1
+ * and 2f + 1 thresholds of Bracha's reliable broadcast ("Asynchronous Byzantine Agreement Protocols", 1987).
+ * Unlike there, no value is delivered, and each bank repeats its whole status instead of sending each message
+ * once.
+ */
+
 import {
   bool,
   decode,
@@ -10,38 +17,51 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 
-const STAGES = ['idle', 'asks', 'short', 'tagging', 'ready', 'go'] as const;
+const STAGES = ['idle', 'requested', 'out-of-budget', 'evaluating', 'ready', 'go'] as const;
 
 /**
+ * A bank's progress towards an epoch, in ascending order:
+ * - `idle`: it has not requested the epoch.
+ * - `requested`: it wants the epoch.
+ * - `out-of-budget`: it lacks OPRF outputs and waits for its budget to be renewed, so nobody waits for it.
+ * - `evaluating`: it is requesting the OPRF outputs of its records.
+ * - `ready`: its records are ready.
+ * - `go`: it no longer waits for other banks.
+ */
  * How far a bank is towards an epoch: it wants one; it is short of tags and waits for its budget, so nobody waits for it; it buys
  * tags for its records; it has them ready; it waits for nobody any more.
  */
 export type BarrierStage = (typeof STAGES)[number];
 
-/** That a bank's operator wants another manifest from the epoch of the call on. */
+/** An operator's consent to a successor manifest, from the epoch of the enclosing status on. */
 export interface ReconfigurationConsent {
+  /** The consortium id of the successor manifest. */
   readonly successor: Uint8Array;
-  /** Under the succession, once a quorum consents. */
+  /** The bank's signature on the reconfiguration, once a quorum consents. */
   readonly signature: Uint8Array | null;
-  /** Whether it has the signatures of a quorum. */
+  /** Whether the bank has the signatures of a quorum. */
   readonly done: boolean;
 }
 
-/** Where a node stands. It is said whole, at every change and again from time to time, so one that is lost does no harm. */
+/**
+ * A bank's status at the barrier. It is sent in full on every change and periodically, so a lost message does
+ * no harm.
+ */
 export interface BarrierStatus {
-  /** The first epoch that it does not know to be sealed. */
+  /** The first epoch that the bank does not know to be sealed. */
   readonly epoch: number;
   readonly stage: BarrierStage;
-  /** The scheduled time that this epoch is for, in milliseconds since 1970; 0 for none. */
+  /** The scheduled time of this epoch in Unix milliseconds, or 0 for none. */
   readonly due: number;
-  /** The scheduled time that the last scheduled epoch was for. */
+  /** The scheduled time of the last scheduled epoch. */
   readonly served: number;
   readonly consent: ReconfigurationConsent | null;
 }
 
 const codec = struct<BarrierStatus>({
   epoch: varint,
-  stage: oneOf(['idle', 'asks', 'ready', 'go', 'tagging', 'short']),
+  // This order is part of the wire format.
+  stage: oneOf(['idle', 'requested', 'ready', 'go', 'evaluating', 'out-of-budget']),
   due: varint,
   served: varint,
   consent: nullable(
@@ -53,71 +73,71 @@ const codec = struct<BarrierStatus>({
   ),
 });
 
-/** A call as a message of the channel `start-barrier`. */
-export const encodeBarrierStatus = (call: BarrierStatus): Uint8Array => encode(codec, call);
-/** Null for what is malformed. */
+/** Encodes a status as a message for the channel `start-barrier`. */
+export const encodeBarrierStatus = (status: BarrierStatus): Uint8Array => encode(codec, status);
+/** Decodes a status. Returns null if it is malformed. */
 export const decodeBarrierStatus = (bytes: Uint8Array): BarrierStatus | null =>
   unlessRefused(() => decode(codec, bytes));
 
 /**
- * Finds the moment at which all begin an epoch, with the thresholds of Bracha's broadcast (1987) and no clock: f banks can neither
- * bring one about nor hold it up, and honest banks that are ready begin within two delays of each other. Calls are not signed, and
- * nothing that is sealed rests on them. Keeps one call of each bank, its own among them.
+ * Holds the latest status of each bank, including this one, and decides without a clock when an epoch begins.
+ * f banks can neither start an epoch nor hold it up, and ready honest banks begin within two message delays
+ * of each other. Statuses are not signed, and nothing that is sealed depends on them.
  */
 export class StartBarrier {
   readonly statuses = new Map<number, BarrierStatus>();
 
-  /** @param follow banks whose asking is this bank's too */
+  /** @param follow the banks whose requests this bank adopts as its own */
   constructor(
     private readonly thresholds: { readonly size: number; readonly faults: number; readonly quorum: number },
     private readonly follow: readonly number[] = [],
   ) {}
 
-  /** The epoch that an honest bank has reached at least. */
+  /** The highest epoch that at least one honest bank has reached. */
   get epoch(): number {
-    return this.#honestLowerBound((call) => call.epoch);
+    return this.#honestLowerBound((status) => status.epoch);
   }
 
-  /** The scheduled time that an honest bank takes to be served, at least. */
+  /** The latest scheduled time that at least one honest bank regards as served. */
   get served(): number {
-    return this.#honestLowerBound((call) => call.served);
+    return this.#honestLowerBound((status) => status.served);
   }
 
-  /** The scheduled time that an epoch is for: no later than an honest bank says. */
+  /** Returns the scheduled time of an epoch. It is no later than the time that some honest bank names. */
   due(epoch: number): number {
-    return this.#honestLowerBound((call) => (call.epoch === epoch ? call.due : 0));
+    return this.#honestLowerBound((status) => (status.epoch === epoch ? status.due : 0));
   }
 
-  /** Whether a bank that this one follows asks for the epoch. */
+  /** Returns whether a bank that this one follows requests the epoch. */
   isRequestedByFollowed(epoch: number): boolean {
-    return this.reached(epoch, 'asks').some((bank) => this.follow.includes(bank));
+    return this.reached(epoch, 'requested').some((bank) => this.follow.includes(bank));
   }
 
-  /** Whether an honest bank wants the epoch: it is time to read the records. */
+  /** Returns whether at least one honest bank requests the epoch, so that the records should be read. */
   isWanted(epoch: number): boolean {
-    return this.reached(epoch, 'asks').length > this.thresholds.faults;
+    return this.reached(epoch, 'requested').length > this.thresholds.faults;
   }
 
-  /** Whether enough are ready to do without the rest. */
+  /** Returns whether a quorum of banks is ready. */
   hasQuorum(epoch: number): boolean {
     return this.reached(epoch, 'ready').length >= this.thresholds.quorum;
   }
 
-  /** Those of these banks that say that they buy tags for the epoch. */
+  /** Returns those of `banks` that claim to be requesting OPRF evaluations for the epoch. */
   evaluating(epoch: number, banks: readonly number[]): number[] {
     return banks.filter(
-      (bank) => this.statuses.get(bank)?.epoch === epoch && this.statuses.get(bank)!.stage === 'tagging',
+      (bank) => this.statuses.get(bank)?.epoch === epoch && this.statuses.get(bank)!.stage === 'evaluating',
     );
   }
 
-  /** The banks that say that they wait for their budget before they can join the epoch. */
+  /** Returns the banks that claim to wait for their OPRF budget before they can join the epoch. */
   outOfBudget(epoch: number): number[] {
-    return [...this.statuses].flatMap(([bank, call]) =>
-      call.epoch === epoch && call.stage === 'short' ? [bank] : [],
+    return [...this.statuses].flatMap(([bank, status]) =>
+      status.epoch === epoch && status.stage === 'out-of-budget' ? [bank] : [],
     );
   }
 
-  /** Whether nobody is left to wait for, or an honest bank has waited long enough. */
+  /** Returns whether all banks are ready, or at least one honest bank has stopped waiting. */
   isWaitOver(epoch: number): boolean {
     return (
       this.reached(epoch, 'ready').length === this.thresholds.size ||
@@ -125,28 +145,37 @@ export class StartBarrier {
     );
   }
 
-  /** Whether f + 1 honest banks say go, so that all will. */
+  /**
+   * Returns whether f + 1 honest banks have announced `go`, so that all will, or an honest bank is past the
+   * epoch.
+   */
   mayBegin(epoch: number): boolean {
     return this.reached(epoch, 'go').length > 2 * this.thresholds.faults || this.epoch > epoch;
   }
 
-  /** The banks that are at this stage of the epoch, or beyond. */
+  /** Returns the banks that are at or beyond this stage of the epoch. */
   reached(epoch: number, stage: BarrierStage): number[] {
-    const reached = (call: BarrierStatus): boolean =>
-      call.epoch === epoch ? STAGES.indexOf(call.stage) >= STAGES.indexOf(stage) : call.epoch > epoch;
-    return [...this.statuses].flatMap(([bank, call]) => (reached(call) ? [bank] : []));
+    const reached = (status: BarrierStatus): boolean =>
+      status.epoch === epoch ? STAGES.indexOf(status.stage) >= STAGES.indexOf(stage) : status.epoch > epoch;
+    return [...this.statuses].flatMap(([bank, status]) => (reached(status) ? [bank] : []));
   }
 
-  #honestLowerBound(of: (call: BarrierStatus) => number): number {
+  /**
+   * Returns the (f + 1)-th highest value among the statuses. At least one honest bank has a value that high.
+   */
+  #honestLowerBound(of: (status: BarrierStatus) => number): number {
     return [...this.statuses.values()].map(of).sort((a, b) => b - a)[this.thresholds.faults] ?? 0;
   }
 }
 
-/** How long a quorum waits for the rest: `gatherMs`, counted anew while one of them has tags to buy, but for `oprfWaitMs` at most. */
+/**
+ * Times a ready quorum's wait for the remaining banks. The wait is `gatherMs`. It restarts while one of them
+ * requests OPRF evaluations, for at most `oprfWaitMs` in all.
+ */
 export class StragglerTimeout {
   #from: number;
 
-  /** @param since when the quorum was there, by a monotonic clock */
+  /** @param since the time at which the quorum formed, on the monotonic clock */
   constructor(
     private readonly since: number,
     private readonly gatherMs: number,
@@ -155,9 +184,9 @@ export class StragglerTimeout {
     this.#from = since;
   }
 
-  /** @param earnedMs how long the tagging that is under way may take; 0 for none */
-  isOver(now: number, earnedMs: number): boolean {
-    const limit = this.since + Math.min(earnedMs, this.oprfWaitMs);
+  /** @param allowedMs the time that the running OPRF evaluations may take, or 0 if there are none */
+  isOver(now: number, allowedMs: number): boolean {
+    const limit = this.since + Math.min(allowedMs, this.oprfWaitMs);
     this.#from = Math.max(this.#from, Math.min(now, limit));
     return now >= limit && now - this.#from >= this.gatherMs;
   }

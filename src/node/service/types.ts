@@ -2,7 +2,7 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import type { KeylessNode } from '../host/keyless-node.js';
 import type { NodeOptions } from '../host/node-options.js';
 import type { Monitor } from '../operator/monitor.js';
-import type { NodeConfig } from './config-schema.js';
+import type { NodeConfig } from './config.js';
 import type { Keyring } from './keyring.js';
 import type { NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
@@ -10,8 +10,9 @@ import type { ResultWriter } from './result-writer.js';
 import type { Schedule } from './schedule.js';
 import type { SealSignatureCollector } from './signature-collector.js';
 
-/** All that a node starts with. */
+/** The validated inputs with which a node starts. */
 export interface NodeSetup {
+  /** The path of `node.json`. */
   readonly file: string;
   readonly config: NodeConfig;
   readonly consortium: ConsortiumConfiguration;
@@ -20,30 +21,32 @@ export interface NodeSetup {
   readonly proving: Pick<NodeOptions, 'prover'>;
 }
 
-/** A bank and its links, wherever its keys are. */
+/** A running bank with its links, whether it holds its keys or uses a remote signer. */
 export interface ConnectedBank
   extends Pick<KeylessNode, 'status' | 'reconcile' | 'succeed' | 'catchUp' | 'history' | 'tags' | 'close'> {
-  /** One for each kind of signature that executors give after a seal. */
+  /** One collector for each kind of signature that executors add after a seal. */
   readonly collectors: readonly SealSignatureCollector[];
-  /** Ends the links under the manifest before. */
+  /** Closes the links under the previous manifest. */
   stopForwarding(): Promise<void>;
-  /** Banks to which a link is up. */
+  /** Returns the indices of the banks whose link is up. */
   linked(): number[];
-  /** Sends to those alone: a call that waited in a queue would be stale. */
+  /**
+   * Sends a start barrier status to the linked banks only, because a queued status would be stale on arrival.
+   */
   announce(bytes: Uint8Array): void;
 }
 
-/** What outlives a term. */
+/** The parts of the service that a session uses. They outlive the session. */
 export interface SessionDependencies {
   readonly config: NodeConfig;
   readonly log: NodeLog;
   readonly monitor: Monitor;
   readonly results: ResultWriter;
   readonly schedule: Schedule;
-  /** Whether the operator asks for this epoch. */
+  /** Returns whether the operator has requested this epoch. */
   isRequested(epoch: number): boolean;
-  /** Has the next turn come at once. */
+  /** Triggers the next tick without waiting for its interval. */
   wake(): void;
-  /** Ends the term. */
+  /** Ends the session with an error. */
   fail(failure: unknown): void;
 }

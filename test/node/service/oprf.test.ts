@@ -91,7 +91,7 @@ describe('nodes under the private profile', () => {
     const rolls = vi.spyOn(StartBarrier.prototype, 'isWanted').mock.contexts as StartBarrier[];
     const waits = vi.spyOn(StragglerTimeout.prototype, 'isOver').mock;
     const known = until(
-      () => new Set(rolls.filter((roll) => roll.reached(0, 'tagging').length === 4)).size === 4,
+      () => new Set(rolls.filter((roll) => roll.reached(0, 'evaluating').length === 4)).size === 4,
     );
     const decided = until(() => new Set(waits.contexts).size >= 3).then(() =>
       waits.results.some(({ value }) => value),
@@ -327,7 +327,7 @@ describe('the way to an epoch under tags', () => {
     const engine = { tags: { buy, standing }, status: async () => ({}), linked: () => [1, 2, 3], call() {} };
     const stageAt = async (now: number) => {
       at.now = now;
-      for (const [i, stage] of (['ready', 'ready', 'tagging'] as const).entries())
+      for (const [i, stage] of (['ready', 'ready', 'evaluating'] as const).entries())
         term.barrier.statuses.set(i + 1, { epoch: term.epoch, stage, due: 0, served: 0, consent: null });
       for (let turn = 0; turn < 2; turn++) await term.tick(engine as unknown as ConnectedBank, true);
       return term.barrier.statuses.get(0)!.stage;
@@ -373,9 +373,9 @@ describe('the way to an epoch under tags', () => {
     change('x');
     await later();
     change('y');
-    expect(await later()).toEqual(['tagging', 1]);
+    expect(await later()).toEqual(['evaluating', 1]);
     end();
-    expect([await stageAt(at.now), buy.mock.calls.length]).toEqual(['tagging', 2]);
+    expect([await stageAt(at.now), buy.mock.calls.length]).toEqual(['evaluating', 2]);
     end();
     expect(await later()).toEqual(['ready', 2]);
   });

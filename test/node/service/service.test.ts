@@ -5,12 +5,14 @@ import { run } from '../../../src/cli/program.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
-import { formatProblem } from '../../../src/node/service/config.js';
-import { configSchema } from '../../../src/node/service/config-schema.js';
-import { storeForwarded } from '../../../src/node/service/forwarding.js';
+import { configSchema, formatProblem } from '../../../src/node/service/config.js';
 import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
 import * as logger from '../../../src/node/service/logger.js';
-import { genesisConfiguration, nextConfiguration } from '../../../src/node/service/reconfiguration.js';
+import {
+  genesisConfiguration,
+  nextConfiguration,
+  storeForwarded,
+} from '../../../src/node/service/reconfiguration.js';
 import { ResultWriter } from '../../../src/node/service/result-writer.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';

@@ -16,7 +16,7 @@ const call = (stage: BarrierStage, more: Partial<BarrierStatus> = {}): BarrierSt
   consent: null,
   ...more,
 });
-const STAGES = ['idle', 'asks', 'ready', 'go'] as const;
+const STAGES = ['idle', 'requested', 'ready', 'go'] as const;
 const LIES = [
   null,
   ...STAGES.flatMap((stage) =>
@@ -37,14 +37,14 @@ describe('the roll call, whatever one of four says', () => {
       expect([roll.isWanted(5), roll.isRequestedByFollowed(5), roll.epoch, roll.served, roll.due(5)]).toEqual(
         [false, false, 5, 0, 0],
       );
-      expect(heard([call('ready'), call('ready'), call('asks'), lie]).isWaitOver(5)).toBe(false);
+      expect(heard([call('ready'), call('ready'), call('requested'), lie]).isWaitOver(5)).toBe(false);
     }
   });
 
   it('is not held up', () => {
     for (const lie of LIES) {
-      expect(heard([call('asks'), null, null, lie], [0]).isRequestedByFollowed(5)).toBe(true);
-      expect(heard([call('asks'), call('asks'), call('idle'), lie]).isWanted(5)).toBe(true);
+      expect(heard([call('requested'), null, null, lie], [0]).isRequestedByFollowed(5)).toBe(true);
+      expect(heard([call('requested'), call('requested'), call('idle'), lie]).isWanted(5)).toBe(true);
       expect(heard([call('ready'), call('ready'), call('ready'), lie]).hasQuorum(5)).toBe(true);
       expect(heard([call('go'), call('go'), call('go'), lie]).mayBegin(5)).toBe(true);
     }
