@@ -26,7 +26,7 @@ export type {
   OverrideEvent,
   SignFunction,
 } from './ledger/contract.js';
-export { openLedger } from './ledger/open-ledger.js';
+export { openLedger } from './ledger/ledger.js';
 export type {
   NodeTags,
   TagEvent,

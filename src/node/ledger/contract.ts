@@ -3,190 +3,211 @@ import type { OverrideSet } from '../../protocol/config/register.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { SealedOutput } from '../storage/store.js';
 
-/** Signs a message by Ed25519 (RFC 8032) with somebody's key, and gives 64 bytes. */
+/** Signs a message with Ed25519 (RFC 8032) and returns the 64-byte signature. */
 export type SignFunction = (message: Uint8Array) => Uint8Array;
 
-/** Whose ledger it is, and where. */
+/** The options of `openLedger`. */
 export interface LedgerOptions {
-  /** Its name in the manifest. */
+  /** The name of the bank in the manifest. */
   readonly bank: string;
-  /** The folder that has one for each epoch, named by six digits: `000000`. */
+  /** The results folder. It holds one folder for each epoch, named by six digits, such as `000000`. */
   readonly results: string;
-  /** The folder of statements, promises and overrides. */
+  /** The folder for signed statements, promises and overrides. */
   readonly ledger: string;
-  /** What verifies signatures. */
+  /** The cryptographic suite that verifies signatures. */
   readonly suite: Suite;
-  /** The manifest in force in an epoch. */
+  /** Returns the manifest in force in an epoch. */
   readonly manifestAt: (epoch: number) => Manifest;
 }
 
-/** Somebody who works at a bank. */
+/** A person who may work on a bank's breaks. */
 export interface LedgerPerson {
-  /** 1 to 64 characters. */
+  /** The person's name, of 1 to 64 characters. */
   readonly name: string;
   /** An Ed25519 public key, in lower-case hexadecimal. */
   readonly key: string;
-  /** What they may do about resolutions. Everybody may assign and comment. */
+  /** The person's permissions for resolutions. Everybody may assign and comment. */
   readonly may: readonly ('propose' | 'approve')[];
 }
 
-/** What a person does about a break. */
+/** An action of a person on a break. */
 export interface LedgerAction {
-  /** A resolution is proposed by one person and approved by another. */
+  /** The kind of action. A resolution is proposed by one person and approved by another. */
   readonly type: 'assign' | 'propose' | 'approve' | 'comment' | 'reopen';
-  /** The name of who signs. */
+  /** The name of the person who signs. */
   readonly by: string;
   /** The id of the break. */
   readonly break: string;
-  /** With `assign` only, and needed there: the name of a person. */
+  /** The name of the assignee. Required for `assign`, and not allowed otherwise. */
   readonly owner?: string;
-  /** With `propose` only, and needed there: one of the schema's reasons. */
+  /** One of the schema's reasons. Required for `propose`, and not allowed otherwise. */
   readonly reason?: string;
-  /** Up to 2,000 characters. */
+  /** A comment of up to 2,000 characters. */
   readonly comment?: string;
 }
 
-/** A bank's promise to mend a record, and what the seals say of it. */
+/** A bank's promise to fix a record, with the verdict that follows from the seals. */
 export interface LedgerPromise {
-  /** Who promised. */
+  /** The bank that made the promise. */
   readonly bank: string;
-  /** The last sealed epoch at that time. */
+  /** The last sealed epoch when the promise was made. */
   readonly made: number;
-  /** The epoch by which it is to be mended. */
+  /** The epoch by which the record must be fixed. */
   readonly due: number;
-  /** `unproven`: it is due, and the seals that are here show neither. */
+  /**
+   * The verdict. `unproven` means that the promise is due, but the available seals show it neither kept nor
+   * broken.
+   */
   readonly verdict: 'pending' | 'kept' | 'broken' | 'unproven';
-  /** The ground of the verdict, for people. */
+  /** The reason for the verdict, in words. */
   readonly why: string;
 }
 
-/** Banks that hold the same in a break. */
+/** A group of banks that hold the same value in a break. */
 export interface LedgerSide {
-  /** Their names. */
+  /** The names of the banks. */
   readonly banks: readonly string[];
-  /** `agreed` for those that hold what the result has. */
+  /** The kind of value that the banks hold: `agreed` if it is the one in the result. */
   readonly holds: string;
-  /** Null where there is none, or this bank may not know it. */
+  /** The value, or null if there is none or this bank may not know it. */
   readonly value: string | null;
 }
 
-/** A break over epochs. Sensitive values are masked. */
+/** A break, tracked across epochs. Sensitive values are redacted. */
 export interface LedgerBreak {
-  /** The same in every epoch, in this ledger alone. */
+  /** The id of the break. It is stable across epochs, but differs between ledgers. */
   readonly id: string;
-  /** `resolved` by two people; `cleared` when the books agree again. */
+  /** The status. A break is `resolved` by two people, and `cleared` when the datasets agree again. */
   readonly status: 'open' | 'proposed' | 'overridden' | 'resolved' | 'cleared';
   /** The record's key, as text. */
   readonly key: string;
   /** The field, or `(record)` or `(existence)`. */
   readonly field: string;
-  /** Its state when it was last observation. */
+  /** The class of the break when it was last observed. */
   readonly class: 'unresolved' | 'unvouched' | 'divergent';
-  /** Who held what then. */
+  /** The values that the banks held when it was last observed. */
   readonly sides: readonly LedgerSide[];
-  /** The number of the override that decided it. */
+  /** The number of the override that decided the break, if any. */
   readonly override: number | null;
-  /** The first epoch that had it. */
+  /** The first epoch in which the break was observed. */
   readonly first: number;
-  /** The last epoch that had it. */
+  /** The last epoch in which the break was observed. */
   readonly last: number;
-  /** Epochs from the first until it was cleared, or until now. */
+  /** The number of epochs from the first observation until the break was cleared, or until now. */
   readonly age: number;
-  /** To whom it is assigned. */
+  /** The person to whom the break is assigned. */
   readonly owner: string | null;
-  /** Of the resolution that is proposed or approved. */
+  /** The reason of the proposed or approved resolution. */
   readonly reason: string | null;
   /** The latest comment. */
   readonly comment: string | null;
-  /** Who proposed the resolution. */
+  /** The person who proposed the resolution. */
   readonly proposer: string | null;
-  /** Who approved it. */
+  /** The person who approved the resolution. */
   readonly approver: string | null;
-  /** About its key, by any bank. */
+  /** The promises of any bank about this break's key. */
   readonly promises: readonly LedgerPromise[];
 }
 
-/** A change of the overrides that the seals show. */
+/** A change of the overrides, as shown by the seals. */
 export interface OverrideEvent {
-  /** Whose seal shows it. */
+  /** The epoch whose seal shows the change. */
   readonly epoch: number;
-  /** What changed, for people. */
+  /** A description of the change. */
   readonly text: string;
-  /** Whether overrides of the epoch before were left out without being reversed. */
+  /** Whether the previous epoch's overrides were left out without being reversed. */
   readonly isLapse: boolean;
 }
 
-/** What was verified of a ledger. */
+/** The result of verifying a ledger. */
 export interface LedgerAudit {
-  /** Whether one process made all keys, so that it proves nothing to others. */
+  /**
+   * Whether the consortium is a dry run. One process then made all keys, so the ledger proves nothing to
+   * others.
+   */
   readonly dryRun: boolean;
-  /** How many seals hold. */
+  /** The number of verified seals. */
   readonly seals: number;
-  /** How many earlier epochs have no folder. */
+  /** The number of earlier epochs that have no folder. */
   readonly missing: number;
-  /** Epochs whose overrides are not here to be checked. */
+  /** The epochs whose sealed override set is missing, and so was not checked. */
   readonly withoutOverrideSet: readonly number[];
-  /** Entries of the journal. */
+  /** The number of entries in the journal. */
   readonly statements: number;
-  /** SHA-256 of the last. Entries cut off the end are missed only by who has noted it. */
+  /**
+   * The SHA-256 digest of the last entry. A truncated journal can be detected only by comparing with a digest
+   * noted earlier.
+   */
   readonly head: string | null;
-  /** A broken one verifies too. */
+  /** All promises. A broken promise does not make verification fail. */
   readonly promises: readonly LedgerPromise[];
-  /** In the order of epochs. */
+  /** The changes of the overrides, in the order of epochs. */
   readonly overrides: readonly OverrideEvent[];
 }
 
-/** One bank's breaks over epochs, with what was signed about them. Of two programs that append at once, one fails. */
+/**
+ * One bank's breaks across epochs, with the signed statements about them. If two programs append at once, one
+ * fails.
+ */
 export interface BreakLedger {
-  /** The last epoch that was read; −1 before the first. */
+  /** The last epoch that was read, or −1 before the first. */
   readonly epoch: number;
-  /** Texts by file name that a host of one's own puts into the epoch's folder before the next `refresh`. As confidential as the records. */
+  /**
+   * Returns the files, by name, that a custom host must write to the epoch's folder before the next
+   * `refresh`. They are as confidential as the records.
+   */
   filesOf(sealed: SealedOutput): Map<string, string>;
   /**
-   * Reads the epochs and statements that are new.
+   * Reads new epochs and statements.
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
   refresh(): Promise<void>;
-  /** All breaks: what needs a person first, and of that the oldest. */
+  /** Returns all breaks. Those that need attention come first, and among them the oldest. */
   breaks(): LedgerBreak[];
   /**
-   * Says who works here from now on, signed with the bank's identity key. Needs a sealed epoch.
+   * Replaces the list of people who may work on breaks. The policy is signed with the bank's identity key,
+   * and requires a sealed epoch.
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
   setPolicy(people: readonly LedgerPerson[], sign: SignFunction): void;
   /**
-   * Appends a statement, signed with the person's key, if the policy allows it.
+   * Appends an action, signed with the person's key, if the policy allows it.
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
-  act(act: LedgerAction, sign: SignFunction): void;
+  act(action: LedgerAction, sign: SignFunction): void;
   /**
-   * Signs with the bank's identity key that its record in this break is mended by epoch `due`.
-   * @returns the path of the file, for the other banks
+   * Signs a promise, with the bank's identity key, to fix its record in this break by epoch `due`.
+   * @returns the path of the promise's file, to be sent to the other banks
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
   promise(id: string, due: number, sign: SignFunction): string;
   /**
-   * Verifies and keeps the promise of any bank, given as the text of its file.
+   * Verifies and stores any bank's promise, given as the text of its file.
    * @returns the path of the copy
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
   adopt(text: string): string;
-  /** All promises, by the epoch in which they are due. */
+  /** Returns all promises, ordered by the epoch in which they are due. */
   promises(): LedgerPromise[];
   /**
-   * The overrideSet of overrides that was sealed last; null before the first.
-   * @throws `INPUT_UNREADABLE`, also where this bank lacks it
+   * Returns the override set that was sealed last, or null if none was.
+   * @throws `INPUT_UNREADABLE`, also if this bank lacks its file
    */
   lastOverrideSet(): OverrideSet | null;
   /**
-   * Keeps a overrideSet for the next epochs; false, and keeps nothing, if too few banks have signed it.
+   * Stores an override set for the next epochs. Returns false, and stores nothing, if too few banks have
+   * signed it.
    * @throws `OUTPUT_FAILED`
    */
   offer(overrideSet: OverrideSet): boolean;
-  /** The registers to start an epoch with. A file that cannot be read is told of, and left out. */
+  /**
+   * Returns the override sets to start an epoch with. An unreadable file is reported to `onFault` and
+   * skipped.
+   */
   offered(onFault: (error: unknown) => void): OverrideSet[];
   /**
-   * Checks all seals, their links and their registers. The list of breaks is the host's own word.
+   * Verifies all seals, the links between them and their override sets. The list of breaks is not verified:
+   * it comes from the host.
    * @throws `SEAL_…`, `LEDGER_REFUSED`
    */
   verify(): LedgerAudit;

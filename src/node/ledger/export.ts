@@ -1,3 +1,5 @@
+/** Exports the break ledger as CSV, XLSX or JSON. */
+
 import { jsonText } from '../../report/artifacts.js';
 import { csvLine, joinedNames, neutralise } from '../../report/csv-text.js';
 import { printable } from '../../report/terminal/printable.js';
@@ -25,17 +27,20 @@ const SCALAR_COLUMNS = [
   'override',
 ] as const;
 
-/** Who holds what, a text for each side. */
+/** Describes each side of a break: a value and the banks that hold it. */
 export const sideTexts = ({ sides }: BreakRow): string[] =>
   sides.map(
     ({ banks, holds, value }) => `${value === null ? holds : JSON.stringify(value)}: ${joinedNames(banks)}`,
   );
 
-/** A promise in a sentence. */
+/** Describes a promise and its verdict in one line. */
 export const promiseText = ({ bank, due, verdict, why }: BreakRow['promises'][number]): string =>
   `${bank} by epoch ${due}: ${verdict} (${why})`;
 
-/** The bytes of a file of these breaks. No cell of it is run by a spreadsheet. @throws `USAGE_INVALID` beyond the rows of a sheet */
+/**
+ * Encodes breaks as a file. No cell can run as a spreadsheet formula.
+ * @throws `USAGE_INVALID` if there are more breaks than an XLSX sheet has rows
+ */
 export async function exportBreaks(
   breaks: readonly BreakRow[],
   format: (typeof EXPORT_FORMATS)[number],
@@ -57,7 +62,7 @@ export async function exportBreaks(
 const OOXML = 'http://schemas.openxmlformats.org';
 const MAX_CELL_LENGTH = 32_767;
 
-/** Texts are inline strings, which are never formulas, and keep their leading zeros. */
+/** Encodes one cell. Text becomes an inline string, which is never a formula and keeps its leading zeros. */
 function cellXml(cell: string | number, place: string): string {
   if (typeof cell === 'number') return `<c r="${place}"><v>${cell}</v></c>`;
   const shown = printable(cell);
@@ -70,7 +75,7 @@ function cellXml(cell: string | number, place: string): string {
   return text && `<c r="${place}" t="inlineStr"><is><t xml:space="preserve">${text}</t></is></c>`;
 }
 
-/** One sheet of up to 26 columns (ECMA-376), its first row frozen. */
+/** Builds an XLSX workbook (ECMA-376) with one sheet of up to 26 columns and a frozen header row. */
 async function workbook(rows: readonly (readonly (string | number)[])[]): Promise<Uint8Array> {
   if (rows.length > 2 ** 20) usageError('there are more breaks than a sheet has rows: export CSV');
   const { zipSync } = await import('fflate');

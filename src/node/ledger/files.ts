@@ -4,7 +4,10 @@ import * as v from 'valibot';
 import { inputError, systemReason } from '../../system/errors.js';
 import { readInput } from '../../system/input.js';
 
-/** Paths of what has such a name in a folder, numbers in their order; none where it is not made yet. @throws `INPUT_UNREADABLE` */
+/**
+ * Returns the paths of the matching entries of a folder, in numeric order. A missing folder has none.
+ * @throws `INPUT_UNREADABLE`
+ */
 export function pathsIn(folder: string, pattern: RegExp): string[] {
   try {
     const names = existsSync(folder) ? readdirSync(folder).filter((name) => pattern.test(name)) : [];
@@ -14,10 +17,13 @@ export function pathsIn(folder: string, pattern: RegExp): string[] {
   }
 }
 
-/** The folders of epochs, oldest first. */
+/** Returns the result folders of all epochs, oldest first. */
 export const epochFolders = (results: string): string[] => pathsIn(results, /^\d{6,15}$/);
 
-/** JSON of a shape. What is wrong is named by its place, and not quoted. @throws `INPUT_UNREADABLE` */
+/**
+ * Parses and validates JSON text. An error names the invalid member, but never quotes its value.
+ * @throws `INPUT_UNREADABLE` for `source`
+ */
 export function parseJsonAs<S extends v.GenericSchema>(
   shape: S,
   text: string,
@@ -29,6 +35,6 @@ export function parseJsonAs<S extends v.GenericSchema>(
     : inputError(source, `${v.getDotPath(parsed.issues[0]) ?? 'its form'} is missing or not valid`);
 }
 
-/** The same of a file. */
+/** Like {@link parseJsonAs}, for a file. */
 export const readJsonAs = <S extends v.GenericSchema>(shape: S, file: string): v.InferOutput<S> =>
   parseJsonAs(shape, new TextDecoder().decode(readInput(file)), file);

@@ -7,7 +7,7 @@ import { expectSigned, type JournalAction, ledgerError, type SignedStatementText
 
 type Person = Extract<JournalAction, { type: 'policy' }>['people'][number];
 
-/** What people have done about one break. */
+/** The work that people have done on one break. */
 export interface BreakWork {
   readonly owner?: string;
   readonly comment?: string;
@@ -17,10 +17,16 @@ export interface BreakWork {
   readonly actions: readonly Exclude<JournalAction, { type: 'policy' }>[];
 }
 
-/** A bank's statements, each linked to the one before and held against the policy of its time. */
+/**
+ * The hash chain of a bank's signed statements about breaks. Each entry is checked against the policy in
+ * force at its time.
+ */
 export class LedgerJournal {
   people: readonly Person[] = [];
-  /** Digest of the last entry. Entries cut off the end are missed only by who has noted it. */
+  /**
+   * The digest of the last entry. A truncated journal can be detected only by comparing with a digest noted
+   * earlier.
+   */
   head: string | null = null;
   length = 0;
   readonly work = new Map<string, BreakWork>();
@@ -32,8 +38,9 @@ export class LedgerJournal {
   ) {}
 
   /**
-   * @param persist makes it durable, once it is known to hold
-   * @throws `LEDGER_REFUSED`, and is as before
+   * Verifies an entry and appends it.
+   * @param persist writes the entry durably; called after verification and before the journal changes
+   * @throws `LEDGER_REFUSED`, leaving the journal unchanged
    */
   add(manifest: Manifest, action: JournalAction, signed: SignedStatementText, persist = () => {}): void {
     if (action.bank !== this.bank) ledgerError('the statement is of another bank');
@@ -43,7 +50,7 @@ export class LedgerJournal {
       expectSigned(this.suite, manifest.banks[manifest.indexOf(action.bank)]?.identity, signed, action.bank);
       for (const member of ['name', 'key'] as const)
         if (new Set(action.people.map((each) => each[member])).size < action.people.length)
-          ledgerError(`two people have one ${member}`);
+          ledgerError(`two people have the same ${member}`);
       persist();
       this.people = action.people;
     } else {
@@ -61,7 +68,8 @@ export class LedgerJournal {
         actions: [...work.actions, action],
       });
     }
-    [this.head, this.#epoch] = [sha256Hex(signed.text), action.epoch];
+    this.head = sha256Hex(signed.text);
+    this.#epoch = action.epoch;
     this.length++;
   }
 
@@ -80,7 +88,7 @@ export class LedgerJournal {
     if (!may.includes(right)) ledgerError(`${name} may not ${action.type}`);
     if (action.type === 'propose') {
       if (!reasonsOf(schema).includes(action.reason))
-        ledgerError(`the reason is none of ${reasonsOf(schema).join(', ')}`);
+        ledgerError(`the reason must be one of ${reasonsOf(schema).join(', ')}`);
       return { proposal: { ...action, digest, key } };
     }
     if (action.type !== 'approve') return { proposal: undefined };
@@ -88,14 +96,14 @@ export class LedgerJournal {
     if (proposal?.digest !== action.proposal || proposal.approver || proposal.facts !== action.facts)
       ledgerError('no such proposal waits for approval');
     if (proposal.by === name || proposal.key === key)
-      ledgerError('who proposed a resolution cannot approve it');
+      ledgerError('the proposer of a resolution cannot approve it');
     if (!this.people.some((each) => each.key === proposal.key && each.may.includes('propose')))
       ledgerError(`${proposal.by} may not propose any more`);
     return { proposal: { ...proposal, approver: name } };
   }
 }
 
-/** What a person signed, in a line. */
+/** Describes a signed action in one line. */
 export function actionText(action: BreakWork['actions'][number]): string {
   const what =
     action.type === 'assign'

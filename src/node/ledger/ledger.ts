@@ -1,3 +1,9 @@
+/**
+ * The break ledger tracks a bank's breaks across epochs and records the work on them: assignments,
+ * resolutions that need a proposer and an approver, promises to fix a record, and overrides. It is derived
+ * entirely from files: the result folders of sealed epochs, and a hash-chained journal of signed statements.
+ */
+
 import { createHmac, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -7,18 +13,25 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { readSeal } from '../../protocol/seal/documents.js';
+import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { checkSeal } from '../../protocol/seal/seal.js';
 import { chainAfter } from '../../protocol/seal/sealed-epoch.js';
 import { jsonText } from '../../report/artifacts.js';
 import { compareKeyText, URGENCY } from '../../report/breaks-csv.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { writeNewFiles } from '../../system/output.js';
-import type { LedgerOptions, SignFunction } from './contract.js';
+import type { BreakLedger, LedgerAudit, LedgerOptions, OverrideEvent, SignFunction } from './contract.js';
 import { epochFolders, parseJsonAs, pathsIn, readJsonAs } from './files.js';
-import { type TrackedBreak, trackBreaks } from './following.js';
 import { LedgerJournal } from './journal.js';
-import { hex32, observationsShape, sha256Hex } from './observations.js';
+import {
+  hex32,
+  ledgerFiles,
+  OBSERVATIONS_FILE,
+  observationsShape,
+  sha256Hex,
+  type TrackedBreak,
+  trackBreaks,
+} from './observations.js';
 import { OverrideSetStore } from './override-sets.js';
 import { judgePromise, type PromiseVerdict, type StoredEpoch } from './promises.js';
 import {
@@ -33,10 +46,16 @@ import {
   signStatement,
 } from './statements.js';
 
-/** In the order in which they are listed. `cleared`: the books agree again. */
+/**
+ * The statuses of a break, in the order in which breaks are listed. `cleared` means that the datasets agree
+ * again.
+ */
 export const STATUSES = ['open', 'proposed', 'overridden', 'resolved', 'cleared'] as const;
 
-/** A break as it is listed and exported: nothing in it is sensitive, or a test of guesses. */
+/**
+ * A break as it is listed and exported. It holds no sensitive value, and no digest against which a guess
+ * could be tested.
+ */
 export type BreakRow = ReturnType<Ledger['row']>;
 
 function createJsonFile(path: string, content: object): void {
@@ -44,13 +63,16 @@ function createJsonFile(path: string, content: object): void {
   writeNewFiles([{ path, text: jsonText(content), mode: 0o640 }]);
 }
 
-/** One bank's breaks, computed from its results and its signed statements: there is no state besides that could disagree. */
+/**
+ * One bank's breaks, computed from its results and its signed statements. There is no other state that could
+ * disagree with them.
+ */
 export class Ledger {
   readonly journal: LedgerJournal;
   readonly epochs = new Map<number, StoredEpoch>();
-  /** The last epoch that is here; −1 before the first. */
+  /** The last epoch that was read, or −1 before the first. */
   epoch = -1;
-  /** Breaks of the last result whose keys this bank may not know. */
+  /** The number of breaks in the last result whose keys this bank may not know. */
   unnamed = 0;
   readonly #tracked = new Map<string, TrackedBreak>();
   readonly #promises = new Map<string, PromiseStatement & PromiseVerdict>();
@@ -72,23 +94,25 @@ export class Ledger {
   }
 
   /**
-   * Reads what is new, and lets a node work between two files. Statements are verified as they are read, seals by {@link verify}.
+   * Reads new files, yielding to the event loop after each. Statements are verified as they are read, seals
+   * only by {@link verify}.
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`
    */
   async refresh(): Promise<this> {
     const { results, ledger } = this.options;
-    // Listed first: no statement is of an epoch that is not read.
-    const [entries, promises] = ['journal', 'promises'].map((name) => pathsIn(join(ledger, name), /\.json$/));
+    // Statements are listed before the epochs, so that none refers to an epoch that has not been read.
+    const entries = pathsIn(join(ledger, 'journal'), /\.json$/);
+    const promises = pathsIn(join(ledger, 'promises'), /\.json$/);
     const before = this.epoch;
     await this.#readNew(epochFolders(results), (folder) => this.#addEpoch(folder));
-    await this.#readNew(entries!, (file) => {
+    await this.#readNew(entries, (file) => {
       const signed = readJsonAs(signedShape, file);
-      const act = parseJsonAs(actionShape, signed.text, file);
-      this.journal.add(this.#manifestOf(act), act, signed);
+      const action = parseJsonAs(actionShape, signed.text, file);
+      this.journal.add(this.#manifestOf(action), action, signed);
     });
     for (const [file, { verdict }] of this.#promises)
       if (this.epoch > before && (verdict === 'pending' || verdict === 'unproven')) this.#read.delete(file);
-    await this.#readNew(promises!, (file) =>
+    await this.#readNew(promises, (file) =>
       this.#promises.set(file, this.#judge(readJsonAs(signedShape, file))),
     );
     return this;
@@ -115,13 +139,14 @@ export class Ledger {
     const seal = readSeal(json, manifest);
     if (epoch <= this.epoch) ledgerError('its seal is out of order');
     this.#ownSecret();
-    const file = join(folder, 'sightings.json');
+    const file = join(folder, OBSERVATIONS_FILE);
     if (existsSync(file)) {
       const { breaks, unnamed } = readJsonAs(observationsShape, file);
       const observed = breaks.map(
         (observation) => [this.#pseudonym(observation.secret.identity), observation] as const,
       );
-      // Where older folders were moved away, what was resolved in their time stays so.
+      // Breaks in the oldest folder count as unchanged since epoch 0, so that resolutions survive the removal
+      // of older folders.
       trackBreaks(this.#tracked, manifest, seal.header, observed, this.epoch < 0 ? 0 : epoch);
       this.unnamed = unnamed;
     }
@@ -137,7 +162,10 @@ export class Ledger {
     this.epoch = epoch;
   }
 
-  /** Under a secret of this ledger, since keys and values can be guessed. */
+  /**
+   * Derives a short id from a digest. It is keyed with this ledger's secret, because record keys and values
+   * can be guessed.
+   */
   #pseudonym(digest: string): string {
     return createHmac('sha256', this.#ownSecret()).update(digest).digest('hex').slice(0, 16);
   }
@@ -147,7 +175,7 @@ export class Ledger {
       const file = join(this.options.ledger, 'secret.json');
       if (!existsSync(file)) {
         if (pathsIn(join(this.options.ledger, 'journal'), /\.json$/).length > 0)
-          ledgerError(`${file} is missing: the journal names its breaks under it`);
+          ledgerError(`${file} is missing, and the ids of the breaks in the journal depend on it`);
         createJsonFile(file, { secret: toHex(randomBytes(32)) });
       }
       this.#secret = readJsonAs(v.object({ secret: hex32 }), file).secret;
@@ -155,7 +183,7 @@ export class Ledger {
     return this.#secret;
   }
 
-  /** A statement is signed under the manifest of the last seal, or its successor. */
+  /** Returns the manifest under which a statement was signed: that of the seal it names, or its successor. */
   #manifestOf({ consortium, epoch, root }: JournalAction | PromiseStatement): Manifest {
     const seal = this.epochs.get(epoch)?.seal;
     if (epoch > this.epoch || (seal && toHex(seal.root) !== root))
@@ -180,7 +208,10 @@ export class Ledger {
     };
   }
 
-  /** All promises, or those about a key that has gone by these digests or tags. */
+  /**
+   * Returns the promises about a record key with any of these digests or OPRF outputs, or all promises if
+   * none is given.
+   */
   promises(...keys: readonly string[]) {
     return [...this.#promises.values()]
       .filter((each) => keys.length === 0 || keys.includes(each.key))
@@ -192,7 +223,10 @@ export class Ledger {
     return this.#tracked.get(id) ?? ledgerError(`there is no break ${id}`);
   }
 
-  /** One break. A resolution holds for as long as the break stays as it was. @throws `LEDGER_REFUSED` */
+  /**
+   * Returns one break. A resolution is valid for as long as the break does not change.
+   * @throws `LEDGER_REFUSED` if there is no such break
+   */
   row(id: string) {
     const {
       observation: { secret, ...shown },
@@ -224,7 +258,7 @@ export class Ledger {
     };
   }
 
-  /** All breaks: what needs a person first, and of that the oldest. */
+  /** Returns all breaks. Those that need attention come first, and among them the oldest. */
   breaks(): BreakRow[] {
     return [...this.#tracked.keys()]
       .map((id) => this.row(id))
@@ -237,7 +271,7 @@ export class Ledger {
       );
   }
 
-  /** What every statement begins with. */
+  /** Returns the members with which every new statement begins. */
   statementHeader() {
     const { seal } = this.epochs.get(this.epoch) ?? ledgerError('no epoch is sealed yet');
     return {
@@ -249,7 +283,7 @@ export class Ledger {
     };
   }
 
-  /** Signs a statement of which `body` is the particular part, and appends it. */
+  /** Completes `body` to a statement, signs it and appends it to the journal. */
   act(
     body: {
       readonly type: JournalAction['type'];
@@ -267,43 +301,46 @@ export class Ledger {
     );
   }
 
-  /** Of two that write at once, one fails: an entry's file is created, never replaced. @throws `LEDGER_REFUSED`, `OUTPUT_FAILED` */
+  /**
+   * Verifies a signed statement and appends it. An entry's file is never replaced, so of two concurrent
+   * writers one fails.
+   * @throws `LEDGER_REFUSED`, `OUTPUT_FAILED`
+   */
   append(signed: SignedStatementText): void {
-    const act = parseJsonAs(actionShape, signed.text, 'the statement');
-    if (act.epoch !== this.epoch || act.consortium !== toHex(this.manifest.consortiumId))
+    const action = parseJsonAs(actionShape, signed.text, 'the statement');
+    if (action.epoch !== this.epoch || action.consortium !== toHex(this.manifest.consortiumId))
       ledgerError('the statement is not of the last epoch');
-    if (act.type !== 'policy') {
-      const row = this.row(act.break);
-      if (row.facts !== act.facts || (act.type === 'approve' && row.proposal !== act.proposal))
+    if (action.type !== 'policy') {
+      const row = this.row(action.break);
+      if (row.facts !== action.facts || (action.type === 'approve' && row.proposal !== action.proposal))
         ledgerError('the break has changed meanwhile: look at it again');
-      if (act.type === 'propose' && row.approver) ledgerError('the break is resolved: reopen it first');
+      if (action.type === 'propose' && row.approver) ledgerError('the break is resolved: reopen it first');
     }
     const file = join(this.options.ledger, 'journal', `${String(this.journal.length).padStart(8, '0')}.json`);
-    this.journal.add(this.#manifestOf(act), act, signed, () => createJsonFile(file, signed));
+    this.journal.add(this.#manifestOf(action), action, signed, () => createJsonFile(file, signed));
     this.#read.add(file);
   }
 
-  /** Signs, as the bank, that its record was wrong and is fixed by epoch `due`. @returns the file, for the other banks */
+  /**
+   * Signs the bank's promise that its record was wrong and will be fixed by epoch `due`.
+   * @returns the promise's file, to be sent to the other banks
+   */
   promise(id: string, due: number, sign: SignFunction): string {
     const { observation, last } = this.#find(id);
     const side = observation.sides.find(({ banks }) => banks.includes(this.options.bank));
     if (last !== this.epoch || !side || side.holds === 'agreed')
       ledgerError('this bank did not differ there in the last epoch');
+    const { key, own } = observation.secret;
     return this.adopt(
-      signStatement(
-        {
-          type: 'promise',
-          ...this.statementHeader(),
-          key: observation.secret.key,
-          wrong: observation.secret.own,
-          due,
-        },
-        sign,
-      ),
+      signStatement({ type: 'promise', ...this.statementHeader(), key, wrong: own, due }, sign),
     );
   }
 
-  /** Keeps the promise of any bank. @returns its file @throws `LEDGER_REFUSED` */
+  /**
+   * Verifies and stores any bank's promise.
+   * @returns the file of the copy
+   * @throws `LEDGER_REFUSED`
+   */
   adopt(signed: SignedStatementText): string {
     const judged = this.#judge(signed);
     const file = join(this.options.ledger, 'promises', `${sha256Hex(signed.text).slice(0, 32)}.json`);
@@ -312,37 +349,35 @@ export class Ledger {
     return file;
   }
 
-  /** Every change of the overrides that the seals show, and every epoch in which those of the epoch before were left out. */
-  overrideEvents(): { epoch: number; text: string; isLapse: boolean }[] {
-    let before: StoredEpoch['seal']['header']['overrides'];
-    return [...this.epochs].flatMap(([epoch, { seal, manifest }]) => {
-      const [old, now] = [before, seal.header.overrides];
-      before = now;
-      if (!now)
-        return old?.active.length
-          ? [
-              {
-                epoch,
-                isLapse: true,
-                text: `edition ${old.number} does not hold: no input brought it, or the manifest is another`,
-              },
-            ]
-          : [];
-      if (old && equalBytes(old.contents, now.contents)) return [];
-      const reversed = old?.active.filter((number) => !now.active.includes(number)).join(', ');
-      const signers = now.signatures.map(({ bank }) => manifest.banks[bank]?.id).join(', ');
-      return [
-        {
-          epoch,
-          isLapse: false as boolean,
-          text: `edition ${now.number}, signed by ${signers}; standing: ${now.active.join(', ') || 'none'}${reversed ? `; reversed: ${reversed}` : ''}`,
-        },
-      ];
-    });
+  /**
+   * Returns every sealed change of the overrides, and every epoch that left out the overrides of the one
+   * before.
+   */
+  overrideEvents(): OverrideEvent[] {
+    const events: OverrideEvent[] = [];
+    let previous: StoredEpoch['seal']['header']['overrides'];
+    for (const [epoch, { seal, manifest }] of this.epochs) {
+      const current = seal.header.overrides;
+      if (!current && previous?.active.length) {
+        const text = `version ${previous.number} lapsed: no input included it, or the manifest changed`;
+        events.push({ epoch, isLapse: true, text });
+      } else if (current && !(previous && equalBytes(previous.contents, current.contents))) {
+        const reversed = previous?.active.filter((number) => !current.active.includes(number)).join(', ');
+        const signers = current.signatures.map(({ bank }) => manifest.banks[bank]?.id).join(', ');
+        const text = `version ${current.number}, signed by ${signers}; active: ${current.active.join(', ') || 'none'}${reversed ? `; reversed: ${reversed}` : ''}`;
+        events.push({ epoch, isLapse: false, text });
+      }
+      previous = current;
+    }
+    return events;
   }
 
-  /** Checks all seals, their links and their registers; with {@link refresh}, all that is signed. @throws `SEAL_…`, `LEDGER_REFUSED` */
-  verify() {
+  /**
+   * Verifies all seals, the links between them and their override sets. With {@link refresh} this covers
+   * everything that is signed.
+   * @throws `SEAL_…`, `LEDGER_REFUSED`
+   */
+  verify(): LedgerAudit {
     const { suite } = this.options;
     let next: Uint8Array | undefined;
     const withoutOverrideSet: number[] = [];
@@ -352,11 +387,12 @@ export class Ledger {
         ledgerError(`epoch ${epoch} does not follow the one before`);
       next = checked.next;
       const file = join(folder, 'overrides.json');
-      const edition =
+      const stored =
         existsSync(file) && new OverrideSetStore(this.options, manifest, suite).read(file).version;
-      if (seal.header.overrides && !edition) withoutOverrideSet.push(epoch);
-      if (edition && !(seal.header.overrides && equalBytes(edition.contents, seal.header.overrides.contents)))
-        ledgerError(`${file} is not the overrideSet that was sealed`);
+      const sealed = seal.header.overrides;
+      if (sealed && !stored) withoutOverrideSet.push(epoch);
+      if (stored && !(sealed && equalBytes(stored.contents, sealed.contents)))
+        ledgerError(`${file} is not the override set that was sealed`);
     }
     return {
       dryRun: this.manifest.dryRun,
@@ -369,4 +405,36 @@ export class Ledger {
       overrides: this.overrideEvents(),
     };
   }
+}
+
+/**
+ * Opens a bank's break ledger in the folders that `concordat node` and `concordat breaks` use. The folders
+ * need not exist yet. Statements are verified as they are read, seals only by {@link BreakLedger.verify}.
+ * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
+ */
+export async function openLedger(options: LedgerOptions): Promise<BreakLedger> {
+  const ledger = await new Ledger(options).refresh();
+  return {
+    get epoch() {
+      return ledger.epoch;
+    },
+    filesOf(sealed) {
+      const manifest = options.manifestAt(sealed.epoch);
+      return ledgerFiles(manifest, options.bank, sealed).set(
+        'seal.json',
+        jsonText(sealDocument(manifest, sealed.seal)),
+      );
+    },
+    refresh: async () => void (await ledger.refresh()),
+    breaks: () => ledger.breaks(),
+    setPolicy: (people, sign) => ledger.act({ type: 'policy', people }, sign),
+    act: (act, sign) => ledger.act({ ...act }, sign),
+    promise: (id, due, sign) => ledger.promise(id, due, sign),
+    adopt: (text) => ledger.adopt(parseJsonAs(signedShape, text, 'the promise')),
+    promises: () => ledger.promises(),
+    lastOverrideSet: () => ledger.overrideSets.last(),
+    offer: (overrideSet) => ledger.overrideSets.offer(overrideSet),
+    offered: (onFault) => ledger.overrideSets.offered(onFault),
+    verify: () => ledger.verify(),
+  };
 }

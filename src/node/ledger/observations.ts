@@ -1,3 +1,5 @@
+/** Extracts the breaks of a sealed epoch for the ledger, and tracks them from one epoch to the next. */
+
 import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -5,6 +7,7 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { keyElementOf } from '../../data/oprf/wire-record.js';
 import { keyDigest } from '../../data/records/record.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import type { DraftHeader } from '../../protocol/proposal/draft.js';
 import { draftCodec } from '../../protocol/proposal/draft.js';
 import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import { jsonText } from '../../report/artifacts.js';
@@ -13,19 +16,31 @@ import { Redactor } from '../../report/model/redaction.js';
 import type { SealedOutput } from '../storage/store.js';
 import { overrideSetDocument } from './override-sets.js';
 
-/** SHA-256 of a text, hexadecimal. */
+/** The file with an epoch's observations. Its name is part of the on-disk format. */
+export const OBSERVATIONS_FILE = 'sightings.json';
+
+/** Returns the SHA-256 digest of a text, in hexadecimal. */
 export const sha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex');
 export const hex32 = v.pipe(v.string(), v.regex(/^[\da-f]{64}$/));
 export const naturalNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 
 const observationShape = v.object({
-  /** Texts are masked, but guesses can be tested against these digests: nothing shows them. */
+  /**
+   * The digests that identify the break. They are never shown, because guesses at redacted values could be
+   * tested against them.
+   */
   secret: v.object({
+    /** The digest of the key and the field. */
     identity: hex32,
+    /** The digest of the disagreement, which changes when the break does. */
     facts: hex32,
     key: hex32,
+    /** The digest of this bank's record, if it has one. */
     own: v.nullable(hex32),
-    /** Where `key` and `own` are tags: the key's plain digest and its element, if that is sure to be true. */
+    /**
+     * The key's plain digest and its OPRF element. Present if `key` and `own` are OPRF outputs and the
+     * element is known to be correct.
+     */
     opening: v.optional(v.tuple([hex32, hex32])),
   }),
   key: v.string(),
@@ -36,17 +51,23 @@ const observationShape = v.object({
   sides: v.array(v.object({ banks: v.array(v.string()), holds: v.string(), value: v.nullable(v.string()) })),
 });
 
-/** `sightings.json`. `unnamed` counts breaks whose key this bank may not know: their ids change with each epoch. */
+/**
+ * The shape of {@link OBSERVATIONS_FILE}. `unnamed` counts the breaks whose key this bank may not know, and
+ * whose ids change with each epoch.
+ */
 export const observationsShape = v.object({
   version: v.literal(1),
   unnamed: naturalNumber,
   breaks: v.array(observationShape),
 });
 
-/** A break in one epoch. */
+/** A break as observed in one epoch. */
 export type BreakObservation = v.InferOutput<typeof observationShape>;
 
-/** What the ledger needs in the folder of an epoch. As confidential as reconciled.csv, and never served. */
+/**
+ * Returns the files that the ledger needs in an epoch's folder. They are as confidential as `reconciled.csv`,
+ * and never served.
+ */
 export function ledgerFiles(
   manifest: Manifest,
   bank: string,
@@ -68,10 +89,10 @@ export function ledgerFiles(
   const breaks = outcome.breaks.flatMap((found): BreakObservation[] => {
     const plain = nameBreak(schema, found, () => undefined);
     const shown = redactor.redact(plain);
-    // After redactor, so that keys are numbered as in breaks.csv.
+    // This comes after redaction, so that redacted keys are numbered as in breaks.csv.
     if (!found.entry) return [];
     const field = found.field ?? `(${found.about})`;
-    // Not who agrees: that a bystander was away changes no break.
+    // Agreeing banks are left out, so that the absence of one does not change the break.
     const differing = plain.sides.filter(
       ({ holds, hasRecord }) => holds !== 'agreed' && (hasRecord || !found.field),
     );
@@ -97,7 +118,56 @@ export function ledgerFiles(
     ];
   });
   return files.set(
-    'sightings.json',
+    OBSERVATIONS_FILE,
     `${JSON.stringify({ version: 1, unnamed: outcome.breaks.length - breaks.length, breaks })}\n`,
   );
+}
+
+/** A break, tracked across epochs. */
+export interface TrackedBreak {
+  /** The latest observation. */
+  readonly observation: BreakObservation;
+  /** All digests under which promises may name the break's key. An OPRF output changes with each OPRF key. */
+  readonly keys: readonly string[];
+  readonly first: number;
+  readonly last: number;
+  /** The epoch since which the break has been unchanged. */
+  readonly since: number;
+  /** The number of times that the break came back after being cleared. */
+  readonly returns: number;
+  cleared: number | null;
+}
+
+/**
+ * Updates `tracked` with the observations of an epoch, and clears the breaks that are gone.
+ * @param observed pairs of a break's id in the ledger and its observation
+ * @param since the epoch from which a new or changed break counts as unchanged
+ */
+export function trackBreaks(
+  tracked: Map<string, TrackedBreak>,
+  { banks }: Manifest,
+  { epoch, inputs }: DraftHeader,
+  observed: readonly (readonly [string, BreakObservation])[],
+  since: number,
+): void {
+  for (const [id, observation] of observed) {
+    const old = tracked.get(id);
+    const isSame = old?.cleared === null && old.observation.secret.facts === observation.secret.facts;
+    tracked.set(id, {
+      observation,
+      keys: [...new Set(old?.keys).add(observation.secret.key)],
+      first: old?.first ?? epoch,
+      last: epoch,
+      since: isSame ? old.since : since,
+      returns: old ? old.returns + Number(old.cleared !== null) : 0,
+      cleared: null,
+    });
+  }
+  // A break is not cleared while a bank that differed is absent from the epoch, because that bank may have
+  // fixed nothing.
+  const away = banks.flatMap(({ id }, bank) => (inputs.includes(bank) ? [] : [id]));
+  const isAbsentDissenter = (side: BreakObservation['sides'][number]): boolean =>
+    side.holds !== 'agreed' && side.banks.some((bank) => away.includes(bank));
+  for (const each of tracked.values())
+    if (each.last < epoch && !each.observation.sides.some(isAbsentDissenter)) each.cleared ??= epoch;
 }

@@ -1,21 +1,29 @@
+/**
+ * Looks up the OPRF elements that overrides need under the private profile, to name the keys of their
+ * records.
+ */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { type Override, readOverride } from '../../data/outcome/override.js';
 import { readJsonAs } from './files.js';
 import type { Ledger } from './ledger.js';
-import { observationsShape } from './observations.js';
+import { OBSERVATIONS_FILE, observationsShape } from './observations.js';
 import { haveSameOprfKey } from './promises.js';
 import { ledgerError } from './statements.js';
 
 type Proposed = Omit<Override, 'number'>;
 type Epochs = Pick<Ledger, 'epochs' | 'manifest'>;
 
-/** Finds the element (hex) of an override's key among the last breaks that this bank saw under the tags in force. */
+/**
+ * Returns a lookup of an override's OPRF element, in hexadecimal, among the last breaks observed under the
+ * current OPRF key.
+ */
 function knownElements({ epochs, manifest }: Epochs): (override: Proposed) => string | undefined {
   const file = [...epochs.values()]
     .filter((each) => haveSameOprfKey(each.manifest, manifest))
-    .map(({ folder }) => join(folder, 'sightings.json'))
+    .map(({ folder }) => join(folder, OBSERVATIONS_FILE))
     .findLast((each) => existsSync(each));
   const breaks = file ? readJsonAs(observationsShape, file).breaks : [];
   const known = new Map(breaks.flatMap(({ secret }) => (secret.opening ? [secret.opening] : [])));
@@ -23,7 +31,10 @@ function knownElements({ epochs, manifest }: Epochs): (override: Proposed) => st
     known.get(toHex(readOverride(manifest.schema, { ...plain, number: 0 }).keyDigest));
 }
 
-/** An override with the element of its key, under the private profile. @throws `LEDGER_REFUSED`, `VALUE_INVALID` */
+/**
+ * Adds the OPRF element of its key to an override, if the profile is private.
+ * @throws `LEDGER_REFUSED` if this bank does not know the element; `VALUE_INVALID`
+ */
 export function withOprfElement(ledger: Epochs, override: Proposed): Proposed {
   if (!ledger.manifest.oprf) return override;
   const element =
@@ -33,8 +44,10 @@ export function withOprfElement(ledger: Epochs, override: Proposed): Proposed {
 }
 
 /**
- * Under a false element an override would find no row. Returns the numbers of those that this bank cannot check.
- * @throws `LEDGER_REFUSED` where it knows another one
+ * Checks the OPRF elements of overrides against those that this bank knows. With a false element an override
+ * would match no row.
+ * @returns the numbers of the overrides that this bank cannot check
+ * @throws `LEDGER_REFUSED` if an element is false
  */
 export function checkOprfElements(ledger: Epochs, overrides: readonly Override[]): number[] {
   if (!ledger.manifest.oprf) return [];
@@ -42,7 +55,7 @@ export function checkOprfElements(ledger: Epochs, overrides: readonly Override[]
   for (const each of overrides) {
     const known = find(each);
     if (known && each.oprfElement && known !== toHex(each.oprfElement))
-      ledgerError(`override ${each.number} has a false element of its key`);
+      ledgerError(`override ${each.number} has a false OPRF element for its key`);
   }
   return overrides.filter((each) => !find(each)).map(({ number }) => number);
 }

@@ -18,22 +18,24 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { replaceFile } from '../../system/output.js';
+import type { LedgerOptions } from './contract.js';
 import { epochFolders, pathsIn, readJsonAs } from './files.js';
 
-/** A overrideSet as people are shown it, sensitive fields masked. */
+/** Summarises an override set for people. Sensitive fields are redacted unless `unredacted` is set. */
 export function overrideSetSummary(
   { schema, banks }: Manifest,
-  { version: edition, overrides }: OverrideSet,
-  unmasked = false,
+  { version, overrides }: OverrideSet,
+  unredacted = false,
 ) {
   const shown = (cell: string | null, f: number) =>
     cell === null
       ? []
-      : [[schema.fields[f]!.name, unmasked ? cell : redactValue(schema.fields[f], cell)] as const];
+      : [[schema.fields[f]!.name, unredacted ? cell : redactValue(schema.fields[f], cell)] as const];
   return {
-    edition: edition.number,
-    until: edition.until,
-    signers: edition.signatures.map(({ bank }) => banks[bank]?.id ?? `#${bank}`),
+    // The name `edition` is part of the file format, in which `version` is that of the format.
+    edition: version.number,
+    until: version.until,
+    signers: version.signatures.map(({ bank }) => banks[bank]?.id ?? `#${bank}`),
     overrides: overrides.map(({ cells, oprfElement: _, ...rest }) => ({
       ...rest,
       values: Object.fromEntries(cells.flatMap(shown)),
@@ -41,7 +43,10 @@ export function overrideSetSummary(
   };
 }
 
-/** The file of a overrideSet, which goes from bank to bank. Nothing is masked: who signs must see what. */
+/**
+ * Returns the document in which an override set travels between banks. Nothing is redacted, because signers
+ * must see what they sign.
+ */
 export const overrideSetDocument = (manifest: Manifest, overrideSet: OverrideSet) => ({
   format: 'concordat-overrides',
   version: 1,
@@ -50,21 +55,21 @@ export const overrideSetDocument = (manifest: Manifest, overrideSet: OverrideSet
   canonical: toHex(encode(overrideSetCodec, overrideSet)),
 });
 
-/** Where a bank has its results and its ledger. */
-export interface LedgerFolders {
-  readonly results: string;
-  readonly ledger: string;
-}
-
-/** A bank's registers of overrides under one manifest: those in its results, and those that wait for a seal. */
+/**
+ * Stores a bank's override sets under one manifest: the sealed ones in its results, and those that wait for a
+ * seal.
+ */
 export class OverrideSetStore {
   constructor(
-    private readonly folders: LedgerFolders,
+    private readonly folders: Pick<LedgerOptions, 'results' | 'ledger'>,
     private readonly manifest: Manifest,
     private readonly suite: Suite,
   ) {}
 
-  /** A overrideSet whose signatures hold, however few they are. @throws `INPUT_UNREADABLE` */
+  /**
+   * Reads an override set and verifies the signatures that it has, however few.
+   * @throws `INPUT_UNREADABLE`
+   */
   read(file: string): OverrideSet {
     const { manifest, suite } = this;
     const json = readJsonAs(v.looseObject({ canonical: v.string() }), file);
@@ -72,13 +77,15 @@ export class OverrideSetStore {
       checkOverrideSet(manifest, decode(overrideSetCodec, fromHex(json.canonical))),
     );
     if (!matchesJson(json, overrideSetDocument(manifest, overrideSet)))
-      inputError(file, 'it is of another manifest, or what it shows is not what its bytes say');
+      inputError(file, 'it belongs to another manifest, or its readable members do not match "canonical"');
     if (!isCertified(manifest, suite, overrideSet.version, 0))
       inputError(file, 'a signature does not verify');
     return overrideSet;
   }
 
-  /** Keeps one that enough banks signed, for the node to bring. @returns whether they have */
+  /**
+   * Stores an override set for the node to offer, if enough banks have signed it. Returns whether they have.
+   */
   offer(overrideSet: OverrideSet): boolean {
     if (!isCertified(this.manifest, this.suite, overrideSet.version)) return false;
     mkdirSync(this.#folder, { recursive: true, mode: 0o750 });
@@ -86,7 +93,10 @@ export class OverrideSetStore {
     return true;
   }
 
-  /** The latest that were kept. A file that cannot be read is told of, and stops no epoch. */
+  /**
+   * Returns the 16 latest stored sets. An unreadable file is reported to `onFault` and skipped, so that it
+   * cannot block an epoch.
+   */
   offered(onFault: (error: unknown) => void): OverrideSet[] {
     const tried = <T>(read: () => T[]): T[] => {
       try {
@@ -101,20 +111,23 @@ export class OverrideSetStore {
       .flatMap((file) => tried(() => [this.read(file)]));
   }
 
-  /** The one that was sealed last; null before the first. @throws `INPUT_UNREADABLE`, also where this bank lacks it */
+  /**
+   * Returns the set that was sealed last, or null if none was.
+   * @throws `INPUT_UNREADABLE`, also if this bank lacks its file
+   */
   last(): OverrideSet | null {
     for (const folder of epochFolders(this.folders.results).reverse()) {
       const file = join(folder, 'seal.json');
       const json = readJsonAs(v.looseObject({ consortiumId: v.string() }), file);
       if (json.consortiumId !== toHex(this.manifest.consortiumId)) break;
-      const edition = asInput(file, () => readSeal(json, this.manifest)).header.overrides;
-      if (!edition) continue;
-      const kept = [join(folder, 'overrides.json'), this.#fileOf(edition)].find((each) => existsSync(each));
+      const version = asInput(file, () => readSeal(json, this.manifest)).header.overrides;
+      if (!version) continue;
+      const kept = [join(folder, 'overrides.json'), this.#fileOf(version)].find((each) => existsSync(each));
       const overrideSet = kept && this.read(kept);
-      if (overrideSet && this.#fileOf(overrideSet.version) === this.#fileOf(edition)) return overrideSet;
+      if (overrideSet && this.#fileOf(overrideSet.version) === this.#fileOf(version)) return overrideSet;
       inputError(
         folder,
-        `edition ${edition.number} of the overrides is not here: get it from another bank, and run "breaks adopt"`,
+        `version ${version.number} of the overrides is missing: get it from another bank, and run "breaks adopt"`,
       );
     }
     return null;
@@ -124,15 +137,15 @@ export class OverrideSetStore {
     return join(this.folders.ledger, 'overrides', toHex(this.manifest.consortiumId).slice(0, 16));
   }
 
-  #fileOf(edition: OverrideSetVersion): string {
+  #fileOf(version: OverrideSetVersion): string {
     return join(
       this.#folder,
-      `${edition.number}-${toHex(overrideSetId(this.manifest.consortiumId, edition).digest)}.json`,
+      `${version.number}-${toHex(overrideSetId(this.manifest.consortiumId, version).digest)}.json`,
     );
   }
 }
 
-/** An override of a summary, in a line. */
+/** Describes one override of a summary in one line. */
 export const overrideText = ({
   number,
   values,

@@ -5,11 +5,14 @@ import type { SignFunction } from './contract.js';
 import type { Ledger } from './ledger.js';
 import { ledgerError } from './statements.js';
 
-/** The public part of a person's key, as a policy has it. */
+/** Returns the public key of a person's private key, in the hexadecimal form that a policy uses. */
 export const publicKeyHex = (key: KeyObject): string =>
   Buffer.from(createPublicKey(key).export({ format: 'jwk' }).x!, 'base64url').toString('hex');
 
-/** Who of the policy has this key: Ed25519 in PKCS #8 (RFC 8410). @throws `INPUT_UNREADABLE`, `LEDGER_REFUSED` */
+/**
+ * Loads a person's Ed25519 key from a PKCS #8 file (RFC 8410), and finds that person in the policy.
+ * @throws `INPUT_UNREADABLE`, `LEDGER_REFUSED`
+ */
 export function loadPersonKey(ledger: Ledger, file: string): { by: string; sign: SignFunction } {
   expectPermissions(file, 'secret');
   const pem = Buffer.from(readInput(file, 4096));
@@ -17,9 +20,9 @@ export function loadPersonKey(ledger: Ledger, file: string): { by: string; sign:
   try {
     key = createPrivateKey({ key: pem, passphrase: process.env.CONCORDAT_KEY_PASSWORD ?? '' });
   } catch {
-    inputError(file, 'it is no private key in PEM, or CONCORDAT_KEY_PASSWORD does not open it');
+    inputError(file, 'it is not a private key in PEM, or CONCORDAT_KEY_PASSWORD does not open it');
   }
-  if (key.asymmetricKeyType !== 'ed25519') inputError(file, 'it is no Ed25519 key');
+  if (key.asymmetricKeyType !== 'ed25519') inputError(file, 'it is not an Ed25519 key');
   const own = publicKeyHex(key);
   const { name } =
     ledger.journal.people.find((each) => each.key === own) ??

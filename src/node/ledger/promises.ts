@@ -1,3 +1,5 @@
+/** Decides from sealed conflict tables whether a bank kept its promise to fix a record. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
@@ -25,20 +27,27 @@ export interface StoredEpoch {
   readonly folder: string;
   readonly manifest: Manifest;
   readonly seal: Seal;
-  /** Each bank's debt against its disclosure rate limit as the epoch began, by the seals before: the form of its table depends on them. */
+  /**
+   * Each bank's debt against its disclosure rate limit at the start of the epoch. Decoding the epoch's
+   * conflict table requires it.
+   */
   readonly disclosureDebt: readonly number[];
 }
 
-/** What the seals say of a promise. `unproven`: it is due, and they show neither. */
+/**
+ * The verdict on a promise. `unproven` means that it is due, but the seals show it neither kept nor broken.
+ */
 export interface PromiseVerdict {
   readonly verdict: 'pending' | 'kept' | 'broken' | 'unproven';
   readonly why: string;
 }
 
 /**
- * Judges a promise by the conflict table manifest the first seal, from its due epoch on, of which its bank is an input. That bank
- * vouched for its column, so nobody's word is taken. No epoch can be skipped for a more convenient one.
- * @throws `LEDGER_REFUSED` where a draft is not the sealed one
+ * Judges a promise by the conflict table of the first epoch, from the due epoch on, in which its bank is an
+ * input. That bank attested its own column, so no other bank is trusted. No epoch can be skipped in favour of
+ * a more convenient one.
+ * @param manifest the manifest under which the promise was made
+ * @throws `LEDGER_REFUSED` if a stored draft is not the sealed one
  */
 export function judgePromise(
   statement: PromiseStatement,
@@ -52,12 +61,12 @@ export function judgePromise(
     if (!stored || !equalBytes(stored.manifest.schema.digest, manifest.schema.digest))
       return { verdict: 'unproven', why: `epoch ${epoch} is not here, or has another schema` };
     if (!haveSameOprfKey(stored.manifest, manifest))
-      return { verdict: 'unproven', why: `epoch ${epoch} has another key of tags` };
+      return { verdict: 'unproven', why: `epoch ${epoch} has another OPRF key` };
     const position = stored.seal.header.inputs.indexOf(stored.manifest.indexOf(statement.bank));
     if (position < 0) continue;
     const [verdict, why] = verdictByTable(statement, stored, position, suite);
     if (verdict === 'kept' && isVacuous(statement, epochs.get(statement.epoch), suite))
-      return { verdict: 'unproven', why: `epoch ${statement.epoch} shows nothing that it had to mend` };
+      return { verdict: 'unproven', why: `epoch ${statement.epoch} shows nothing that it had to fix` };
     return { verdict, why: `in epoch ${epoch} ${why}` };
   }
   return last < statement.due
@@ -65,11 +74,17 @@ export function judgePromise(
     : { verdict: 'unproven', why: `${statement.bank} has been no input since it was due` };
 }
 
-/** Whether keys and records go by the same names manifest two manifests of one schema. */
+/**
+ * Returns whether two manifests have the same OPRF key, or none. With the same schema, keys and records then
+ * have the same digests.
+ */
 export const haveSameOprfKey = (a: Manifest, b: Manifest): boolean =>
   equalOrAbsent(a.oprf?.commitments[0] ?? null, b.oprf?.commitments[0] ?? null);
 
-/** Whether it was as good as kept when it was made, as is any promise about a digest that is of no key. */
+/**
+ * Returns whether a promise was already fulfilled when it was made, as is any promise about a digest that
+ * belongs to no key.
+ */
 function isVacuous(statement: PromiseStatement, made: StoredEpoch | undefined, suite: Suite): boolean {
   if (!made) return false;
   const position = made.seal.header.inputs.indexOf(made.manifest.indexOf(statement.bank));

@@ -1,3 +1,5 @@
+/** The formats of the ledger's signed statements: policies, actions on breaks, and promises. */
+
 import * as v from 'valibot';
 import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -5,7 +7,7 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import type { SignFunction } from './contract.js';
 import { hex32, naturalNumber } from './observations.js';
 
-/** A statement does not hold, or is against the policy. */
+/** A statement is invalid, or violates the policy. */
 export type LedgerError = { readonly code: 'LEDGER_REFUSED'; readonly reason: string };
 
 export function ledgerError(reason: string): never {
@@ -15,13 +17,19 @@ export function ledgerError(reason: string): never {
 const name = v.pipe(v.string(), v.minLength(1), v.maxLength(64));
 const comment = v.pipe(v.string(), v.maxLength(2000));
 
-/** Who works at a bank: names, Ed25519 public keys, and whether each may propose a resolution, or approve another's. */
+/**
+ * The people in a policy: their names, their Ed25519 public keys, and whether each may propose or approve
+ * resolutions.
+ */
 export const peopleShape = v.pipe(
   v.array(v.strictObject({ name, key: hex32, may: v.array(v.picklist(['propose', 'approve'])) })),
   v.maxLength(256),
 );
 
-/** `at` is the signer's word. `epoch` and `root` are of the last seal, so it was not signed before that. */
+/**
+ * The members of every statement. `at` is only the signer's claim. `epoch` and `root` name the last seal,
+ * which proves that the statement is no older.
+ */
 const headerFields = {
   consortium: hex32,
   bank: v.string(),
@@ -32,7 +40,7 @@ const headerFields = {
 const linked = { ...headerFields, previous: v.nullable(hex32) };
 const personal = { ...linked, by: name, break: name, facts: name, comment };
 
-/** An entry of a bank's journal. The bank signs a policy, people the rest. */
+/** An entry of a bank's journal. The bank signs policies, and people sign the other entries. */
 export const actionShape = v.variant('type', [
   v.strictObject({ type: v.literal('policy'), ...linked, people: peopleShape }),
   v.strictObject({ type: v.literal('assign'), ...personal, owner: name }),
@@ -42,7 +50,10 @@ export const actionShape = v.variant('type', [
 ]);
 export type JournalAction = v.InferOutput<typeof actionShape>;
 
-/** "My record of this key was wrong, and is fixed by epoch `due`": digests of the key, and of that record if there was one. */
+/**
+ * A promise that the bank's record is fixed by epoch `due`. `key` is the digest of the record's key, and
+ * `wrong` that of the wrong record, if the bank had one.
+ */
 export const promiseShape = v.strictObject({
   type: v.literal('promise'),
   ...headerFields,
@@ -52,14 +63,20 @@ export const promiseShape = v.strictObject({
 });
 export type PromiseStatement = v.InferOutput<typeof promiseShape>;
 
-/** A statement's JSON as it was signed, and Ed25519 over {@link STATEMENT_PREFIX} and that text. */
+/**
+ * A statement's exact JSON text, with an Ed25519 signature over {@link STATEMENT_PREFIX} followed by that
+ * text.
+ */
 export const signedShape = v.strictObject({
   text: v.pipe(v.string(), v.maxLength(2 ** 17)),
   signature: v.pipe(v.string(), v.regex(/^[\da-f]{128}$/)),
 });
 export type SignedStatementText = v.InferOutput<typeof signedShape>;
 
-/** With it a statement is no digest of 32 bytes, which is what the protocol signs. */
+/**
+ * The domain separation tag of statements. It makes them longer than the 32-byte digests that the protocol
+ * signs with the same key.
+ */
 export const STATEMENT_PREFIX = 'concordat/1/ledger-of-breaks/statement\n';
 
 export function signStatement(statement: object, sign: SignFunction): SignedStatementText {
@@ -67,14 +84,17 @@ export function signStatement(statement: object, sign: SignFunction): SignedStat
   return { text, signature: toHex(sign(utf8(STATEMENT_PREFIX + text))) };
 }
 
-/** @param signed whose text is JSON @throws {@link LedgerError} */
+/**
+ * Verifies the signature on a statement, whose text must be valid JSON.
+ * @throws {@link LedgerError}
+ */
 export function expectSigned(
   suite: Suite,
   key: Uint8Array | undefined,
   { text, signature }: SignedStatementText,
   who: string,
 ): void {
-  // A member that stands twice would read differently to people and to programs.
+  // With a duplicate member, people and programs could read the statement differently.
   if (JSON.stringify(JSON.parse(text)) !== text)
     ledgerError('the statement is not compact JSON with each member once');
   if (!key || !suite.identity.verify(key, utf8(STATEMENT_PREFIX + text), fromHex(signature)))

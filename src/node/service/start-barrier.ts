@@ -28,9 +28,6 @@ const STAGES = ['idle', 'requested', 'out-of-budget', 'evaluating', 'ready', 'go
  * - `ready`: its records are ready.
  * - `go`: it no longer waits for other banks.
  */
- * How far a bank is towards an epoch: it wants one; it is short of tags and waits for its budget, so nobody waits for it; it buys
- * tags for its records; it has them ready; it waits for nobody any more.
- */
 export type BarrierStage = (typeof STAGES)[number];
 
 /** An operator's consent to a successor manifest, from the epoch of the enclosing status on. */
