@@ -69,4 +69,4 @@ for (const { values } of rows.toSorted((a, b) => (a.values[0] < b.values[0] ? -1
 for (const { key, field, rule, supporters } of explanations)
   if (rule === 'prudent') console.log(`${key}: ${field} by ${rule}, from ${supporters.join(', ')}`);
 for (const { key, state, reason } of breaks) console.log(`${key} is ${state}: ${reason}`);
-console.log(`agreement: ${report.agreement}, violations: ${report.violations.length}`);
+console.log(`agreement: ${report.agreement}`);

@@ -1,7 +1,6 @@
 // A hostile consortium: three of ten banks lie, each in its own way, and one of them is caught with proof. Run after
 // `npm run build`.
-import { simulate } from 'concordat';
-import { adversaries, defineAdversary } from 'concordat/sim';
+import { adversaries, defineAdversary, simulate } from 'concordat/sim';
 
 // Votes for what it is asked to vote for, but denies to every second bank that it heard anything.
 const halfMute = defineAdversary({

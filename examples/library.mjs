@@ -1,6 +1,5 @@
 // A consortium of seven on a wide-area network, two of which run a strategy made here. Run after `npm run build`.
-import { simulate } from 'concordat';
-import { adversaries, defineAdversary } from 'concordat/sim';
+import { adversaries, defineAdversary, simulate } from 'concordat/sim';
 
 // For the first second of simulated time it does as it should; then it sends nothing more.
 const deserter = defineAdversary({

@@ -1,8 +1,9 @@
 /**
  * Concordat: Byzantine fault-tolerant data reconciliation for consortia of banks.
  *
- * This entry point has the three calls most programs need; the layers below have entry points of their own:
- * `concordat/crypto`, `concordat/data`, `concordat/protocol`, `concordat/sim`.
+ * This entry point has what most programs need: define a schema, build datasets, reconcile them, and verify a seal. The
+ * simulator is in `concordat/sim`. The layers below have their own entry points: `concordat/crypto`, `concordat/data` and
+ * `concordat/protocol`.
  *
  * @packageDocumentation
  */
@@ -13,10 +14,12 @@ export type { Resolver } from './data/resolve/resolve.js';
 export { partition } from './data/schema/partition.js';
 export type { Schema, SchemaError } from './data/schema/schema.js';
 export { defineSchema } from './data/schema/schema-json.js';
+export type { BankDataset, ReconcileOptions } from './protocol/local/options.js';
 export type { Reconcile, ResultRules } from './protocol/local/result-rules.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
 export { sealOverSeals, verifyPartitions, verifySeal } from './protocol/seal/verify-seal.js';
-export { type ReconcileOptions, type ReconcileOutcome, reconcile } from './reconcile.js';
+export { reconcile } from './reconcile.js';
+export type { ReconcileOutcome } from './report/model/dry-run-report.js';
 export type {
   Distance,
   NamedBreak,
@@ -30,10 +33,11 @@ export type {
   BankState,
   DifferenceReport,
   EpochReport,
+  Flow,
   KeyCounts,
+  NaiveReport,
   Report,
   StatisticsReport,
   SuspicionReport,
+  Timeline,
 } from './report/model/report.js';
-export type { Flow, Timeline } from './sim/metrics/timeline.js';
-export { type SimulateOptions, simulate } from './sim/run/simulate.js';

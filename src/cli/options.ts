@@ -3,7 +3,7 @@ import { parseDay } from '../data/schema/date.js';
 import { PROFILES, STATISTICS_MODES } from '../protocol/config/parameters.js';
 import type { ProofsMode } from '../protocol/config/proof-terms.js';
 import { PROOFS_MODES } from '../protocol/config/proof-terms.js';
-import type { ProofOptions } from '../sim/run/proof-options.js';
+import type { ProofOptions } from '../protocol/local/options.js';
 import { CONDITION_FORM, parseCondition } from '../sources/dialects/condition.js';
 
 /** The choices of `--protocol`. */

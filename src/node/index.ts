@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 
+export type { SealedOutput } from '../protocol/wire/effects.js';
 export { type BookError, type ReadBook, type ReadBookOptions, readBook } from './datasets/book.js';
 export { StorageFault } from './datasets/page-file.js';
 export { nodeKeyDerivation } from './host/key-derivation.js';
@@ -58,7 +59,7 @@ export { type FileSystem, nodeFileSystem, type OpenFile } from './storage/file-s
 export type { LogError } from './storage/log-error.js';
 export { type DroppedTail, LogFile, type LogIdentity } from './storage/log-file.js';
 export { nodeProcesses, type Processes, type ProcessName } from './storage/processes.js';
-export { BankStore, type LogState, type SealedOutput, type StoreOptions } from './storage/store.js';
+export { BankStore, type LogState, type StoreOptions } from './storage/store.js';
 export { type StoreReport, verifyStore } from './storage/verify-store.js';
 export { type ConformanceCase, transportConformance } from './transport/conformance/conformance.js';
 export {

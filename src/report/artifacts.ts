@@ -1,9 +1,9 @@
 import type { Schema } from '../data/schema/schema.js';
 import { formatValue, type Value } from '../data/schema/value.js';
-import type { ReconcileOutcome } from '../reconcile.js';
 import type { BadRow } from '../sources/table/table-error.js';
 import { compareKeyText } from './breaks-csv.js';
 import { csvLine, neutralise } from './csv-text.js';
+import type { ReconcileOutcome } from './model/dry-run-report.js';
 
 type Row = Pick<ReconcileOutcome['rows'][number], 'values'>;
 type Explanation = ReconcileOutcome['explanations'][number];

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { equalBytes } from '../crypto/encoding/bytes.js';
 import { ConcordatError } from '../crypto/encoding/error.js';
-import { TREE_FILE, treeJson } from '../node/service/result-files.js';
-import type { SealedOutput } from '../node/storage/store.js';
 import type { Manifest } from '../protocol/config/manifest.js';
 import { sealDocument } from '../protocol/seal/documents.js';
+import type { SealedOutput } from '../protocol/wire/effects.js';
 import { replaceDirectory } from '../system/output.js';
 import { explainJsonl, jsonText, reconciledCsv } from './artifacts.js';
 import { breaksCsv } from './breaks-csv.js';
+import { TREE_FILE, treeJson } from './files/tree-file.js';
 import { nameOutcome } from './model/outcome-details.js';
 import { outcomePage } from './outcome-page.js';
 import { analysisOf } from './text/advice.js';

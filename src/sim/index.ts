@@ -4,17 +4,25 @@
  * @packageDocumentation
  */
 
+export type { Work } from '../node/oprf/context.js';
 export { type BankKeys, type Consortium, createConsortium } from '../protocol/local/consortium.js';
-export type { EpochRecord, ExcessDifference, Suspicion } from '../protocol/local/epoch-record.js';
-export { memoisedSuite, type SignatureCounts } from '../protocol/local/memoised-suite.js';
+export type {
+  EpochRecord,
+  ExcessDifference,
+  OprfRecord,
+  ProofCost,
+  Suspicion,
+} from '../protocol/local/epoch-record.js';
+export { memoisedSuite } from '../protocol/local/memoised-suite.js';
 export type { OptionError } from '../protocol/local/option-error.js';
-export type { ProfileOptions } from '../protocol/local/options.js';
+export type { DryRunOptions, ProfileOptions, ProofOptions } from '../protocol/local/options.js';
 export type { DryRunProofs, DryRunProver } from '../protocol/local/proof-host.js';
 export { Random, type RandomError } from '../protocol/local/random.js';
 export type { Reconcile, ResultRules } from '../protocol/local/result-rules.js';
 export type { Traffic, Volume } from '../protocol/local/traffic.js';
-export { type ReconcileOptions, type ReconcileOutcome, reconcile } from '../reconcile.js';
-export type { OprfRecord, OprfReport } from '../report/model/oprf-report.js';
+export type { Comparison, ComparisonRow, Expectation, OperationsRow } from '../report/model/comparison.js';
+export type { ReconcileOutcome } from '../report/model/dry-run-report.js';
+export type { OprfReport } from '../report/model/oprf-report.js';
 export type {
   Distance,
   NamedBreak,
@@ -22,16 +30,20 @@ export type {
   NamedSide,
   OutcomeDetails,
 } from '../report/model/outcome-details.js';
-export type { ProofCost, ProofReport } from '../report/model/proofs-report.js';
+export type { ProofReport } from '../report/model/proofs-report.js';
 export type {
   BankReport,
   BankState,
   DifferenceReport,
   EpochReport,
+  Flow,
   KeyCounts,
+  NaiveReport,
   Report,
+  SimulationReport,
   StatisticsReport,
   SuspicionReport,
+  Timeline,
 } from '../report/model/report.js';
 export { adversaries, resolveAdversary } from './adversaries/adversaries.js';
 export {
@@ -47,7 +59,6 @@ export {
 export { combineAdversaries } from './adversaries/strategy/combined.js';
 export { type Trigger, withTrigger } from './adversaries/strategy/triggers.js';
 export { type CompareOptions, compare } from './comparison/compare.js';
-export type { Comparison, ComparisonRow, Expectation, OperationsRow } from './comparison/rows.js';
 export { falsifyRecord, misstateField } from './datasets/falsify.js';
 export {
   type GeneratedDatasets,
@@ -68,7 +79,6 @@ export type { CrashPoint, Outage } from './hosts/crash-point.js';
 export { Simulation, type SimulationOptions } from './hosts/simulation.js';
 export type { OprfCrashPoint, SimulatedOprfOptions } from './hosts/tag-options.js';
 export { type CheckerFacts, InvariantChecker, type PrivacyFacts } from './invariants/oracle.js';
-export type { Flow, Timeline } from './metrics/timeline.js';
 export {
   type Instability,
   type NetworkError,
@@ -93,5 +103,6 @@ export {
   type WorldError,
   type WorldOptions,
 } from './network/world.js';
-export type { ProofOptions } from './run/proof-options.js';
+export type { BaselineOptions } from './run/run.js';
 export { type SimulateOptions, simulate } from './run/simulate.js';
+export { type SimulateDatasetsOptions, simulateDatasets } from './run/simulate-datasets.js';

@@ -1,9 +1,9 @@
 // What runs in the browser, and in Node to compare: one epoch on every layer of the core, and what came of it.
-import { Dataset, defineSchema, isConcordatError, reconcile, verifySeal } from 'concordat';
+import { Dataset, defineSchema, isConcordatError, verifySeal } from 'concordat';
 import { hash, merkle } from 'concordat/crypto';
 import { formatValue } from 'concordat/data';
 import { evidenceName, quorum, readManifest, readSeal } from 'concordat/protocol';
-import { adversaries } from 'concordat/sim';
+import { adversaries, simulateDatasets } from 'concordat/sim';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -26,7 +26,7 @@ function book(bank) {
 /** An epoch of four banks, one of which equivocates. */
 export async function runEpoch() {
   const names = ['north', 'south', 'east', 'west'];
-  const { report, rows, manifest, seal } = await reconcile({
+  const { report, rows, manifest, seal } = await simulateDatasets({
     schema,
     datasets: Object.fromEntries(names.map((name, i) => [name, book(i)])),
     adversaries: { west: adversaries.equivocate },

@@ -6,13 +6,14 @@ import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { Node } from '../../src/node/host/node.js';
-import { BankStore, type SealedOutput } from '../../src/node/storage/store.js';
+import { BankStore } from '../../src/node/storage/store.js';
 import { statementDetector } from '../../src/protocol/evidence/evidence.js';
 import {
   assembleReconfiguration,
   ConfigurationHistory,
 } from '../../src/protocol/reconfiguration/reconfiguration.js';
 import { REPEATABLE } from '../../src/protocol/signing/statement.js';
+import type { SealedOutput } from '../../src/protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture, type Letter, ledger } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';

@@ -95,7 +95,7 @@ const WRONG_EXAMPLE = `
  * Simulates.
  * @example
  * \`\`\`ts
- * import { simulate } from 'concordat';
+ * import { simulate } from 'concordat/sim';
  *
  * console.log((await simulate()).agreed);
  * \`\`\`
@@ -107,8 +107,8 @@ const FAULTS = {
   example: examplesIn('wrong.ts', WRONG_EXAMPLE)[0]!.code,
   internal: `import 'concordat/dist/protocol/epoch.js';`,
   unknown: `import 'concordat/node_modules';`,
-  index: `import { simulate } from 'concordat'; (await simulate()).perBank[0].id;`,
-  optional: `import { simulate } from 'concordat'; await simulate({ seed: undefined });`,
+  index: `import { simulate } from 'concordat/sim'; (await simulate()).perBank[0].id;`,
+  optional: `import { simulate } from 'concordat/sim'; await simulate({ seed: undefined });`,
   missing: `import { verifySeal } from 'concordat'; const { nothing } = await verifySeal({}, {}); void nothing;`,
 };
 

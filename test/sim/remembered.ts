@@ -92,6 +92,7 @@ vi.mock('../../src/protocol/local/memoised-suite.js', async (original) => {
 
 export const { simulate } = await import('../../src/sim/run/simulate.js');
 export const { reconcile } = await import('../../src/reconcile.js');
+export const { simulateDatasets } = await import('../../src/sim/run/simulate-datasets.js');
 export const { runConsortium } = await import('../../src/sim/run/run.js');
 export const { Simulation } = await import('../../src/sim/hosts/simulation.js');
 export const { loadBls: loadRememberingBls } = await import('../../src/crypto/bls/bls-load.js');

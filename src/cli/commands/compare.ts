@@ -1,8 +1,9 @@
 import type { Command } from 'commander';
 import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
-import { isSound } from '../../report/text/conclude.js';
+import { isSound } from '../../report/text/findings.js';
 import { label } from '../../report/text/summary.js';
+import { FAULTS } from '../../sim/comparison/faults.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { commandLine, names, wholeNumber } from '../options.js';
 import { progressOn } from '../progress.js';
@@ -42,12 +43,18 @@ async function run({ report, json, ...options }: CompareFlags): Promise<void> {
   if (report !== undefined)
     writeFile(
       report,
-      comparisonPage(comparison, commandLine('compare', { ...options, banks: options.banks?.join() }, [])),
+      comparisonPage(
+        comparison,
+        FAULTS,
+        commandLine('compare', { ...options, banks: options.banks?.join() }, []),
+      ),
     );
   const paint = paintFor(process.stdout, process.env);
   const written = report === undefined ? [] : ['', ...label('Written', report, paint)];
   process.stdout.write(
-    json ? jsonText(comparison) : `${[...comparisonLines(comparison, paint), ...written].join('\n')}\n\n`,
+    json
+      ? jsonText(comparison)
+      : `${[...comparisonLines(comparison, FAULTS, paint), ...written].join('\n')}\n\n`,
   );
   // What Raft does under a liar is a finding, and no failure.
   const broken = [...comparison.operations, ...comparison.reconciliation].find(

@@ -5,13 +5,6 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { requestOprfTranscript } from '../../node/operator/client.js';
-import {
-  readResult,
-  readSignatures,
-  SIGNERS_FILE,
-  signersBeside,
-  TREE_FILE,
-} from '../../node/service/result-files.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
 import {
@@ -21,6 +14,13 @@ import {
 } from '../../protocol/seal/receipts/receipt.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { jsonText } from '../../report/artifacts.js';
+import {
+  readResult,
+  readSignatures,
+  SIGNERS_FILE,
+  signersBeside,
+  TREE_FILE,
+} from '../../report/files/tree-file.js';
 import { printable } from '../../report/terminal/printable.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { describeReceipt } from '../../report/text/receipt.js';

@@ -1,190 +1,151 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { type OutcomeDetails, type SimulateOptions, simulate } from '../../index.js';
 import { MAX_BANKS } from '../../protocol/config/manifest.js';
-import type { StatisticsMode } from '../../protocol/config/parameters.js';
-import type { ProofsMode } from '../../protocol/config/proof-terms.js';
-import type { ProfileOptions } from '../../protocol/local/options.js';
 import { jsonText } from '../../report/artifacts.js';
 import { breaksCsv } from '../../report/breaks-csv.js';
-import { pageDetails } from '../../report/html/details.js';
-import { reportPage } from '../../report/html/report-html.js';
+import { pageDetails, reportPage } from '../../report/html/report-html.js';
+import type { OutcomeDetails } from '../../report/model/outcome-details.js';
 import { paintFor } from '../../report/terminal/paint.js';
-import { conclude } from '../../report/text/conclude.js';
+import { widthOf, wrapped } from '../../report/terminal/table.js';
 import { detailsJson, differencesOf } from '../../report/text/differences.js';
 import { label, summarise } from '../../report/text/summary.js';
+import { adversaries } from '../../sim/adversaries/adversaries.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
+import { simulate } from '../../sim/run/simulate.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
-import { ADVERSARIES_HELP } from '../adversaries-help.js';
-import {
-  choice,
-  commandLine,
-  compressOption,
-  decimalNumber,
-  dryRunProofs,
-  names,
-  oprfAllowanceOption,
-  oprfBudgetOption,
-  PROTOCOLS,
-  profileOption,
-  proofsOption,
-  rateLimitOption,
-  statisticsOption,
-  wholeNumber,
-} from '../options.js';
+import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
+import { choice, commandLine, decimalNumber, names, PROTOCOLS, wholeNumber } from '../options.js';
 import { progressOn } from '../progress.js';
 
-interface SimulateFlags extends ProfileOptions {
+interface SimulateFlags extends DryRunFlags {
   readonly banks: number;
-  readonly faults?: number;
   readonly actualFaults?: number;
   readonly records: number;
   readonly divergence: number;
   readonly disputed?: number;
   readonly noise?: number;
   readonly adversary?: readonly string[];
+  readonly listAdversaries?: boolean;
   readonly seed: number;
   readonly epochs: number;
   readonly change?: number;
   readonly network: NetworkPreset;
   readonly latency?: number;
-  readonly statistics?: StatisticsMode;
-  readonly proofs?: ProofsMode;
-  readonly disclosureRateLimit?: number;
   readonly protocol: (typeof PROTOCOLS)[number];
-  readonly compress?: boolean;
   readonly report?: string;
   readonly breaks?: string;
   readonly json?: boolean;
 }
 
-/** `concordat simulate`: a consortium with generated data, a simulated network and adversaries. */
+/** Defines `concordat simulate`, which runs a consortium with generated data, a simulated network and adversaries. */
 export function define(command: Command): void {
+  const share = decimalNumber(0, 1);
   command
     .option('--banks <n>', 'number of banks', wholeNumber(1, MAX_BANKS), 7)
-    .option(
-      '--faults <F>',
-      'lying banks that are tolerated (default: the most that are possible)',
-      wholeNumber(0),
-    )
-    .option(
-      '--actual-faults <A>',
-      'banks that do lie (default: F with an adversary, else none)',
-      wholeNumber(0),
-    )
-    .option('--records <n>', 'records of each bank, about', wholeNumber(1), 1000)
-    .option('--divergence <share>', 'share of keys on which one honest bank errs', decimalNumber(0, 1), 0.01)
+    .option('--records <n>', 'approximate number of records at each bank', wholeNumber(1), 1000)
+    .option('--divergence <share>', 'share of keys on which one honest bank has an error', share, 0.01)
     .option(
       '--disputed <share>',
-      'share of keys on which honest banks err so that no version settles (default: 0)',
-      decimalNumber(0, 1),
+      'share of keys with so many honest errors that no version settles (default: 0)',
+      share,
     )
     .option(
       '--noise <share>',
       'share of keys on which every amount is off by a few cents (default: 0)',
-      decimalNumber(0, 1),
+      share,
     )
-    .option('--adversary <name,…>', 'what the lying banks do, in turn', names)
-    .option('--seed <n>', 'decides everything', wholeNumber(0), 1)
-    .option('--epochs <n>', 'epochs, one after the other', wholeNumber(1), 1)
     .option(
-      '--change <share>',
-      'share of records that change from one epoch to the next (default: each has its own)',
-      decimalNumber(0, 1),
+      '--adversary <name,…>',
+      'strategies of the Byzantine banks, assigned in turn, such as falsify, equivocate or silent',
+      names,
     )
-    .addOption(choice('--network <name>', 'model of the network', NETWORK_PRESETS).default('synchronous'))
-    .option('--latency <ms>', 'delay of a message (default: the network’s)', wholeNumber(0, MAX_LATENCY_MS))
-    .addOption(statisticsOption())
-    .addOption(proofsOption())
-    .addOption(profileOption())
-    .addOption(oprfBudgetOption())
-    .addOption(oprfAllowanceOption())
-    .addOption(rateLimitOption())
+    .option('--list-adversaries', 'list all strategies and exit')
+    .option(
+      '--actual-faults <A>',
+      'number of Byzantine banks (default: F with an adversary, otherwise 0)',
+      wholeNumber(0),
+    )
+    .option('--seed <n>', 'seed of the data, the keys, the network and the adversaries', wholeNumber(0), 1)
+    .option('--epochs <n>', 'number of consecutive epochs', wholeNumber(1), 1)
+    .option('--change <share>', 'share of records that change between epochs (default: all are new)', share)
+    .addOption(choice('--network <name>', 'network model', NETWORK_PRESETS).default('synchronous'))
+    .option(
+      '--latency <ms>',
+      'longest one-way latency (default: the network’s)',
+      wholeNumber(0, MAX_LATENCY_MS),
+    );
+  addDryRunOptions(command)
     .addOption(choice('--protocol <name>', 'protocol to run', PROTOCOLS).default('concordat'))
-    .addOption(compressOption())
     .option('--report <file.html>', 'write a page with plots')
     .option('--breaks <file.csv>', 'write all breaks, as `reconcile` does')
     .option('--json', 'print the report as JSON')
-    .addHelpText('after', ADVERSARIES_HELP)
-    .action(run);
+    .action((flags: SimulateFlags) => (flags.listAdversaries ? listAdversaries(flags) : run(flags)));
+}
+
+function listAdversaries({ json }: SimulateFlags): void {
+  const all = Object.values(adversaries).map(({ name, description = '' }) => ({ name, description }));
+  const indent = 2 + Math.max(...all.map(({ name }) => widthOf(name)));
+  const lines = all.flatMap(({ name, description }) =>
+    wrapped(description, 80 - indent).map((line, i) => (i === 0 ? name : '').padEnd(indent) + line),
+  );
+  process.stdout.write(json ? jsonText({ adversaries: all }) : `${lines.join('\n')}\n`);
 }
 
 async function run(flags: SimulateFlags): Promise<void> {
-  if (flags.breaks !== undefined && flags.protocol === 'naive')
-    usageError('--breaks: naive broadcast tells of none');
-  for (const file of [flags.report, flags.breaks]) if (file !== undefined) expectFile(file);
-  if (
-    flags.report !== undefined &&
-    flags.breaks !== undefined &&
-    resolve(flags.report) === resolve(flags.breaks)
-  )
-    usageError('--report and --breaks name one file');
+  const { adversary, latency, report: pageFile, breaks: breaksFile, json, ...libraryFlags } = flags;
+  if (breaksFile !== undefined && flags.protocol === 'naive')
+    usageError('--breaks: naive broadcast reports no breaks');
+  const files = [pageFile, breaksFile].filter((file) => file !== undefined);
+  for (const file of files) expectFile(file);
+  if (files.length === 2 && resolve(files[0]!) === resolve(files[1]!))
+    usageError('--report and --breaks name the same file');
   const progress = progressOn(process.stderr);
-  let details: OutcomeDetails | null = null;
+  let details = null as OutcomeDetails | null;
   const report = await simulate({
-    ...libraryOptions(flags),
-    ...(await dryRunProofs(flags.proofs, progress.show)),
-    onProgress: progress.show,
+    ...libraryFlags,
+    ...(await dryRunOptionsOf(flags, progress.show)),
+    ...(adversary && { adversaries: adversary }),
+    ...(latency !== undefined && { latencyMs: latency }),
     onDetails: (found) => {
       details = found;
     },
   }).finally(progress.clear);
   progress.show('writing the result');
-  if (flags.report !== undefined) {
-    const command = commandLine(
-      'simulate',
-      { ...flags, report: undefined, breaks: undefined, json: undefined },
-      [],
-    );
-    writeFile(
-      flags.report,
-      reportPage({
-        title: `Simulation of ${report.banks} banks`,
-        report,
-        command,
-        ...pageDetails(details, defaultsShown(flags)),
-        notices: [],
-        hasFiles: false,
-        breaksFile: flags.breaks ?? null,
-      }),
-    );
+  if (pageFile !== undefined) {
+    // The report lists these options only if they were given, but the page lists all.
+    const defaults = {
+      disputed: flags.disputed ?? 0,
+      noise: flags.noise ?? 0,
+      latencyMs: latency ?? 'the network’s',
+    };
+    const page = reportPage({
+      title: `Simulation of ${report.banks} banks`,
+      report,
+      command: commandLine(
+        'simulate',
+        { ...flags, report: undefined, breaks: undefined, json: undefined },
+        [],
+      ),
+      ...pageDetails(details, defaults),
+      notices: [],
+      hasFiles: false,
+      breaksFile: breaksFile ?? null,
+    });
+    writeFile(pageFile, page);
   }
-  const found = details as OutcomeDetails | null;
-  if (flags.breaks !== undefined) writeFile(flags.breaks, [...breaksCsv(found?.breaks ?? [])].join(''));
+  if (breaksFile !== undefined) writeFile(breaksFile, [...breaksCsv(details?.breaks ?? [])].join(''));
   progress.clear();
-  if (flags.json)
-    process.stdout.write(jsonText({ ...report, ...(found === null ? {} : detailsJson(found)) }));
+  if (json) process.stdout.write(jsonText({ ...report, ...(details && detailsJson(details)) }));
   else {
     const paint = paintFor(process.stdout, process.env);
     const lines = summarise(report, 'Simulation', paint, {
-      differences: found && differencesOf(found),
+      differences: details && differencesOf(details),
       skippedRows: 0,
-      place: flags.breaks ?? 'what `--breaks FILE.csv` writes',
+      place: breaksFile ?? 'the file of `--breaks FILE.csv`',
     });
-    const written = [flags.report, flags.breaks].filter((file) => file !== undefined);
-    for (const [i, file] of written.entries()) lines.push(...label(i === 0 ? 'Written' : '', file, paint));
+    for (const [i, file] of files.entries()) lines.push(...label(i === 0 ? 'Written' : '', file, paint));
     process.stdout.write(`${lines.join('\n')}\n\n`);
   }
-  conclude(report);
-}
-
-/** Options that a report names only where they were given. */
-const defaultsShown = ({
-  disputed = 0,
-  noise = 0,
-  latency,
-}: SimulateFlags): Record<string, number | string> => ({
-  disputed,
-  noise,
-  latencyMs: latency ?? 'the network’s',
-});
-
-function libraryOptions(flags: SimulateFlags): SimulateOptions {
-  const { adversary, latency, report: _report, breaks: _breaks, json: _json, ...same } = flags;
-  return {
-    ...same,
-    ...(adversary === undefined ? {} : { adversaries: adversary }),
-    ...(latency === undefined ? {} : { latencyMs: latency }),
-  };
+  failUnlessSound(report);
 }

@@ -8,7 +8,6 @@ import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
-import { readResult } from '../../node/service/result-files.js';
 import { cosignaturesBeside } from '../../node/service/signature-topics.js';
 import { COMPLAINT_FORMAT, complaintShape, trustedBanksOf } from '../../node/setup/complaint.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
@@ -24,6 +23,7 @@ import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { verifyDecision } from '../../replication/decisions/document.js';
 import { jsonText } from '../../report/artifacts.js';
+import { readResult } from '../../report/files/tree-file.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { printable } from '../../report/terminal/printable.js';
 import { counted } from '../../report/text/amount.js';

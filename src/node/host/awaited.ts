@@ -1,7 +1,7 @@
 import type { Dataset } from '../../data/records/dataset.js';
 import type { OverrideSet } from '../../protocol/config/register.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
-import type { SealedOutput } from '../storage/store.js';
+import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { Clock } from './transport.js';
 
 /** The timers that a bank has set, by name. */

@@ -4,7 +4,7 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
-import type { Output } from '../../protocol/wire/effects.js';
+import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import type { DecisionResult } from '../../replication/decisions/types.js';
 import type { ReplicaStatus } from '../../replication/log/replica.js';
 import type { Health } from '../../replication/monitor/health.js';
@@ -12,7 +12,6 @@ import type { AuditDocument } from '../../replication/operations/audit-export.js
 import type { Operation } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { NodeTags, TagEvent } from '../oprf/contract.js';
-import type { SealedOutput } from '../storage/store.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
 import type { Node } from './node.js';
 import { type Signer, signerError } from './signer.js';

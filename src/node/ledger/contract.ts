@@ -1,7 +1,7 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { OverrideSet } from '../../protocol/config/register.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import type { SealedOutput } from '../storage/store.js';
+import type { SealedOutput } from '../../protocol/wire/effects.js';
 
 /** Signs a message with Ed25519 (RFC 8032) and returns the 64-byte signature. */
 export type SignFunction = (message: Uint8Array) => Uint8Array;

@@ -10,10 +10,10 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import type { DraftHeader } from '../../protocol/proposal/draft.js';
 import { draftCodec } from '../../protocol/proposal/draft.js';
 import { overrideSetIn } from '../../protocol/proposal/overrides.js';
+import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { jsonText } from '../../report/artifacts.js';
 import { nameBreak } from '../../report/model/named-break.js';
 import { Redactor } from '../../report/model/redaction.js';
-import type { SealedOutput } from '../storage/store.js';
 import { overrideSetDocument } from './override-sets.js';
 
 /** The file with an epoch's observations. Its name is part of the on-disk format. */

@@ -11,7 +11,7 @@ import type { OverrideSet } from '../../protocol/config/register.js';
 import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import type { Output } from '../../protocol/wire/effects.js';
+import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { decodeFrame, encodeFrame } from '../host/channels.js';
 import { KeylessNode } from '../host/keyless-node.js';
@@ -24,7 +24,6 @@ import type { TagEvent, TagOptions } from '../oprf/contract.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
 import { connectSigner } from '../signer/connect.js';
-import type { SealedOutput } from '../storage/store.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
 import {
   LINK_REFUSALS,

@@ -11,10 +11,10 @@ import {
 import { isRootSigned } from '../../protocol/seal/receipts/cose.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
+import { readSignatures, signaturesJson, signersBeside } from '../../report/files/tree-file.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectDirectory, replaceFile } from '../../system/output.js';
-import { readSignatures, signaturesJson, signersBeside } from './result-files.js';
 import { epochFolder } from './result-writer.js';
 import type { SignatureTopic } from './signature-collector.js';
 

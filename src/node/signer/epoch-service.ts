@@ -2,6 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
+import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { Node } from '../host/node.js';
 import { nodeError } from '../host/node-error.js';
 import type { NodeOptions } from '../host/node-options.js';
@@ -10,7 +11,6 @@ import { epochRequestCodec } from '../host/signer-requests.js';
 import { signStoredRoot } from '../host/stored-root.js';
 import { expectTags } from '../oprf/tag-host.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
-import type { SealedOutput } from '../storage/store.js';
 import type { SignerService } from './service.js';
 
 /** What the signer's operator says of epochs. The result is computed in the signer, which signs none that it is only told. */

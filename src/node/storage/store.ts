@@ -4,7 +4,7 @@ import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkpointsAt, MIN_KEPT_EPOCHS } from '../../protocol/sync/checkpoints.js';
 import { encodeSealedEpoch } from '../../protocol/sync/history-sync.js';
-import type { Output } from '../../protocol/wire/effects.js';
+import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { CheckpointOffer } from '../../protocol/wire/settling-messages.js';
 import {
   type LogEntry,
@@ -52,9 +52,6 @@ export interface StoreOptions {
   /** How the lock finds out who holds it; the processes of this machine by default. */
   readonly processes?: Processes;
 }
-
-/** An epoch as the store keeps it. */
-export type SealedOutput = Extract<Output, { type: 'sealed' }>;
 
 /**
  * A bank's durable state, in a directory of its own: `log`, the entries of the epoch under way, `history`, the sealed

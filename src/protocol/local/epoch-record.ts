@@ -1,103 +1,141 @@
+// Collects what the banks of a dry run report and exchange during one epoch. Reports are computed from this record.
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { OprfRecord } from '../../report/model/oprf-report.js';
-import type { ProofCost } from '../../report/model/proofs-report.js';
 import type { Evidence } from '../evidence/evidence.js';
-import type { Output } from '../wire/effects.js';
-import type { SignatureCounts } from './memoised-suite.js';
-import { type Traffic, trafficBetween } from './traffic.js';
+import type { SignatureCounts } from '../signing/counting-suite.js';
+import { slotKey } from '../signing/slot.js';
+import type { Output, SealedOutput } from '../wire/effects.js';
+import type { Message } from '../wire/messages.js';
+import { type Traffic, trafficBetween, type Volume } from './traffic.js';
 
-/** What an epoch of a simulation left behind. */
+/** Everything that was recorded about one epoch of a dry run. Arrays are indexed by bank unless stated otherwise. */
 export interface EpochRecord {
   /** The epoch's number, from 0. */
   readonly epoch: number;
-  /** Whether all honest banks sealed. */
+  /** True if all honest banks sealed. */
   readonly complete: boolean;
-  /** Each bank's records as it committed to them. */
+  /** The records that each bank committed to. */
   readonly datasets: readonly Dataset[];
-  /** What each bank sealed, by index; undefined where it did not. */
-  readonly sealed: readonly (Extract<Output, { type: 'sealed' }> | undefined)[];
-  /** Root (hex) of what each bank sealed. */
+  /** Each bank's `sealed` output; undefined if it did not seal. */
+  readonly sealed: readonly (SealedOutput | undefined)[];
+  /** The root that each bank sealed, in hex. */
   readonly roots: readonly (string | undefined)[];
-  /** What each bank reported when its inputs were agreed, by index; undefined where it did not. */
+  /** Each bank's `agreed` output; undefined if it did not see the inputs agreed. */
   readonly agreed: readonly (Extract<Output, { type: 'agreed' }> | undefined)[];
-  /** What each bank was to compute its result from, by index; undefined where it did not get there. */
+  /** The request from which each bank computed its result; undefined if it did not get that far. */
   readonly requests: readonly (ReconcileRequest | undefined)[];
-  /** Message delays of the longest chain that led each bank to its commit certificate. */
+  /** The length of the longest chain of messages that led each bank to its commit certificate. */
   readonly delays: readonly (number | undefined)[];
-  /** The same to where each bank first reported the epoch sealed. */
+  /** The length of the longest chain of messages that led each bank to its first `sealed` output. */
   readonly sealDelays: readonly (number | undefined)[];
-  /** Simulated milliseconds until all honest banks had sealed. */
+  /** Virtual milliseconds until all honest banks had sealed. */
   readonly tookMs: number;
-  /** Views that an honest bank entered. */
+  /** The number of views that an honest bank entered. */
   readonly views: number;
-  /** Slots in which something was proposed. */
+  /** The number of slots in which something was proposed. */
   readonly slots: number;
-  /** Of this epoch alone. */
+  /** The traffic of this epoch alone. */
   readonly traffic: Traffic;
-  /** Signatures and checks of each bank, by index. */
+  /** The signatures that each bank made and verified. */
   readonly work: readonly SignatureCounts[];
-  /** Records that left their bank, for one other or, disputed, for all: for each bank, key digests (hex). */
+  /** The key digests (hex) of the records that each bank disclosed, whether to one other bank or to all. */
   readonly disclosed: readonly ReadonlySet<string>[];
-  /** Banks of which any honest bank heard anything in this epoch. */
+  /** The banks from which any honest bank received a message. */
   readonly senders: ReadonlySet<number>;
-  /** Those of which one heard something after the first honest bank saw the inputs agreed. */
+  /** The banks from which an honest bank received a message after the first honest bank saw the inputs agreed. */
   readonly lateSenders: ReadonlySet<number>;
-  /** Evidence held by each bank. */
+  /** The evidence that each bank holds. */
   readonly evidence: readonly (readonly Evidence[])[];
-  /** What banks held against others and cannot prove, in the order in which it came up. */
+  /** All suspicions, in the order in which they were raised. */
   readonly suspicions: readonly Suspicion[];
-  /** Pairs of banks that differ on more keys than they may, as honest leaders found. */
+  /** All findings of honest leaders that a bank differs on more keys than the manifest allows. */
   readonly tooDifferent: readonly ExcessDifference[];
-  /** Crashes and restarts of honest banks. */
+  /** The number of crashes of honest banks. */
   readonly crashes: number;
-  /** How many of them tore an entry of the log. */
+  /** The number of crashes that tore an entry of the write-ahead log. */
   readonly torn: number;
-  /** How many of them lost the whole disk. */
+  /** The number of crashes that lost the whole disk. */
   readonly lost: number;
-  /** Banks that learnt from others of epochs that were sealed while they were away; of those whose disk is there. */
+  /** The banks that learnt from others about epochs sealed while they were down. Banks that lost their disk are not included. */
   readonly caughtUp: ReadonlySet<number>;
-  /** By bank; zeros where no proofs are required. */
+  /** The cost of each bank's proofs; zeros if none are required. */
   readonly proofCosts?: readonly ProofCost[];
-  /** Under the private profile; `datasets` are then tagged. */
+  /** Present under the `private` profile. `datasets` then have their OPRF outputs. */
   readonly oprf?: OprfRecord;
 }
 
-/** A bank's suspicion of another. It proves nothing. */
+/** One bank's suspicion of another. It proves nothing. */
 export interface Suspicion {
-  /** Index of the bank that suspects. */
+  /** The index of the bank that suspects. */
   readonly by: number;
-  /** Index of the bank that is suspected. */
+  /** The index of the suspect. */
   readonly bank: number;
-  /** What it did, in words. */
+  /** A description of what the suspect did. */
   readonly reason: string;
 }
 
-/** A leader's finding that another bank's records and its own differ on more keys than they may. */
+/** A leader's finding that another bank's records differ from its own on more keys than the manifest allows. */
 export interface ExcessDifference {
-  /** Index of the leader. */
+  /** The index of the leader. */
   readonly by: number;
-  /** Index of the other bank. */
+  /** The index of the other bank. */
   readonly bank: number;
-  /** On how many keys they differ at least. */
+  /** A lower bound on the number of differing keys. */
   readonly keys: number;
-  /** On how many they may. */
+  /** The number of keys that may differ. */
   readonly limit: number;
 }
 
-/** An epoch that is going on. */
+/** The cost of proofs for one bank in one epoch. */
+export interface ProofCost {
+  /** The number of Groth16 proofs that the bank made, for all drafts. */
+  proofs: number;
+  /** The size of its last proof message, which every other input receives. */
+  bytes: number;
+  /** Wall-clock milliseconds spent proving. */
+  provingMs: number;
+  /** Wall-clock milliseconds spent verifying others' proofs. Each proof is timed once and counted for all its verifiers. */
+  verifyingMs: number;
+}
+
+/** The record of the OPRF evaluations that precede an epoch. */
+export interface OprfRecord {
+  /** The number of OPRF outputs that each bank lacked. */
+  readonly asked: readonly number[];
+  /** The number of OPRF outputs that each bank obtained. */
+  readonly got: readonly number[];
+  /** The number of budget renewals that the epoch waited for. */
+  readonly periodsWaited: number;
+  /** The honest banks that still lack outputs, and so take no part in the epoch. */
+  readonly sittingOut: readonly number[];
+  /** The traffic of the evaluations. It is not counted in the epoch's own traffic. */
+  readonly volume: Volume;
+  /** The number of crashes of honest banks during the evaluations. */
+  readonly crashes: number;
+  /** The number of budget periods under this manifest so far, including the current one. */
+  readonly periods: number;
+  /** The outputs that Byzantine banks obtained in all these periods, for their datasets or as guesses. */
+  readonly byzantineOutputs: number;
+  /** The most outputs that Byzantine banks could have derived from the evaluations on the wire. */
+  readonly guesses: number;
+  /** The fault proven against each server by an honest bank's evidence, from any of these periods. */
+  readonly proven: ReadonlyMap<number, string>;
+}
+
+/** The mutable record of an epoch in progress. See {@link EpochRecord} for the members that both have. */
 export interface RunningEpoch {
   readonly epoch: number;
   readonly datasets: readonly Dataset[];
-  readonly sealed: (Extract<Output, { type: 'sealed' }> | undefined)[];
-  /** Banks that sealed and have not crashed since. */
+  readonly sealed: (SealedOutput | undefined)[];
+  /** The banks that sealed and have not crashed since. */
   readonly finished: Set<number>;
   readonly agreed: (Extract<Output, { type: 'agreed' }> | undefined)[];
   readonly requests: (ReconcileRequest | undefined)[];
   readonly delays: (number | undefined)[];
   readonly sealDelays: (number | undefined)[];
   views: number;
+  /** The names of the slots in which something was proposed. */
   readonly proposals: Set<string>;
   readonly disclosed: Set<string>[];
   readonly senders: Set<number>;
@@ -111,14 +149,30 @@ export interface RunningEpoch {
   readonly caughtUp: Set<number>;
   readonly proofCosts: readonly ProofCost[];
   readonly oprf?: OprfRecord;
-  /** Banks whose outage has begun in this epoch. */
+  /** The banks whose outage has begun in this epoch. */
   readonly stopped: Set<number>;
-  /** What had been sent, and done by each bank, before it began. */
+  /** The traffic before this epoch, or null for the first epoch. */
   readonly before: Traffic | null;
   readonly workBefore: readonly SignatureCounts[];
 }
 
-/** Nothing of an epoch has happened yet. */
+/** Returns true if a message of this type counts as a message delay. Gossip about faults does not lead to agreement. */
+export const countsAsDelay = (type: string): boolean => type !== 'evidence' && type !== 'proposal-notice';
+
+/** Records the delivery of a message. `message` is null if the bytes were not decoded, or are no valid message. */
+export function recordDelivery(
+  running: RunningEpoch,
+  { from, isToHonest }: { readonly from: number; readonly isToHonest: boolean },
+  message: Message | null,
+): void {
+  if (isToHonest) running.senders.add(from);
+  if (isToHonest && running.someoneAgreed) running.lateSenders.add(from);
+  if (message?.type === 'draft') running.proposals.add(slotKey(message.draft.header.slot));
+  if (message?.type === 'reproposal' || message?.type === 'proposal')
+    running.proposals.add(slotKey(message.slot));
+}
+
+/** Returns the empty record of an epoch that is about to start. */
 export function beginRecord(
   begun: Pick<RunningEpoch, 'epoch' | 'datasets' | 'before' | 'oprf'> & {
     readonly work: readonly SignatureCounts[];
@@ -153,8 +207,8 @@ export function beginRecord(
 }
 
 /**
- * Notes what a bank reported of the epoch that is going on.
- * @param from which bank, and how many message delays had led it there
+ * Records an output of a bank.
+ * @param from the bank, and the length of the longest chain of messages that has reached it
  */
 export function recordOutput(
   running: RunningEpoch,
@@ -180,7 +234,7 @@ export function recordOutput(
   if (output.type === 'disclosed') running.disclosed[bank]!.add(toHex(output.keyDigest));
 }
 
-/** The record of an epoch, from what is known at its end. */
+/** Completes the record of an epoch with the totals at its end. */
 export function endRecord(
   running: RunningEpoch,
   end: Pick<EpochRecord, 'complete' | 'tookMs' | 'traffic' | 'work' | 'evidence'>,

@@ -5,11 +5,8 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import { headerCodec } from '../../crypto/slices/dealing.js';
-import type { Report } from '../../report/model/report.js';
 import { methodsOf } from '../signing/counting-suite.js';
 import type { DispersalScheme, Suite } from '../signing/suite.js';
-
-export { countingSuite, methodsOf, type SignatureCounts } from '../signing/counting-suite.js';
 
 /**
  * A suite whose pure verifications are computed once for all simulated banks: each is a function of its arguments, so
@@ -108,9 +105,4 @@ function settled<T>(compute: () => T): { readonly value: T } | { readonly refusa
     if (isConcordatError(refusal)) return { refusal };
     throw refusal;
   }
-}
-
-/** What a report says of the cryptography that ran. */
-export function cryptographyOf({ bls: { name, fallback } }: Suite): Report['cryptography'] {
-  return fallback === undefined ? { bls: name } : { bls: name, fallback };
 }

@@ -1,35 +1,39 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/** Why an option was refused before anything ran. */
+/** The error for an option that was refused. */
 export type OptionError = {
   readonly code: 'OPTION_INVALID';
-  /** Name of the option. */
+  /** The name of the option. */
   readonly option: string;
-  /** What is wrong with it, in words. */
+  /** The problem, phrased to follow the option's name. */
   readonly reason: string;
 };
 
-/**
- * Refuses options that there are not: one whose name is misspelt would be taken for its default.
- * @param known every option there is
- */
+/** Throws an {@link OptionError}. */
+export function optionError(option: string, reason: string): never {
+  throw new ConcordatError<OptionError>({ code: 'OPTION_INVALID', option, reason }, `${option} ${reason}`);
+}
+
+/** Refuses options that are not in `known`. A misspelt option would otherwise silently get its default. */
 export function expectKnownOptions<O extends object>(
   options: O,
   known: Readonly<Record<keyof O, true>>,
 ): void {
   for (const name of Object.keys(options))
     if (!Object.hasOwn(known, name))
-      optionError(name, `is no option; there are ${Object.keys(known).join(', ')}`);
+      optionError(name, `is not an option; the options are ${Object.keys(known).join(', ')}`);
 }
 
-/** Throws a typed {@link OptionError}. */
-export function optionError(option: string, reason: string): never {
-  throw new ConcordatError<OptionError>({ code: 'OPTION_INVALID', option, reason }, `${option} ${reason}`);
+/** Returns `value` if it is a whole number from `min` to `max`, and throws an {@link OptionError} otherwise. */
+export function integerOption(option: string, value: number, min: number, max: number): number {
+  if (!Number.isSafeInteger(value) || value < min || value > max)
+    optionError(option, `is ${value}, not a whole number from ${min} to ${max}`);
+  return value;
 }
 
-/** The value of an option, which is a whole number within bounds. */
-export function integerOption(option: string, value: number, least: number, most: number): number {
-  if (!Number.isSafeInteger(value) || value < least || value > most)
-    optionError(option, `is ${value}, not a whole number from ${least} to ${most}`);
+/** Returns `value` if it is one of `choices`, and throws an {@link OptionError} otherwise. */
+export function choiceOption<T extends string>(option: string, value: T, choices: readonly T[]): T {
+  if (!choices.includes(value))
+    optionError(option, `is ${JSON.stringify(value)}, not one of ${choices.join(', ')}`);
   return value;
 }

@@ -1,53 +1,257 @@
+// The options that `reconcile` and the simulator share, and their validation.
 import { loadBls } from '../../crypto/bls/bls-load.js';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
-import type { Dataset } from '../../data/records/dataset.js';
-import type { SimulatedOprfOptions } from '../../sim/hosts/tag-options.js';
-import { defaultStatistics, PROFILES, type Profile, type StatisticsMode } from '../config/parameters.js';
+import { Dataset } from '../../data/records/dataset.js';
+import type { Schema } from '../../data/schema/schema.js';
+import {
+  defaultStatistics,
+  PROFILES,
+  type Profile,
+  type ProtocolParameters,
+  STATISTICS_MODES,
+  type StatisticsMode,
+} from '../config/parameters.js';
 import { profileFault } from '../config/profile.js';
-import type { ProofsMode } from '../config/proof-terms.js';
+import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../config/proof-terms.js';
+import { expectTolerance, maxFaults } from '../config/quorum.js';
 import { oprfCost } from '../oprf/messages.js';
 import type { OprfLimits } from '../oprf/terms.js';
 import { defaultSuite } from '../signing/default-suite.js';
 import type { Suite } from '../signing/suite.js';
-import { integerOption, optionError } from './option-error.js';
+import { choiceOption, integerOption, optionError } from './option-error.js';
+import type { DryRunProver } from './proof-host.js';
+import { describeRules, expectFunctions, type ResultRules, resultRulesOf } from './result-rules.js';
 
 /** The privacy profile of a dry run, and its OPRF limits under `private`. */
 export interface ProfileOptions {
-  /** The privacy profile; `shared` by default. Under `private` the banks generate an OPRF key and tag their records first. */
+  /** The privacy profile; `shared` by default. Under `private` the banks first generate an OPRF key and evaluate their records. */
   readonly profile?: Profile;
-  /** Evaluations that a server grants each bank in a period, of which each epoch has its own; by default what the changes of any book take, and 16 at least. */
+  /**
+   * The OPRF evaluations that a server grants each bank in a budget period. Each epoch starts a new period. The default covers
+   * the changes of any dataset from one epoch to the next, and is at least 16.
+   */
   readonly oprfBudget?: number;
-  /** And once, for the first tagging; by default what the largest book takes. */
+  /** The additional evaluations that a server grants each bank once. The default covers the largest dataset. */
   readonly oprfAllowance?: number;
 }
 
-/** The largest budget or allowance that a manifest can state. */
-const MAX_EVALUATIONS = 2 ** 32 - 1;
-const LEAST_DEFAULT_BUDGET = 16;
-/** The most budgets that the tags of one epoch may take, so that a dry run ends in reasonable time. */
+/** Selects whether the banks of a dry run prove their statistics, and the prover that they use. */
+export interface ProofOptions {
+  /** The proof mode; `none` by default. `required` uses the development keys and needs aggregate statistics. */
+  readonly proofs?: ProofsMode;
+  /** The prover, which `proofs: 'required'` needs. Real proofs are randomised, so the seed does not determine their bytes. */
+  readonly prover?: DryRunProver;
+}
+
+/** The options of every dry run, whether its datasets are given or generated. */
+export interface DryRunOptions extends ResultRules, ProofOptions, ProfileOptions {
+  /** The number f of Byzantine banks to tolerate; ⌊(n − 1)/3⌋ by default. */
+  readonly faults?: number;
+  /** Selects which column statistics are opened. The default is `aggregate`, but `none` under `private` without proofs. */
+  readonly statistics?: StatisticsMode;
+  /**
+   * The most records of disputed or narrowly settled keys that one bank can be made to disclose in an epoch. Keys beyond the limit
+   * stay unresolved. The default is that of a real node: as many records as always fit into one payload.
+   */
+  readonly disclosureRateLimit?: number;
+  /** Called with a short description of each stage of the run. */
+  readonly onProgress?: (text: string) => void;
+}
+
+/** The names of {@link DryRunOptions} that every kind of dry run accepts. */
+export const DRY_RUN_OPTIONS: Readonly<Record<Exclude<keyof DryRunOptions, 'functions'>, true>> = {
+  faults: true,
+  statistics: true,
+  disclosureRateLimit: true,
+  proofs: true,
+  prover: true,
+  profile: true,
+  oprfBudget: true,
+  oprfAllowance: true,
+  decide: true,
+  reconcile: true,
+  onProgress: true,
+};
+
+/** One bank of a dry run. */
+export interface BankDataset {
+  /** The bank's name. */
+  readonly id: string;
+  /** The bank's records. */
+  readonly dataset: Dataset;
+}
+
+/** The options of `reconcile`. */
+export interface ReconcileOptions extends DryRunOptions {
+  /** The schema of all datasets. A dataset whose schema has another digest is refused. */
+  readonly schema: Schema;
+  /** The records of each bank, by the bank's name or as a list. Their order is the order of the banks in the manifest. */
+  readonly datasets: Readonly<Record<string, Dataset>> | readonly BankDataset[];
+  /**
+   * Determines the keys and the order of messages, so that the run can be repeated. Anyone who knows the seed can forge the seal.
+   * Without a seed, both come from the platform's cryptographic randomness.
+   */
+  readonly seed?: number;
+  /**
+   * Limits breaks and explanations to what the named bank would learn in a real consortium: its own records, the agreed ones, and
+   * those opened to all. By default the records of all banks are shown, which only a dry run can do.
+   */
+  readonly reportOf?: string;
+}
+
+/** The names of all {@link ReconcileOptions}. */
+export const RECONCILE_OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
+  schema: true,
+  datasets: true,
+  seed: true,
+  reportOf: true,
+  functions: true,
+  ...DRY_RUN_OPTIONS,
+};
+
+/** The validated options of a dry run, with defaults filled in and the cryptographic backends loaded. */
+export interface DryRunSetup {
+  readonly schema: Schema;
+  readonly faults: number;
+  readonly rules: ResultRules;
+  /** Parameters of the manifest. Omitted ones have their defaults. */
+  readonly manifestParameters: Pick<ProtocolParameters, 'statistics'> & Partial<ProtocolParameters>;
+  readonly suite: Suite;
+  /** Present if proofs are required. */
+  readonly prover?: DryRunProver | undefined;
+  /** Present under the `private` profile. */
+  readonly oprfLimits?: OprfLimits | undefined;
+  /** Null asks for keys and a message order that nobody can guess or repeat. */
+  readonly seed: number | null;
+  /** The options by name, as the report lists them. */
+  readonly parameters: Readonly<Record<string, number | string | boolean>>;
+  /** The bank whose view of the result is reported. Null or omitted shows the records of all banks. */
+  readonly reportOf?: string | null;
+  readonly onProgress?: ((text: string) => void) | undefined;
+}
+
+/** The largest rate limit, budget or allowance that a manifest can state. */
+const MAX_UINT32 = 2 ** 32 - 1;
+const MIN_DEFAULT_BUDGET = 16;
+/** The most budget periods that one epoch may wait for its OPRF outputs, so that a dry run ends in reasonable time. */
 const MAX_PERIODS = 100;
 
-/** Evaluations that a book takes after another. */
-function costAfter(before: Dataset, book: Dataset): number {
-  let tags = 0;
-  for (const { keyDigest, digest } of book.entries) {
-    const old = before.get(keyDigest);
-    tags += old ? Number(!equalBytes(old.digest, digest)) : 2;
+/**
+ * Validates the options of a dry run on given datasets.
+ * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
+ */
+export async function setUpReconcile(
+  options: ReconcileOptions,
+): Promise<DryRunSetup & { readonly banks: readonly BankDataset[] }> {
+  const { schema, datasets = {}, seed = null, reportOf = null } = options;
+  const banks: readonly BankDataset[] = Array.isArray(datasets)
+    ? [...datasets]
+    : Object.entries(datasets as Record<string, Dataset>).map(([id, dataset]) => ({ id, dataset }));
+  const faults = options.faults ?? maxFaults(banks.length);
+  expectTolerance(banks.length, faults);
+  if (seed !== null && (!Number.isSafeInteger(seed) || seed < 0))
+    optionError('seed', `is ${seed}, not a whole number from 0`);
+  for (const { id, dataset } of banks) {
+    if (!(dataset instanceof Dataset))
+      optionError('datasets', `has "${id}", which is not a Dataset; Dataset.fromObjects creates one`);
+    if (toHex(dataset.schema.digest) !== toHex(schema.digest))
+      optionError('datasets', `has "${id}" under another schema`);
   }
-  return oprfCost(tags);
+  expectFunctions(schema, options.functions);
+  if (reportOf !== null) bankIndexOf(banks, reportOf, 'reportOf');
+  const epochs = [banks.map(({ dataset }) => dataset)];
+  return { ...(await setUpDryRun(options, { schema, faults, seed, epochs })), banks, reportOf };
 }
 
 /**
- * How a run gets its tags; undefined under the `shared` profile.
- * @param epochs the books of each epoch
+ * Returns the index of the bank that an option names.
+ * @throws `OPTION_INVALID` if there is no such bank
+ */
+export function bankIndexOf(banks: readonly BankDataset[], id: string, option: string): number {
+  const index = banks.findIndex((bank) => bank.id === id);
+  if (index < 0)
+    optionError(option, `names "${id}", which is none of ${banks.map((bank) => bank.id).join(', ')}`);
+  return index;
+}
+
+/**
+ * Validates the options that all dry runs share.
+ * @param run.epochs the datasets of all banks for each epoch, from which the default OPRF limits follow
  * @throws `OPTION_INVALID`
  */
-export function oprfLimitsOf(
+export async function setUpDryRun(
+  options: DryRunOptions,
+  run: Pick<DryRunSetup, 'schema' | 'faults' | 'seed'> & { readonly epochs: readonly (readonly Dataset[])[] },
+): Promise<DryRunSetup> {
+  const { schema, faults, seed, epochs } = run;
+  const { profile = 'shared', disclosureRateLimit, onProgress } = options;
+  // Proofs are about totals, so requiring them asks for totals.
+  const implied = options.proofs === 'required' ? 'aggregate' : defaultStatistics(profile);
+  const statistics = choiceOption('statistics', options.statistics ?? implied, STATISTICS_MODES);
+  const hasLimit = disclosureRateLimit !== undefined;
+  if (hasLimit) integerOption('disclosureRateLimit', disclosureRateLimit, 0, MAX_UINT32);
+  const manifestParameters = { statistics, ...(hasLimit && { disclosureRateLimit }) };
+  const prover = proverOf(options, schema, manifestParameters);
+  const oprfLimits = oprfLimitsOf(options, faults, epochs);
+  const parameters = {
+    banks: epochs[0]!.length,
+    faults,
+    adversaries: 'none',
+    statistics,
+    ...(hasLimit && { quota: disclosureRateLimit }),
+    ...describeRules(options),
+    seed: seed ?? 'random',
+    ...(prover && {
+      proofs: 'required',
+      prover: prover === 'stand-in' ? prover : 'groth16',
+      proofKeys: 'development',
+    }),
+    profile,
+    ...(oprfLimits && { oprfBudget: oprfLimits.budget, oprfAllowance: oprfLimits.allowance }),
+  };
+  const rules = resultRulesOf(options);
+  const suite = await loadSuite(options);
+  return {
+    schema,
+    faults,
+    seed,
+    rules,
+    manifestParameters,
+    suite,
+    prover,
+    oprfLimits,
+    parameters,
+    onProgress,
+  };
+}
+
+/** Loads the cryptographic backends. Only the `private` profile loads libsodium. */
+export async function loadSuite({ profile }: ProfileOptions): Promise<Suite> {
+  return defaultSuite(await loadBls(), profile === 'private' ? await loadRistretto() : undefined);
+}
+
+function proverOf(
+  { proofs = 'none', prover }: ProofOptions,
+  schema: Schema,
+  parameters: Partial<ProtocolParameters>,
+): DryRunProver | undefined {
+  if (!PROOFS_MODES.includes(proofs)) optionError('proofs', 'is neither none nor required');
+  if (proofs === 'none') return prover && optionError('prover', 'is given, but no proofs are required');
+  const conflict = proofsConflict(schema, parameters);
+  if (conflict) optionError('proofs', conflict);
+  if (prover === 'stand-in' || typeof prover?.proveSync === 'function') return prover;
+  return optionError(
+    'prover',
+    "is needed for proofs: openProver({ keys: 'development' }) of concordat/zk, or 'stand-in'",
+  );
+}
+
+function oprfLimitsOf(
   { profile = 'shared', oprfBudget, oprfAllowance }: ProfileOptions,
   faults: number,
   epochs: readonly (readonly Dataset[])[],
-): SimulatedOprfOptions | undefined {
+): OprfLimits | undefined {
   if (!PROFILES.includes(profile)) optionError('profile', 'is neither shared nor private');
   if (profile === 'shared') {
     for (const [option, value] of Object.entries({ oprfBudget, oprfAllowance }))
@@ -58,34 +262,26 @@ export function oprfLimitsOf(
   if (fault) optionError('profile', fault);
   const changes = epochs
     .slice(1)
-    .map((books, e) => Math.max(...books.map((book, i) => costAfter(epochs[e]![i]!, book))));
+    .map((datasets, e) => Math.max(...datasets.map((dataset, i) => costOfChanges(epochs[e]![i]!, dataset))));
   const first = Math.max(...epochs[0]!.map(({ size }) => oprfCost(2 * size)));
   const budget = integerOption(
     'oprfBudget',
-    oprfBudget ?? Math.max(LEAST_DEFAULT_BUDGET, ...changes),
+    oprfBudget ?? Math.max(MIN_DEFAULT_BUDGET, ...changes),
     1,
-    MAX_EVALUATIONS,
+    MAX_UINT32,
   );
-  const allowance = integerOption('oprfAllowance', oprfAllowance ?? first, 0, MAX_EVALUATIONS);
+  const allowance = integerOption('oprfAllowance', oprfAllowance ?? first, 0, MAX_UINT32);
   if (Math.max(first - allowance, ...changes) > MAX_PERIODS * budget)
     optionError('oprfBudget', `is so small that an epoch would wait for more than ${MAX_PERIODS} renewals`);
   return { budget, allowance };
 }
 
-/** Loads the backends of a run: libsodium only under the `private` profile. */
-export async function loadSuite({ profile }: ProfileOptions): Promise<Suite> {
-  return defaultSuite(await loadBls(), profile === 'private' ? await loadRistretto() : undefined);
+/** Returns the evaluations that `after` needs beyond `before`. A new key takes two OPRF outputs, a changed record one. */
+function costOfChanges(before: Dataset, after: Dataset): number {
+  let outputs = 0;
+  for (const { keyDigest, digest } of after.entries) {
+    const old = before.get(keyDigest);
+    outputs += old ? Number(!equalBytes(old.digest, digest)) : 2;
+  }
+  return oprfCost(outputs);
 }
-
-/** The mode of statistics of a dry run that names none. Proofs are about totals, so requiring them asks for totals. */
-export const dryRunStatistics = ({
-  profile = 'shared',
-  proofs,
-}: ProfileOptions & { readonly proofs?: ProofsMode | undefined }): StatisticsMode =>
-  proofs === 'required' ? 'aggregate' : defaultStatistics(profile);
-
-/** What a report's parameters say of the profile. */
-export const describeGuessing = (limits: OprfLimits | undefined): Record<string, string | number> =>
-  limits
-    ? { profile: 'private', oprfBudget: limits.budget, oprfAllowance: limits.allowance }
-    : { profile: 'shared' };

@@ -3,7 +3,6 @@ import type { ChunkWitness } from '../../crypto/proofs/chunk.js';
 import { simulateProofs, trapdoorProof } from '../../crypto/proofs/development-key.js';
 import type { Claim, Verifier } from '../../crypto/proofs/groth16.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { ProofCost } from '../../report/model/proofs-report.js';
 import type { Manifest } from '../config/manifest.js';
 import {
   developmentTerms,
@@ -13,6 +12,7 @@ import {
 } from '../config/proof-terms.js';
 import { findFalseClaim } from '../statistics/proof-check.js';
 import type { ProofAnswer, ProofRequest } from '../wire/proof-messages.js';
+import type { ProofCost } from './epoch-record.js';
 import { optionError } from './option-error.js';
 import type { Random } from './random.js';
 

@@ -172,3 +172,6 @@ export interface StepEffects<O> {
  * which a bank may sign as many as it likes, are not logged.
  */
 export type Effects = StepEffects<Output>;
+
+/** The output with which a bank reports a sealed epoch. */
+export type SealedOutput = Extract<Output, { type: 'sealed' }>;

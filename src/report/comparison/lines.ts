@@ -1,12 +1,13 @@
-import type { Comparison } from '../../sim/comparison/rows.js';
+import type { Comparison } from '../model/comparison.js';
 import type { Paint } from '../terminal/paint.js';
 import { type Cell, type Column, drawTable, wrapped } from '../terminal/table.js';
-import { isSound } from '../text/conclude.js';
+import { isSound } from '../text/findings.js';
 import {
   type AnyRow,
   behaviour,
   type ComparisonPart,
   distinct,
+  type FaultDescriptions,
   faultInWords,
   type Measure,
   partsOf,
@@ -18,7 +19,7 @@ const left = (title: string): Column => ({ title, align: 'left' });
 const right = (title: string): Column => ({ title, align: 'right' });
 
 /** A comparison for a terminal of 80 columns. */
-export function comparisonLines(comparison: Comparison, paint: Paint): string[] {
+export function comparisonLines(comparison: Comparison, faults: FaultDescriptions, paint: Paint): string[] {
   return partsOf(comparison)
     .flatMap((part) => [
       '',
@@ -26,7 +27,9 @@ export function comparisonLines(comparison: Comparison, paint: Paint): string[] 
       ...wrapped(`${part.setting} In brackets what the textbook’s formula gives.`, WIDTH),
       ...part.measures.flatMap((measure) => ['', ...measured(part, measure, paint)]),
       ...wrapped(part.note, WIDTH).map((line) => paint.dim(line)),
-      ...(part.faulty.length > 0 ? ['', paint.bold('Under faults'), ...underFaults(part, paint)] : []),
+      ...(part.faulty.length > 0
+        ? ['', paint.bold('Under faults'), ...underFaults(part, faults, paint)]
+        : []),
     ])
     .map((line) => line && `  ${line}`);
 }
@@ -51,7 +54,11 @@ function measured({ faultFree, protocols }: ComparisonPart, measure: Measure, pa
   ];
 }
 
-function underFaults({ faulty, protocols }: ComparisonPart, paint: Paint): string[] {
+function underFaults(
+  { faulty, protocols }: ComparisonPart,
+  faults: FaultDescriptions,
+  paint: Paint,
+): string[] {
   const rows = faulty.map((runs) => [
     { text: runs[0]!.fault },
     { text: String(runs[0]!.banks) },
@@ -59,6 +66,8 @@ function underFaults({ faulty, protocols }: ComparisonPart, paint: Paint): strin
   ]);
   return [
     ...drawTable([left('fault'), right('n'), ...protocols.map(left)], rows, WIDTH, paint),
-    ...distinct(faulty.flat(), 'fault').map((fault) => paint.dim(fault.padEnd(16) + faultInWords(fault))),
+    ...distinct(faulty.flat(), 'fault').map((fault) =>
+      paint.dim(fault.padEnd(16) + faultInWords(fault, faults)),
+    ),
   ];
 }

@@ -1,15 +1,16 @@
-import type { Comparison } from '../../sim/comparison/rows.js';
 import { type Figure, figureMarkup, legendItem } from '../html/figures.js';
 import { type Html, html } from '../html/html.js';
 import { pageShell, type Section } from '../html/page-shell.js';
 import { dataTable, numberCell } from '../html/table.js';
+import type { Comparison } from '../model/comparison.js';
 import { byteSize, counted } from '../text/amount.js';
-import { isSound } from '../text/conclude.js';
+import { isSound } from '../text/findings.js';
 import {
   type AnyRow,
   behaviour,
   type ComparisonPart,
   distinct,
+  type FaultDescriptions,
   faultInWords,
   type Measure,
   partsOf,
@@ -24,7 +25,7 @@ const LOOKS = [
 ] as const;
 
 /** A comparison as one page that needs nothing else. */
-export function comparisonPage(comparison: Comparison, command: string): string {
+export function comparisonPage(comparison: Comparison, faults: FaultDescriptions, command: string): string {
   const parts = partsOf(comparison);
   const figures = parts.map((part) => part.measures.map((measure) => figureOf(part, measure)));
   const sections = parts.flatMap((part, i): Section[] => {
@@ -32,12 +33,12 @@ export function comparisonPage(comparison: Comparison, command: string): string 
       (figure, j) => html`<div><h3>${part.measures[j]!.title}</h3>${figureMarkup(figure)}</div>`,
     );
     const content = html`<p>${part.setting} Points are measured; dashed lines are the textbook’s formulas.</p><div class="plots">${plots}</div><p class="soft">${part.note}</p>`;
-    const faults = {
+    const faultsSection = {
       id: `${part.id}-faults`,
       title: `${part.title}, under faults`,
-      content: underFaults(part),
+      content: underFaults(part, faults),
     };
-    return [{ id: part.id, title: part.title, content }, ...(part.faulty.length > 0 ? [faults] : [])];
+    return [{ id: part.id, title: part.title, content }, ...(part.faulty.length > 0 ? [faultsSection] : [])];
   });
   const rows = [...comparison.operations, ...comparison.reconciliation];
   const broken = rows.filter((row) => row.promised && !isSound(row)).length;
@@ -86,7 +87,7 @@ function figureOf({ id, faultFree, protocols }: ComparisonPart, measure: Measure
   };
 }
 
-function underFaults({ faulty, protocols, title }: ComparisonPart): Html {
+function underFaults({ faulty, protocols, title }: ComparisonPart, faults: FaultDescriptions): Html {
   const cell = (row: AnyRow): Html => {
     const facts = [
       counted(row.messages, 'message'),
@@ -97,7 +98,7 @@ function underFaults({ faulty, protocols, title }: ComparisonPart): Html {
   };
   const rows = faulty.map((runs) => {
     const { fault, banks } = runs[0]!;
-    return html`<tr><td><b>${fault}</b>, ${banks} banks<br><span class="soft">${faultInWords(fault)}</span></td>${runs.map(cell)}</tr>`;
+    return html`<tr><td><b>${fault}</b>, ${banks} banks<br><span class="soft">${faultInWords(fault, faults)}</span></td>${runs.map(cell)}</tr>`;
   });
   const modest = distinct(
     faulty.flat().filter(({ promised }) => !promised),

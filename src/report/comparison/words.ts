@@ -1,5 +1,4 @@
-import { FAULTS } from '../../sim/comparison/faults.js';
-import type { Comparison, ComparisonRow, OperationsRow } from '../../sim/comparison/rows.js';
+import type { Comparison, ComparisonRow, OperationsRow } from '../model/comparison.js';
 import { byteSize, counted, duration, grouped } from '../text/amount.js';
 
 /** A row of either kind. */
@@ -88,9 +87,12 @@ const DATASET_FAULTS: Readonly<Record<string, string>> = {
   falsify: 'f banks falsify records',
 };
 
-/** What a fault is. */
-export const faultInWords = (fault: string): string =>
-  FAULTS[fault]?.description ?? DATASET_FAULTS[fault] ?? fault;
+/** The faults of a comparison of replication engines, by name. The simulator defines them. */
+export type FaultDescriptions = Readonly<Record<string, { readonly description: string }>>;
+
+/** Returns the description of a fault. */
+export const faultInWords = (fault: string, known: FaultDescriptions): string =>
+  known[fault]?.description ?? DATASET_FAULTS[fault] ?? fault;
 
 const BROKEN: Readonly<Record<string, string>> = {
   termination: 'stalls',

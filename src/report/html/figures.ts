@@ -90,15 +90,17 @@ export function stepsFigure(report: Report): Figure | null {
     .sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1))
     .map(([name, size]) => ({ name, size, count: messages.byStep[name] ?? 0, ...stepOf(name, protocol) }));
   const lines = [
-    { bytes: naive.bytes, colour: 'amber', name: 'naive broadcast' },
-    { bytes: lowerBoundBytes, colour: 'green', name: 'lower bound' },
+    { bytes: naive?.bytes ?? 0, colour: 'amber', name: 'naive broadcast' },
+    { bytes: lowerBoundBytes ?? 0, colour: 'green', name: 'lower bound' },
   ].filter(({ bytes, name }) => bytes > 0 && (protocol !== 'naive' || name !== 'naive broadcast'));
   const told = (name: string, size: number, count: number): string =>
     `${name}: ${byteSize(size)} in ${counted(count, 'message')}`;
   const largest = steps[0];
   const compared = [
-    protocol === 'naive' || !agreement ? null : comparedWith(bytes.total, naive.bytes, 'naive broadcast'),
-    agreement ? (ratio(bytes.total, lowerBoundBytes)?.concat(' the lower bound') ?? null) : null,
+    protocol === 'naive' || !agreement
+      ? null
+      : comparedWith(bytes.total, naive?.bytes ?? 0, 'naive broadcast'),
+    agreement ? (ratio(bytes.total, lowerBoundBytes ?? 0)?.concat(' the lower bound') ?? null) : null,
   ].filter((part) => part !== null);
   return {
     name: 'steps',
@@ -129,7 +131,7 @@ export function stepsFigure(report: Report): Figure | null {
 }
 
 /** Bytes that each bank sent and received together, beside what it would have by naive broadcast and had to at least. */
-export function banksFigure({ perBank, protocol }: Report): Figure | null {
+export function banksFigure({ perBank, protocol, naive }: Report): Figure | null {
   const totals = perBank.map(({ bytesSent, bytesReceived }) => bytesSent + bytesReceived);
   if (!totals.some((bytes) => bytes > 0)) return null;
   const most = totals.indexOf(Math.max(...totals));
@@ -150,8 +152,8 @@ export function banksFigure({ perBank, protocol }: Report): Figure | null {
       mark: '◆',
       point: 'rectRot',
       colour: 'amber',
-      sizes: protocol === 'naive' ? [] : perBank.map(({ naiveBytes }) => naiveBytes),
-      told: perBank.map(({ id, naiveBytes }) => `${id}: ${byteSize(naiveBytes)} by naive broadcast`),
+      sizes: protocol === 'naive' ? [] : perBank.map(({ naiveBytes }) => naiveBytes ?? 0),
+      told: perBank.map(({ id, naiveBytes }) => `${id}: ${byteSize(naiveBytes ?? 0)} by naive broadcast`),
     },
     {
       name: 'lower bound',
@@ -173,12 +175,20 @@ export function banksFigure({ perBank, protocol }: Report): Figure | null {
     },
     legend: html`<ul class="legend">${series.map(({ mark, colour, name }) => legendItem(mark, colour, name))}</ul>`,
     table: dataTable(
-      ['Bank', ['Sent'], ['Received'], ['By naive broadcast'], ['Lower bound']],
+      [
+        'Bank',
+        ['Sent'],
+        ['Received'],
+        ...(naive ? ([['By naive broadcast'], ['Lower bound']] as const) : []),
+      ],
       perBank.map(
         ({ id, bytesSent, bytesReceived, naiveBytes, lowerBoundBytes }) =>
-          html`<tr><td><b>${id}</b></td>${bytesCell(bytesSent)}${bytesCell(bytesReceived)}${bytesCell(naiveBytes)}${lowerBoundBytes === null ? html`<td class="number">none</td>` : bytesCell(lowerBoundBytes)}</tr>`,
+          html`<tr><td><b>${id}</b></td>${bytesCell(bytesSent)}${bytesCell(bytesReceived)}${naive ? [naiveBytes, lowerBoundBytes].map(optionalBytesCell) : []}</tr>`,
       ),
       'Bytes of every bank',
     ),
   };
 }
+
+const optionalBytesCell = (bytes: number | null): Html =>
+  bytes === null ? html`<td class="number">none</td>` : bytesCell(bytes);

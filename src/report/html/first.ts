@@ -1,8 +1,7 @@
 import { quotedName } from '../../data/resolve/bank-names.js';
 import type { Report } from '../model/report.js';
 import { byteSize, comparedWith, counted, grouped, percent } from '../text/amount.js';
-import type { BankTotal, Differences } from '../text/differences.js';
-import type { ParseWarning } from '../text/doubts.js';
+import type { BankTotal } from '../text/differences.js';
 import {
   type Findings,
   fewNames,
@@ -14,80 +13,41 @@ import {
 } from '../text/findings.js';
 import { nextSteps } from '../text/next-steps.js';
 import { excessInWords, toleranceInWords } from '../text/verdict.js';
-import { type Html, html } from './html.js';
+import { bulletList, type Html, html } from './html.js';
 
-/** What the first screen tells of a run. */
-export interface Told
-  extends ResultSummary,
-    Pick<Report, 'protocol' | 'banks' | 'quorum' | 'profile' | 'seed' | 'accuracy' | 'resultRoot'> {}
+/** The note on the page of a dry run. */
+export const DRY_RUN_NOTE =
+  'A dry run: one process had the keys of all banks, so the seal of this run proves nothing to others.';
 
-/** What the first screen is made of: see the page. */
+/** The contents of the top of a result page. */
 export interface FirstScreen {
   readonly title: string;
-  readonly report: Told;
-  /** What kind of result it is, as a sentence; that of a rehearsal when left out. */
-  readonly about?: string;
-  /** What is known of the guarantees, after the verdict. */
-  readonly held?: string;
-  readonly differences?: Differences | null;
-  readonly skippedRows?: number;
-  readonly doubts?: readonly ParseWarning[];
-  readonly hasFiles: boolean;
-  readonly reportOf?: string | null;
+  readonly summary: ResultSummary;
+  readonly findings: Findings;
+  /** A sentence on where the result comes from, or null for none. */
+  readonly origin: string | null;
+  /** A clause that follows the verdict on a sound result, such as "sealed in epoch 3", or null for none. */
+  readonly assurance: string | null;
 }
 
-/** What whoever opens the page sees first: the verdict, how much is agreed, what is open, who differs, and what to do. */
-export function firstScreen(page: FirstScreen): Html {
-  const { title, report, about = REHEARSAL, held = 'all guarantees held' } = page;
-  const { banks, faults, quorum, profile, seed, violations } = report;
-  const excess = excessInWords(report);
-  const findings = findingsOf(page);
-  const { tone } = verdictOf(report, findings);
-  const seeded = seed === null ? '' : `, seed ${seed}`;
-  // Naive broadcast has neither keys nor a seal.
-  const rehearsal =
-    report.protocol === 'naive'
-      ? html``
-      : html`
-<p class="soft">${about}</p>`;
-  const broken = violations.length === 0 ? html`` : html`<div class="bad">${list(violations)}</div>`;
+/** Returns the top of a result page: the verdict, the main figures and the next steps. */
+export function firstScreen({ title, summary, findings, origin, assurance }: FirstScreen): Html {
+  const { banks, faults, quorum, profile, seed = null, violations = [] } = summary;
+  const excess = excessInWords(summary);
+  const { tone, mark, text } = verdictOf(summary, findings);
+  const suffix = tone === 'bad' || assurance === null ? '' : `${tone === 'odd' ? ';' : ','} ${assurance}`;
   return html`<h1>${title}</h1>
-<p class="soft">${toleranceInWords(banks, faults)}; a quorum is ${quorum}${seeded}; profile ${profile}</p>${rehearsal}
-<p class="verdict ${tone}">${verdictText(report, findings, held)}</p>${excess === null ? html`` : html`<p class="odd">${excess}.</p>`}${broken}
-${tiles(report, findings)}
+<p class="soft">${toleranceInWords(banks, faults)}; a quorum is ${quorum}${seed === null ? '' : `, seed ${seed}`}; profile ${profile}</p>
+${origin === null ? [] : html`<p class="soft">${origin}</p>`}
+<p class="verdict ${tone}">${mark} ${text[0]!.toUpperCase()}${text.slice(1)}${suffix}</p>${excess === null ? [] : html`<p class="odd">${excess}.</p>`}${violations.length === 0 ? [] : html`<div class="bad">${bulletList(violations)}</div>`}
+${tiles(summary, findings)}
 <h2 class="next">What to do next</h2>
-<ol class="next">${nextSteps(report, findings).map((step) => html`<li>${step}</li>`)}</ol>`;
-}
-
-/** What is said of a run of `simulate` or `reconcile`. */
-export const REHEARSAL =
-  'A rehearsal: one process had the keys of all banks, so a seal of this run proves nothing to others.';
-
-const findingsOf = ({
-  differences = null,
-  skippedRows = 0,
-  doubts = [],
-  hasFiles,
-  reportOf = null,
-}: FirstScreen): Findings => ({
-  reportOf,
-  differences,
-  skippedRows,
-  parseWarnings: doubts,
-  place: hasFiles ? 'breaks.csv' : 'the table of breaks',
-});
-
-function verdictText(report: Told, findings: Findings, held: string): string {
-  const { tone, mark, text } = verdictOf(report, findings);
-  const shown = `${mark} ${text[0]!.toUpperCase()}${text.slice(1)}`;
-  return tone === 'bad' || report.protocol === 'naive'
-    ? shown
-    : `${shown}${tone === 'odd' ? ';' : ','} ${held}`;
+<ol class="next">${nextSteps(summary, findings).map((step) => html`<li>${step}</li>`)}</ol>`;
 }
 
 /** Figures of the result; those of a run that has none are left out. */
-function tiles(report: Told, { differences, skippedRows, reportOf = null }: Findings): Html {
-  const { accuracy } = report;
+function tiles(report: ResultSummary, { differences, skippedRows, reportOf = null }: Findings): Html {
+  const { accuracy = null } = report;
   const shown: [string, string][] = [];
   if (report.agreement && differences !== null) {
     const open = openKeys(report);
@@ -125,7 +85,7 @@ function mostTile(most: BankTotal, all: readonly BankTotal[], isShared: boolean)
 }
 
 /** What stays open, where the count stands above it. */
-function openTile({ keys: { unresolved, unvouched } }: Told): string {
+function openTile({ keys: { unresolved, unvouched } }: ResultSummary): string {
   if (unresolved + unvouched === 0) return 'keys open';
   if (unresolved === 0) return 'keys open, unvouched';
   return unvouched === 0
@@ -142,14 +102,15 @@ const tileList = (shown: readonly (readonly [string, string])[]): Html =>
 export function costTiles(report: Report): Html {
   const { bytes, naive, rounds, views, messages, disclosed, agreement, certificateBytes } = report;
   const isNaive = report.protocol === 'naive';
-  const saving = isNaive || !agreement ? null : comparedWith(bytes.total, naive.bytes, 'naive broadcast');
-  const compressed = saving && comparedWith(bytes.total, naive.compressedBytes ?? 0, 'that compressed');
+  const saving =
+    isNaive || !agreement || !naive ? null : comparedWith(bytes.total, naive.bytes, 'naive broadcast');
+  const compressed = saving && comparedWith(bytes.total, naive?.compressedBytes ?? 0, 'that compressed');
   const toSeal = report.roundsToSeal === null ? '' : `; ${grouped(report.roundsToSeal)} to the seal`;
   const shown: [string, string][] = [
     [byteSize(bytes.total), compressed ? `${saving}, ${compressed}` : (saving ?? 'on the wire')],
     [
       grouped(messages.total),
-      isNaive ? 'messages' : `messages, ${grouped(naive.messages)} by naive broadcast`,
+      isNaive || !naive ? 'messages' : `messages, ${grouped(naive.messages)} by naive broadcast`,
     ],
     agreement
       ? [
@@ -165,8 +126,4 @@ export function costTiles(report: Report): Html {
       ? html``
       : html`<p class="soft">Result root <code>${report.resultRoot}</code></p>`;
   return html`${tileList(shown)}${root}`;
-}
-
-function list(sentences: readonly string[]): Html {
-  return html`<ul>${sentences.map((sentence) => html`<li>${sentence}</li>`)}</ul>`;
 }

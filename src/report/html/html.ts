@@ -46,3 +46,7 @@ function render(value: HtmlValue): string {
     .replace(/\p{Cs}/gu, '\ufffd')
     .replace(/[&<>"']/g, (character) => ENTITIES[character]!);
 }
+
+/** Returns an unordered list of the given texts. */
+export const bulletList = (texts: readonly string[]): Html =>
+  html`<ul>${texts.map((text) => html`<li>${text}</li>`)}</ul>`;

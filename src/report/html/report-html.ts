@@ -1,100 +1,93 @@
-import type { Timeline } from '../../sim/metrics/timeline.js';
-import type { ContestedField } from '../artifacts.js';
-import type { Report } from '../model/report.js';
-import type { BreakAnalysis } from '../text/advice.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
+import type { OutcomeDetails } from '../model/outcome-details.js';
+import type { Report, Timeline } from '../model/report.js';
 import { grouped } from '../text/amount.js';
-import type { Differences } from '../text/differences.js';
-import type { ParseWarning } from '../text/doubts.js';
+import type { Findings } from '../text/findings.js';
 import { suspicionInWords } from '../text/verdict.js';
 import type { ShownBreak } from './breaks.js';
 import { banksFigure, type Figure, figureMarkup, keysFigure, stepsFigure } from './figures.js';
-import { costTiles, firstScreen } from './first.js';
-import { type Html, html } from './html.js';
+import { costTiles, DRY_RUN_NOTE, firstScreen } from './first.js';
+import { bulletList, type Html, html } from './html.js';
 import { pageShell, type Section } from './page-shell.js';
-import { resultSections } from './result-sections.js';
-import {
-  banksTable,
-  epochsTable,
-  oprfTable,
-  parametersTable,
-  proofsTable,
-  statisticsTable,
-} from './tables.js';
+import { resultSections, type ShownResult, shownResultOf, statisticsSections } from './result-sections.js';
+import { banksTable, epochsTable, oprfTable, parametersTable, proofsTable } from './tables.js';
 import { timelineFigure, timelineNote } from './timeline.js';
 
-/** What a page is made of. */
-export interface ReportPage {
-  /** What was run, e.g. the schema's name. */
+/** The contents of the page of a dry run. */
+export interface ReportPage
+  extends ShownResult,
+    Partial<Pick<Findings, 'skippedRows' | 'skippedOf' | 'parseWarnings'>> {
+  /** The name of the run, such as the schema's name. */
   readonly title: string;
   readonly report: Report;
-  /** The command that gives the same figures again; without a seed, those of other keys and another schedule. */
+  /** The command that repeats the run. */
   readonly command: string;
-  /** When what went between the banks, or null where the run has none to show. */
+  /** Null unless the simulator ran the protocol. */
   readonly timeline: Timeline | null;
-  /** The breaks, or null where the run has none to show. */
-  readonly breaks: readonly ShownBreak[] | null;
-  /** The contested fields of disputed keys that were decided, or null where the run has none to show. */
-  readonly decided: readonly ContestedField[] | null;
-  /** What decided the run and is not in the report, by name; nothing by default. */
+  /** Parameters of the run that the report does not list. */
   readonly parameters?: Readonly<Record<string, string | number | boolean>>;
-  /** One sentence each on how the inputs were read. */
+  /** Sentences on how the input files were read. */
   readonly notices: readonly string[];
-  /** Whether breaks.csv and explain.jsonl lie beside the page. */
-  readonly hasFiles: boolean;
-  /** The file that has all breaks where it is not breaks.csv beside the page; null or left out for none. */
-  readonly breaksFile?: string | null;
-  /** Name of the bank to which the breaks are told; null or left out where the books of all are shown. */
-  readonly reportOf?: string | null;
-  /** Rows of the banks' files that were left out; none by default. */
-  readonly skippedRows?: number;
-  /** Fields that may have been read otherwise than they were meant; none when left out. */
-  readonly doubts?: readonly ParseWarning[];
-  /** How many of each bank's, by its name; none when left out. */
-  readonly skippedOf?: ReadonlyMap<string, number>;
-  /** What the breaks come to; null or left out where there is nothing to add up. */
-  readonly differences?: Differences | null;
-  /** The rules behind breaks, and advice for open cells; none when left out. */
-  readonly advised?: BreakAnalysis | undefined;
 }
 
 /**
- * A run as one HTML page, see {@link pageShell}. Equal runs give equal pages.
- *
- * @throws a system error when a file of this package or of Chart.js is not there
+ * Returns the members of a {@link ReportPage} that come from a run's details.
+ * @param details null for naive broadcast, which has none
+ * @param options options of the command that the report does not list
+ */
+export function pageDetails(details: OutcomeDetails | null, options: NonNullable<ReportPage['parameters']>) {
+  if (details === null) return { timeline: null, breaks: null, decided: null, parameters: options };
+  const { schema, timeline, parameters, reportOf = null } = details;
+  return {
+    ...shownResultOf(details),
+    reportOf,
+    timeline,
+    parameters: {
+      ...options,
+      ...parameters,
+      disclosureRateLimit: parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(schema),
+      schema: `${schema.name} ${schema.version}`,
+      schemaDigest: toHex(schema.digest),
+      absence: schema.absence,
+    },
+  };
+}
+
+/**
+ * Renders a dry run as one self-contained HTML page. Equal runs give equal pages.
+ * @throws a system error if a script file of this package is missing
  */
 export function reportPage(page: ReportPage): string {
-  const { title, report } = page;
+  const { title, report, differences = null, skippedRows = 0 } = page;
   const figures = {
     timeline: page.timeline && timelineFigure(page.timeline, report),
     keys: keysFigure(report.keys),
     steps: stepsFigure(report),
     banks: banksFigure(report),
   };
-  return pageShell({
+  const first = firstScreen({
     title,
-    first: firstScreen(page),
-    sections: sectionsOf(page, figures),
-    figures: Object.values(figures),
+    summary: report,
+    findings: {
+      ...page,
+      differences,
+      skippedRows,
+      place: page.hasFiles ? 'breaks.csv' : 'the table of breaks',
+    },
+    // Naive broadcast has neither keys nor a seal.
+    origin: report.protocol === 'naive' ? null : DRY_RUN_NOTE,
+    assurance: report.invariantsChecked ? 'all guarantees held' : null,
   });
+  return pageShell({ title, first, sections: sectionsOf(page, figures), figures: Object.values(figures) });
 }
 
 type Figures = Readonly<Record<Figure['name'], Figure | null>>;
 
 function sectionsOf(page: ReportPage, figures: Figures): Section[] {
-  const { report, command, timeline, breaks, decided, notices } = page;
+  const { report, command, timeline, breaks, notices } = page;
   const found: (Section | null)[] = [
-    ...resultSections({
-      // Without agreement there is nothing from which anybody could differ.
-      breaks: report.agreement ? breaks : null,
-      decided,
-      analysis: page.advised,
-      differences: page.differences ?? null,
-      banks: report.banks,
-      keys: report.keys,
-      rest: restOfBreaks(page),
-      explained: page.hasFiles ? ' in explain.jsonl' : '',
-      reportOf: page.reportOf ?? null,
-    }),
+    ...resultSections(report, page),
     figures.keys && {
       id: 'keys',
       title: 'What became of the keys',
@@ -109,18 +102,11 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
       ? {
           id: 'suspicions',
           title: 'Suspicions, none of them proof',
-          content: list(report.suspicions.map(suspicionInWords)),
+          content: bulletList(report.suspicions.map(suspicionInWords)),
         }
       : null,
-    notices.length > 0 ? { id: 'notices', title: 'Reading the files', content: list(notices) } : null,
-    report.statistics && {
-      id: 'statistics',
-      title: 'Column statistics',
-      content: statisticsTable(report.statistics),
-    },
-    report.statisticsWithheld
-      ? { id: 'statistics', title: 'Column statistics', content: html`<p>${report.statisticsWithheld}</p>` }
-      : null,
+    notices.length > 0 ? { id: 'notices', title: 'Reading the files', content: bulletList(notices) } : null,
+    ...statisticsSections(report),
     report.proofs ? { id: 'proofs', title: 'Proofs of statistics', content: proofsTable(report) } : null,
     report.oprf ? { id: 'tags', title: 'Tags and guesses', content: oprfTable(report) } : null,
     { id: 'cost', title: 'What it cost', content: costTiles(report) },
@@ -132,7 +118,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
     figures.steps && {
       id: 'steps',
       title: 'Bytes by step',
-      content: html`${figureMarkup(figures.steps)}${report.protocol === 'naive' ? SCALE_NOTE : COMPARISON_NOTE}`,
+      content: html`${figureMarkup(figures.steps)}${report.protocol === 'naive' || !report.naive ? SCALE_NOTE : COMPARISON_NOTE}`,
     },
     figures.banks && {
       id: 'traffic',
@@ -164,12 +150,6 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
   return found.filter((each) => each !== null);
 }
 
-/** Where the breaks are that have no room on the page. */
-function restOfBreaks({ hasFiles, breaksFile = null }: ReportPage): string {
-  if (hasFiles) return ' in breaks.csv';
-  return breaksFile === null ? '; `--breaks FILE.csv` writes all' : ` in ${breaksFile}`;
-}
-
 /** On how many keys each bank holds something else than was agreed, each key once in however many fields. */
 function lostBy(breaks: readonly ShownBreak[]): Map<string, number> {
   const lost = new Map<string, Set<string>>();
@@ -188,10 +168,6 @@ function keysNote({ keys, records }: Report): Html {
   return html`<p class="soft">${grouped(records)} keys in the union. Unanimous: all inputs hold the same record. Settled:
 one version has support that liars cannot have made. Disputed: the rest, whose versions are opened and
 decided field by field; ${grouped(keys.unresolved)} of them ${keys.unresolved === 1 ? 'is' : 'are'} unresolved. Unvouched: so few hold the key that no honest bank may be among them.</p>`;
-}
-
-function list(sentences: readonly string[]): Html {
-  return html`<ul>${sentences.map((sentence) => html`<li>${sentence}</li>`)}</ul>`;
 }
 
 function ownParameters(report: Report): Record<string, string | number> {

@@ -1,43 +1,78 @@
 import type { ContestedField } from '../artifacts.js';
-import type { Report } from '../model/report.js';
+import { contestedFields } from '../artifacts.js';
+import { shownKey, sortedBreaks } from '../breaks-csv.js';
+import type { OutcomeDetails } from '../model/outcome-details.js';
 import type { BreakAnalysis } from '../text/advice.js';
+import { analysisOf } from '../text/advice.js';
 import { grouped } from '../text/amount.js';
 import type { Differences } from '../text/differences.js';
+import { differencesOf } from '../text/differences.js';
+import type { ResultSummary } from '../text/findings.js';
 import { adviceTable, breaksTable, decisionsTable, patternsList, type ShownBreak } from './breaks.js';
+import { html } from './html.js';
 import type { Section } from './page-shell.js';
+import { statisticsTable } from './tables.js';
 import { totalsTables } from './totals.js';
 
-/** What a page shows of a result, whoever computed it. */
+/** The parts of a result that every result page shows, whether a dry run or a node computed it. */
 export interface ShownResult {
-  /** Null where there is none to show. */
+  /** Null if the run has no breaks to show. */
   readonly breaks: readonly ShownBreak[] | null;
-  /** The contested fields of disputed keys that were decided; null where there is none to show. */
+  /** The contested fields of disputed keys that were decided. Null if the run has none to show. */
   readonly decided: readonly ContestedField[] | null;
-  /** What the breaks come to; null where there is nothing to add up. */
-  readonly differences: Differences | null;
-  /** The rules behind breaks, and advice for open cells; none when left out. */
+  /** The totals of the breaks. */
+  readonly differences?: Differences | null;
+  /** The patterns behind breaks, and the advice for open cells. */
   readonly analysis?: BreakAnalysis | undefined;
-  /** How many banks there are. */
-  readonly banks: number;
-  readonly keys: Pick<Report['keys'], 'total' | 'unanimous'>;
-  /** Where the breaks and the decisions are that the page has no room for, e.g. ` in breaks.csv`. */
-  readonly rest: string;
-  readonly explained: string;
-  /** Name of the bank to which it is told; null where the books of all are shown. */
-  readonly reportOf: string | null;
+  /** The bank for which the page is made. Null or omitted if it shows the records of all banks. */
+  readonly reportOf?: string | null;
+  /** True if breaks.csv and explain.jsonl are written beside the page. */
+  readonly hasFiles: boolean;
+  /** The file that has all breaks, if `hasFiles` is false and there is one. */
+  readonly breaksFile?: string | null;
 }
 
-/** Who differs in what, every break, and how disputed fields were decided, as far as there is such a thing. */
-export function resultSections(result: ShownResult): Section[] {
-  const { analysis: advised, breaks, decided, differences, banks, keys, rest, reportOf } = result;
+/** Prepares the breaks and decisions of an outcome for a page. */
+export function shownResultOf(
+  details: Pick<
+    OutcomeDetails,
+    'schema' | 'rows' | 'breaks' | 'patterns' | 'tolerated' | 'unopened' | 'explanations'
+  >,
+) {
+  return {
+    breaks: sortedBreaks(details.breaks).map((each): ShownBreak => {
+      const key = shownKey(each);
+      return { ...each, key, isId: key === each.id };
+    }),
+    decided: contestedFields(details.schema, details.explanations),
+    differences: differencesOf(details),
+    analysis: analysisOf(details),
+  };
+}
+
+/** Returns the section on column statistics, or none if the result has nothing to say about them. */
+export function statisticsSections({ statistics, statisticsWithheld }: ResultSummary): Section[] {
+  const content = statistics
+    ? statisticsTable(statistics)
+    : statisticsWithheld && html`<p>${statisticsWithheld}</p>`;
+  return content ? [{ id: 'statistics', title: 'Column statistics', content }] : [];
+}
+
+/** Returns the sections on totals, patterns, breaks, advice and decisions. Sections without content are left out. */
+export function resultSections({ agreement, banks, keys }: ResultSummary, result: ShownResult): Section[] {
+  const { analysis, decided, differences, reportOf = null, hasFiles } = result;
+  // Without agreement there is no result for a bank to differ from.
+  const breaks = agreement ? result.breaks : null;
+  const breaksFile = hasFiles ? 'breaks.csv' : result.breaksFile;
+  const rest = breaksFile ? ` in ${breaksFile}` : '; `--breaks FILE.csv` writes all';
   const isHeldByAll = keys.unanimous === keys.total;
   const context = { banks, rest, isHeldByAll, isEmpty: keys.total === 0, reportOf };
   return [
     ...(differences && differences.byField.length > 0
       ? [{ id: 'totals', title: 'Who differs, and in what', content: totalsTables(differences) }]
       : []),
-    ...(advised?.patterns.length
-      ? [{ id: 'patterns', title: 'The rules behind breaks', content: patternsList(advised) }]
+    ...(analysis?.patterns.length
+      ? [{ id: 'patterns', title: 'The rules behind breaks', content: patternsList(analysis) }]
       : []),
     ...(breaks
       ? [
@@ -48,15 +83,15 @@ export function resultSections(result: ShownResult): Section[] {
           },
         ]
       : []),
-    ...(advised?.advice.cells.length
-      ? [{ id: 'advice', title: 'Advice for open cells', content: adviceTable(advised, banks) }]
+    ...(analysis?.advice.cells.length
+      ? [{ id: 'advice', title: 'Advice for open cells', content: adviceTable(analysis, banks) }]
       : []),
     ...(decided && decided.length > 0
       ? [
           {
             id: 'decided',
             title: `Disputed fields, decided (${grouped(decided.length)})`,
-            content: decisionsTable(decided, banks, result.explained),
+            content: decisionsTable(decided, banks, hasFiles ? ' in explain.jsonl' : ''),
           },
         ]
       : []),

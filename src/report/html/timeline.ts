@@ -1,5 +1,4 @@
-import type { Timeline } from '../../sim/metrics/timeline.js';
-import type { Report } from '../model/report.js';
+import type { Report, Timeline } from '../model/report.js';
 import { counted, grouped } from '../text/amount.js';
 import { bankAxis, type Figure } from './figures.js';
 import { type Html, html } from './html.js';

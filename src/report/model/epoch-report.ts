@@ -1,11 +1,6 @@
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
-import type { Dataset } from '../../data/records/dataset.js';
-import { encodePartialRecord, encodeRecord, keyDigest } from '../../data/records/record.js';
-import { agree } from '../../data/resolve/claims.js';
-import type { Schema } from '../../data/schema/schema.js';
-import type { Value } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { certificateCodec } from '../../protocol/consensus/certificate.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
@@ -15,18 +10,16 @@ import { proofReports, totalsWithheldByProofs } from './proofs-report.js';
 import type { DifferenceReport, EpochReport, SuspicionReport } from './report.js';
 import { statisticsReport, statisticsWithheld } from './statistics-report.js';
 
-/** What an epoch is measured against. */
-export interface MeasureContext {
-  readonly manifest: Pick<Manifest, 'banks' | 'parameters' | 'schema' | 'quorum' | 'faults'> &
-    Partial<Pick<Manifest, 'oprf'>>;
-  readonly honest: readonly number[];
-  /** Null where it is not known. */
-  readonly truth: Dataset | null;
-}
+/** The parts of a manifest that the figures of an epoch depend on. */
+export type ReportedManifest = Pick<Manifest, 'banks' | 'parameters' | 'schema' | 'quorum' | 'faults'> &
+  Partial<Pick<Manifest, 'oprf'>>;
 
-/** The figures of one epoch. */
-export function measureEpoch(record: EpochRecord, context: MeasureContext): EpochReport {
-  const { honest, manifest, truth } = context;
+/** Returns the figures of one epoch. Those that only the simulator measures are null. */
+export function epochReport(
+  record: EpochRecord,
+  manifest: ReportedManifest,
+  honest: readonly number[],
+): EpochReport {
   const sealed = honest.flatMap((bank) => record.sealed[bank] ?? []);
   const outcome = outcomeOf(record, honest);
   const roots = new Set(sealed.map(({ seal }) => toHex(seal.root)));
@@ -52,7 +45,7 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
       maxPerBank: maxBytesPerBank(traffic),
       byStep: stepCounts(traffic.byLabel, 'bytes'),
     },
-    lowerBoundBytes: lowerBounds(record, honest).reduce<number>((sum, bytes) => sum + (bytes ?? 0), 0),
+    lowerBoundBytes: null,
     certificateBytes: seal ? encode(certificateCodec(record.datasets.length), seal.commit).length : 0,
     keys: { total, ...totals },
     disclosed: {
@@ -66,11 +59,15 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
     ...(record.oprf && { oprf: oprfReport(manifest, manifest.oprf!, record.oprf) }),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),
-    ...accuracyOf(outcome?.rows ?? [], truth),
+    accuracy: null,
+    resolvedCells: countResolvedCells(outcome?.rows ?? []),
+    truthCells: null,
+    inventedRows: null,
   };
 }
 
-function stepCounts(
+/** Returns one figure of the traffic by message type, in alphabetical order. */
+export function stepCounts(
   byLabel: Readonly<Record<string, Volume>>,
   figure: 'messages' | 'bytes',
 ): Record<string, number> {
@@ -81,41 +78,22 @@ function stepCounts(
   );
 }
 
-/** The result as the honest banks computed it, null when none did. */
-const outcomeOf = ({ sealed }: EpochRecord, honest: readonly number[]): Outcome | null =>
-  honest.flatMap((bank) => sealed[bank]?.outcome ?? [])[0] ?? null;
-
-/**
- * For each bank the canonical bytes of the records of the result that it did not hold, which it must at least receive;
- * null for a bank that is not honest.
- */
-export function lowerBounds(record: EpochRecord, honest: readonly number[]): (number | null)[] {
-  const { datasets } = record;
-  const bounds = datasets.map((_, bank) => (honest.includes(bank) ? 0 : null));
-  const schema = datasets[0]!.schema;
-  for (const row of outcomeOf(record, honest)?.rows ?? []) {
-    let encoded: Uint8Array | null = null;
-    for (const bank of honest) {
-      const held = datasets[bank]!.get(row.keyDigest);
-      // Simulated banks share what is equal, and most of it is.
-      if (held && held.values === row.values) continue;
-      encoded ??= encodedRow(schema, row);
-      if (!held || !equalBytes(held.bytes, encoded)) bounds[bank]! += encoded.length;
-    }
-  }
-  return bounds;
+/** Returns the number of cells that have a decided value. */
+export function countResolvedCells(rows: readonly OutcomeRow[]): number {
+  let count = 0;
+  for (const { values } of rows) for (const value of values) if (value !== undefined) count++;
+  return count;
 }
 
-const encodedRow = (schema: Schema, { values }: OutcomeRow): Uint8Array =>
-  values.includes(undefined)
-    ? encodePartialRecord(schema, values)
-    : encodeRecord(schema, values as readonly Value[]);
+/** Returns the result as the honest banks computed it, or null if none did. */
+export const outcomeOf = ({ sealed }: EpochRecord, honest: readonly number[]): Outcome | null =>
+  honest.flatMap((bank) => sealed[bank]?.outcome ?? [])[0] ?? null;
 
-/** What honest banks suspect, one line for each bank and reason. */
+/** Groups the suspicions of honest banks by suspect and reason. */
 function suspicionsOf(
   { suspicions }: EpochRecord,
   honest: readonly number[],
-  { banks }: MeasureContext['manifest'],
+  { banks }: ReportedManifest,
 ): SuspicionReport[] {
   const byReason = new Map<
     string,
@@ -139,12 +117,12 @@ function suspicionsOf(
 }
 
 /**
- * Who differs too much, one line a bank. Of a leader and one other bank nobody can say which it is; a leader that finds
- * more than f others too different is the one, since an honest bank is among them.
+ * Lists the banks whose records differ too much from others'. If a leader differs from a few banks, those banks are listed. If it
+ * differs from more than f, an honest bank is among them, so the leader is listed.
  */
 function tooDifferentOf(
   { tooDifferent }: EpochRecord,
-  { banks, faults }: MeasureContext['manifest'],
+  { banks, faults }: ReportedManifest,
 ): DifferenceReport[] {
   const found = new Map<number, { readonly from: Set<number>; keys: number; limit: number }>();
   const foundBy = (by: number): number =>
@@ -165,37 +143,4 @@ function tooDifferentOf(
       keys,
       limit,
     }));
-}
-
-/**
- * Right cells over the cells of the truth and of rows that the truth lacks, all of which are wrong; an undecided cell
- * counts as wrong, a number within tolerance of the truth as right. Null figures where the truth is unknown.
- */
-export function accuracyOf(
-  rows: readonly OutcomeRow[],
-  truth: Dataset | null,
-): Pick<EpochReport, 'accuracy' | 'resolvedCells' | 'truthCells' | 'inventedRows'> {
-  const resolvedCells = rows.reduce(
-    (sum, row) => sum + row.values.filter((value) => value !== undefined).length,
-    0,
-  );
-  if (!truth) return { accuracy: null, resolvedCells, truthCells: null, inventedRows: null };
-  const truthCells = truth.size * truth.schema.fields.length;
-  const tolerances = truth.schema.fields.map(({ tolerance }) => tolerance);
-  /** What was decided of each record of the truth. */
-  const decided = new Map<readonly Value[], readonly (Value | undefined)[]>();
-  let inventedRows = 0;
-  for (const { keyDigest: name, values, oprfElement: witness } of rows) {
-    const entry = truth.get(witness ? keyDigest(truth.schema, values as readonly Value[]) : name);
-    if (entry) decided.set(entry.values, values);
-    else inventedRows++;
-  }
-  let right = 0;
-  for (const [wanted, values] of decided)
-    wanted.forEach((value, i) => {
-      const found = values[i];
-      if (found !== undefined && agree(found, value, tolerances[i]!)) right++;
-    });
-  const cells = truthCells + inventedRows * truth.schema.fields.length;
-  return { accuracy: cells === 0 ? 1 : right / cells, resolvedCells, truthCells, inventedRows };
 }

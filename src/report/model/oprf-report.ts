@@ -1,30 +1,6 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Volume } from '../../protocol/local/traffic.js';
+import type { OprfRecord } from '../../protocol/local/epoch-record.js';
 import { guessBound, type OprfTerms, oprfThreshold } from '../../protocol/oprf/terms.js';
-
-/** What the rounds of tags ahead of an epoch left behind. */
-export interface OprfRecord {
-  /** By bank, the tags that its book lacked. */
-  readonly asked: readonly number[];
-  /** How many of them it got. */
-  readonly got: readonly number[];
-  /** Renewals of the budget that the epoch waited for. */
-  readonly periodsWaited: number;
-  /** Honest banks that still lack tags, and take no part in the epoch. */
-  readonly sittingOut: readonly number[];
-  /** Messages and bytes of these rounds; the epoch's own traffic has none of them. */
-  readonly volume: Volume;
-  /** Crashes and restarts of honest banks in them. */
-  readonly crashes: number;
-  /** Budget periods under this manifest so far, with the current one. */
-  readonly periods: number;
-  /** Tags that liars have bought in all of them, for their books or as guesses, as the oracle counts. */
-  readonly byzantineOutputs: number;
-  /** The most that they could have made of the evaluations on the wire. */
-  readonly guesses: number;
-  /** Servers against which an honest bank has evidence from any of them, and what it proves. */
-  readonly proven: ReadonlyMap<number, string>;
-}
 
 /** Tags of one epoch, under the private profile. */
 export interface OprfReport {

@@ -13,11 +13,9 @@ import { hasSensitive } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
 import type { ProtocolParameters } from '../../protocol/config/parameters.js';
-import type { Timeline } from '../../sim/metrics/timeline.js';
-import type { Run, RunOptions } from '../../sim/run/run.js';
 import { type NamedBreak, nameBreak } from './named-break.js';
 import { Redactor } from './redaction.js';
-import { explainWithAllRecords } from './revealed.js';
+import type { Timeline } from './report.js';
 
 export type { Distance, NamedBreak, NamedRecord, NamedSide } from './named-break.js';
 
@@ -53,29 +51,8 @@ export interface OutcomeDetails {
   /** What the manifest of the run lays down, defaults included. */
   readonly parameters: ProtocolParameters;
   /** What went between the banks, and when. */
-  readonly timeline: Timeline;
+  readonly timeline: Timeline | null;
 }
-
-/** The details of a run's last epoch; without agreement nothing but the timeline is in them. */
-export function outcomeDetails(
-  { last, timeline, simulation }: Run,
-  { schema, adversaries, reportOf = null }: Pick<RunOptions, 'schema' | 'adversaries' | 'reportOf'>,
-): OutcomeDetails {
-  const ids = simulation.consortium.manifest.banks.map(({ id }) => id);
-  const isReader = (i: number): boolean => (reportOf === null ? !adversaries.has(i) : ids[i] === reportOf);
-  const bank = last.sealed.findIndex((output, i) => output?.outcome && isReader(i));
-  const outcome = last.sealed[bank]?.outcome;
-  const revealed = outcome && reportOf === null ? explainWithAllRecords(last, bank, outcome, ids) : null;
-  return {
-    ...(outcome ? nameOutcome(simulation.consortium.manifest, outcome, revealed ?? outcome) : NOTHING),
-    reportOf,
-    schema,
-    parameters: simulation.consortium.manifest.parameters,
-    timeline,
-  };
-}
-
-const NOTHING = { rows: [], breaks: [], patterns: [], tolerated: [], unopened: [], explanations: [] };
 
 /**
  * An outcome as people read it.

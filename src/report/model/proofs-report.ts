@@ -2,20 +2,9 @@ import { statisticsFields } from '../../data/records/statistics.js';
 import type { Field } from '../../data/schema/field.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Output } from '../../protocol/wire/effects.js';
+import type { ProofCost } from '../../protocol/local/epoch-record.js';
+import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { ProofStatus } from '../../protocol/wire/proof-messages.js';
-
-/** What proofs cost one bank in one epoch. */
-export interface ProofCost {
-  /** Groth16 proofs that it made, under all drafts. */
-  proofs: number;
-  /** Of its last proof message, as each other input gets it. */
-  bytes: number;
-  /** By the wall clock. */
-  provingMs: number;
-  /** By the wall clock, for the pairings of the others' proofs. Each is measured once, and counted for all that verify it. */
-  verifyingMs: number;
-}
 
 /** What one input proved. */
 export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStatus, 'bank'> {
@@ -37,7 +26,7 @@ export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStatus, 'ban
 /** The proofs of an epoch, as a bank that has its result tells them. */
 export function proofReports(
   { banks, schema }: Pick<Manifest, 'banks' | 'schema'>,
-  { proofs = [], outcome }: Extract<Output, { type: 'sealed' }>,
+  { proofs = [], outcome }: SealedOutput,
   costs: readonly ProofCost[],
 ): ProofReport[] {
   const statistics = outcome?.statistics;
@@ -69,7 +58,7 @@ export function proofReports(
 /** Why proofs cost an epoch the totals that it would have had; null where they did not. */
 export function totalsWithheldByProofs(
   { banks }: Pick<Manifest, 'banks'>,
-  { proofs = [], seal }: Extract<Output, { type: 'sealed' }>,
+  { proofs = [], seal }: SealedOutput,
 ): string | null {
   const spoilers = proofs.filter(
     ({ bank, state }) => state !== 'proven' && seal.agreed.summed.includes(bank),

@@ -1,92 +1,98 @@
+// The types of the JSON report that `reconcile` and `simulate` print. The other files of this folder compute it, and turn an
+// outcome's digests and values into names and texts. The renderers in the sibling folders read only these models.
 import type { OutlierFigure } from '../../data/records/outliers.js';
 import type { Profile, StatisticsMode } from '../../protocol/config/parameters.js';
 import type { OprfReport } from './oprf-report.js';
 import type { ProofReport } from './proofs-report.js';
 
-/** What a bank turned out to be, as the honest banks see it. */
+/** The state of a bank after an epoch, as the honest banks see it. {@link BankReport.state} explains the values. */
 export type BankState = 'agreed' | 'silent' | 'divergent' | 'faulty' | 'behind';
 
 /** One bank in a {@link Report}. */
 export interface BankReport {
   /** The bank's name. */
   readonly id: string;
-  /** Whether it ran the protocol unaltered; null where nobody can know. */
+  /** True if the bank is known to be honest, false if an adversary controlled it, and null if that cannot be known. */
   readonly honest: boolean | null;
-  /** Name of the adversary that controlled it, null for none. */
+  /** The name of the adversary that controlled the bank, or null. */
   readonly adversary: string | null;
   /**
-   * `agreed`: sealed the common result. `divergent`: sealed it too, but its own records differ from it on unusually
-   * many keys, or it computed another. `behind`: was heard of but did not seal in time. `silent`: was not heard of.
-   * `faulty`: proven so, by evidence. Only the last is an accusation.
+   * The bank's state. Only `faulty` is an accusation.
+   *
+   * - `agreed`: it sealed the common result.
+   * - `divergent`: it sealed too, but its records differ on unusually many keys, or it computed another result.
+   * - `behind`: it sent messages, but did not seal in time.
+   * - `silent`: it sent nothing, or stopped before the inputs were agreed.
+   * - `faulty`: evidence proves that it broke the protocol.
    */
   readonly state: BankState;
-  /** Proofs against it that an honest bank holds; `verified` says that this run checked them again. */
+  /** The evidence that an honest bank holds against this one. `verified` is true if this run verified it again. */
   readonly evidence: readonly { readonly kind: string; readonly verified: boolean }[];
-  /** Its own raw records that left it in a form some other bank can read, each counted once. */
+  /** The number of the bank's raw records that it sent in a form that another bank can read, each counted once. */
   readonly disclosed: number;
-  /** Root of the result it sealed, hex, null when it did not. */
+  /** The root of the result that the bank sealed, in hex, or null if it did not seal. */
   readonly resultRoot: string | null;
-  /** Bytes of its messages that left it, repeated transmissions included. */
+  /** The bytes that the bank sent, including retransmissions. */
   readonly bytesSent: number;
-  /** Bytes of messages that reached it. */
+  /** The bytes that the bank received. */
   readonly bytesReceived: number;
-  /** Bytes that it would have sent and received together by naive broadcast. */
-  readonly naiveBytes: number;
-  /** Canonical bytes of the result that it did not hold and had to receive; null for a Byzantine bank. */
+  /** The bytes that the bank would have sent and received under naive broadcast. Null without the baseline. */
+  readonly naiveBytes: number | null;
+  /** The canonical bytes of the result that the bank lacked and had to receive. Null without the baseline and for a Byzantine bank. */
   readonly lowerBoundBytes: number | null;
-  /** Signatures and VRF proofs that it made. */
+  /** The number of signatures and VRF proofs that the bank made. */
   readonly signatures: number;
-  /** Signatures, aggregates and VRF proofs that it checked; one aggregate is one check. */
+  /** The number of signatures and VRF proofs that the bank verified. An aggregate signature counts as one. */
   readonly verifications: number;
 }
 
-/** Keys of the union by class; `unresolved` counts the disputed ones without a decision. */
+/** The number of keys in the union of the inputs, by class. */
 export interface KeyCounts {
-  /** Keys of the union, the sum of the four classes. */
+  /** All keys: the sum of `unanimous`, `settled`, `disputed` and `unvouched`. */
   readonly total: number;
-  /** All inputs hold one version. */
+  /** Keys of which all inputs hold the same version. */
   readonly unanimous: number;
-  /** One version, or absence, has support that lying banks cannot have made up. */
+  /** Keys for which one version, or absence, has more support than Byzantine banks could have made up. */
   readonly settled: number;
-  /** Held by more than f banks and not settled. */
+  /** Keys that more than f banks hold and that are not settled. */
   readonly disputed: number;
-  /** Held by f banks or fewer, so perhaps by no honest one. */
+  /** Keys that at most f banks hold, so perhaps no honest one. */
   readonly unvouched: number;
-  /** Disputed keys without a decision; counted in `disputed` too. */
+  /** Disputed keys without a decision. They are counted in `disputed` too. */
   readonly unresolved: number;
 }
 
-/** What honest banks hold against another and cannot prove. It accuses nobody: see {@link BankReport.evidence}. */
+/** A suspicion that honest banks cannot prove. It is no accusation; see {@link BankReport.evidence} for proofs. */
 export interface SuspicionReport {
-  /** The bank that is suspected. */
+  /** The name of the suspect. */
   readonly bank: string;
-  /** What the suspects did, in words. */
+  /** A description of what the suspect did. */
   readonly reason: string;
-  /** The banks that say so. */
+  /** The names of the banks that raised the suspicion. */
   readonly by: readonly string[];
 }
 
 /** A bank whose records differ from others' on more keys than the manifest's `maxDifferences` allows. */
 export interface DifferenceReport {
-  /** The bank that differs: a leader from more than f others, or a bank from the leaders that could not use its records. */
+  /** The name of a leader that differs from more than f banks, or of a bank whose records leaders could not use. */
   readonly bank: string;
-  /** The banks that it differs from. */
+  /** The names of the banks that it differs from. */
   readonly from: readonly string[];
-  /** On how many keys at least. */
+  /** A lower bound on the number of differing keys. */
   readonly keys: number;
-  /** On how many it may. */
+  /** The number of keys that may differ. */
   readonly limit: number;
 }
 
-/** Column statistics that the banks of an epoch opened; decimal text in the field's scale. */
+/** The column statistics that the banks opened in an epoch. Numbers are decimal texts in the field's scale. */
 export interface StatisticsReport {
-  /** What was opened: the sum over all banks, or each bank's figures. */
+  /** States whether only the sum over all banks was opened, or each bank's figures. */
   readonly mode: StatisticsMode;
-  /** Names of the banks whose numbers are in. */
+  /** The names of the banks whose figures are included. */
   readonly banks: readonly string[];
   /**
-   * Over the records of all these banks together: how many values a numeric field has, their sum, and their mean, rounded
-   * half to even, null where there are no values.
+   * The count, sum and mean of each numeric field over the records of all these banks. The mean is rounded half to even, and is null
+   * if the field has no values.
    */
   readonly fields: readonly {
     readonly field: string;
@@ -95,8 +101,8 @@ export interface StatisticsReport {
     readonly mean: string | null;
   }[];
   /**
-   * Banks whose own figures lie far from the others', see `statisticsOutliers`; known in mode `open` only. An outlier may
-   * be honest and a liar none.
+   * The banks whose figures lie far from the others' (see `statisticsOutliers`); empty unless the mode is `open`. An honest bank can
+   * be an outlier, and a Byzantine bank need not be one.
    */
   readonly outliers: readonly {
     readonly bank: string;
@@ -105,111 +111,153 @@ export interface StatisticsReport {
   }[];
 }
 
-/** Figures of one epoch. */
+/** The figures of one epoch. */
 export interface EpochReport {
   /** The epoch's number, from 0. */
   readonly epoch: number;
-  /** Keys in the union of the inputs. */
+  /** The number of keys in the union of the inputs. */
   readonly records: number;
-  /** Whether all honest banks sealed the same result. */
+  /** True if all honest banks sealed the same result. */
   readonly agreement: boolean;
-  /** Root of the sealed result, hex; empty without a seal. */
+  /** The root of the sealed result, in hex; empty without a seal. */
   readonly resultRoot: string;
-  /** Message delays from the first Open to the last honest bank's commit certificate, over all views. */
+  /** The message delays from the first new-view message to the last honest bank's commit certificate, over all views. */
   readonly rounds: number;
-  /** Message delays, counted as `rounds` are, until every honest bank has sealed; null if one has not, and in naive broadcast. */
+  /** The message delays until every honest bank has sealed. Null if one has not, and for naive broadcast. */
   readonly roundsToSeal: number | null;
-  /** Views that an honest bank entered. */
+  /** The number of views that an honest bank entered. */
   readonly views: number;
-  /** Slots in which something was proposed. */
+  /** The number of slots in which something was proposed. */
   readonly slots: number;
-  /** Messages on the wire, in all and by type. */
+  /** The number of messages sent, in total and by message type. */
   readonly messages: { readonly total: number; readonly byStep: Readonly<Record<string, number>> };
-  /** Their bytes; `maxPerBank` is the most that one bank sent and received together. */
+  /** The bytes sent, in total and by message type. `maxPerBank` is the most that one bank sent and received together. */
   readonly bytes: {
     readonly total: number;
     readonly maxPerBank: number;
     readonly byStep: Readonly<Record<string, number>>;
   };
-  /** Canonical bytes of the result that honest banks did not hold: each had to receive at least these. */
-  readonly lowerBoundBytes: number;
-  /** Bytes of the commit certificate. */
+  /** The canonical bytes of the result that honest banks lacked, and so had to receive. Null without the baseline. */
+  readonly lowerBoundBytes: number | null;
+  /** The size of the commit certificate in bytes. */
   readonly certificateBytes: number;
-  /** Keys of the union by class. */
+  /** The keys of the union by class. */
   readonly keys: KeyCounts;
-  /** Raw records that left their bank in a form some other bank can read, counted once a bank and key. */
+  /** The number of raw records that left their bank in a form that another bank can read, counted once for each bank and key. */
   readonly disclosed: { readonly rawRecords: number; readonly ofRecords: number };
-  /** What was opened of the banks' column statistics; null when nothing was. */
+  /** The column statistics that were opened, or null if none were. */
   readonly statistics: StatisticsReport | null;
-  /** Why no totals were opened although the mode is `aggregate`, as a sentence; null where they were, or in another mode. */
+  /** A sentence that explains why no totals were opened although the mode is `aggregate`; otherwise null. */
   readonly statisticsWithheld: string | null;
-  /** What each input proved; left out unless proofs are required and an honest bank has the result. */
+  /** The proofs of each input. Present if proofs are required and an honest bank has the result. */
   readonly proofs?: readonly ProofReport[];
-  /** Left out unless the profile is `private`. */
+  /** The OPRF evaluations that preceded the epoch. Present under the `private` profile. */
   readonly oprf?: OprfReport;
-  /** By bank, then reason. */
+  /** The suspicions of honest banks, sorted by suspect and reason. */
   readonly suspicions: readonly SuspicionReport[];
-  /** By bank. Such a bank is no input under these leaders, and nothing is promised to it. */
+  /** The banks that differ too much. Such a bank cannot be an input under these leaders, and inclusion is not guaranteed for it. */
   readonly tooDifferent: readonly DifferenceReport[];
   /**
-   * Right cells over the cells of the truth and of invented rows; an open cell counts as wrong, and so does every cell of
-   * an invented row. Null where the truth is unknown. A number within its field's tolerance of the truth is right.
+   * The share of right cells among those of the truth and of invented rows; null if the truth is unknown. An undecided cell and
+   * every cell of an invented row count as wrong. A number within its field's tolerance counts as right.
    */
   readonly accuracy: number | null;
-  /** Cells that have a decided value. */
+  /** The number of cells that have a decided value. */
   readonly resolvedCells: number;
-  /** Cells of the truth, null where it is unknown. */
+  /** The number of cells in the true table; null if the truth is unknown. */
   readonly truthCells: number | null;
-  /** Rows of the result whose key the truth lacks; null where it is unknown. */
+  /** The number of result rows whose key is not in the true table; null if the truth is unknown. */
   readonly inventedRows?: number | null;
 }
 
-/** What `simulate` and `reconcile` report: the public JSON, version 1. Figures are of the last epoch. */
+/** The cost of naive broadcast, in which every bank sends all its records to all others, on the same data and network. */
+export interface NaiveReport {
+  /** The number of messages sent. */
+  readonly messages: number;
+  /** The bytes sent. */
+  readonly bytes: number;
+  /** The bytes sent if records are compressed by brotli at quality 9. Null in a browser, and as the option `compress` says. */
+  readonly compressedBytes: number | null;
+}
+
+/** The report of `reconcile` and `simulate`: the public JSON, version 1. Figures outside `byEpoch` are those of the last epoch. */
 export interface Report extends Omit<EpochReport, 'epoch'> {
-  /** Of the format; grows when a member changes its meaning. */
+  /** The version of the format. It rises when a member changes its meaning. */
   readonly version: 1;
-  /** What ran: `concordat`, or the baseline `naive`. */
+  /** The protocol that ran: `concordat`, or the baseline `naive`. */
   readonly protocol: string;
-  /** What decided keys, schedule, network and, in a simulation, data; null where they were drawn, and cannot be repeated. */
+  /** The seed of the keys, the order of messages and any generated data. Null if the run was random and cannot be repeated. */
   readonly seed: number | null;
-  /** How many epochs were run, one after the other. */
+  /** The number of epochs that ran. */
   readonly epochs: number;
-  /** n, the banks of the consortium. */
+  /** The number n of banks. */
   readonly banks: number;
-  /** f, the Byzantine banks that the run was to bear. */
+  /** The number f of Byzantine banks that the consortium tolerates. */
   readonly faults: number;
-  /** q = ⌈(n + f + 1)/2⌉, the banks that a certificate needs. */
+  /** The number of banks that a certificate needs: ⌈(n + f + 1)/2⌉. */
   readonly quorum: number;
   /** The privacy profile of the run. Naive broadcast counts as `shared`. */
   readonly profile: Profile;
-  /**
-   * The disclosure rate limit in effect, in records for each bank and epoch; null for a protocol that has none.
-   */
+  /** The disclosure rate limit, in records for each bank and epoch. Null for naive broadcast, which has none. */
   readonly quota: number | null;
-  /** What the oracle found broken; empty when all guarantees held. */
+  /** True if the simulator's invariant checker watched the run. If false, an empty `violations` says nothing. */
+  readonly invariantsChecked: boolean;
+  /** The violations of guarantees that the invariant checker found. */
   readonly violations: readonly string[];
-  /** What naive broadcast of the same records took in the same simulator. */
-  readonly naive: {
-    /** Messages on the wire. */
-    readonly messages: number;
-    /** Their bytes. */
-    readonly bytes: number;
-    /**
-     * Their bytes when records are sent compressed, by the host's brotli at quality 9. Null where that was not measured: as
-     * the option `compress` says, and in a browser.
-     */
-    readonly compressedBytes: number | null;
-  };
+  /** The cost of naive broadcast. Null without the baseline. */
+  readonly naive: NaiveReport | null;
   /** Every bank, in the order of the manifest. */
   readonly perBank: readonly BankReport[];
-  /** Every epoch, in the order in which they ran. */
+  /** Every epoch, in order. */
   readonly byEpoch: readonly EpochReport[];
-  /** Which BLS backend ran, and why it is not blst where that was preferred. */
+  /** The BLS backend that ran and, if blst was preferred but not used, the reason. */
   readonly cryptography: { readonly bls: string; readonly fallback?: string };
-  /** Every parameter of the network model, by name. */
+  /** The parameters of the network model, by name. */
   readonly network: Readonly<Record<string, number | string>>;
-  /** Every other parameter that decided the run. */
+  /** The other parameters of the run, by name. */
   readonly parameters: Readonly<Record<string, number | string | boolean>>;
-  /** How long the run took, in milliseconds: the only figure that two equal runs do not share. */
+  /** The wall-clock duration of the run in milliseconds. Two runs with the same seed differ in it. */
   readonly durationMs: number;
+}
+
+/** The report of `simulate`, which always measures the baseline. */
+export interface SimulationReport extends Report {
+  /** The cost of naive broadcast. */
+  readonly naive: NaiveReport;
+  /** The canonical bytes of the result that honest banks lacked, and so had to receive. */
+  readonly lowerBoundBytes: number;
+  /** Every bank, in the order of the manifest. */
+  readonly perBank: readonly (BankReport & { readonly naiveBytes: number })[];
+  /** Every epoch, in order. */
+  readonly byEpoch: readonly (EpochReport & { readonly lowerBoundBytes: number })[];
+}
+
+/** Messages of one type that took the same route at the same time. Times are in milliseconds since the epoch began. */
+export interface Flow {
+  /** The message type. */
+  readonly step: string;
+  /** The index of the sender. */
+  readonly from: number;
+  /** The index of the receiver, or null if the flow merges several receivers. */
+  readonly to: number | null;
+  /** The time of sending, rounded down to a multiple of {@link Timeline.resolutionMs}. */
+  readonly sentMs: number;
+  /** The time at which the last of the messages arrived. */
+  readonly arrivedMs: number;
+  /** The number of messages. */
+  readonly messages: number;
+  /** The total size of the messages in bytes. */
+  readonly bytes: number;
+}
+
+/** The messages of one simulated epoch over time. Messages that never arrived are not included. */
+export interface Timeline {
+  /** The network's delay bound Δ in milliseconds. */
+  readonly deltaMs: number;
+  /** The messages of one flow were sent within this many milliseconds of each other. */
+  readonly resolutionMs: number;
+  /** The time at which the last message arrived. */
+  readonly endMs: number;
+  /** The flows, sorted by time of sending and then by first arrival. */
+  readonly flows: readonly Flow[];
 }

@@ -1,5 +1,7 @@
 import { listedNames } from '../../data/resolve/bank-names.js';
-import type { BankColumns } from '../../sources/bank-tables.js';
+import type { BankColumns, BankTables } from '../../sources/bank-tables.js';
+import { formatPosition } from '../../system/errors.js';
+import { counted, grouped } from './amount.js';
 import type { Differences } from './differences.js';
 
 /** A field that may have been read otherwise than some banks meant it, and on which the result depends. */
@@ -51,3 +53,18 @@ export const parseWarningsFor = (reader: string, doubts: readonly ParseWarning[]
           ? `See whether ${doubt.field} has another name in your file: no column was taken for it`
           : doubt.text,
     }));
+
+/** The most skipped rows that are listed in a summary. The JSON lists all. */
+const MAX_SKIPPED = 10;
+
+/** Returns the notices about how the files were read, merging equal ones, and then the rows that were left out. */
+export function noticeLines({ notices, badRows }: BankTables): string[] {
+  const banksOf = new Map<string, string[]>();
+  for (const { bank, text } of notices) banksOf.set(text, [...(banksOf.get(text) ?? []), bank]);
+  const lines = [...banksOf].map(([text, banks]) => `${listedNames(banks)}: ${text}`);
+  if (badRows.length > 0) lines.push(`skipped ${counted(badRows.length, 'bad row')}`);
+  for (const { file, line, column, reason } of badRows.slice(0, MAX_SKIPPED))
+    lines.push(`${formatPosition(file, line, column?.trim() ?? null)}: ${reason}`);
+  if (badRows.length > MAX_SKIPPED) lines.push(`and ${grouped(badRows.length - MAX_SKIPPED)} more`);
+  return lines;
+}

@@ -5,10 +5,30 @@ import { type BankTotal, type Differences, WHOLE_RECORD } from './differences.js
 import type { ParseWarning } from './doubts.js';
 import { excessInWords } from './verdict.js';
 
-/** What a run is judged by. */
+/**
+ * The facts about a result that the verdict and the next steps are based on. A node knows the required members from its seal. The
+ * optional ones are measured in a dry run, whose `Report` is a summary too.
+ */
 export interface ResultSummary
-  extends Pick<Report, 'agreement' | 'violations' | 'faults' | 'keys' | 'tooDifferent'> {
-  readonly perBank: readonly Pick<BankReport, 'id' | 'state' | 'adversary'>[];
+  extends Pick<
+      Report,
+      'agreement' | 'banks' | 'faults' | 'quorum' | 'profile' | 'keys' | 'statistics' | 'statisticsWithheld'
+    >,
+    Partial<
+      Pick<
+        Report,
+        'protocol' | 'seed' | 'invariantsChecked' | 'violations' | 'tooDifferent' | 'accuracy' | 'resultRoot'
+      >
+    > {
+  readonly perBank: readonly (Pick<BankReport, 'id' | 'state'> & Partial<Pick<BankReport, 'adversary'>>)[];
+}
+
+/** Returns true if the banks reached agreement and no violation of a guarantee was found. */
+export function isSound({
+  agreement,
+  violations = [],
+}: Pick<ResultSummary, 'agreement' | 'violations'>): boolean {
+  return agreement && violations.length === 0;
 }
 
 /** What a run found, beside its report, as far as there is such a thing. */
@@ -48,7 +68,7 @@ export function verdictOf(
   { differences, skippedRows, parseWarnings: doubts = [] }: Findings,
 ): Verdict {
   if (!report.agreement) return { tone: 'bad', mark: '✘', text: 'no agreement' };
-  if (report.violations.length > 0) {
+  if (!isSound(report)) {
     const isExcess = excessInWords(report) !== null;
     return { tone: 'bad', mark: '✘', text: isExcess ? 'more banks lied than may' : 'a guarantee was broken' };
   }

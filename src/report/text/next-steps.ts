@@ -1,8 +1,14 @@
 import { listedNames, quotedName } from '../../data/resolve/bank-names.js';
 import { counted, grouped } from './amount.js';
-import { isSound } from './conclude.js';
 import type { BankTotal, Differences, Tally } from './differences.js';
-import { type Findings, fewNames, fieldsInWords, MAX_NAMED_BANKS, type ResultSummary } from './findings.js';
+import {
+  type Findings,
+  fewNames,
+  fieldsInWords,
+  isSound,
+  MAX_NAMED_BANKS,
+  type ResultSummary,
+} from './findings.js';
 
 /** What is left to do, the most urgent first, as sentences; never empty. */
 export function nextSteps(report: ResultSummary, findings: Findings): string[] {
@@ -60,7 +66,7 @@ const holdersInWords = (holders: readonly Tally[]): string =>
   holders.length === 0 ? 'the holders' : fewNames(holders.map(({ name }) => name));
 
 /** Banks that did not do their part. */
-function stepsOfBanks({ perBank, tooDifferent }: ResultSummary): string[] {
+function stepsOfBanks({ perBank, tooDifferent = [] }: ResultSummary): string[] {
   const proven = provenIn({ perBank });
   const unlike = tooDifferent.map(({ bank }) => bank);
   const away = perBank

@@ -3,11 +3,11 @@ import type { Paint } from '../terminal/paint.js';
 import { clipped, printable } from '../terminal/printable.js';
 import { type Cell, drawTable, stackedBar, widthOf, wrapped } from '../terminal/table.js';
 import { byteSize, comparedWith, counted, duration, grouped, groupedText, percent, ratio } from './amount.js';
-import { isSound } from './conclude.js';
 import {
   bankInWords,
   differingInWords,
   type Findings,
+  isSound,
   NO_FINDINGS,
   openInWords,
   rowsInWords,
@@ -212,19 +212,31 @@ export function label(name: string, text: string, paint: Paint): string[] {
   return lines.map((line, i) => `  ${paint.bold((i === 0 ? name : '').padEnd(LABEL_WIDTH - 2))}${line}`);
 }
 
-function compressedLine({ bytes, naive: { compressedBytes } }: Report): string {
-  if (compressedBytes === null) return 'not measured against it compressed: --compress does that';
-  return `${comparedWith(bytes.total, compressedBytes, 'naive broadcast compressed')} (${byteSize(compressedBytes)})`;
+/** Compares the traffic with the baselines. A run without agreement achieved nothing, so it is not compared. */
+function baselineLines({ bytes, naive, lowerBoundBytes, protocol, agreement }: Report): string[] {
+  if (naive === null) return agreement ? ['--baseline compares this with naive broadcast'] : [];
+  const { compressedBytes } = naive;
+  if (protocol === 'naive')
+    return compressedBytes === null ? [] : [`${byteSize(compressedBytes)} when compressed`];
+  if (!agreement) return [];
+  const saving = comparedWith(bytes.total, naive.bytes, 'naive broadcast');
+  const compressed =
+    compressedBytes === null
+      ? '--compress also compares it with compressed broadcast'
+      : `${comparedWith(bytes.total, compressedBytes, 'naive broadcast compressed')} (${byteSize(compressedBytes)})`;
+  const bound = ratio(bytes.total, lowerBoundBytes ?? 0);
+  return [
+    ...(saving === null ? [] : [`${saving} (${byteSize(naive.bytes)})`, compressed]),
+    ...(bound === null ? [] : [`${bound} the least possible (${byteSize(lowerBoundBytes!)})`]),
+  ];
 }
 
 /** The figures; a run without a result has no accuracy, and saved nothing on what it did not achieve. */
 function factLines(report: Report, paint: Paint): string[] {
-  const { bytes, naive, lowerBoundBytes, disclosed, protocol, agreement } = report;
+  const { bytes, disclosed, protocol, agreement } = report;
   const isNaive = protocol === 'naive';
   const delays = agreement ? counted(report.rounds, 'message delay') : 'none';
   const broken = excessInWords(report) === null ? 'Violation' : 'Not held';
-  const saving = agreement && !isNaive ? comparedWith(bytes.total, naive.bytes, 'naive broadcast') : null;
-  const bound = agreement ? ratio(bytes.total, lowerBoundBytes) : null;
   const facts: [string, string][] = [
     [
       'Agreement',
@@ -237,10 +249,7 @@ function factLines(report: Report, paint: Paint): string[] {
     'Traffic',
     `${byteSize(bytes.total)} in ${counted(report.messages.total, 'message')}, at most ${byteSize(bytes.maxPerBank)} for one bank`,
   ]);
-  if (saving !== null) facts.push(['', `${saving} (${byteSize(naive.bytes)})`], ['', compressedLine(report)]);
-  if (isNaive && naive.compressedBytes !== null)
-    facts.push(['', `${byteSize(naive.compressedBytes)} when compressed`]);
-  if (bound !== null) facts.push(['', `${bound} the least possible (${byteSize(lowerBoundBytes)})`]);
+  for (const line of baselineLines(report)) facts.push(['', line]);
   if (report.certificateBytes > 0)
     facts.push([
       'Certificate',

@@ -84,8 +84,8 @@ export function toleranceInWords(banks: number, faults: number): string {
 export function excessInWords({
   perBank,
   faults,
-}: Pick<Report, 'faults'> & { readonly perBank: readonly Pick<BankReport, 'adversary'>[] }): string | null {
-  const liars = perBank.filter(({ adversary }) => adversary !== null).length;
+}: Pick<Report, 'faults'> & { readonly perBank: readonly Partial<BankReport>[] }): string | null {
+  const liars = perBank.filter(({ adversary = null }) => adversary !== null).length;
   return liars > faults
     ? `${counted(liars, 'bank lies', 'banks lie')} and ${faults === 0 ? 'none' : faults} may, so nothing was promised`
     : null;

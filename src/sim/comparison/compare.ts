@@ -4,11 +4,11 @@ import { expectKnownOptions, integerOption, optionError } from '../../protocol/l
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { BATCH_SIZE } from '../../replication/operations/operation.js';
 import { ENGINE_NAMES } from '../../replication/setup.js';
+import type { Comparison, ComparisonRow, OperationsRow } from '../../report/model/comparison.js';
 import type { Report } from '../../report/model/report.js';
 import { simulate } from '../run/simulate.js';
 import { EngineRuns, LATENCY_MS, UPLINK_BYTES_PER_MS } from './engine-run.js';
 import { FAULTS } from './faults.js';
-import type { Comparison, ComparisonRow, OperationsRow } from './rows.js';
 import { engineTextbook, reconciliationTextbook } from './textbook.js';
 import { dryRunConsortium, spreadOverClients } from './workload.js';
 

@@ -4,6 +4,7 @@ import { trafficBetween, type Volume } from '../../protocol/local/traffic.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { CHECKPOINT_INTERVAL } from '../../replication/operations/executor.js';
 import { type EngineName, type ReplicaSetup, replicaSetup } from '../../replication/setup.js';
+import type { OperationsRow } from '../../report/model/comparison.js';
 import type { Partition } from '../network/network.js';
 import { networkPreset } from '../network/presets.js';
 import type { TraceEvent } from '../network/trace.js';
@@ -14,7 +15,6 @@ import { EngineChecker } from '../replication/engine-checker.js';
 import { ReplicaNode, type ReplicaNodeOptions } from '../replication/replica-node.js';
 import { drawReplicationScenario } from '../replication/scenario.js';
 import { FAULTS } from './faults.js';
-import type { OperationsRow } from './rows.js';
 import { CLIENTS, LoadNode, type Workload } from './workload.js';
 
 /** Every link takes exactly this long, so that a time is a number of delays. */

@@ -1,7 +1,7 @@
 import { MAX_BANKS_VOTING_TO_ALL } from '../../protocol/config/parameters.js';
 import { maxFaults, quorum } from '../../protocol/config/quorum.js';
+import type { ComparisonRow, Expectation, OperationsRow } from '../../report/model/comparison.js';
 import { UPLINK_BYTES_PER_MS } from './engine-run.js';
-import type { ComparisonRow, Expectation, OperationsRow } from './rows.js';
 
 type Textbook = ComparisonRow['textbook'];
 const is = (formula: string, value: number | null = null): Expectation => ({ formula, value });

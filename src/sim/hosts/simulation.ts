@@ -8,23 +8,25 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { type Consortium, createConsortium } from '../../protocol/local/consortium.js';
 import {
   beginRecord,
+  countsAsDelay,
   type EpochRecord,
   endRecord,
   type RunningEpoch,
+  recordDelivery,
   recordOutput,
 } from '../../protocol/local/epoch-record.js';
-import { countingSuite, memoisedSuite, type SignatureCounts } from '../../protocol/local/memoised-suite.js';
+import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
 import { dryRunProofTerms, ProofHost } from '../../protocol/local/proof-host.js';
 import { Random } from '../../protocol/local/random.js';
 import { reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import { sketchKeyOf } from '../../protocol/proposal/commitment.js';
 import { differenceLimit } from '../../protocol/proposal/draft.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
-import { slotKey } from '../../protocol/signing/slot.js';
+import { countingSuite, type SignatureCounts } from '../../protocol/signing/counting-suite.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
-import type { Message, MessageType } from '../../protocol/wire/messages.js';
+import type { Message } from '../../protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
 import { createAttackTools } from '../adversaries/strategy/adversary.js';
 import { withVoteRoute } from '../datasets/vote-route.js';
@@ -41,8 +43,6 @@ import { OprfRounds } from './tag-rounds.js';
 
 export type { SimulationOptions };
 
-/** Messages that do not lengthen the chain that leads to agreement: gossip about faults. */
-const GOSSIP_TYPES: ReadonlySet<string> = new Set<MessageType>(['evidence', 'proposal-notice']);
 /** Simulated milliseconds after which an epoch that has not ended counts as stuck, in Δ. */
 const DEFAULT_PATIENCE = 2000;
 /** Events of one epoch, at most, for each pair of banks. */
@@ -186,7 +186,7 @@ export class Simulation {
       network,
       random: this.#random.fork('network'),
       label: messageTypeOf,
-      countsAsDelay: (label) => !GOSSIP_TYPES.has(label),
+      countsAsDelay,
       startAt: (index) => options.startsMs?.[index] ?? 0,
       onTrace: (event) => {
         this.#trace.record(event);
@@ -421,14 +421,7 @@ export class Simulation {
   }
 
   #onDeliver(from: number, to: number, message: Message | null): void {
-    if (!this.options.adversaries.has(to)) {
-      this.#current.senders.add(from);
-      if (this.#current.someoneAgreed) this.#current.lateSenders.add(from);
-    }
-    if (!message) return; // bytes that an adversary made up
-    if (message.type === 'draft') this.#current.proposals.add(slotKey(message.draft.header.slot));
-    if (message.type === 'reproposal' || message.type === 'proposal')
-      this.#current.proposals.add(slotKey(message.slot));
+    recordDelivery(this.#current, { from, isToHonest: !this.options.adversaries.has(to) }, message);
   }
 }
 

@@ -1,34 +1,5 @@
+import type { Flow, Timeline } from '../../report/model/report.js';
 import type { TraceEvent } from '../network/trace.js';
-
-/** Messages of one type that took the same way at the same time; times are milliseconds since the epoch began. */
-export interface Flow {
-  /** Their type. */
-  readonly step: string;
-  /** The sender, by index. */
-  readonly from: number;
-  /** The receiver, by index; null when the flow goes to several. */
-  readonly to: number | null;
-  /** When they were sent, rounded down to a multiple of {@link Timeline.resolutionMs}. */
-  readonly sentMs: number;
-  /** When the last of them arrived. */
-  readonly arrivedMs: number;
-  /** How many messages it stands for. */
-  readonly messages: number;
-  /** Their bytes. */
-  readonly bytes: number;
-}
-
-/** What went between the banks in one epoch, and when. Messages that never arrived are not in it. */
-export interface Timeline {
-  /** Δ of the network, milliseconds. */
-  readonly deltaMs: number;
-  /** Messages of a flow were sent within this time of one another, milliseconds. */
-  readonly resolutionMs: number;
-  /** When the last message arrived. */
-  readonly endMs: number;
-  /** By time of sending, then in the order of first arrival. */
-  readonly flows: readonly Flow[];
-}
 
 /** Largest consortium whose links are told apart; of larger ones only the senders are. */
 const MAX_LINKED_BANKS = 16;

@@ -1,13 +1,13 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { quorum } from '../../protocol/config/quorum.js';
 import { freshBytes } from '../../protocol/local/consortium.js';
-import { cryptographyOf } from '../../protocol/local/memoised-suite.js';
 import { Random } from '../../protocol/local/random.js';
 import { maxBytesPerBank, type Traffic } from '../../protocol/local/traffic.js';
-import { accuracyOf } from '../../report/model/epoch-report.js';
-import type { EpochReport, Report } from '../../report/model/report.js';
+import { cryptographyOf, wallClock } from '../../report/model/dry-run-report.js';
+import type { SimulationReport } from '../../report/model/report.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
+import { accuracyOf } from '../metrics/measure.js';
 import { describeNetwork } from '../network/presets.js';
 import type { RunOptions } from './run.js';
 
@@ -15,8 +15,8 @@ import type { RunOptions } from './run.js';
  * Runs naive broadcast alone and reports it in the same form. It certifies nothing, so the figures that only a
  * certificate has are zero; a Byzantine bank is silent, or speaks with the records its adversary altered.
  */
-export function naiveReport(options: RunOptions): Report {
-  const started = globalThis.performance.now();
+export function naiveReport(options: RunOptions): SimulationReport {
+  const started = wallClock();
   const { epochs, faults, adversaries, network, suite, seed } = options;
   const banks = epochs[0]!;
   const random = new Random(seed ?? freshBytes()).fork('naive');
@@ -24,7 +24,7 @@ export function naiveReport(options: RunOptions): Report {
   let traffic: Traffic | null = null;
   let compressedBytes: number | null = null;
   let disclosedBy: readonly number[] = [];
-  const byEpoch = epochs.map((data, epoch): EpochReport => {
+  const byEpoch = epochs.map((data, epoch): SimulationReport['byEpoch'][number] => {
     const sharedRandom = random.fork(`accomplices/${epoch}`);
     const datasets = data.map(({ dataset }, index) => {
       const context = {
@@ -90,6 +90,7 @@ export function naiveReport(options: RunOptions): Report {
     profile: 'shared',
     quota: null,
     ...last,
+    invariantsChecked: false,
     violations: [],
     naive: { messages: last.messages.total, bytes: last.bytes.total, compressedBytes },
     perBank: banks.map(({ id }, bank) => ({
@@ -111,6 +112,6 @@ export function naiveReport(options: RunOptions): Report {
     cryptography: cryptographyOf(suite),
     network: describeNetwork(network),
     parameters: options.parameters,
-    durationMs: Math.round(globalThis.performance.now() - started),
+    durationMs: Math.round(wallClock() - started),
   };
 }

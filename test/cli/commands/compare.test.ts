@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { comparisonLines } from '../../../src/report/comparison/lines.js';
+import type { Comparison } from '../../../src/report/model/comparison.js';
 import { paintFor } from '../../../src/report/terminal/paint.js';
 import { compare } from '../../../src/sim/comparison/compare.js';
-import type { Comparison } from '../../../src/sim/comparison/rows.js';
+import { FAULTS } from '../../../src/sim/comparison/faults.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -61,7 +62,7 @@ describe('concordat compare', () => {
   });
 
   it('fits a terminal, and writes a page that asks for nothing', () => {
-    const lines = comparisonLines(comparison, paintFor({}, {}));
+    const lines = comparisonLines(comparison, FAULTS, paintFor({}, {}));
     expect(lines.filter((line) => [...line].length > 80)).toEqual([]);
     for (const text of [lines.join(), folder.text('page.html')])
       expect(text).toMatch(/2n\(n − 1\)e.*✘ disagreement/s);

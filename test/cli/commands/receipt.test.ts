@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/index.js';
-import { readResult, treeJson } from '../../../src/node/service/result-files.js';
 import { reconciledCsv } from '../../../src/report/artifacts.js';
+import { readResult, treeJson } from '../../../src/report/files/tree-file.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 

@@ -9,8 +9,7 @@ import { type Envelope, Envelopes, envelopeCodec } from '../../../src/node/signe
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import type { SignerNotice, SignerOptions } from '../../../src/node/signer/options.js';
 import { type FileSystem, nodeFileSystem } from '../../../src/node/storage/file-system.js';
-import type { SealedOutput } from '../../../src/node/storage/store.js';
-import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { Folder } from '../../cli/folder.js';
 import type { Fixture } from '../../protocol/fixtures/network.js';

@@ -3,9 +3,9 @@ import { decodeFrame, encodeFrame } from '../../../src/node/host/channels.js';
 import { MAX_WAITING, MESSAGE_COST } from '../../../src/node/host/inbox.js';
 import { Node } from '../../../src/node/host/node.js';
 import type { FileSystem } from '../../../src/node/storage/file-system.js';
-import { BankStore, type SealedOutput } from '../../../src/node/storage/store.js';
+import { BankStore } from '../../../src/node/storage/store.js';
 import { type ChainState, genesisChain } from '../../../src/protocol/config/chain.js';
-import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { consortium, type Fixture, type Letter, Net } from '../../protocol/fixtures/network.js';
 import { Disk } from './disk.js';
 

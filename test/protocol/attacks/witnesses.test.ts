@@ -2,7 +2,6 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { issue } from '../../../src/cli/commands/receipt.js';
 import { verifySealedTable } from '../../../src/cli/commands/verify.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
-import { signaturesJson } from '../../../src/node/service/result-files.js';
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
 import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
@@ -14,11 +13,12 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
-import { reconcile } from '../../../src/reconcile.js';
+import { signaturesJson } from '../../../src/report/files/tree-file.js';
 import { writeOutcome } from '../../../src/report/outcome-files.js';
 import { describeReceipt } from '../../../src/report/text/receipt.js';
 import { oprfFacts } from '../../../src/report/text/tag-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
+import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
 import { Folder } from '../../cli/folder.js';
 import { taggedWorlds } from '../../mutation/tagged-world.mjs';
 import { witnessAttacks } from '../../mutation/witnessing.mjs';
@@ -74,7 +74,7 @@ describe('an epoch under tags', () => {
     } as const;
     const made = [
       await simulate({ banks: 4, records: 1, profile: 'private' }),
-      (await reconcile(four)).report,
+      (await simulateDatasets(four)).report,
       createConsortium({
         name: 'x',
         ids: [...'abcd'],
@@ -84,7 +84,7 @@ describe('an epoch under tags', () => {
         random: new Random(1),
         guessing: { budget: 1, allowance: 0 },
       }).manifest,
-      (await reconcile({ ...four, statistics: 'open' })).report,
+      (await simulateDatasets({ ...four, statistics: 'open' })).report,
     ];
     expect(made.map(({ parameters }) => parameters.statistics)).toEqual(['none', 'none', 'none', 'open']);
   });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { STATISTICS_MODES, type StatisticsMode } from '../../../src/protocol/config/parameters.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
-import type { Report } from '../../../src/report/model/report.js';
+import type { SimulationReport } from '../../../src/report/model/report.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 
 const text = readFileSync(new URL('../../../docs/complexity.md', import.meta.url), 'utf8');
@@ -13,7 +13,7 @@ const prose = text.replaceAll(/\s+/g, ' ');
 const figure = (value: number): string => value.toLocaleString('en-US');
 
 /** The row of a run in the table of what was measured. */
-function rowOf(mode: StatisticsMode, report: Report): string {
+function rowOf(mode: StatisticsMode, report: SimulationReport): string {
   const { banks, faults, rounds, messages, bytes, certificateBytes, naive, perBank } = report;
   const checks = perBank.map(({ verifications }) => verifications);
   const cells = [
@@ -25,7 +25,7 @@ function rowOf(mode: StatisticsMode, report: Report): string {
 }
 
 /** Four banks with 200 records, one of which lies; the seed decides who leads first. */
-const withLiar = (adversary: string, seed: number): Promise<Report> =>
+const withLiar = (adversary: string, seed: number): Promise<SimulationReport> =>
   simulate({ banks: 4, records: 200, adversaries: [adversary], seed });
 
 describe('the figures of docs/complexity.md', () => {

@@ -30,7 +30,7 @@ describe('reconcile', () => {
     expect(new Set(keys).size).toBe(2 * 4 * 4);
     for (const key of keys) expect(known.has(key)).toBe(false);
     for (const { report, rows, seal } of drawn) {
-      expect(report).toMatchObject({ seed: null, agreement: true, violations: [] });
+      expect(report).toMatchObject({ seed: null, agreement: true });
       expect(report.parameters.seed).toBe('random');
       expect(rows[0]?.values).toEqual([1n, 1250n]);
       expect(seal).not.toBeNull();

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { ProvenKey } from '../../../src/crypto/bls/bls.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { DealingHeader } from '../../../src/crypto/slices/dealing.js';
-import { countingSuite, memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
+import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
+import { countingSuite } from '../../../src/protocol/signing/counting-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 
 /** A suite that says yes to everything and counts how often it was really asked. */

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { reconcile } from '../../../src/reconcile.js';
 import { proofsTable } from '../../../src/report/html/tables.js';
 import { proofFacts, uncheckedInWords } from '../../../src/report/text/proof-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
+import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
 import { LEDGER, ledger } from '../fixtures/network.js';
 
 const run = (adversary: string) =>
@@ -43,7 +43,7 @@ it('a false row that too few could tell before agreement leaves no totals', asyn
     f: ledger({ 1: 6 }),
   };
   const adversaries = { b: 'false-row-commitment' };
-  const { report } = await reconcile({
+  const { report } = await simulateDatasets({
     schema: LEDGER,
     datasets,
     adversaries,
@@ -70,7 +70,13 @@ it('what rests on rows that nobody can check is their number times the bounds', 
       Array.from({ length }, (_, i) => [BigInt(i), -150n, null, 1n]),
     );
   const datasets = { a: book(41), b: book(1), c: book(1), d: book(1) };
-  const { report } = await reconcile({ schema, datasets, seed: 1, proofs: 'required', prover: 'stand-in' });
+  const { report } = await simulateDatasets({
+    schema,
+    datasets,
+    seed: 1,
+    proofs: 'required',
+    prover: 'stand-in',
+  });
   expect(report.violations).toEqual([]);
   expect(report.proofs![0]).toMatchObject({ summed: true, unchecked: 40, proofs: 4 });
   expect(uncheckedInWords(report.proofs![0]!)).toBe(

@@ -1,5 +1,4 @@
-import type { BankReport, Report } from '../../../src/report/model/report.js';
-import type { Timeline } from '../../../src/sim/metrics/timeline.js';
+import type { BankReport, Report, Timeline } from '../../../src/report/model/report.js';
 
 /** A timeline of a few messages between four banks. */
 export function sampleTimeline(changes: Partial<Timeline> = {}): Timeline {
@@ -77,6 +76,7 @@ export function sampleReport(changes: Partial<Report> = {}): Report {
     profile: 'shared',
     quota: 16_384,
     ...epoch,
+    invariantsChecked: true,
     violations: [],
     naive: { messages: 24, bytes: 24_400_000, compressedBytes: 9_100_000 },
     perBank: [

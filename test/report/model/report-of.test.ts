@@ -1,7 +1,9 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { type ReconcileOutcome, reconcile } from '../../../src/reconcile.js';
+import { reconcile } from '../../../src/reconcile.js';
+import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
+import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -126,9 +128,10 @@ describe('the report of a bank', () => {
 });
 
 describe('a report is refused', () => {
-  it('to a bank that is none, or lies', async () => {
-    const lies = { adversaries: { west: 'silent' }, reportOf: 'west' };
-    for (const options of [{ reportOf: 'nobody' }, lies])
-      await expect(run(options)).rejects.toMatchObject({ detail: { option: 'reportOf' } });
+  it('to a bank that does not exist, or is Byzantine', async () => {
+    const refused = { detail: { option: 'reportOf' } };
+    await expect(run({ reportOf: 'nobody' })).rejects.toMatchObject(refused);
+    const byzantine = { schema, datasets, adversaries: { west: 'silent' }, reportOf: 'west' };
+    await expect(simulateDatasets(byzantine)).rejects.toMatchObject(refused);
   });
 });

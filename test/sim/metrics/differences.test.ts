@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Value } from '../../../src/data/schema/value.js';
-import { measureEpoch } from '../../../src/report/model/epoch-report.js';
+import { measureEpoch } from '../../../src/sim/metrics/measure.js';
 import { booksOf, REFERENCE, type Setup, simulationOf } from '../run/disputed-fixture.js';
 
 const RECORDS = 150;

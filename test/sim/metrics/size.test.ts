@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Report } from '../../../src/report/model/report.js';
+import type { SimulationReport } from '../../../src/report/model/report.js';
 import { simulate } from '../remembered.js';
 import { expectSound } from '../run/sound-report.js';
 
-const ratio = ({ naive, bytes }: Report): number => naive.bytes / bytes.total;
+const ratio = ({ naive, bytes }: SimulationReport): number => naive.bytes / bytes.total;
 
 describe('the size of messages', () => {
   it('ten banks, 10,000 records, 1% divergence, three liars: sixty times less than naive broadcast', async () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type Timeline, TimelineRecorder } from '../../../src/sim/metrics/timeline.js';
+import type { Timeline } from '../../../src/report/model/report.js';
+import { TimelineRecorder } from '../../../src/sim/metrics/timeline.js';
 import type { TraceEvent } from '../../../src/sim/network/trace.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 
@@ -89,7 +90,7 @@ describe('a timeline', () => {
       banks: 4,
       records: 20,
       onDetails: (details) => {
-        timeline = details.timeline;
+        timeline = details.timeline!;
       },
     });
     expect(total(timeline!)).toEqual([report.messages.total, report.bytes.total]);

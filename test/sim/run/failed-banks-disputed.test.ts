@@ -4,11 +4,11 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import type { ReconcileOutcome } from '../../../src/reconcile.js';
+import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
-import { reconcile } from '../remembered.js';
+import { simulateDatasets } from '../remembered.js';
 
 /** The usual schema of these copies, but names keep their article, and what most copies give as the last column counts too. */
 const schema = defineSchema({
@@ -136,17 +136,20 @@ describeWithExternalData('real disputed keys: the ten copies with the columns on
   });
 
   it('come out field by field as a majority of the holders has them, counted by hand', async () => {
-    expectAsCounted(await reconcile({ schema, datasets: copies, seed: 1 }), counted);
+    expectAsCounted(await simulateDatasets({ schema, datasets: copies, seed: 1 }), counted);
   });
 
   it('come out as the other nine have them when one copy is silent', async () => {
     const adversaries = { 'bank-05': 'silent' };
     const nine = copies.filter(({ id }) => id !== 'bank-05');
-    expectAsCounted(await reconcile({ schema, datasets: copies, adversaries, seed: 1 }), countedByHand(nine));
+    expectAsCounted(
+      await simulateDatasets({ schema, datasets: copies, adversaries, seed: 1 }),
+      countedByHand(nine),
+    );
   });
 
   it('stay open as a whole, and undisclosed, where the rate limit is zero', async () => {
-    const { report, breaks } = await reconcile({
+    const { report, breaks } = await simulateDatasets({
       schema,
       datasets: copies,
       disclosureRateLimit: 0,

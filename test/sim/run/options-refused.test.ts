@@ -19,18 +19,22 @@ const reconciling = (options: object): Promise<unknown> => reconcile(options as 
 
 describe('what is refused before anything runs', () => {
   it.each<[string, () => Promise<unknown>, string]>([
-    ['a misspelt option', () => simulate({ bank: 4 } as never), 'bank is no option; there are banks, faults'],
+    [
+      'a misspelt option',
+      () => simulate({ bank: 4 } as never),
+      'bank is not an option; the options are banks, ',
+    ],
     [
       'another one',
       () => reconciling({ schema, datasets: four, fault: 1 }),
-      'fault is no option; there are schema',
+      'fault is not an option; the options are schema',
     ],
     ['no banks', () => reconciling({ schema, datasets: {} }), 'there is at least one bank'],
     ['nothing at all', () => reconciling({}), 'there is at least one bank'],
     [
       'rows without a Dataset',
       () => reconciling({ schema, datasets: { a: rows } }),
-      'such as Dataset.fromObjects',
+      'Dataset.fromObjects creates one',
     ],
     [
       'an unknown mode',

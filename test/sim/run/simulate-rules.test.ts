@@ -7,11 +7,12 @@ import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Resolver } from '../../../src/data/resolve/resolve.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import type { ReconcileOptions } from '../../../src/protocol/local/options.js';
 import type { Reconcile } from '../../../src/protocol/local/result-rules.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
-import type { ReconcileOptions, ReconcileOutcome } from '../../../src/reconcile.js';
+import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, reconcile, Simulation, simulate } from '../remembered.js';
+import { loadRememberingBls, Simulation, simulate, simulateDatasets } from '../remembered.js';
 
 const schema = defineSchema({
   name: 'prices',
@@ -52,7 +53,7 @@ const highestButF: Resolver = (claims, { faults }) => {
 };
 
 const run = (options: Partial<ReconcileOptions> = {}): Promise<ReconcileOutcome> =>
-  reconcile({ schema, datasets, ...options });
+  simulateDatasets({ schema, datasets, ...options });
 const cellOf = ({ rows }: ReconcileOutcome, id: bigint, field: number) =>
   rows.find(({ values }) => values[0] === id)?.values[field];
 const sound = ({ report }: ReconcileOutcome): void => {

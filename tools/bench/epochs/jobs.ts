@@ -22,7 +22,7 @@ function figuresOf(report: Report, cost: Cost): Figures {
   if (!report.agreement || report.violations.length > 0)
     throw new Error(report.violations[0] ?? 'no agreement');
   const epochs = report.byEpoch.map(({ bytes, keys }) => ({ bytes: bytes.total, disputed: keys.disputed }));
-  return { ...cost, epochs, messages: report.messages.total, naiveBytes: report.naive.bytes };
+  return { ...cost, epochs, messages: report.messages.total, naiveBytes: report.naive!.bytes };
 }
 
 async function simulate(build: Build, options: SimulateOptions): Promise<Figures> {
@@ -64,7 +64,7 @@ async function flights({ data, sim }: Build, { folder }: { readonly folder: stri
     dataset: data.Dataset.fromObjects(schema, rows.values()),
   }));
   const cost = meter();
-  const { report } = await sim.reconcile({ schema, datasets, seed: 1 });
+  const { report } = await sim.simulateDatasets({ schema, datasets, seed: 1 });
   return figuresOf(report, cost());
 }
 
@@ -83,7 +83,7 @@ async function seal({ sim }: Build, { banks }: { readonly banks: number }): Prom
     random: new sim.Random(1),
   });
   const named = datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset }));
-  const outcome = await sim.reconcile({ schema, datasets: named, seed: 1, statistics: 'none' });
+  const outcome = await sim.simulateDatasets({ schema, datasets: named, seed: 1, statistics: 'none' });
   return { manifest: outcome.manifest, seal: outcome.seal };
 }
 

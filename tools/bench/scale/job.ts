@@ -83,7 +83,7 @@ if (kind === 'write') await writeBook(file, records, state === 'next');
 else if (kind === 'yardstick') await done('read, one SHA-256 a row', await yardstick(file, records));
 else if (kind === 'simulate') {
   const { simulate } = await import('../../../src/sim/index.js');
-  const { isSound } = await import('../../../src/report/text/conclude.js');
+  const { isSound } = await import('../../../src/report/text/findings.js');
   const report = await simulate({
     banks: 4,
     records,

@@ -53,10 +53,9 @@ async function resultOf(tables: readonly Value[][][]): Promise<ReturnType<typeof
     datasets,
     seed: 1,
     statistics: 'none',
-    compress: false,
     reportOf: datasets[0]!.id,
   });
-  deepStrictEqual([result.report.agreement, result.report.violations, result.rows], [true, [], direct.rows]);
+  deepStrictEqual([result.report.agreement, result.rows], [true, direct.rows]);
   return result;
 }
 

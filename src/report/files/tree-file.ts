@@ -10,11 +10,11 @@ import { MAX_BANKS, type Manifest } from '../../protocol/config/manifest.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import type { SealedResult } from '../../protocol/seal/receipts/issuer.js';
 import { parseCanonicalValue, receiptError } from '../../protocol/seal/receipts/receipt.js';
-import { type CellStyle, compareKeys, jsonText, reconciledCsv } from '../../report/artifacts.js';
-import { neutralise } from '../../report/csv-text.js';
 import { parseCsv } from '../../sources/readers/csv/parser.js';
 import { inputError } from '../../system/errors.js';
 import { readInput, readJsonText } from '../../system/input.js';
+import { type CellStyle, compareKeys, jsonText, reconciledCsv } from '../artifacts.js';
+import { neutralise } from '../csv-text.js';
 
 /** Beside reconciled.csv: what its tree is built from, and who signed its root. */
 export const TREE_FILE = 'tree.json';

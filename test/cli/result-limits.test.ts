@@ -2,12 +2,12 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { shareLimit } from '../../../src/cli/options.js';
-import { differencesOf } from '../../../src/report/text/differences.js';
-import { exceededLimits, FAILURES, type Limits } from '../../../src/report/text/limits.js';
-import { concordat, refusal } from '../../cli/built.js';
-import { writeConsortium } from '../../cli/small-consortium.js';
-import { sampleReport } from '../html/sample-report.js';
+import { shareLimit } from '../../src/cli/options.js';
+import { exceededLimits, FAILURES, type Limits } from '../../src/cli/result-limits.js';
+import { differencesOf } from '../../src/report/text/differences.js';
+import { sampleReport } from '../report/html/sample-report.js';
+import { concordat, refusal } from './built.js';
+import { writeConsortium } from './small-consortium.js';
 
 const keys = { total: 200, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
 const aBreak = (id: string, state: string, field = 'f') =>

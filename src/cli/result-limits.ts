@@ -1,7 +1,7 @@
-import type { ShareLimit } from '../../cli/options.js';
-import type { Report } from '../model/report.js';
-import { counted, grouped } from './amount.js';
-import type { Differences } from './differences.js';
+import type { Report } from '../report/model/report.js';
+import { counted, grouped } from '../report/text/amount.js';
+import type { Differences } from '../report/text/differences.js';
+import type { ShareLimit } from './options.js';
 
 /** What a run can be asked to fail on. The first three are states of breaks. */
 export const FAILURES = ['unresolved', 'unvouched', 'divergent', 'skipped', 'empty'] as const;

@@ -5,7 +5,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
-import { accuracyOf, type MeasureContext, measureEpoch } from '../../../src/report/model/epoch-report.js';
+import { accuracyOf, type MeasureContext, measureEpoch } from '../../../src/sim/metrics/measure.js';
 
 const schema = defineSchema({
   name: 'tiny',

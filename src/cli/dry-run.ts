@@ -1,0 +1,74 @@
+// The options and the exit code that `reconcile` and `simulate` have in common.
+import type { Command } from 'commander';
+import type { DryRunOptions } from '../protocol/local/options.js';
+import type { Report } from '../report/model/report.js';
+import { counted } from '../report/text/amount.js';
+import { isSound } from '../report/text/findings.js';
+import { excessInWords } from '../report/text/verdict.js';
+import {
+  compressOption,
+  dryRunProofs,
+  oprfAllowanceOption,
+  oprfBudgetOption,
+  profileOption,
+  proofsOption,
+  rateLimitOption,
+  statisticsOption,
+  wholeNumber,
+} from './options.js';
+
+/** The parsed options of {@link addDryRunOptions}. */
+export interface DryRunFlags
+  extends Pick<
+    DryRunOptions,
+    'faults' | 'statistics' | 'proofs' | 'profile' | 'oprfBudget' | 'oprfAllowance' | 'disclosureRateLimit'
+  > {
+  readonly compress?: boolean;
+}
+
+/** Adds the options that configure the consortium of a dry run. */
+export function addDryRunOptions(command: Command): Command {
+  return command
+    .option(
+      '--faults <F>',
+      'number of Byzantine banks to tolerate (default: as many as possible)',
+      wholeNumber(0),
+    )
+    .addOption(statisticsOption())
+    .addOption(proofsOption())
+    .addOption(profileOption())
+    .addOption(oprfBudgetOption())
+    .addOption(oprfAllowanceOption())
+    .addOption(rateLimitOption())
+    .addOption(compressOption());
+}
+
+/** Converts the flags into library options, and opens the prover if proofs are required. */
+export async function dryRunOptionsOf(
+  flags: DryRunFlags,
+  onProgress: (text: string) => void,
+): Promise<DryRunOptions> {
+  const { faults, statistics, profile, oprfBudget, oprfAllowance, disclosureRateLimit } = flags;
+  const options = { faults, statistics, profile, oprfBudget, oprfAllowance, disclosureRateLimit, onProgress };
+  return {
+    ...Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)),
+    ...(await dryRunProofs(flags.proofs, onProgress)),
+  };
+}
+
+/**
+ * Sets exit code 1 and writes the reason to stderr if the run reached no agreement or violated a guarantee. If more than f banks
+ * were Byzantine, the line says that instead, because no guarantee applies then.
+ */
+export function failUnlessSound(
+  report: Pick<Report, 'agreement' | 'violations' | 'perBank' | 'faults'>,
+): void {
+  if (isSound(report)) return;
+  const excess = excessInWords(report);
+  const { length } = report.violations;
+  let reason = 'agreement was not reached';
+  if (excess !== null) reason = `${report.agreement ? 'the sealed result may be wrong' : reason}: ${excess}`;
+  else if (length > 0) reason = counted(length, 'violation of a guarantee', 'violations of guarantees');
+  process.stderr.write(`concordat: ${reason}\n`);
+  process.exitCode = 1;
+}

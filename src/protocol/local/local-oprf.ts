@@ -1,0 +1,113 @@
+import { OprfElementCache } from '../../data/oprf/element-cache.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { OprfCountsSource } from '../oprf/budget-counts.js';
+import { OprfClient } from '../oprf/client.js';
+import type { OprfEffect } from '../oprf/effects.js';
+import { runOprfJob } from '../oprf/effects.js';
+import { isOprfRequest } from '../oprf/messages.js';
+import { oprfTermsOf, periodEndAt } from '../oprf/oprf.js';
+import { OprfServer } from '../oprf/server.js';
+import type { Suite } from '../signing/suite.js';
+import type { Consortium } from './consortium.js';
+import type { OprfRecord } from './epoch-record.js';
+import { optionError } from './option-error.js';
+
+/** The bytes of an OPRF input, of an OPRF element and of an OPRF output. */
+const ITEM_BYTES = 32;
+
+/**
+ * Obtains the OPRF outputs of all datasets by running every bank's OPRF client against every bank's server. If the budget runs
+ * out, the virtual clock jumps to the next budget period.
+ *
+ * @returns the datasets with their OPRF outputs, and what the evaluation cost
+ * @throws `OPTION_INVALID` if a whole period's budget yields no output
+ */
+export function evaluateLocally(
+  { manifest, secrets, shares }: Consortium,
+  suite: Suite,
+  datasets: readonly Dataset[],
+  onProgress?: (text: string) => void,
+): { readonly datasets: Dataset[]; readonly oprf: OprfRecord } {
+  const terms = oprfTermsOf(manifest);
+  const caches = datasets.map(() => new OprfElementCache(terms.commitments[0]!));
+  const counts = datasets.map((): OprfCountsSource => 'new');
+  const volume = { messages: 0, bytes: 0 };
+  const missingInputs = () => datasets.map((dataset, bank) => caches[bank]!.missing(dataset).digests);
+
+  /** Lets each bank request its inputs at the time `now`, and delivers messages until none is left. */
+  function exchange(wanted: readonly Uint8Array[], now: number): void {
+    const parties = secrets.map((secret, bank) => ({
+      manifest,
+      bank,
+      secrets: secret,
+      identity: suite.identity,
+      now,
+    }));
+    const servers = parties.map(
+      (party, bank) => new OprfServer({ ...party, share: shares![bank]!, counts: counts[bank]! }),
+    );
+    const clients = parties.map((party) => new OprfClient(party));
+    const inFlight: { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[] = [];
+    const carryOut = (
+      bank: number,
+      machine: OprfServer | OprfClient,
+      effects: readonly OprfEffect[],
+    ): void => {
+      for (const effect of effects) {
+        if (effect.type === 'job')
+          carryOut(bank, machine, machine.finish(effect.id, runOprfJob(suite.ristretto, effect.job)));
+        if (effect.type === 'persist') counts[bank] = effect.counts;
+        if (effect.type === 'send') inFlight.push({ from: bank, to: effect.to, bytes: effect.bytes });
+        if (effect.type === 'outputs') store(caches[bank]!, effect);
+      }
+    };
+    for (const [bank, client] of clients.entries()) carryOut(bank, client, client.request(wanted[bank]!));
+    for (let message = inFlight.shift(); message; message = inFlight.shift()) {
+      const { from, to, bytes } = message;
+      if (from !== to) {
+        volume.bytes += bytes.length;
+        onProgress?.(`requesting OPRF evaluations, ${volume.messages + 1} messages sent`);
+        volume.messages++;
+      }
+      const machine = isOprfRequest(bytes) ? servers[to]! : clients[to]!;
+      carryOut(to, machine, machine.receive(from, bytes));
+    }
+  }
+
+  let wanted = missingInputs();
+  const asked = wanted.map(({ length }) => length / ITEM_BYTES);
+  let periods = 0;
+  for (let now = 0; periods === 0 || totalLength(wanted) > 0; now = 1000 * periodEndAt(terms, now)) {
+    exchange(wanted, now);
+    const left = missingInputs();
+    if (periods > 0 && totalLength(left) === totalLength(wanted))
+      optionError('oprfBudget', 'is too small to obtain any OPRF output');
+    wanted = left;
+    periods++;
+  }
+  return {
+    datasets: datasets.map((dataset, bank) => caches[bank]!.withOprfOutputs(dataset)),
+    oprf: {
+      asked,
+      got: asked,
+      periods,
+      periodsWaited: periods - 1,
+      volume,
+      sittingOut: [],
+      crashes: 0,
+      byzantineOutputs: 0,
+      guesses: 0,
+      proven: new Map(),
+    },
+  };
+}
+
+const totalLength = (lists: readonly Uint8Array[]): number =>
+  lists.reduce((sum, { length }) => sum + length, 0);
+
+function store(cache: OprfElementCache, effect: Extract<OprfEffect, { type: 'outputs' }>): void {
+  for (let at = 0; at < effect.inputs.length; at += ITEM_BYTES) {
+    const item = (items: Uint8Array) => items.subarray(at, at + ITEM_BYTES);
+    cache.add(item(effect.inputs), item(effect.elements), item(effect.outputs));
+  }
+}

@@ -1,0 +1,243 @@
+// Runs one epoch among honest banks in one process: a dry run. This folder is a host for the protocol core, as `src/node` is,
+// and is our own construction. It creates a consortium with every bank's keys, obtains OPRF outputs under the `private` profile,
+// answers requests for proofs and results, and passes messages through an in-memory queue on a virtual clock.
+//
+// There are no adversaries, crashes or invariant checks here. The simulator in `src/sim` adds those, and reuses the other
+// files of this folder.
+import { decode } from '../../crypto/encoding/encoding.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { Bank } from '../bank.js';
+import { countingSuite, type SignatureCounts } from '../signing/counting-suite.js';
+import type { Input, Output } from '../wire/effects.js';
+import { messageCodec, messageTypeOf } from '../wire/message-codec.js';
+import { INCARNATION_LENGTH } from '../wire/requests.js';
+import { type Consortium, createConsortium, freshBytes, freshKeys } from './consortium.js';
+import {
+  beginRecord,
+  countsAsDelay,
+  type EpochRecord,
+  endRecord,
+  type RunningEpoch,
+  recordDelivery,
+  recordOutput,
+} from './epoch-record.js';
+import { EventQueue } from './event-queue.js';
+import { evaluateLocally } from './local-oprf.js';
+import { memoisedSuite } from './memoised-suite.js';
+import type { BankDataset, DryRunSetup } from './options.js';
+import { dryRunProofTerms, ProofHost } from './proof-host.js';
+import { Random } from './random.js';
+import { type Reconcile, reconcileFunctionOf } from './result-rules.js';
+import { TrafficMeter } from './traffic.js';
+
+/**
+ * The virtual links between local banks. They equal the simulator's `synchronous` network, so that one seed gives the same order
+ * of messages, and therefore the same signers and the same seal, with and without the simulator.
+ */
+export const LOCAL_NETWORK = {
+  name: 'local',
+  latencyMinMs: 25,
+  latencyMaxMs: 50,
+  jitterMs: 5,
+  deltaMs: 101,
+} as const;
+
+/** The time after which an unsealed epoch is given up, in units of Δ plus the proving time. */
+const TIME_LIMIT_DELTAS = 2000;
+/** The time that messages in flight get to arrive after the last bank has sealed, in Δ. */
+const DRAIN_DELTAS = 4;
+/** The number of deliveries between two reports of progress. */
+export const PROGRESS_EVERY = 25;
+
+/**
+ * Runs one epoch to its seal, or to the time limit if the banks cannot agree.
+ * @param clock wall-clock milliseconds, used only to measure proofs
+ * @throws `OPTION_INVALID`, and whatever `setup.rules.reconcile` throws
+ */
+export function runLocally(
+  setup: DryRunSetup,
+  banks: readonly BankDataset[],
+  clock: () => number,
+): { readonly consortium: Consortium; readonly record: EpochRecord } {
+  const { schema, faults, prover, onProgress } = setup;
+  onProgress?.(`setting up ${banks.length} banks`);
+  const random = new Random(setup.seed ?? freshBytes());
+  const suite = memoisedSuite(setup.suite);
+  const proofs = prover && { prover, clock, onProgress };
+  const consortium = createConsortium({
+    name: schema.name,
+    ids: banks.map(({ id }) => id),
+    faults,
+    schema,
+    suite,
+    random: random.fork('consortium'),
+    parameters: { delta: LOCAL_NETWORK.deltaMs, ...setup.manifestParameters },
+    // The seeded generator is predictable, so an unseeded run must not derive its keys from it.
+    keys: setup.seed === null ? banks.map(() => freshKeys(suite.bls)) : undefined,
+    guessing: setup.oprfLimits,
+    proofs: proofs && dryRunProofTerms(proofs, schema, LOCAL_NETWORK.deltaMs),
+  });
+  const { manifest, secrets } = consortium;
+  const plain = banks.map(({ dataset }) => dataset);
+  const inputs = setup.oprfLimits
+    ? evaluateLocally(consortium, setup.suite, plain, onProgress)
+    : { datasets: plain };
+  const work = banks.map((): SignatureCounts => ({ signatures: 0, verifications: 0 }));
+  const incarnations = random.fork('lives');
+  const cores = secrets.map(
+    (secret, index) =>
+      new Bank({
+        manifest,
+        index,
+        secrets: secret,
+        suite: countingSuite(suite, work[index]!),
+        incarnation: incarnations.bytes(INCARNATION_LENGTH),
+      }),
+  );
+  const running = beginRecord({ epoch: 0, ...inputs, before: null, work });
+  const scheduler = new Scheduler({
+    banks: cores,
+    running,
+    random: random.fork('network'),
+    reconcile: reconcileFunctionOf(setup.rules),
+    proofHost: new ProofHost(manifest, proofs, random.fork('proofs')),
+    onProgress,
+  });
+  const isSealed = () => running.finished.size === banks.length;
+  onProgress?.('epoch 1 of 1');
+  scheduler.start(inputs.datasets);
+  scheduler.run(TIME_LIMIT_DELTAS * (LOCAL_NETWORK.deltaMs + (manifest.proofs?.provingTime ?? 0)), isSealed);
+  const tookMs = scheduler.now;
+  scheduler.run(tookMs + DRAIN_DELTAS * LOCAL_NETWORK.deltaMs);
+  const record = endRecord(running, {
+    complete: isSealed(),
+    tookMs,
+    traffic: scheduler.meter.snapshot(),
+    work,
+    evidence: cores.map(({ evidence }) => [...evidence]),
+  });
+  return { consortium, record };
+}
+
+interface SchedulerOptions {
+  readonly banks: readonly Bank[];
+  /** Collects what the banks report. */
+  readonly running: RunningEpoch;
+  /** Draws the delays of messages. */
+  readonly random: Random;
+  readonly reconcile: Reconcile;
+  readonly proofHost: ProofHost;
+  readonly onProgress: ((text: string) => void) | undefined;
+}
+
+/** An input that waits in the queue for its time. */
+interface PendingInput {
+  readonly bank: number;
+  readonly input: Input;
+  /** The length of the chain of messages that ends in this one. Only messages have it. */
+  readonly delays?: number;
+}
+
+/** Feeds messages, timers and the answers to proof requests to the banks, in the order of virtual time. */
+class Scheduler {
+  readonly meter: TrafficMeter;
+  /** Virtual milliseconds since the start. */
+  now = 0;
+  readonly #queue = new EventQueue<PendingInput>();
+  /** The current event of each timer, by bank and timer id. A queued timer that is not here was replaced or cancelled. */
+  readonly #timers: Map<string, PendingInput>[];
+  /** The latest arrival on each link, by sender and receiver. Links deliver in order. */
+  readonly #lastArrival: number[][];
+  /** The longest chain of messages that has reached each bank. */
+  readonly #delays: number[];
+  readonly #codec: ReturnType<typeof messageCodec>;
+  #delivered = 0;
+
+  constructor(private readonly options: SchedulerOptions) {
+    const { banks } = options;
+    this.meter = new TrafficMeter(banks.length);
+    this.#timers = banks.map(() => new Map());
+    this.#lastArrival = banks.map(() => banks.map(() => 0));
+    this.#delays = banks.map(() => 0);
+    this.#codec = messageCodec(banks.length);
+  }
+
+  start(datasets: readonly Dataset[]): void {
+    for (const [bank, dataset] of datasets.entries())
+      this.#queue.add(0, { bank, input: { type: 'start', dataset } });
+  }
+
+  /** Handles inputs until `isDone` holds, the queue is empty, or the next input is later than `untilMs`. */
+  run(untilMs: number, isDone = () => false): void {
+    for (
+      let at = this.#queue.nextAt;
+      at !== undefined && at <= untilMs && !isDone();
+      at = this.#queue.nextAt
+    ) {
+      const event = this.#queue.take()!;
+      const { bank, input, delays = 0 } = event;
+      if (input.type === 'timer' && this.#timers[bank]!.get(input.id) !== event) continue;
+      this.now = at;
+      if (input.type === 'message') this.#recordDelivery(input.from, bank, input.bytes, delays);
+      this.#step(bank, input);
+    }
+  }
+
+  /** Steps a bank with an input and with the host's immediate answers, then schedules what the bank asked for. */
+  #step(bank: number, first: Input): void {
+    const { banks, running, reconcile, proofHost } = this.options;
+    const inputs = [first];
+    const timers: { readonly input: Input; readonly after: number | null }[] = [];
+    const answer = (output: Output): void => {
+      recordOutput(running, { bank, isHonest: true, delays: this.#delays[bank]! }, output);
+      if (output.type === 'reconcile')
+        inputs.push({ type: 'reconciled', epoch: output.epoch, outcome: reconcile(output.request) });
+      if (output.type === 'prove' || output.type === 'verify') {
+        const { answer: input, after } = proofHost.answer(bank, output, running.proofCosts[bank]!);
+        timers.push({ input, after });
+      }
+    };
+    for (const input of inputs) {
+      const effects = banks[bank]!.step(input);
+      for (const { to, bytes } of effects.send) this.#send(bank, to, bytes);
+      for (const { id, after } of effects.timers) timers.push({ input: { type: 'timer', id }, after });
+      for (const output of effects.output) answer(output);
+    }
+    for (const { input, after } of timers) {
+      const event = { bank, input };
+      if (input.type === 'timer') this.#timers[bank]!.set(input.id, event);
+      if (after !== null) this.#queue.add(this.now + after, event);
+    }
+  }
+
+  #send(from: number, to: number, bytes: Uint8Array): void {
+    const type = messageTypeOf(bytes);
+    this.meter.sent(from, type, bytes.length);
+    if (type === 'proof') this.options.running.proofCosts[from]!.bytes = bytes.length;
+    const at = Math.max(this.#lastArrival[from]![to]!, this.now + this.#drawDelay());
+    this.#lastArrival[from]![to] = at;
+    const delays = countsAsDelay(type) ? this.#delays[from]! + 1 : 0;
+    this.#queue.add(at, { bank: to, input: { type: 'message', from, bytes }, delays });
+  }
+
+  /** The three unused draws are those that the simulator spends on loss, reordering and duplication. */
+  #drawDelay(): number {
+    const { random } = this.options;
+    const { latencyMinMs, latencyMaxMs, jitterMs } = LOCAL_NETWORK;
+    random.next();
+    const delay = latencyMinMs + random.int(latencyMaxMs - latencyMinMs + 1) + random.int(jitterMs + 1);
+    random.next();
+    random.next();
+    return delay;
+  }
+
+  #recordDelivery(from: number, to: number, bytes: Uint8Array, delays: number): void {
+    const { running, onProgress } = this.options;
+    this.meter.received(to, bytes.length);
+    this.#delays[to] = Math.max(this.#delays[to]!, delays);
+    const proposes = ['draft', 'proposal', 'reproposal'].includes(messageTypeOf(bytes));
+    recordDelivery(running, { from, isToHonest: true }, proposes ? decode(this.#codec, bytes) : null);
+    if (++this.#delivered % PROGRESS_EVERY === 0)
+      onProgress?.(`epoch 1 of 1, ${this.#delivered} messages delivered`);
+  }
+}

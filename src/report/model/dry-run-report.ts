@@ -1,0 +1,169 @@
+// Builds the report and the outcome of a dry run from what its last epoch recorded. `reconcile` returns them as they are; the
+// simulator adds its own measurements.
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import type { TreeOpening } from '../../data/outcome/result-tree.js';
+import { type Evidence, evidenceName, verifyEvidence } from '../../protocol/evidence/evidence.js';
+import type { Consortium } from '../../protocol/local/consortium.js';
+import type { EpochRecord } from '../../protocol/local/epoch-record.js';
+import type { DryRunSetup } from '../../protocol/local/options.js';
+import {
+  type ManifestDocument,
+  manifestDocument,
+  type SealDocument,
+  sealDocument,
+} from '../../protocol/seal/documents.js';
+import { type RootSignature, signRoot } from '../../protocol/seal/receipts/cose.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import { bankStates } from './bank-state.js';
+import { epochReport } from './epoch-report.js';
+import { nameOutcome, type OutcomeDetails } from './outcome-details.js';
+import type { BankReport, EpochReport, Report, Timeline } from './report.js';
+import { explainWithAllRecords } from './revealed.js';
+
+/** The result of `reconcile`, as the first bank that follows the protocol holds it. */
+export interface ReconcileOutcome extends OutcomeDetails {
+  /** The figures of the run, as `--json` prints them. */
+  readonly report: Report;
+  /** The manifest of the consortium that was created for this run. It is marked as a dry run. */
+  readonly manifest: ManifestDocument;
+  /** The seal, or null if no agreement was reached; `report.agreement` is then false. */
+  readonly seal: SealDocument | null;
+  /** The secrets that, with `rows`, receipts are made from. Keep them as confidential as the rows. Omitted without a seal. */
+  readonly tree?: TreeOpening;
+  /** The signatures for receipts, from each executor that follows the protocol and has the seal. */
+  readonly rootSignatures?: readonly RootSignature[];
+}
+
+/** A dry run that has ended, with or without the simulator. */
+export interface FinishedRun {
+  readonly setup: DryRunSetup;
+  readonly consortium: Consortium;
+  /** The record of the last epoch. */
+  readonly last: EpochRecord;
+  /** The adversary of each Byzantine bank, by the bank's index. */
+  readonly adversaries: ReadonlyMap<number, { readonly name: string }>;
+  readonly network: Report['network'];
+  /** The {@link wallClock} at the start of the run. */
+  readonly startedAt: number;
+}
+
+/** Returns real milliseconds, for the few figures of a report that are not in virtual time. */
+export const wallClock = (): number => globalThis.performance.now();
+
+/**
+ * Returns the report of a run, with null in place of everything that only the simulator measures.
+ * @param byEpoch the figures of all epochs; by default those of the last one alone
+ */
+export function dryRunReport(run: FinishedRun, byEpoch?: readonly EpochReport[]): Report {
+  const { setup, last, adversaries } = run;
+  const { manifest } = run.consortium;
+  const honest = [...manifest.banks.keys()].filter((bank) => !adversaries.has(bank));
+  const epochs = byEpoch ?? [epochReport(last, manifest, honest)];
+  const { epoch: _, ...figures } = epochs.at(-1)!;
+  return {
+    version: 1,
+    protocol: 'concordat',
+    seed: setup.seed,
+    epochs: epochs.length,
+    banks: manifest.size,
+    faults: manifest.faults,
+    quorum: manifest.quorum,
+    profile: manifest.profile,
+    quota: manifest.disclosureRateLimit,
+    ...figures,
+    invariantsChecked: false,
+    violations: [],
+    naive: null,
+    perBank: bankReports(run, honest),
+    byEpoch: epochs,
+    cryptography: cryptographyOf(setup.suite),
+    network: run.network,
+    parameters: setup.parameters,
+    durationMs: Math.round(wallClock() - run.startedAt),
+  };
+}
+
+/** Returns the name of the BLS backend, and the reason if it is a fallback. */
+export function cryptographyOf({ bls: { name, fallback } }: Suite): Report['cryptography'] {
+  return fallback === undefined ? { bls: name } : { bls: name, fallback };
+}
+
+function bankReports(
+  { setup, consortium, last, adversaries }: FinishedRun,
+  honest: readonly number[],
+): BankReport[] {
+  const { manifest } = consortium;
+  const evidenceAgainst = new Map(
+    honest.flatMap((bank) => last.evidence[bank]!.map((each) => [each.accused, each] as const)),
+  );
+  const states = bankStates(
+    last,
+    honest,
+    new Set([...evidenceAgainst.keys(), ...(last.oprf?.proven.keys() ?? [])]),
+  );
+  const verifies = (evidence: Evidence): boolean =>
+    unlessRefused(() => {
+      verifyEvidence(manifest, evidence, setup.suite);
+      return true;
+    }) ?? false;
+  return manifest.banks.map(({ id }, bank) => {
+    const adversary = adversaries.get(bank);
+    const evidence = evidenceAgainst.get(bank);
+    const oprfFault = last.oprf?.proven.get(bank);
+    return {
+      id,
+      honest: adversary ? false : null,
+      adversary: adversary?.name ?? null,
+      state: states[bank]!,
+      evidence: [
+        ...(evidence ? [{ kind: evidenceName(evidence), verified: verifies(evidence) }] : []),
+        ...(oprfFault ? [{ kind: oprfFault, verified: true }] : []),
+      ],
+      disclosed: last.disclosed[bank]!.size,
+      resultRoot: last.roots[bank] ?? null,
+      bytesSent: last.traffic.sent[bank]!.bytes,
+      bytesReceived: last.traffic.received[bank]!.bytes,
+      naiveBytes: null,
+      lowerBoundBytes: null,
+      ...last.work[bank]!,
+    };
+  });
+}
+
+/** Returns everything that a caller of `reconcile` gets: the report, the details, and the documents for verification. */
+export function dryRunOutcome(run: FinishedRun, report: Report, timeline: Timeline | null): ReconcileOutcome {
+  const { setup, last, adversaries } = run;
+  const { manifest, secrets } = run.consortium;
+  const sealed = last.sealed.find((output, bank) => output?.outcome && !adversaries.has(bank));
+  return {
+    report,
+    manifest: manifestDocument(manifest),
+    seal: sealed ? sealDocument(manifest, sealed.seal) : null,
+    ...(sealed?.outcome?.tree && { tree: sealed.outcome.tree }),
+    rootSignatures: last.sealed.flatMap((output, bank) =>
+      output && !adversaries.has(bank)
+        ? (signRoot(manifest, output.seal, bank, secrets[bank]!, setup.suite) ?? [])
+        : [],
+    ),
+    ...dryRunDetails(run, timeline),
+  };
+}
+
+/** Returns the rows, breaks and explanations of the last epoch. They are empty if no agreement was reached. */
+export function dryRunDetails(
+  { setup, consortium, last, adversaries }: FinishedRun,
+  timeline: Timeline | null,
+): OutcomeDetails {
+  const { schema, reportOf = null } = setup;
+  const { manifest } = consortium;
+  const ids = manifest.banks.map(({ id }) => id);
+  const isReader = (bank: number): boolean =>
+    reportOf === null ? !adversaries.has(bank) : ids[bank] === reportOf;
+  const reader = last.sealed.findIndex((output, bank) => output?.outcome && isReader(bank));
+  const outcome = last.sealed[reader]?.outcome;
+  const context = { reportOf, schema, parameters: manifest.parameters, timeline };
+  if (!outcome)
+    return { rows: [], breaks: [], patterns: [], tolerated: [], unopened: [], explanations: [], ...context };
+  const revealed = reportOf === null ? explainWithAllRecords(last, reader, outcome, ids) : null;
+  return { ...nameOutcome(manifest, outcome, revealed ?? outcome), ...context };
+}

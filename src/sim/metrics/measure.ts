@@ -1,0 +1,90 @@
+// Measurements that need more than an epoch's record: the lower bound on traffic, and the accuracy against the true records.
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { OutcomeRow } from '../../data/outcome/outcome.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { encodePartialRecord, encodeRecord, keyDigest } from '../../data/records/record.js';
+import { agree } from '../../data/resolve/claims.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { Value } from '../../data/schema/value.js';
+import type { EpochRecord } from '../../protocol/local/epoch-record.js';
+import {
+  countResolvedCells,
+  epochReport,
+  outcomeOf,
+  type ReportedManifest,
+} from '../../report/model/epoch-report.js';
+import type { EpochReport } from '../../report/model/report.js';
+
+/** The facts that an epoch is measured against. */
+export interface MeasureContext {
+  readonly manifest: ReportedManifest;
+  /** The indices of the honest banks. */
+  readonly honest: readonly number[];
+  /** The true records, or null if they are unknown. */
+  readonly truth: Dataset | null;
+}
+
+/** Returns the figures of one epoch, with the lower bound and the accuracy. */
+export function measureEpoch(
+  record: EpochRecord,
+  { manifest, honest, truth }: MeasureContext,
+): EpochReport & { readonly lowerBoundBytes: number } {
+  return {
+    ...epochReport(record, manifest, honest),
+    lowerBoundBytes: lowerBounds(record, honest).reduce<number>((sum, bytes) => sum + (bytes ?? 0), 0),
+    ...accuracyOf(outcomeOf(record, honest)?.rows ?? [], truth),
+  };
+}
+
+/** Returns, for each bank, the canonical bytes of the result's records that it lacked and so had to receive. Null for a Byzantine bank. */
+export function lowerBounds(record: EpochRecord, honest: readonly number[]): (number | null)[] {
+  const { datasets } = record;
+  const bounds = datasets.map((_, bank) => (honest.includes(bank) ? 0 : null));
+  const schema = datasets[0]!.schema;
+  for (const row of outcomeOf(record, honest)?.rows ?? []) {
+    let encoded: Uint8Array | null = null;
+    for (const bank of honest) {
+      const held = datasets[bank]!.get(row.keyDigest);
+      // Simulated banks share the arrays of equal records, which spares most encodings.
+      if (held && held.values === row.values) continue;
+      encoded ??= encodedRow(schema, row);
+      if (!held || !equalBytes(held.bytes, encoded)) bounds[bank]! += encoded.length;
+    }
+  }
+  return bounds;
+}
+
+const encodedRow = (schema: Schema, { values }: OutcomeRow): Uint8Array =>
+  values.includes(undefined)
+    ? encodePartialRecord(schema, values)
+    : encodeRecord(schema, values as readonly Value[]);
+
+/**
+ * Compares a result with the true records. The accuracy is the share of right cells among those of the truth and of invented rows.
+ * An undecided cell and every cell of an invented row count as wrong; a number within tolerance counts as right.
+ */
+export function accuracyOf(
+  rows: readonly OutcomeRow[],
+  truth: Dataset | null,
+): Pick<EpochReport, 'accuracy' | 'resolvedCells' | 'truthCells' | 'inventedRows'> {
+  const resolvedCells = countResolvedCells(rows);
+  if (!truth) return { accuracy: null, resolvedCells, truthCells: null, inventedRows: null };
+  const truthCells = truth.size * truth.schema.fields.length;
+  const tolerances = truth.schema.fields.map(({ tolerance }) => tolerance);
+  // Maps each true record to the values that were decided for its key.
+  const decided = new Map<readonly Value[], readonly (Value | undefined)[]>();
+  let inventedRows = 0;
+  for (const { keyDigest: name, values, oprfElement: witness } of rows) {
+    const entry = truth.get(witness ? keyDigest(truth.schema, values as readonly Value[]) : name);
+    if (entry) decided.set(entry.values, values);
+    else inventedRows++;
+  }
+  let right = 0;
+  for (const [wanted, values] of decided)
+    wanted.forEach((value, i) => {
+      const found = values[i];
+      if (found !== undefined && agree(found, value, tolerances[i]!)) right++;
+    });
+  const cells = truthCells + inventedRows * truth.schema.fields.length;
+  return { accuracy: cells === 0 ? 1 : right / cells, resolvedCells, truthCells, inventedRows };
+}

@@ -1,0 +1,89 @@
+import { describe, expect, it } from 'vitest';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import type { ReconcileOptions } from '../../../src/protocol/local/options.js';
+import { type Reconcile, reconcileFunctionOf } from '../../../src/protocol/local/result-rules.js';
+import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
+import { reconcile, simulateDatasets } from '../../sim/remembered.js';
+
+const schema = defineSchema({
+  name: 'accounts',
+  version: 1,
+  absence: 'vote',
+  key: ['account'],
+  fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2, resolve: 'median' } },
+});
+
+/** Returns datasets with unanimous keys, a settled one, a disputed one, and one more that only its own bank holds. */
+const datasetsOf = (banks: number, unanimous = 12) =>
+  Array.from({ length: banks }, (_, bank) => ({
+    id: `bank-${bank}`,
+    dataset: Dataset.fromObjects(schema, [
+      ...Array.from({ length: unanimous }, (_, account) => ({ account, balance: `${account}.50` })),
+      { account: 1000, balance: bank === 0 ? '9.99' : '1.00' },
+      { account: 1001, balance: `${bank}.00` },
+      { account: 2000 + bank, balance: '0.01' },
+    ]),
+  }));
+
+/** Returns all of an outcome that does not depend on the simulator or on the wall clock. */
+function comparable({ report, timeline: _, ...outcome }: ReconcileOutcome): unknown {
+  const ignored = ['invariantsChecked', 'violations', 'network', 'durationMs', 'provingMs', 'verifyingMs'];
+  const figures = JSON.stringify(report, (name, value) => (ignored.includes(name) ? undefined : value));
+  return { ...outcome, report: JSON.parse(figures) };
+}
+
+async function runBoth(options: Partial<ReconcileOptions>) {
+  const all = { schema, datasets: datasetsOf(4), seed: 1, ...options };
+  const local = await reconcile(all);
+  const simulated = await simulateDatasets({ ...all, baseline: false });
+  expect(comparable(local)).toEqual(comparable(simulated));
+  return { local, simulated };
+}
+
+describe('a local run', () => {
+  it.each<[string, Partial<ReconcileOptions>]>([
+    ['four banks', {}],
+    ['another seed', { seed: 2, statistics: 'open' }],
+    ['seven banks', { datasets: datasetsOf(7), seed: 3 }],
+    ['one bank', { datasets: datasetsOf(1) }],
+    ['the view of one bank', { reportOf: 'bank-2' }],
+    ['the private profile', { profile: 'private' }],
+    ['an OPRF budget that must be renewed', { profile: 'private', oprfBudget: 12, oprfAllowance: 0 }],
+    ['proofs', { proofs: 'required', prover: 'stand-in' }],
+    ['a disclosure rate limit', { disclosureRateLimit: 0 }],
+  ])('has the simulator’s result, seal and figures with %s', async (_, options) => {
+    const { local, simulated } = await runBoth(options);
+    expect(local.seal).not.toBeNull();
+    expect(simulated.report.violations).toEqual([]);
+  });
+
+  it('gives up like the simulator if a rule is not deterministic', async () => {
+    const differentEachTime = (): Reconcile => {
+      let calls = 0;
+      return (request) => ({ ...reconcileFunctionOf({})(request), root: new Uint8Array(32).fill(calls++) });
+    };
+    const options = { schema, datasets: datasetsOf(4), seed: 1 };
+    const local = await reconcile({ ...options, reconcile: differentEachTime() });
+    const simulated = await simulateDatasets({ ...options, reconcile: differentEachTime(), baseline: false });
+    expect([local.report.agreement, local.seal, local.rows]).toEqual([false, null, []]);
+    expect(comparable(local)).toEqual(comparable(simulated));
+  });
+
+  it('claims no check and no measurement that it did not make', async () => {
+    const { report, timeline } = await reconcile({ schema, datasets: datasetsOf(4) });
+    expect(report).toMatchObject({
+      agreement: true,
+      invariantsChecked: false,
+      naive: null,
+      lowerBoundBytes: null,
+    });
+    expect(report.perBank[0]).toMatchObject({ honest: null, naiveBytes: null, lowerBoundBytes: null });
+    expect(timeline).toBeNull();
+  });
+
+  it('refuses adversaries', async () => {
+    const options = { schema, datasets: datasetsOf(4), adversaries: { 'bank-0': 'silent' } };
+    await expect(reconcile(options)).rejects.toMatchObject({ code: 'OPTION_INVALID' });
+  });
+});
