@@ -61,7 +61,7 @@ export const newViewTimeout = (pace: Pace, view: number): number => 3 * deltaIn(
 /**
  * Milliseconds that a bank waits for the first proposal of a view: for all to have entered it (Δ), the leader's waits for
  * commitments (2 Δ) and for three parts of symbols at most (6 Δ), and the proposal (Δ); or for a leader that has to repeat a
- * value to get it from one of its signers (10 Δ, see `Wanting`).
+ * value to get it from one of its signers (10 Δ, see `DraftFetcher`).
  */
 export const firstProposalTimeout = (pace: Pace, view: number): number => 12 * deltaIn(pace, view);
 

@@ -10,15 +10,18 @@ import {
   verifyEvidence,
 } from './evidence.js';
 
-/** Proofs of fault: found by this bank, shown by others, kept in its log over all epochs, told to everybody. */
+/**
+ * Collects the evidence that this bank finds or receives, at most one proof per faulty bank. It logs the
+ * proofs, keeps them across epochs, and spreads them to the other banks.
+ */
 export class EvidencePool {
   readonly #detector: StatementDetector;
   readonly #evidence: Evidence[] = [];
-  /** Banks that showed evidence which does not hold. */
+  /** The banks that have sent invalid evidence. Their further evidence is ignored. */
   readonly #falseAccusers = new Set<number>();
-  /** Banks whose fault stands in a seal that this bank has seen. */
+  /** The banks whose fault is recorded in a seal that this bank has seen. */
   readonly #sealed = new Set<number>();
-  /** Who was shown which proof when it went by the word of the accused, by both banks. */
+  /** The pairs of accused and receiver for which {@link EvidencePool.sendProof} has sent a proof. */
   readonly #sentProofs = new Set<string>();
   #hasNewProof = false;
 
@@ -26,17 +29,17 @@ export class EvidencePool {
     this.#detector = statementDetector(context.manifest, context.suite);
   }
 
-  /** Every fault this bank has proof of. */
+  /** All proofs that this bank has. */
   get evidence(): readonly Evidence[] {
     return this.#evidence;
   }
 
-  /** The proofs that no seal has which this bank has seen: what the next one is to hold. */
+  /** The proofs against banks whose fault is in no seal yet. They go into the next seal. */
   get unsealed(): readonly Evidence[] {
     return this.#evidence.filter(({ accused }) => !this.#sealed.has(accused));
   }
 
-  /** A seal with these proofs is part of the chain: later ones need not repeat them. */
+  /** Records that a seal in the chain has these proofs, so that later seals do not repeat them. */
   onSealed(evidence: readonly Evidence[]): void {
     for (const { accused } of evidence) {
       if (!this.#sealed.has(accused)) this.context.wal.write({ type: 'published', accused });
@@ -44,40 +47,41 @@ export class EvidencePool {
     }
   }
 
-  /** Whether this bank was proven faulty. */
+  /** Returns whether a bank has been proven faulty. */
   isProven(bank: number): boolean {
     return this.#detector.isProven(bank);
   }
 
-  /** Whether somebody was proven faulty since this was last asked. */
+  /** Returns whether a proof was added since the last call. */
   takeHasNewProof(): boolean {
-    const news = this.#hasNewProof;
+    const hasNewProof = this.#hasNewProof;
     this.#hasNewProof = false;
-    return news;
+    return hasNewProof;
   }
 
-  /** Takes over one entry of an earlier run's log. */
+  /** Restores the state from one entry of an earlier run's log. */
   restore(entry: LogEntry): void {
     if (entry.type === 'proven' && this.#detector.adopt(entry.evidence.accused, entry.evidence))
       this.#evidence.push(entry.evidence);
     if (entry.type === 'published') this.#sealed.add(entry.accused);
   }
 
-  /** Forgets what banks signed in an epoch; proofs stay. */
+  /** Forgets the statements that were observed in an epoch, but keeps the proofs. */
   forgetEpoch(): void {
     this.#detector.clear();
   }
 
   /**
-   * Notes what a bank signed, and accuses it, unless it is this one, if that contradicts what it signed before.
-   * @param verified whether the signature was already checked
+   * Records a signed statement, and accuses its signer if it conflicts with an earlier one. A bank never
+   * accuses itself.
+   * @param verified whether the caller has already verified the signature
    */
   observe(bank: number, statement: Statement, signature: Uint8Array, verified: boolean): void {
     const evidence = this.#detector.observe(bank, { statement, signature }, verified);
     if (evidence && bank !== this.context.self) this.#publish(evidence);
   }
 
-  /** Notes a verified certificate, and accuses those of its signers that were heard to vote otherwise in its place. */
+  /** Records a verified certificate, and accuses each signer from which a conflicting vote was received. */
   observeCertificate(certificate: QuorumCertificate): void {
     const statement = certifiedStatement(this.context.manifest, certificate);
     const { signers, signature } = certificate;
@@ -85,7 +89,7 @@ export class EvidencePool {
       if (evidence.accused !== this.context.self) this.#publish(evidence);
   }
 
-  /** Takes a proof of fault that this bank found, and tells everybody, unless every bank finds it by itself. */
+  /** Adds a proof that this bank found, and broadcasts it unless every bank finds it independently. */
   accuse(evidence: Evidence): void {
     if (evidence.accused === this.context.self || !this.#detector.adopt(evidence.accused, evidence)) return;
     if (isFoundByAll(evidence)) this.#record(evidence);
@@ -93,10 +97,12 @@ export class EvidencePool {
   }
 
   /**
-   * Evidence that bank `from` shows. What is known is not checked again, and nobody gets to show two false ones. Nor is
-   * what every bank finds by itself: no honest one sends it, and a liar could make up a dealing of megabytes, prove itself
-   * faulty by it, and have that go from bank to bank.
-   * @throws why it does not hold
+   * Handles evidence from another bank. It is verified only if the accused is not yet proven faulty and the
+   * sender has never sent invalid evidence.
+   *
+   * Evidence that every bank finds independently counts as invalid, because no honest bank sends it.
+   * Otherwise a Byzantine bank could make up megabytes of bad slices and have every bank forward them.
+   * @throws `EvidenceError`
    */
   onEvidence(from: number, evidence: Evidence): void {
     const { manifest, suite } = this.context;
@@ -111,9 +117,9 @@ export class EvidencePool {
   }
 
   /**
-   * Shows a bank the proof against another, once: it goes by the word of one that this bank knows to be faulty. Were it to hear
-   * of that by and by only, a leader could prove itself faulty to one bank, which then has nothing left to prove to the others
-   * in the time that they wait for it.
+   * Sends the proof against `accused`, once, to a bank that still relies on the accused. Without this, a
+   * leader could reveal its fault to a single bank, which would then stop taking part in the view while the
+   * others keep waiting for it.
    */
   sendProof(accused: number, to: number): void {
     const name = `${accused}/${to}`;
@@ -124,9 +130,9 @@ export class EvidencePool {
   }
 
   /**
-   * Passes a proof on to the next f + 1 banks after this one, in a ring. A liar may show the proof of its own fault to one
-   * bank only; of f + 1 banks one is honest and does the same, so it goes round to every honest bank, for a third of the
-   * bytes that telling everybody would take from each.
+   * Forwards a proof to the next f + 1 banks in the ring of indices. A Byzantine bank may send the proof of
+   * its own fault to a single bank. One of the f + 1 is honest and forwards it again, so it reaches every
+   * honest bank, for a third of the bytes of a broadcast by each.
    */
   #gossip(from: number, evidence: Evidence): void {
     const { manifest, self, sender } = this.context;
@@ -150,5 +156,8 @@ export class EvidencePool {
   }
 }
 
-/** Whether every bank comes to this proof by itself, when it opens what is agreed. It weighs as much as what was dealt. */
+/**
+ * Returns whether every bank finds this proof when it opens the agreed slices. Such a proof is as large as
+ * the payload.
+ */
 const isFoundByAll = ({ kind }: Evidence): boolean => kind === 'bad-slices' || kind === 'false-attestation';

@@ -1,3 +1,11 @@
+/**
+ * Evidence: proofs that a bank is faulty, which anyone with the manifest can check offline and which cannot
+ * be forged against an honest bank. The kinds and their checks are our own construction.
+ *
+ * This file defines the kinds, their encoding and their verification. `EquivocationDetector` finds
+ * conflicting signatures, and `EvidencePool` logs and gossips what a bank has found.
+ */
+
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, oneOf, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -30,10 +38,10 @@ import {
   sliceRefusal,
 } from './slice-evidence.js';
 
-/** Why evidence was refused. It then proves nothing, about anybody. */
+/** The error for evidence that does not verify. Such evidence proves nothing about anybody. */
 export type EvidenceError = {
   readonly code: 'EVIDENCE_INVALID';
-  /** The check that does not hold. */
+  /** The check that failed. */
   readonly reason:
     | 'unknown-bank'
     | 'not-unique'
@@ -43,50 +51,49 @@ export type EvidenceError = {
     | SliceRefusal;
 };
 
-/** Two different statements where the protocol allows one. */
+/** Evidence that a bank signed two different statements where the protocol allows one. */
 export interface Equivocation {
-  /** Tells it from other `Evidence`. */
+  /** The kind of evidence. */
   readonly kind: 'equivocation';
-  /** Index of the faulty bank. */
+  /** The index of the faulty bank. */
   readonly accused: number;
-  /** One statement, signed by the accused. */
+  /** A statement signed by the accused. */
   readonly first: SignedStatement;
-  /** Another of the same type, epoch and slot, signed by the accused too. */
+  /** A different statement of the same type, epoch and slot, also signed by the accused. */
   readonly second: SignedStatement;
 }
 
 /**
- * Two votes in one phase and slot, of which one is known only inside a certificate: where votes go to all, the halves of an
- * equivocation lie at different banks. Sound because every key has a proof of possession: an aggregate that holds has the
- * signature of each honest bank that it names.
+ * Evidence of two votes in one phase and slot, one of which is known only as part of a certificate. When
+ * votes go to all banks, no single bank may receive both. The evidence is sound because every BLS key has a
+ * proof of possession, so a valid aggregate includes the signature of each honest bank that it names.
  */
 export interface ContraryVote {
-  /** Tells it from other `Evidence`. */
+  /** The kind of evidence. */
   readonly kind: 'contrary-vote';
-  /** Index of the faulty bank. */
+  /** The index of the faulty bank. */
   readonly accused: number;
-  /** Names the accused among its signers. */
+  /** A certificate that has the accused among its signers. */
   readonly certificate: QuorumCertificate;
   /** The accused's vote for something else in the certificate's epoch, phase and slot. */
   readonly vote: SignedStatement;
 }
 
-/** The canonical form of {@link ContraryVote}, without its kind. Evidence is read without a manifest, hence the widest bitmap. */
+/** Evidence is decoded without a manifest, so the certificate uses the widest bitmap of signers. */
 const contraryVoteCodec = struct<Omit<ContraryVote, 'kind'>>({
   accused: u16,
   certificate: certificateCodec(MAX_BANKS),
   vote: signedStatementCodec,
 });
 
-/** What each signer of a verified certificate signed. */
+/** Returns the statement that each signer of a certificate signed. */
 export const certifiedStatement = ({ size }: Manifest, certificate: QuorumCertificate): Statement =>
   ballotStatement(certifiedBallot(certificate), size);
 
 /** A proof of fault that anyone who has the manifest can check. */
 export type Evidence = Equivocation | SliceEvidence | BadProof | ContraryVote | FalseProof;
 
-/** What a bank was proven to have done. */
-export type EvidenceKind = Evidence['kind'];
+type EvidenceKind = Evidence['kind'];
 
 const equivocationCodec = struct<Omit<Equivocation, 'kind'>>({
   accused: u16,
@@ -117,8 +124,8 @@ const codecs: { readonly [K in EvidenceKind]: Codec<Omit<Extract<Evidence, { kin
 };
 
 /**
- * Strict encoding of evidence, a byte for its kind and then that kind's form. A proof by slices is as long as the payload
- * they open, and claims of 24 bytes for each version in it.
+ * The canonical encoding of evidence: one byte for the kind, then its fields. Evidence of bad slices is as
+ * long as the payload that they open to, plus 24 bytes for each claimed version.
  */
 export const evidenceCodec: Codec<Evidence> = {
   write: (writer, evidence) => {
@@ -131,7 +138,10 @@ export const evidenceCodec: Codec<Evidence> = {
   },
 };
 
-/** Whether two statements stand in the same place, where one bank may sign only one of them. */
+/**
+ * Returns whether two statements differ although a bank may sign only one of that type in that epoch and
+ * slot.
+ */
 export function inConflict(a: Statement, b: Statement): boolean {
   if (a.type !== b.type || a.epoch !== b.epoch || REPEATABLE.has(a.type)) return false;
   if ((a.slot === null) !== (b.slot === null)) return false;
@@ -141,7 +151,10 @@ export function inConflict(a: Statement, b: Statement): boolean {
 
 const PLURALS: Partial<Record<StatementType, string>> = { sketch: 'sketches', slices: 'slices' };
 
-/** The kind of fault as a word for reports: `two-commitments` and the like for equivocation, else its kind. */
+/**
+ * Returns the name of a fault for reports: for an equivocation `two-commitments` or the like, and otherwise
+ * the kind.
+ */
 export function evidenceName(evidence: Evidence): string {
   if (evidence.kind !== 'equivocation') return evidence.kind;
   const { type } = evidence.first.statement;
@@ -149,10 +162,12 @@ export function evidenceName(evidence: Evidence): string {
 }
 
 /**
- * Checks a proof of fault, offline.
+ * Verifies a proof of fault offline.
  *
- * @throws {@link EvidenceError}. A bank that follows the protocol cannot be accused: it signs at most one statement in
- * each place, even after a crash, as long as its log and its keys are its own; of what it deals, see `sliceRefusal`.
+ * An honest bank cannot be accused. It signs at most one statement of each type, epoch and slot, even after a
+ * crash, as long as it keeps its log and its keys. For its slices, see `sliceRefusal`.
+ *
+ * @throws {@link EvidenceError}
  */
 export function verifyEvidence(manifest: Manifest, evidence: Evidence, suite: Suite): void {
   const reason = evidenceRefusal(manifest, suite, evidence);
@@ -215,13 +230,13 @@ export function statementDetector(manifest: Manifest, suite: Suite): StatementDe
 }
 
 /**
- * Bytes of evidence in a seal, at most: proofs by slices that opened some hundred records, or hundreds of other ones. What is
- * left out stays with the banks, each of which has found it. A seal is shown to every bank, kept for ever, and told to whoever
- * was away, and a collector may put into it whatever proof against itself it has made up.
+ * The maximum bytes of evidence in a seal: enough for bad slices of a few hundred records, or for hundreds of
+ * other proofs. Evidence that does not fit stays with the banks. The limit is needed because a seal is sent
+ * to every bank and kept forever, and a Byzantine collector could fill it with made-up proofs against itself.
  */
 export const MAX_EVIDENCE_BYTES = 1 << 16;
 
-/** As much evidence as a seal may carry, the lightest first: a proof of bad slices weighs as much as they do. */
+/** Returns as much of the evidence as fits into a seal, smallest first. */
 export function evidenceForSeal(evidence: readonly Evidence[]): Evidence[] {
   const weighed = evidence.map((each) => ({ each, weight: encodedSizeOf(each) }));
   weighed.sort((a, b) => a.weight - b.weight || a.each.accused - b.each.accused);
@@ -233,8 +248,9 @@ export function evidenceForSeal(evidence: readonly Evidence[]): Evidence[] {
 }
 
 /**
- * Index of the first piece of evidence that a seal may not carry: more than it has room for, or a second against one bank.
- * −1 for none. Evidence is under no signature of the seal, so whoever passes a seal on could hang anything on it that holds.
+ * Returns the index of the first piece of evidence that exceeds a seal's size limit or accuses a bank for the
+ * second time, or −1. No signature of a seal covers its evidence, so whoever forwards a seal could attach any
+ * valid evidence to it.
  */
 export function surplusEvidence(evidence: readonly Evidence[]): number {
   const accused = new Set<number>();

@@ -1,3 +1,8 @@
+/**
+ * Evidence that a bank signed an invalid cryptographic proof: a VRF proof in a new-view message, or a Groth16
+ * proof of statistics.
+ */
+
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { type Codec, decode, encode, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
@@ -13,80 +18,77 @@ import type { Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import { type SignedStatement, signedStatementCodec, verifySignedStatement } from './signed-statement.js';
 
-/** A signed Open whose VRF proof does not hold for the seed that it states itself. */
+/**
+ * Evidence of a signed new-view message with a VRF proof that is invalid for the seed in the same message.
+ */
 export interface BadProof {
-  /** Tells it from other `Evidence`. */
+  /** The kind of evidence. */
   readonly kind: 'bad-proof';
-  /** Index of the faulty bank. */
+  /** The index of the faulty bank. */
   readonly accused: number;
-  /** The Open, as the accused signed it. */
-  readonly open: SignedStatement;
+  /** The statement of the new-view message, signed by the accused. */
+  readonly newView: SignedStatement;
 }
 
-/** The canonical form of {@link BadProof}, without its kind. */
+/** The canonical encoding of {@link BadProof}, without its kind. */
 export const badProofCodec: Codec<Omit<BadProof, 'kind'>> = struct<Omit<BadProof, 'kind'>>({
   accused: u16,
-  open: signedStatementCodec,
+  newView: signedStatementCodec,
 });
 
-/** Evidence of what an Open signs, where its proof was found not to hold. */
-export function badProof(accused: number, testimony: SignedStatement): BadProof {
-  return { kind: 'bad-proof', accused, open: testimony };
+/** Builds the evidence for a signed new-view statement whose VRF proof is invalid. */
+export function badProof(accused: number, newView: SignedStatement): BadProof {
+  return { kind: 'bad-proof', accused, newView };
 }
 
-/** Why a proof of a bad VRF proof was refused: it is signed by somebody else, or there is no fault in it. */
+/** The reasons to refuse a {@link BadProof}: the accused did not sign it, or it shows no fault. */
 export type BadProofRefusal = 'signature' | 'no-fault';
 
 /**
- * Checks evidence of a VRF proof that does not hold; null when it holds. Never throws on anything decoded.
+ * Returns the reason to refuse evidence of an invalid VRF proof, or null if the evidence holds. Never throws
+ * on decoded input.
  *
- * A bank that follows the protocol cannot be accused: the seed stands under the same signature as the proof, and it makes the
- * proof for that seed. Whether the seed is the epoch's is another question, and not asked.
+ * An honest bank cannot be accused, because one signature covers both the seed and the proofs that the bank
+ * made for it. Whether the seed is that of the epoch is not checked here.
  */
 export function badProofRefusal(
   manifest: Manifest,
   suite: Suite,
-  { accused, open: testimony }: BadProof,
+  { accused, newView }: BadProof,
 ): BadProofRefusal | null {
-  if (!verifySignedStatement(manifest, suite, accused, testimony)) return 'signature';
-  return hasInvalidVrfProof(manifest, suite, accused, testimony) ? null : 'no-fault';
+  if (!verifySignedStatement(manifest, suite, accused, newView)) return 'signature';
+  const { type, slot, body } = newView.statement;
+  if (type !== 'open' || !slot) return 'no-fault';
+  const stated = unlessRefused(() => decode(newViewBodyCodec, body));
+  if (!stated) return 'no-fault';
+  const { vrf } = manifest.banks[accused]!;
+  const isValid =
+    suite.vrf.verify(vrf, seedVrfInput(manifest, stated, slot.view), stated.proof) !== null &&
+    suite.vrf.verify(vrf, saltVrfInput(manifest, stated, slot.view), stated.saltProof) !== null;
+  return isValid ? 'no-fault' : null;
 }
 
 /** The body that `newViewStatement` signs: the seed and the two proofs. */
-const openBodyCodec = struct({
+const newViewBodyCodec = struct({
   seed: fixed(32, 'seed'),
   proof: fixed(80, 'proof'),
   saltProof: fixed(80, 'salt proof'),
 });
 
-function hasInvalidVrfProof(
-  manifest: Manifest,
-  suite: Suite,
-  accused: number,
-  { statement }: SignedStatement,
-): boolean {
-  const { type, slot, body } = statement;
-  if (type !== 'open' || !slot) return false;
-  const open = unlessRefused(() => decode(openBodyCodec, body));
-  if (!open) return false;
-  const { vrf } = manifest.banks[accused]!;
-  return (
-    suite.vrf.verify(vrf, seedVrfInput(manifest, open, slot.view), open.proof) === null ||
-    suite.vrf.verify(vrf, saltVrfInput(manifest, open, slot.view), open.saltProof) === null
-  );
-}
-
-/** A Groth16 proof that does not verify, signed by its prover. It shows commitments, and nothing of any record. */
+/**
+ * Evidence of a signed Groth16 proof that does not verify. It contains only commitments, and reveals nothing
+ * about records.
+ */
 export interface FalseProof {
-  /** Tells it from other `Evidence`. */
+  /** The kind of evidence. */
   readonly kind: 'false-proof';
-  /** Index of the faulty bank. */
+  /** The index of the faulty bank. */
   readonly accused: number;
-  /** The epoch it was signed in. */
+  /** The epoch in which the claim was signed. */
   readonly epoch: number;
-  /** The proof of one chunk with its public signals. */
+  /** The proof of one chunk of rows, with its public signals. */
   readonly claim: Claim;
-  /** The accused's, Ed25519, 64 bytes. */
+  /** The accused's Ed25519 signature over the claim, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
@@ -100,7 +102,7 @@ const claimCodec = struct<Claim>({
   proof: fixed(PROOF_LENGTH, 'proof'),
 });
 
-/** The canonical form of {@link FalseProof}, without its kind. */
+/** The canonical encoding of {@link FalseProof}, without its kind. */
 export const falseProofCodec: Codec<Omit<FalseProof, 'kind'>> = struct<Omit<FalseProof, 'kind'>>({
   accused: u16,
   epoch: u53,
@@ -108,7 +110,10 @@ export const falseProofCodec: Codec<Omit<FalseProof, 'kind'>> = struct<Omit<Fals
   signature: fixed(64, 'signature'),
 });
 
-/** What a dealer signs of each chunk: that this proof holds of these signals. So evidence weighs one chunk, however many there are. */
+/**
+ * Returns the statement by which a dealer vouches for the proof of one chunk. Signing each chunk keeps
+ * evidence to that size.
+ */
 export const claimStatement = (epoch: number, claim: Claim): Statement => ({
   type: 'claim',
   epoch,
@@ -116,15 +121,16 @@ export const claimStatement = (epoch: number, claim: Claim): Statement => ({
   body: hash('proving', utf8('claim'), encode(claimCodec, claim)),
 });
 
-/** Why this proves nothing; null when it holds. An honest bank signs only claims that verify under the manifest's key. */
+/**
+ * Returns the reason to refuse a {@link FalseProof}, or null if it holds. An honest bank signs only claims
+ * that verify.
+ */
 export function falseProofRefusal(
   manifest: Manifest,
   suite: Suite,
   { accused, epoch, claim, signature }: FalseProof,
 ): 'signature' | 'no-fault' | null {
-  if (
-    !verifySignedStatement(manifest, suite, accused, { statement: claimStatement(epoch, claim), signature })
-  )
-    return 'signature';
+  const statement = claimStatement(epoch, claim);
+  if (!verifySignedStatement(manifest, suite, accused, { statement, signature })) return 'signature';
   return !manifest.proofs || verificationKeyOf(manifest.proofs).verify(claim) ? 'no-fault' : null;
 }

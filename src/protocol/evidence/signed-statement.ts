@@ -3,24 +3,29 @@ import type { Manifest } from '../config/manifest.js';
 import { type Statement, type StatementType, statementCodec, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
-/** A statement with its bank's signature: BLS (96 bytes) for votes, timeouts and results, else Ed25519 (64 bytes). */
+/**
+ * A statement with a bank's signature: BLS (96 bytes) for votes, timeouts and results, and otherwise Ed25519
+ * (64 bytes).
+ */
 export interface SignedStatement {
-  /** What was signed. */
+  /** The statement that was signed. */
   readonly statement: Statement;
-  /** The bank's, over the statement's digest. */
+  /** The bank's signature over the statement's digest. */
   readonly signature: Uint8Array;
 }
 
-/** Strict encoding of a testimony. */
 export const signedStatementCodec: Codec<SignedStatement> = struct<SignedStatement>({
   statement: statementCodec,
   signature: bytes(96, 'signature'),
 });
 
-/** Statements that are signed with BLS, because they are aggregated; all others with Ed25519. */
+/**
+ * The statement types that are signed with BLS, because their signatures are aggregated. All others use
+ * Ed25519.
+ */
 export const BLS_STATEMENTS: ReadonlySet<StatementType> = new Set(['prepare', 'commit', 'timeout', 'result']);
 
-/** Whether `bank` signed this testimony's statement. Never throws. */
+/** Returns whether `bank` signed the statement. Never throws. */
 export function verifySignedStatement(
   manifest: Manifest,
   suite: Suite,

@@ -1,3 +1,5 @@
+/** Evidence against a dealer whose slices header, envelope or dispersed payload is invalid. */
+
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, fixed, list, nullable, struct, u16 } from '../../crypto/encoding/encoding.js';
 import type { Slice } from '../../crypto/slices/dealing.js';
@@ -28,64 +30,74 @@ import {
   slicesStatement,
 } from '../dispersal/slice-header.js';
 import { bareCommitmentCodec, type SignedCommitment, verifyCommitment } from '../proposal/commitment.js';
-import { type Statement, statementDigest } from '../signing/statement.js';
+import type { Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
+import { verifySignedStatement } from './signed-statement.js';
 
-/** A header with its dealer's Ed25519 signature over `slicesStatement`, 64 bytes. */
+/** A slices header with its dealer's signature. */
 export interface SignedSlices {
-  /** What the dealer is bound to. */
+  /** The whole header. */
   readonly header: SlicesHeader;
-  /** The dealer's. */
+  /** The dealer's Ed25519 signature over `slicesStatement`, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** What every proof against a dealer rests on: what it dealt, and the records and statistics it committed to. */
+/**
+ * The fields of every proof against a dealer: its signed header, and its commitment to its records and
+ * statistics.
+ */
 export interface DealerProof {
-  /** Index of the faulty bank. */
+  /** The index of the faulty bank. */
   readonly accused: number;
-  /** The header of what it dealt, signed by it. */
+  /** The slices header that the accused signed. */
   readonly slices: SignedSlices;
-  /** The accused's, of the epoch of the slices. */
+  /** The accused's signed commitment for the same epoch. */
   readonly commitment: SignedCommitment;
 }
 
-/** A signed envelope, and the bank it is for. */
+/** A signed envelope together with its receiver. */
 export interface Delivery {
-  /** Index of the bank it is for. */
+  /** The index of the receiving bank. */
   readonly receiver: number;
-  /** As the dealer signed it, the fragment by its digest. */
+  /** The envelope as the dealer signed it, with a digest in place of the slice. */
   readonly envelope: EnvelopeDigest;
 }
 
-/** A header that is not accepted, or a signed envelope whose slice or share is not of the header's dealing. */
+/** Evidence of an invalid header, or of a signed envelope whose slice or share does not match the header. */
 export interface BadShares extends DealerProof {
-  /** Tells it from other `Evidence`. */
+  /** The kind of evidence. */
   readonly kind: 'bad-shares';
-  /** Null when the header alone is at fault. */
+  /** The invalid envelope, or null if the header itself is invalid. */
   readonly delivery: Delivery | null;
 }
 
-/** A dealing with all it takes to open it. */
+/** A proof against a dealer that contains everything needed to reconstruct its payload. */
 export interface OpenedProof extends DealerProof {
-  /** What the header's claims are the digest of. */
+  /** The claims whose digest is in the header. */
   readonly claims: Claims;
-  /** Exactly k of the dealing. */
+  /** Exactly k = q − f slices of the dispersal. */
   readonly opened: readonly Slice[];
 }
 
-/** Slices that are no codeword, do not decrypt, or open to what the accused's Commitment does not hold. */
+/**
+ * Evidence of slices that are not a codeword, do not decrypt, or open to data that the accused did not commit
+ * to.
+ */
 export interface BadSlices extends OpenedProof {
-  /** Tells it from other `Evidence`. */
+  /** The kind of evidence. */
   readonly kind: 'bad-slices';
 }
 
-/** Slices that open to records that the accused committed to, but other ones than it claimed to hold. */
+/**
+ * Evidence of slices that open to records that the accused committed to, but not to those that it claimed to
+ * hold.
+ */
 export interface FalseAttestation extends OpenedProof {
-  /** Tells it from other `Evidence`. */
+  /** The kind of evidence. */
   readonly kind: 'false-attestation';
 }
 
-/** A proof that a bank dealt falsely. */
+/** A proof that a dealer's dispersal is invalid. */
 export type SliceEvidence = BadShares | BadSlices | FalseAttestation;
 
 const dealerFields = {
@@ -94,13 +106,13 @@ const dealerFields = {
   commitment: bareCommitmentCodec,
 };
 
-/** The canonical form of {@link BadShares}, without its kind. */
+/** The canonical encoding of {@link BadShares}, without its kind. */
 export const badSharesCodec: Codec<Omit<BadShares, 'kind'>> = struct<Omit<BadShares, 'kind'>>({
   ...dealerFields,
   delivery: nullable(struct<Delivery>({ receiver: u16, envelope: envelopeDigestCodec })),
 });
 
-/** The canonical form of {@link BadSlices} and {@link FalseAttestation}, without their kind. */
+/** The canonical encoding of {@link BadSlices} and {@link FalseAttestation}, without their kind. */
 export const openedProofCodec: Codec<OpenedProof> = struct<OpenedProof>({
   ...dealerFields,
   claims: claimsCodec,
@@ -108,9 +120,9 @@ export const openedProofCodec: Codec<OpenedProof> = struct<OpenedProof>({
 });
 
 /**
- * Evidence of a header that `acceptSlices` refused, or, with a delivery, of a signed envelope in which `checkEnvelope`
- * found something wrong. It does not have the fragment: a liar that deals megabytes of junk is proven faulty by a few hundred
- * bytes.
+ * Builds the evidence for a header that `acceptSlices` rejected or, if `delivered` is given, for an envelope
+ * that failed `checkEnvelope`. It has only a digest of the slice, so a few hundred bytes convict a dealer
+ * that sent megabytes of junk.
  */
 export function badShares(
   slices: SignedSlices,
@@ -125,11 +137,11 @@ export function badShares(
 }
 
 /**
- * Evidence of slices that `openSlices` did not open: k of them, those whose share holds first.
+ * Builds the evidence for a dispersal that `openSlices` found invalid, from k of its slices.
  *
- * @param signature the dealer's, over `slicesStatement` of the accepted header
- * @param claims those that the header's are the digest of
- * @returns null when they open, or when no k of them prove a fault, as happens with too few
+ * @param signature the dealer's signature over the accepted header
+ * @param claims the claims whose digest is in the header
+ * @returns null if the payload is valid, or if the slices do not suffice to prove a fault
  */
 export function badSlices(
   accepted: AcceptedSlices,
@@ -144,10 +156,10 @@ export function badSlices(
   return { kind, accused: header.dealer, slices: { header, signature }, commitment, claims, opened };
 }
 
-/** Up to k slices of the dealing at different indices, ascending; those with a true share go before the others. */
-function provingSlices({ manifest, dispersal: dealing }: AcceptedSlices, slices: readonly Slice[]): Slice[] {
-  if (!dealing) return [];
-  const judged = slices.map((slice) => ({ slice, verdict: checkSlice(dealing, slice) }));
+/** Picks up to k distinct slices of the dispersal, preferring those with a valid key share, and sorts them by index. */
+function provingSlices({ manifest, dispersal }: AcceptedSlices, slices: readonly Slice[]): Slice[] {
+  if (!dispersal) return [];
+  const judged = slices.map((slice) => ({ slice, verdict: checkSlice(dispersal, slice) }));
   const chosen = new Map<number, Slice>();
   for (const wanted of ['valid', 'wrong-share'])
     for (const { slice, verdict } of judged)
@@ -175,15 +187,16 @@ function faultOf(
 }
 
 /**
- * Why a proof against a dealer was refused:
- * - `not-its-own`: header or Commitment is of another bank than the accused;
- * - `other-epoch`: they are of different epochs, and a bank commits anew in each;
- * - `signature`: the accused did not sign header, Commitment or envelope;
- * - `header-refused`: the header is at fault itself, which `bad-shares` without a delivery proves;
- * - `other-claims`: the claims are not those of the header;
- * - `wrong-count`: not exactly k slices;
- * - `incomplete`: some of the slices are not of the dealing, or too few of their shares hold;
- * - `no-fault`: everything is in order, or the fault is of the other kind, or it is in lists longer than any among these banks.
+ * The reasons to refuse a proof against a dealer:
+ * - `not-its-own`: the header or the commitment is of another bank than the accused.
+ * - `other-epoch`: the header and the commitment are of different epochs.
+ * - `signature`: the accused did not sign the header, the commitment or the envelope.
+ * - `header-refused`: the header itself is invalid, which calls for `bad-shares` without a delivery.
+ * - `other-claims`: the claims are not those of the header.
+ * - `wrong-count`: there are not exactly k slices.
+ * - `incomplete`: some slices are not of this dispersal, or too few of their key shares are valid.
+ * - `no-fault`: nothing is wrong, the fault is of another kind, or a list is longer than this consortium can
+ * need.
  */
 export type SliceRefusal =
   | 'not-its-own'
@@ -196,12 +209,12 @@ export type SliceRefusal =
   | 'no-fault';
 
 /**
- * Checks a proof against a dealer; null when it holds. Never throws on anything decoded.
+ * Returns the reason to refuse a proof against a dealer, or null if the proof holds. Never throws on decoded
+ * input.
  *
- * A bank that follows the protocol cannot be accused. It signs one Commitment an epoch and one header a slot, and its
- * header is over the Commitment's data root, its own claims and a dealing made from its own records, so that it is accepted
- * and opens to what it claims, whichever slices are shown: others than its own do not hang under the header's fragment
- * root. It signs envelopes with the true slices and shares only.
+ * An honest bank cannot be accused. It signs one commitment per epoch and one header per slot, and builds the
+ * dispersal from its own committed records. Its header is therefore accepted, and any slices under its
+ * fragment root open to what it claims. It signs envelopes only with correct slices and shares.
  */
 export function sliceRefusal(manifest: Manifest, suite: Suite, evidence: SliceEvidence): SliceRefusal | null {
   const { accused, slices, commitment } = evidence;
@@ -209,11 +222,7 @@ export function sliceRefusal(manifest: Manifest, suite: Suite, evidence: SliceEv
   if (header.dealer !== accused || commitment.bank !== accused) return 'not-its-own';
   if (header.epoch !== commitment.epoch) return 'other-epoch';
   const signed = (statement: Statement, signature: Uint8Array): boolean =>
-    suite.identity.verify(
-      manifest.banks[accused]!.identity,
-      statementDigest(manifest.consortiumId, statement),
-      signature,
-    );
+    verifySignedStatement(manifest, suite, accused, { statement, signature });
   if (!signed(slicesStatement(header), slices.signature)) return 'signature';
   if (!verifyCommitment(manifest, suite, commitment)) return 'signature';
   const envelope = evidence.kind === 'bad-shares' ? evidence.delivery?.envelope : null;
@@ -223,8 +232,13 @@ export function sliceRefusal(manifest: Manifest, suite: Suite, evidence: SliceEv
   const { delivery } = evidence;
   if (delivery) {
     const { receiver, envelope } = delivery;
-    const name = { epoch: header.epoch, slot: header.slot, root: slicesRoot(header) };
-    if (!signed(envelopeStatement(name, receiver, envelope), envelope.signature)) return 'signature';
+    if (
+      !signed(
+        envelopeStatement({ ...header, root: slicesRoot(header) }, receiver, envelope),
+        envelope.signature,
+      )
+    )
+      return 'signature';
   }
   const accepted = acceptSlices(manifest, suite, header, commitment);
   if (typeof accepted === 'string') return delivery ? 'header-refused' : null;

@@ -1,3 +1,8 @@
+/**
+ * Key rotation: a reconfiguration in which one bank replaces its keys, or in which all banks refresh their
+ * OPRF key shares.
+ */
+
 import * as v from 'valibot';
 import { equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
@@ -20,31 +25,42 @@ import { dkgPredecessorOf, OFFER_LENGTH } from '../oprf/dkg/offer.js';
 import { nextKeyVersion } from '../oprf/dkg/resharing-rules.js';
 import type { Suite } from '../signing/suite.js';
 
-/** Why a rotation was refused; `bank` is the one whose request or approval is at fault, null for the request of a refresh. */
+/**
+ * The error for a refused rotation. `bank` names the bank whose request or approval is at fault, and is null
+ * for a refresh request.
+ */
 export interface RotationError {
   readonly code: `ROTATION_${'OTHER_MANIFEST' | 'BANK_UNKNOWN' | 'KEY_NOT_NEW' | 'ENDORSEMENT_INVALID' | 'APPROVAL_INVALID'}`;
   readonly bank: string | null;
 }
 
-/** A bank's request for other keys. Anybody can make one without an endorsement, and a thief of the old key one with it. */
+/**
+ * A bank's request to replace its keys. Anybody can forge one without an endorsement, and a thief of the old
+ * key can endorse it.
+ */
 export interface RotationRequest extends BankPublicKeys {
-  /** Id of the manifest in force, 32 bytes. */
+  /** The id of the manifest in force, 32 bytes. */
   readonly predecessor: Uint8Array;
   readonly id: string;
-  /** Ed25519 over the fingerprint by the old identity key; null where that is lost. */
+  /** The old identity key's Ed25519 signature over the fingerprint, or null if that key is lost. */
   readonly endorsement: Uint8Array | null;
-  /** Where seals are co-signed. */
+  /** The new post-quantum key, if seals are co-signed. */
   readonly postQuantum?: PostQuantumKey | undefined;
-  /** Whether the key of tags is to be a new one, too. */
+  /** True to replace the OPRF key too, instead of resharing it. */
   readonly newKey?: boolean | undefined;
 }
 
-/** A rotation in which all banks keep their keys, for new shares of the key of tags. Each bank makes this request itself. */
+/**
+ * A request for new shares of the OPRF key, in which all banks keep their own keys. Each bank builds this
+ * request itself.
+ */
 export interface RefreshRequest extends Pick<RotationRequest, 'predecessor' | 'newKey'> {
   readonly id: null;
 }
 
-/** The documents of a rotation, as JSON; the last one is a founding's signature. */
+/**
+ * The shapes of a rotation's JSON documents. The final signatures use the signature document of the setup.
+ */
 export const ROTATION_SHAPES = {
   request: v.strictObject({
     ...header('concordat-rotation'),
@@ -78,7 +94,7 @@ export const ROTATION_SHAPES = {
 
 const KEYS = ['bls', 'identity', 'vrf', 'x25519'] as const;
 
-/** Without the endorsement, of which its signer can make many. */
+/** Hashes a request. The endorsement is left out, because its signer could make many different ones. */
 const fingerprintOf = (request: RotationRequest): Uint8Array =>
   hash(
     'rotation',
@@ -89,7 +105,10 @@ const fingerprintOf = (request: RotationRequest): Uint8Array =>
     ...(request.newKey ? [utf8('new key')] : []),
   );
 
-/** The request of a bank to go on with `next` in place of `old`, which is null where those are lost. Not checked yet. */
+/**
+ * Builds a bank's request to replace the secrets `old` (null if they are lost) by `next`. {@link KeyRotation}
+ * validates it.
+ */
 export function rotationRequest(
   inForce: Manifest,
   id: string,
@@ -114,18 +133,23 @@ export function rotationRequest(
 }
 
 /**
- * A checked request, and the one successor that it can lead to: the manifest in force with these keys and a new seed.
+ * A validated rotation request, and the only successor manifest that it can lead to: the current one with the
+ * new keys and a new seed.
  *
- * Under the old seed the bank could try VRF keys until it leads. So each bank's share is its VRF output (RFC 9381) on the request:
- * there is one such value, and nobody else knows it before the keys are fixed. Who sees the seed may still refuse to go on.
+ * Under the old seed, the bank could try VRF keys until one makes it the leader. Each bank's share of the new
+ * seed is therefore its VRF output (RFC 9381) on the request, which is unique and unknown to others until the
+ * keys are fixed. A bank that sees the seed can still refuse to continue.
  */
 export class KeyRotation {
-  /** 32 bytes, for people to compare: nothing else shows that the request is the bank's. */
+  /**
+   * A 32-byte digest of the request for operators to compare out of band. Nothing else shows that the request
+   * is genuine.
+   */
   readonly fingerprint: Uint8Array;
-  /** In their old places, with the keys that they will have. */
+  /** The banks in their current order, with the keys that they will have. */
   readonly banks: readonly BankEntry[];
 
-  /** @throws {@link RotationError}, or a `SetupError` for a key that no founding would take */
+  /** @throws {@link RotationError}, or a `SetupError` for a key that a setup would reject */
   constructor(
     readonly inForce: Manifest,
     readonly request: RotationRequest | RefreshRequest,
@@ -143,7 +167,7 @@ export class KeyRotation {
       inForce.banks[inForce.indexOf(id)] ?? refuse('ROTATION_BANK_UNKNOWN', id, `no bank is called ${id}`);
     this.fingerprint = fingerprintOf(request);
     if (endorsement && !suite.identity.verify(old.identity, this.fingerprint, endorsement))
-      refuse('ROTATION_ENDORSEMENT_INVALID', id, `the key that ${id} has now did not sign it`);
+      refuse('ROTATION_ENDORSEMENT_INVALID', id, `it is not signed by the current key of ${id}`);
     for (const key of KEYS)
       if (equalBytes(old[key], request[key]))
         refuse('ROTATION_KEY_NOT_NEW', id, `the key "${key}" of ${id} is not new`);
@@ -158,20 +182,25 @@ export class KeyRotation {
     proposeManifest({ ...inForce.body, banks: this.banks, profile: 'shared', oprf: undefined }, suite.bls);
   }
 
-  /** A bank's approval, a VRF proof of 80 bytes; the bank that asked gives it with its new keys. */
+  /**
+   * Returns a bank's approval, which is an 80-byte VRF proof. The requesting bank approves with its new keys.
+   */
   approve(secrets: BankSecrets): Uint8Array {
     return secrets.use('vrf', (key) => this.suite.vrf.prove(key, this.fingerprint));
   }
 
-  /** The version that the key of tags will have, where there is one. */
+  /** The version that the OPRF key will have, if there is one. */
   get keyVersion(): number {
     const { body, faults } = this.inForce;
     return nextKeyVersion(body, { faults, banks: this.banks }, this.request.newKey);
   }
 
   /**
-   * How the key of tags is shared anew, or replaced: whoever had a bank's old keys may have its old share.
-   * @param approvals of all banks, in their order, as are the offers: nobody deals for a request that it has not approved
+   * Returns the DKG that reshares or replaces the OPRF key, because whoever had a bank's old keys may have
+   * its old share too.
+   * @param approvals the approvals of all banks in manifest order, so that no bank deals for a request that
+   * it has not approved
+   * @param offers the DKG offers of all banks in the same order
    * @throws `DkgError`, or {@link RotationError} `ROTATION_APPROVAL_INVALID`
    */
   dkg(approvals: readonly Uint8Array[], offers: readonly Uint8Array[]): Dkg {
@@ -185,15 +214,15 @@ export class KeyRotation {
   }
 
   /**
-   * What all banks sign as the next manifest.
-   * @param approvals of all banks, in their order
-   * @param sharing what its generation came to, where there is a key of tags
+   * Returns the body of the next manifest, which all banks sign.
+   * @param approvals the approvals of all banks in manifest order
+   * @param sharing the result of the DKG, if there is an OPRF key
    * @throws {@link RotationError} `ROTATION_APPROVAL_INVALID`
    */
   successor(approvals: readonly Uint8Array[], sharing?: DkgResult): ManifestBody {
     const body = { ...this.inForce.body, banks: this.#banksWithSeedShares(approvals) };
     if (!body.oprf) return body;
-    if (!sharing) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, 'the key of tags must be shared anew');
+    if (!sharing) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, 'the OPRF key must be reshared');
     return {
       ...body,
       oprf: { ...body.oprf, version: this.keyVersion, commitments: sharing.commitments },

@@ -1,3 +1,13 @@
+/**
+ * Reconfiguration: replacing the manifest (members, keys or parameters) from a given epoch on, while the
+ * chain of seals continues.
+ *
+ * It is our own construction. A quorum of the old banks signs the successor and thereby stops signing under
+ * the old manifest, and every bank of the successor signs that manifest. No consensus instance is needed,
+ * because quorum intersection rules out two successors. `ConfigurationHistory` verifies a chain across
+ * reconfigurations, and `key-rotation.ts` builds the successor for a change of keys.
+ */
+
 import { equalBytes, toHex, uint64 } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
@@ -19,63 +29,65 @@ import { extendChain, type SealedEpoch } from '../seal/sealed-epoch.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
-/** Why a succession was refused. */
+/** The reasons to refuse a reconfiguration. */
 export type ReconfigurationError =
-  /** It succeeds another manifest than the one in force. */
+  /** Its predecessor is not the manifest in force. */
   | { readonly code: 'RECONFIGURATION_OTHER_PREDECESSOR' }
-  /** One of the two is a rehearsal, and the other is not; `rehearsal` says which of them is. */
+  /** Only one of the two manifests is that of a dry run; `dryRun` says which. */
   | { readonly code: 'RECONFIGURATION_DRY_RUN'; readonly dryRun: 'predecessor' | 'successor' }
-  /** The successor's terms of guessing cannot follow those in force. */
+  /** The successor's OPRF terms cannot follow those in force. */
   | { readonly code: 'RECONFIGURATION_OPRF_KEY'; readonly reason: string }
-  /** The bank, by index in the manifest in force, did not sign it. */
+  /** The signature of this bank (an index in the manifest in force) is invalid. */
   | { readonly code: 'RECONFIGURATION_SIGNATURE_INVALID'; readonly bank: number }
-  /** Fewer signers than a quorum of the manifest in force. */
+  /** Fewer banks than a quorum of the manifest in force signed it. */
   | { readonly code: 'RECONFIGURATION_TOO_FEW'; readonly signers: number; readonly quorum: number }
-  /** The chain is not, or no more, at the epoch from which the successor is in force. */
+  /** The successor's first epoch is not the next epoch of the chain. */
   | { readonly code: 'RECONFIGURATION_WRONG_EPOCH'; readonly epoch: number; readonly expected: number };
 
-/** One bank's signature under a succession. */
+/** One bank's signature on a reconfiguration. */
 export interface ReconfigurationSignature {
-  /** Index in the manifest that is succeeded. */
+  /** The bank's index in the predecessor manifest. */
   readonly bank: number;
-  /** Ed25519 over {@link reconfigurationStatement}, 64 bytes. */
+  /** The Ed25519 signature over {@link reconfigurationStatement}, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
 /**
- * A change of who the banks are, or of what they run: from an epoch on, another manifest is in force.
+ * A change of members or parameters: from a given epoch on, another manifest is in force.
  *
- * The successor is a manifest as any other, signed by every bank in it, so that nobody joins or stays unasked; a quorum of
- * the manifest before signs that it succeeds, so that banks that leave need not be asked. See {@link reconfigurationStatement}
- * for why there is at most one.
+ * Like any manifest, the successor is signed by all its banks, so no bank joins or stays without its consent.
+ * A quorum of the predecessor signs the change, so a leaving bank cannot block it. {@link
+ * reconfigurationStatement} explains why a manifest has at most one successor.
  */
 export interface Reconfiguration {
-  /** The manifest that is succeeded, 32 bytes. */
+  /** The id of the manifest that is replaced, 32 bytes. */
   readonly predecessor: Uint8Array;
   /** The first epoch of the successor. */
   readonly epoch: number;
-  /** The manifest that takes its place, verified. */
+  /** The new manifest, already verified. */
   readonly successor: Manifest;
-  /** Of a quorum of the predecessor's banks, or more, each once. */
+  /** The signatures of at least a quorum of the predecessor's banks. */
   readonly signatures: readonly ReconfigurationSignature[];
 }
 
 /**
- * What a bank of the old manifest signs. By it, the bank promises to sign nothing under that manifest in this epoch or a
- * later one, nor another succession, unless the epoch is sealed under it all the same; `WriteAheadLog` holds it to that, and
- * lets it sign only where it has signed nothing in these epochs yet.
+ * Returns the statement that a bank of the old manifest signs. With it the bank promises to sign nothing else
+ * under that manifest in this or a later epoch, including another reconfiguration, unless the epoch is sealed
+ * under the old manifest after all. The write-ahead log enforces the promise, and allows it only if the bank
+ * has signed nothing in these epochs.
  *
- * So of two quorums, one behind a succession at epoch E and one behind a seal of E or of a later epoch under the old
- * manifest, the honest bank in both would have broken its promise, or made it too late. There is one or the other; and of
- * two successions, the honest bank in both quorums signed the second only after a seal that rules out the first. Two
- * different ones of the same epoch are evidence, as two of any statement.
+ * Any two quorums share an honest bank. A reconfiguration at an epoch and a seal of that or a later epoch
+ * under the old manifest therefore cannot both exist. Nor can two reconfigurations, because the honest bank
+ * signs a second only after a seal that rules out the first. Two different statements for one epoch are
+ * evidence of equivocation.
  */
 export function reconfigurationStatement(epoch: number, successor: Manifest): Statement {
+  // The type string is hashed into the signature, so it is part of the format.
   return { type: 'succession', epoch, slot: null, body: successor.consortiumId };
 }
 
 /**
- * A succession, checked.
+ * Builds a reconfiguration from its signatures, and verifies it.
  * @throws {@link ReconfigurationError}
  */
 export function assembleReconfiguration(
@@ -91,9 +103,9 @@ export function assembleReconfiguration(
 }
 
 /**
- * Refuses a succession between a rehearsal and a consortium whose banks have their own keys: the seals of one would be a part
- * of the other's chain, and be taken for what they are not. Refuses also one that goes from `private` to `shared`, or keeps a key of
- * tags that must go.
+ * Checks that one manifest may follow another. A dry run and a real consortium cannot share a chain, because
+ * the seals of one would pass for those of the other. A successor also cannot go from `private` to `shared`,
+ * or keep an OPRF key that must be replaced.
  * @throws {@link ReconfigurationError} `RECONFIGURATION_DRY_RUN` or `RECONFIGURATION_OPRF_KEY`
  */
 export function expectCompatibleSuccessor(inForce: Manifest, successor: Manifest): void {
@@ -101,11 +113,12 @@ export function expectCompatibleSuccessor(inForce: Manifest, successor: Manifest
   if (reason) refuse({ code: 'RECONFIGURATION_OPRF_KEY', reason }, reason);
   if (inForce.dryRun === successor.dryRun) return;
   const dryRun = inForce.dryRun ? 'predecessor' : 'successor';
-  refuse({ code: 'RECONFIGURATION_DRY_RUN', dryRun }, `the ${dryRun} is a rehearsal, and the other is not`);
+  refuse({ code: 'RECONFIGURATION_DRY_RUN', dryRun }, `the ${dryRun} is a dry run, and the other is not`);
 }
 
 /**
- * Whether a quorum of the manifest in force signed this succession. The successor itself was checked when it was decoded.
+ * Verifies that a quorum of the manifest in force signed a reconfiguration. The successor itself was verified
+ * when it was decoded.
  * @throws {@link ReconfigurationError}
  */
 export function checkReconfiguration(
@@ -132,13 +145,11 @@ export function checkReconfiguration(
   if (signers.size < quorum)
     refuse(
       { code: 'RECONFIGURATION_TOO_FEW', signers: signers.size, quorum },
-      `${signers.size} banks signed it, ${quorum} have to`,
+      `${signers.size} banks signed it, but ${quorum} are needed`,
     );
 }
 
-const codec: Codec<Omit<Reconfiguration, 'successor'> & { successor: Uint8Array }> = struct<
-  Omit<Reconfiguration, 'successor'> & { successor: Uint8Array }
->({
+const codec = struct<Omit<Reconfiguration, 'successor'> & { successor: Uint8Array }>({
   predecessor: fixed(32, 'predecessor'),
   epoch: u53,
   successor: bytes(1 << 23, 'successor'),
@@ -149,14 +160,15 @@ const codec: Codec<Omit<Reconfiguration, 'successor'> & { successor: Uint8Array 
   ) as Codec<readonly ReconfigurationSignature[]>,
 });
 
-/** Canonical bytes of a succession, with the whole successor. */
+/** Returns the canonical bytes of a reconfiguration, including the whole successor manifest. */
 export function encodeReconfiguration(reconfiguration: Reconfiguration): Uint8Array {
   return encode(codec, { ...reconfiguration, successor: reconfiguration.successor.encode() });
 }
 
 /**
- * Decodes a succession and checks the successor in it, not yet that it succeeds: see {@link checkReconfiguration}.
- * @throws an encoding error, or as `Manifest.assemble`
+ * Decodes a reconfiguration and verifies its successor manifest. Use {@link checkReconfiguration} to verify
+ * the change itself.
+ * @throws an encoding error, or the errors of `Manifest.assemble`
  */
 export function decodeReconfiguration(encoded: Uint8Array, suite: Suite): Reconfiguration {
   const { successor, ...rest } = decode(codec, encoded);
@@ -164,11 +176,11 @@ export function decodeReconfiguration(encoded: Uint8Array, suite: Suite): Reconf
 }
 
 /**
- * Where the successor's first epoch begins. Its parent is that of the old chain, so that seals link across the change.
- * Its seed and the order of leaders come from the genesis seed of the successor: its banks committed to their shares before
- * anybody could know it, so that nobody chose a key for its place.
+ * Returns the chain state of the successor's first epoch. It keeps the old chain's parent, so that seals link
+ * across the change. The seed and the leader schedule come from the successor's genesis seed, which was
+ * unknown when the banks chose their keys.
  *
- * @param chain the old chain at the epoch of the succession
+ * @param chain the old chain at the epoch of the reconfiguration
  */
 function successorChain(chain: ChainState, successor: Manifest): ChainState {
   const { epoch, parent } = chain;
@@ -182,16 +194,16 @@ function successorChain(chain: ChainState, successor: Manifest): ChainState {
 }
 
 /**
- * Follows a consortium from its founding on, or from a point that was verified before, through sealed epochs and changes
- * of its manifest. Each seal is checked under the manifest that was in force in its epoch.
+ * Verifies a consortium's history of sealed epochs and reconfigurations, from its genesis or from a point
+ * that was verified before. Each seal is checked against the manifest that was in force in its epoch.
  */
 export class ConfigurationHistory {
   #manifest: Manifest;
   #chain: ChainState;
 
   /**
-   * The line from its founding on.
-   * @param chain where to begin; the founding by default
+   * Starts a history at a trusted manifest.
+   * @param chain the chain state to start from; by default that of epoch 0
    */
   constructor(
     genesis: Manifest,
@@ -202,29 +214,35 @@ export class ConfigurationHistory {
     this.#chain = chain;
   }
 
-  /** The manifest in force in the epoch that comes next. */
+  /** The manifest in force in the next epoch. */
   get manifest(): Manifest {
     return this.#manifest;
   }
 
-  /** The epoch that comes next. */
+  /** The chain state of the next epoch. */
   get chain(): ChainState {
     return this.#chain;
   }
 
-  /** Adds the next epoch. @throws `SealedEpochError` or `SealError`, and is as before */
+  /**
+   * Verifies and appends the next epoch.
+   * @throws `SealedEpochError` or `SealError`, leaving the history unchanged
+   */
   addEpoch(epoch: SealedEpoch): void {
     this.#chain = extendChain({ manifest: this.#manifest, suite: this.suite, chain: this.#chain }, epoch);
   }
 
-  /** Goes over to a successor, whose first epoch comes next. @throws {@link ReconfigurationError}, and is as before */
+  /**
+   * Verifies a reconfiguration that starts with the next epoch, and switches to its successor.
+   * @throws {@link ReconfigurationError}, leaving the history unchanged
+   */
   reconfigure(reconfiguration: Reconfiguration): void {
     const { epoch } = reconfiguration;
     const expected = this.#chain.epoch;
     if (epoch !== expected)
       refuse(
         { code: 'RECONFIGURATION_WRONG_EPOCH', epoch, expected },
-        `it is from epoch ${epoch} on, and epoch ${expected} comes next`,
+        `it starts at epoch ${epoch}, but the next epoch is ${expected}`,
       );
     checkReconfiguration(this.#manifest, reconfiguration, this.suite);
     this.#chain = successorChain(this.#chain, reconfiguration.successor);
@@ -233,5 +251,5 @@ export class ConfigurationHistory {
 }
 
 function refuse(detail: ReconfigurationError, message: string): never {
-  throw new ConcordatError<ReconfigurationError>(detail, `succession refused: ${message}`);
+  throw new ConcordatError<ReconfigurationError>(detail, `reconfiguration refused: ${message}`);
 }

@@ -3,13 +3,18 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { type ChainState, chainCodec } from '../config/chain.js';
 import type { CheckpointOffer } from '../wire/settling-messages.js';
 
-/** Sealed epochs that a host keeps at least: a bank that is no further behind takes no checkpoint. */
+/**
+ * The minimum number of sealed epochs that a host keeps. A bank that is less far behind never skips to a
+ * checkpoint.
+ */
 export const MIN_KEPT_EPOCHS = 2;
 
 /**
- * The checkpoints that a host keeps when its bank goes over to `chain`, oldest first. That of an epoch stays for four times
- * the largest power of two that divides its number: the last four all stay, and two more for each doubling of age. So hosts
- * that prune differently, or are asked at different times, have some in common, and nobody has more than 106.
+ * Returns the checkpoints that a host keeps when its bank moves on to `chain`, oldest first.
+ *
+ * The checkpoint of an epoch is kept for four times the largest power of two that divides the epoch's number.
+ * That keeps the last four, and two more for each doubling of age, at most 106 in all. Hosts that prune
+ * differently, or are asked at different times, therefore have some checkpoints in common.
  */
 export function checkpointsAt(chain: ChainState, before: readonly ChainState[]): ChainState[] {
   const stays = ({ epoch }: ChainState): boolean =>
@@ -18,9 +23,11 @@ export function checkpointsAt(chain: ChainState, before: readonly ChainState[]):
 }
 
 /**
- * Where a bank at epoch `next` may go on: a state of the chain that more than `faults` banks name, none of which has the seal of
- * `next`. Of several the earliest from which an honest one has the seals, else the latest. Null when there is none.
- * @param offers one of each bank at most
+ * Chooses the chain state to which a bank at epoch `next` may skip. It must be offered by more than `faults`
+ * banks that have all pruned the seal of `next`. Prefers the earliest such state from which an honest bank
+ * still has the seals, and otherwise takes the latest.
+ * @param offers at most one from each bank
+ * @returns null if no state qualifies
  */
 export function selectCheckpoint(
   offers: readonly CheckpointOffer[],

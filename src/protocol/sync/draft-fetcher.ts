@@ -10,42 +10,102 @@ import { compareSlots } from '../signing/slot.js';
 import type { MessageOf } from '../wire/messages.js';
 import { wantStatement } from '../wire/requests.js';
 
-/** What {@link DraftFetcher} are made from, and who is told of one. */
+/** The timer that fires when a requested draft is overdue. */
+export const WANT_TIMER = 'want';
+
+/** The factor by which the number of signers that are asked at once grows after each timeout. */
+const FAN_OUT_GROWTH = 4;
+
+/** The parts of an epoch that a {@link DraftFetcher} reads from and delivers to. */
 export interface DraftFetcherHost {
   readonly drafts: DraftStore;
   readonly slices: SliceStore;
   readonly finalizer: Finalizer;
+  /** Returns the commit certificate, or null before the decision. */
   readonly decision: () => QuorumCertificate | null;
+  /** Called after a fetched draft has been stored. */
   readonly onDraft: () => void;
 }
 
-/** Drafts that stand behind certificates: asked for where they are missing, and handed to those who ask. */
+/**
+ * Fetches the draft behind a quorum certificate from the certificate's signers, and answers such requests from other banks.
+ *
+ * It fetches one draft at a time. It asks one signer, then 4 others, then 16 and so on, and starts again when all have been asked.
+ * Byzantine signers therefore cost at most 10Δ, and without them only one copy is sent.
+ */
 export class DraftFetcher {
-  readonly #wanting: Wanting;
+  #wanted: QuorumCertificate | null = null;
+  /** The position of the next signer to ask. It starts at this bank's index, so that banks do not all ask the same signer first. */
+  #nextSigner: number;
+  /** The number of signers that have been asked in the current pass. */
+  #asked = 0;
+  #fanOut = 1;
 
   constructor(
     private readonly context: EpochContext,
     private readonly host: DraftFetcherHost,
   ) {
-    this.#wanting = new Wanting(context, (value) => this.#holdsAll(value));
+    this.#nextSigner = context.self;
   }
 
-  /** A value was prepared or decided: asks for what stands behind it, unless it is here or comes in a moment. */
+  /**
+   * Fetches the draft of a prepared or decided value, unless it is here or arrives within Δ. A fetch for a higher certificate is not
+   * interrupted, because replayed old certificates could otherwise delay it forever.
+   */
   request(certificate: QuorumCertificate): void {
-    if (!this.#holdsAll(certificate.value)) this.#wanting.want(certificate);
+    if (this.#holdsAll(certificate.value)) return;
+    if (this.#wanted && !this.#holdsAll(this.#wanted.value)) {
+      if (this.isFetching(certificate.value)) return;
+      if (certificate.phase !== 'commit' && compareSlots(certificate.slot, this.#wanted.slot) <= 0) return;
+    }
+    this.#wanted = certificate;
+    this.#startPass();
+    this.context.outbox.timer(WANT_TIMER, this.context.manifest.parameters.delta);
   }
 
-  /** Asks for the draft of this certificate's value at once, and for no other. */
+  /** Fetches the draft of this certificate at once, in place of any other. */
   requestNow(certificate: QuorumCertificate): void {
-    this.#wanting.insist(certificate);
+    this.#wanted = certificate;
+    this.#startPass();
+    this.onTimer();
   }
 
-  /** The draft that was asked for is overdue. */
+  /** Returns whether the draft of this value is being fetched. */
+  isFetching(value: Uint8Array): boolean {
+    return this.#wanted !== null && equalBytes(this.#wanted.value, value);
+  }
+
+  /** Ends the current fetch. */
+  stop(): void {
+    this.#wanted = null;
+    this.context.outbox.timer(WANT_TIMER, null);
+  }
+
+  /** Asks the next signers, unless the draft has arrived. */
   onTimer(): void {
-    this.#wanting.onTimer();
+    if (!this.#wanted) return;
+    if (this.#holdsAll(this.#wanted.value)) {
+      // Forget the fetch, so that a new one can start if the value is decided and its headers turn out to be missing.
+      this.#wanted = null;
+      return;
+    }
+    const { chain, sender, wal, outbox, manifest, self } = this.context;
+    const signers = this.#wanted.signers.filter((bank) => bank !== self);
+    const want = { epoch: chain.epoch, value: this.#wanted.value };
+    const signature = wal.sign(wantStatement(want));
+    const count = Math.min(this.#fanOut, signers.length - this.#asked);
+    for (let i = 0; i < count; i++)
+      sender.send(signers[this.#nextSigner++ % signers.length]!, { type: 'want', ...want, signature });
+    this.#asked += count;
+    this.#fanOut *= FAN_OUT_GROWTH;
+    if (this.#asked === signers.length) this.#startPass();
+    outbox.timer(WANT_TIMER, 2 * manifest.parameters.delta);
   }
 
-  /** Somebody lacks a draft, which may have megabytes, while asking for it costs next to nothing. */
+  /**
+   * Answers a request for a draft or, if it names no value, for the seal. Answers are rate-limited, because they can be megabytes
+   * long. Returns the reason for refusing the request, or null.
+   */
   onWant(from: number, message: MessageOf<'want'>): string | null {
     const { value } = message;
     const { drafts, slices, finalizer } = this.host;
@@ -62,21 +122,26 @@ export class DraftFetcher {
     const known = this.#isDecided(value)
       ? finalizer.headers
       : slices.headers(draftDigest(contents.draft.header));
-    const dealings = known.filter(({ dealer }) => agreed.has(dealer));
-    this.context.sender.send(from, { type: 'draft-copy', contents, dispersals: dealings });
+    const dispersals = known.filter(({ dealer }) => agreed.has(dealer));
+    this.context.sender.send(from, { type: 'draft-copy', contents, dispersals });
     return null;
   }
 
-  /** A draft that this bank asked for. */
-  onDraftCopy({ contents, dispersals: dealings }: MessageOf<'draft-copy'>): string | null {
-    const { drafts, finalizer, onDraft: gotDraft } = this.host;
+  /** Handles the answer to a fetch. Returns the reason for refusing it, or null. */
+  onDraftCopy({ contents, dispersals }: MessageOf<'draft-copy'>): string | null {
+    const { drafts, finalizer, onDraft } = this.host;
     const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
-    if (!this.#wanting.wants(value)) return null;
+    if (!this.isFetching(value)) return null;
     if (!drafts.addCertified(this.context, contents)) return 'not-whole';
-    gotDraft();
-    if (this.#isDecided(value)) finalizer.onHeaders(dealings);
-    if (this.#holdsAll(value)) this.#wanting.stop();
+    onDraft();
+    if (this.#isDecided(value)) finalizer.onHeaders(dispersals);
+    if (this.#holdsAll(value)) this.stop();
     return null;
+  }
+
+  #startPass(): void {
+    this.#asked = 0;
+    this.#fanOut = 1;
   }
 
   #isDecided(value: Uint8Array): boolean {
@@ -84,98 +149,9 @@ export class DraftFetcher {
     return decision !== null && equalBytes(decision.value, value);
   }
 
-  /** Whether everything behind a value is here, of a decided one also the headers of all slices in W. */
+  /** Returns whether the draft of a value is here and, if the value is decided, the headers of all its agreed dispersals. */
   #holdsAll(value: Uint8Array): boolean {
     const { drafts, finalizer } = this.host;
     return drafts.has(value) && (!this.#isDecided(value) || finalizer.headersKnown);
-  }
-}
-
-/** Runs out when a draft that was asked for is overdue. */
-export const WANT_TIMER = 'want';
-
-/** How many times as many signers are asked at once when those asked before gave nothing. */
-const FAN_OUT_GROWTH = 4;
-
-/**
- * Asks the signers of a certificate for the draft it is about: one, then 4, then 16 others at once, and so on until all were
- * asked, then from the beginning. So liars among them cost 10 Δ at most, and where there are none one copy travels. One draft
- * at a time.
- */
-export class Wanting {
-  #wanted: QuorumCertificate | null = null;
-  #turn: number;
-  /** Signers that were asked since all had been, and how many are next. */
-  #asked = 0;
-  #next = 1;
-
-  /** @param holds whether what stands behind a value is here by now */
-  constructor(
-    private readonly context: EpochContext,
-    private readonly holds: (value: Uint8Array) => boolean,
-  ) {
-    this.#turn = context.self; // so that not everybody asks the same bank first
-  }
-
-  /**
-   * Asks for the draft of this certificate's value, after a moment in which it may come by itself. A draft that is
-   * wanted for a higher certificate stays wanted: old certificates, sent again and again, must not keep it from being
-   * asked for.
-   */
-  want(certificate: QuorumCertificate): void {
-    if (this.#wanted && !this.holds(this.#wanted.value)) {
-      if (this.wants(certificate.value)) return;
-      if (certificate.phase !== 'commit' && compareSlots(certificate.slot, this.#wanted.slot) <= 0) return;
-    }
-    this.#begin(certificate);
-    this.context.outbox.timer(WANT_TIMER, this.context.manifest.parameters.delta);
-  }
-
-  /** Asks for the draft of this certificate's value at once, and for no other. */
-  insist(certificate: QuorumCertificate): void {
-    this.#begin(certificate);
-    this.onTimer();
-  }
-
-  /** Whether the draft of this value is being asked for. */
-  wants(value: Uint8Array): boolean {
-    return this.#wanted !== null && equalBytes(this.#wanted.value, value);
-  }
-
-  /** Asks the next signers, unless the draft has come. */
-  onTimer(): void {
-    if (!this.#wanted) return;
-    if (this.holds(this.#wanted.value)) {
-      // When it is decided more is needed of it, and that is asked for anew.
-      this.#wanted = null;
-      return;
-    }
-    const { chain, sender, wal, outbox, manifest, self } = this.context;
-    const signers = this.#wanted.signers.filter((bank) => bank !== self);
-    const want = { epoch: chain.epoch, value: this.#wanted.value };
-    const signature = wal.sign(wantStatement(want));
-    const count = Math.min(this.#next, signers.length - this.#asked);
-    for (let i = 0; i < count; i++)
-      sender.send(signers[this.#turn++ % signers.length]!, { type: 'want', ...want, signature });
-    this.#asked += count;
-    this.#next *= FAN_OUT_GROWTH;
-    if (this.#asked === signers.length) this.#restart();
-    outbox.timer(WANT_TIMER, 2 * manifest.parameters.delta);
-  }
-
-  /** The draft is here. */
-  stop(): void {
-    this.#wanted = null;
-    this.context.outbox.timer(WANT_TIMER, null);
-  }
-
-  #begin(certificate: QuorumCertificate): void {
-    this.#wanted = certificate;
-    this.#restart();
-  }
-
-  #restart(): void {
-    this.#asked = 0;
-    this.#next = 1;
   }
 }

@@ -1,3 +1,12 @@
+/**
+ * Sync: how a bank catches up with the others after it was offline, was cut off, or lost its write-ahead log
+ * (amnesia). It is our own construction; docs/protocol.md has the arguments.
+ *
+ * `HistorySync` downloads and verifies sealed epochs, or skips to a checkpoint that f + 1 banks offer.
+ * `EpochSync` decides when the bank adopts them, and when a bank with amnesia may sign again. `DraftFetcher`
+ * fetches a missing draft within one epoch.
+ */
+
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
@@ -10,44 +19,48 @@ import { INCARNATION_LENGTH } from '../wire/requests.js';
 import { MAX_RECONFIGURATION_LEAD } from '../wire/write-ahead-log.js';
 import { CHECKPOINT_TIMER, HISTORY_TIMER, HistorySync, type SyncedEpochs } from './history-sync.js';
 
-/** Why a bank was not made. */
+/** The error for a bank that is created with amnesia but without an incarnation. */
 export type BankError = { readonly code: 'BANK_WITHOUT_INCARNATION' };
 
-/** Runs out when an epoch that is over for others has not come to its end here. */
+/**
+ * The timer that fires when other banks have finished an epoch and this bank has not finished it within the
+ * grace period.
+ */
 const BEHIND_TIMER = 'behind';
-/** Timers that belong to a bank, not to one of its epochs. */
+/** The timers of epoch sync. They belong to the bank, not to one of its epochs. */
 export const EPOCH_SYNC_TIMERS: ReadonlySet<string> = new Set([
   HISTORY_TIMER,
   CHECKPOINT_TIMER,
   BEHIND_TIMER,
 ]);
 
-/** How often the time that a bank waits for data is given again while its host computes with them. */
+/** The maximum number of times that the grace period is renewed while the host is computing the result. */
 const MAX_EXTENSIONS = 16;
 
-/** What {@link EpochSync} asks of the bank, and tells it. */
-export interface EpochSyncHost {
-  /** The first epoch that this bank does not know to be sealed. */
+/** The interface through which {@link EpochSync} reads and changes the state of its bank. */
+interface EpochSyncHost {
+  /** Returns the chain state of the first epoch that this bank does not know to be sealed. */
   readonly nextChain: () => ChainState;
-  /** The number of the epoch under way that has not ended here; null while there is none. */
+  /** Returns the number of the epoch that this bank has started and not finished, or null. */
   readonly runningEpoch: () => number | null;
-  /** Whether the host of this bank computes the result: all data of the epoch is here. */
+  /** Returns whether all data of the running epoch is here and the host is computing the result. */
   readonly isComputing: () => boolean;
-  /** The epoch under way was sealed by others. */
+  /** Passes the seal that other banks made to the running epoch. */
   readonly deliverSeal: (seal: Seal) => void;
-  /** To go on after epochs that were sealed without this bank. */
-  readonly adopt: (recalled: SyncedEpochs) => void;
+  /** Moves the bank past epochs that were sealed without it. */
+  readonly adopt: (synced: SyncedEpochs) => void;
 }
 
 /**
- * What a bank does about epochs that were sealed while it was away, or was not heard, or that it lost its log of.
+ * Brings a bank up to date with epochs that were sealed without it.
  *
- * Of an epoch that it is in itself there is more to be had than the seal, as long as the others remember it: so it waits,
- * and asks them for draft and data. Once they have started anew, the seal is all that is left of it.
+ * If the bank is only one epoch behind, the others may still have that epoch's draft and data. It therefore
+ * waits for a grace period, in which it can fetch them and compute the result. After that it continues with
+ * the seal alone.
  */
 export class EpochSync {
   readonly #history: HistorySync;
-  /** One sealed epoch, which this bank is in or is about to begin. */
+  /** The verified seal of the epoch that this bank is running or about to start. */
   #sealedAhead: SyncedEpochs | null = null;
   #waiting = false;
   #extensions = 0;
@@ -61,31 +74,37 @@ export class EpochSync {
     if (context.wal.hasAmnesia) expectIncarnation(context.incarnation);
   }
 
-  /** Asks the others what was sealed. */
+  /** Asks the other banks for the epochs that they have sealed. */
   requestHistory(): void {
     this.#history.queryAll(this.context.wal.hasAmnesia);
   }
 
-  /** The log does not have all that was signed with this bank's keys. */
+  /**
+   * Records that the write-ahead log lacks statements that were signed with this bank's keys, and starts the
+   * recovery.
+   */
   enterAmnesia(): void {
     this.context.wal.write({ type: 'amnesia' });
     this.requestHistory();
   }
 
-  /** A bank speaks of an epoch that this one cannot be in yet. */
+  /** Called when a peer sends a message of an epoch that is too far ahead to be buffered. */
   onPeerFarAhead(from: number): void {
     this.#history.queryPeer(from);
   }
 
-  /** The epoch under way, or about to begin, is over for another bank. */
+  /**
+   * Starts the grace period, because a peer has finished the epoch that this bank is running or about to
+   * start.
+   */
   onPeerAhead(): void {
-    // Who lost its log asks everybody already, and counts who answers.
+    // A bank that lost its log already queries all peers, so it needs no timer here.
     if (this.#waiting || this.context.wal.hasAmnesia) return;
     this.#waiting = true;
     this.context.outbox.timer(BEHIND_TIMER, gracePeriodOf(this.context.manifest));
   }
 
-  /** An epoch has begun, which others may be known to have sealed. */
+  /** Passes the seal to an epoch that has just started, if it is already known. */
   onEpochStarted(): void {
     const sealed = this.#sealedAheadOf(this.host.runningEpoch());
     if (!sealed) return;
@@ -93,7 +112,7 @@ export class EpochSync {
     this.host.deliverSeal(sealed.epochs[0]!.seal);
   }
 
-  /** Another epoch is under way, or about to be: bounds that hold for one epoch start anew. */
+  /** Resets the limits that apply per epoch. */
   onEpochChanged(): void {
     this.#history.onEpochChanged();
     if (this.#waiting) this.context.outbox.timer(BEHIND_TIMER, null);
@@ -101,7 +120,7 @@ export class EpochSync {
     this.#extensions = 0;
   }
 
-  /** One of {@link EPOCH_SYNC_TIMERS} ran out. */
+  /** Handles one of the {@link EPOCH_SYNC_TIMERS}. */
   onTimer(id: string): void {
     if (id === HISTORY_TIMER) {
       this.#history.onTimer();
@@ -118,37 +137,36 @@ export class EpochSync {
       this.onPeerAhead();
       return;
     }
-    const epoch = this.host.runningEpoch();
-    // Where none is under way the host has nothing for the one that others sealed, or it would have begun it.
-    const sealed = epoch === null ? this.#shownNext : this.#sealedAheadOf(epoch);
-    if (sealed && this.#adopt(sealed)) return; // all others are asked anew
-    // Perhaps a liar told of one epoch fewer, and what the others said was lost: they may be one ahead again, and who is no
-    // further ahead prompts nobody.
+    // If no epoch is running, the host has no data for the next one, or it would have started it by now.
+    const sealed = this.#sealedAheadOf(this.host.runningEpoch() ?? this.host.nextChain().epoch);
+    if (sealed && this.#adopt(sealed)) return; // The recovery from amnesia has queried all peers.
+    // A Byzantine bank may have left out an epoch while the other answers were lost. Peers that are only one epoch ahead trigger no query, so ask again.
     this.requestHistory();
   }
 
-  /** Somebody asks for sealed epochs; the host has them. */
+  /** Forwards a peer's request for sealed epochs to the host, which stores them. */
   onHistoryRequest(from: number, { epoch, incarnation }: MessageOf<'history-request'>): void {
     const { wal, outbox } = this.context;
-    // What a bank without its log knows is not all that it knew: others may not count it as an answer.
+    // A recovering bank may know less than it once did, so others must not count its answer towards their
+    // recovery quorum.
     if (wal.abstains(this.host.nextChain().epoch) || !this.#history.admitRequest(from, epoch)) return;
     outbox.output({ type: 'history-request', request: { to: from, epoch, incarnation } });
   }
 
-  /** Passes the host's answer on to the bank that asked. */
+  /** Sends the host's answer to the bank that requested sealed epochs. */
   respond(input: Extract<Input, { type: 'history-response' | 'pruned' }>): void {
     const { to, epoch, incarnation } = input.request;
     const { sender } = this.context;
-    this.#history.onServed(
-      to,
-      epoch,
-      input.type === 'pruned' ? input.offer.first - epoch : input.epochs.length,
-    );
+    const count = input.type === 'pruned' ? input.offer.first - epoch : input.epochs.length;
+    this.#history.onServed(to, epoch, count);
     if (input.type === 'pruned') sender.send(to, { type: 'pruned', epoch, incarnation, ...input.offer });
     else sender.send(to, { type: 'history-response', epoch, incarnation, epochs: input.epochs });
   }
 
-  /** Checkpoints, in the place of what this bank asked for. @throws `HistorySyncError` */
+  /**
+   * Handles the checkpoints that a peer offers because it has pruned the requested epochs.
+   * @throws `HistorySyncError`
+   */
   onPruned(from: number, message: MessageOf<'pruned'>): void {
     if (this.#history.onPruned(from, message)) this.#skipToCheckpoint();
   }
@@ -161,20 +179,21 @@ export class EpochSync {
   }
 
   /**
-   * Sealed epochs that this bank asked for.
-   * @throws what `HistorySync.onHistory` does
+   * Handles the sealed epochs that a peer sends in answer to a request.
+   * @throws the errors of `HistorySync.onHistory`
    */
   onHistory(from: number, message: MessageOf<'history-response'>): void {
     const { wal } = this.context;
     const synced = this.#history.onHistory(from, message);
     const { length } = synced.epochs;
-    // Where the epoch after is proven as well, nobody needs this bank in this one.
+    // If the following epoch is sealed too, no bank needs this one in the current epoch any more.
     const adopted = length > 1 || (length === 1 && wal.hasAmnesia);
-    if (adopted && this.#adopt(synced)) return; // all others are asked anew
+    if (adopted && this.#adopt(synced)) return; // The recovery from amnesia has queried all peers.
     if (!adopted && length === 1) {
       const known = this.#sealedAheadOf(synced.epochs[0]!.seal.header.epoch) !== null;
       this.#sealedAhead = synced;
-      if (!known) this.#waiting = false; // what was waited for before was a word that proves nothing
+      // A running grace period was started by an unproven hint, so it starts again.
+      if (!known) this.#waiting = false;
       this.onEpochStarted();
       this.onPeerAhead();
     }
@@ -183,13 +202,13 @@ export class EpochSync {
   }
 
   /**
-   * Goes on after these epochs. A seal among them may have this bank's signature where its log has none of that epoch: then
-   * the log is not the one that it signed with, but a new or an older one, and this bank must not sign by it.
-   * @returns whether that is so
+   * Moves the bank past these epochs. If one of their seals has this bank's signature although its log has
+   * none for that epoch, the log is a new or an outdated one, and the bank must not rely on it for signing.
+   * @returns whether this revealed amnesia
    */
   #adopt(synced: SyncedEpochs): boolean {
     const { wal, outbox, incarnation } = this.context;
-    // Looked at first: what was signed in epochs that are over is forgotten.
+    // This is checked first, because adopting the epochs drops the record of what was signed in them.
     const foreign = incarnation && synced.epochs.find(({ seal }) => this.#hasUnloggedSignature(seal));
     this.host.adopt(synced);
     if (!foreign || wal.hasAmnesia) return false;
@@ -204,9 +223,12 @@ export class EpochSync {
   }
 
   /**
-   * Enough banks were heard. This bank signed in an epoch p only once it had the seal of p − 1, which q banks had decided;
-   * one of them that is honest was heard, and had by then sealed p − 2. So p is at most the epoch after the next one, and
-   * a succession that it signed then is of no later epoch than {@link MAX_RECONFIGURATION_LEAD} after p.
+   * Ends the recovery from amnesia, and logs the last epoch in which this bank must abstain.
+   *
+   * The bank signed in an epoch p only after it had the seal of p − 1, which q banks decided. The recovery
+   * quorum includes an honest one of these, which had sealed p − 2 by then. So p is at most the epoch after
+   * the next one, and a reconfiguration that the bank signed starts at most {@link MAX_RECONFIGURATION_LEAD}
+   * epochs after p.
    */
   #recover(): void {
     const { wal, outbox } = this.context;
@@ -217,20 +239,15 @@ export class EpochSync {
     outbox.output({ type: 'recovered', epoch, through });
   }
 
-  /** The epoch that is about to begin, when it was shown to be sealed; null when it was not, or another is under way. */
-  get #shownNext(): SyncedEpochs | null {
-    return this.host.runningEpoch() === null ? this.#sealedAheadOf(this.host.nextChain().epoch) : null;
-  }
-
   #sealedAheadOf(epoch: number | null): SyncedEpochs | null {
     return this.#sealedAhead?.epochs[0]?.seal.header.epoch === epoch ? this.#sealedAhead : null;
   }
 }
 
 /**
- * Milliseconds that a bank waits for an epoch that others have sealed: Δ in which the draft may come by itself, 10Δ in which
- * its signers are asked for it, {@link HOLDER_TIMEOUT_DELTAS} Δ for each of f + 1 inputs that is compared with, 3Δ for each of f + 1
- * holders of settled records, and some more.
+ * Returns the milliseconds that a bank waits for the data of an epoch that others have sealed. That is Δ for
+ * the draft to arrive, 10Δ to fetch it, {@link HOLDER_TIMEOUT_DELTAS} Δ for each of f + 1 inputs to compare
+ * with, 3Δ for each of f + 1 holders of settled records, and a margin of 16Δ.
  */
 export function gracePeriodOf({ faults, parameters }: Manifest): number {
   return (1 + 10 + (HOLDER_TIMEOUT_DELTAS + 3) * (faults + 1) + 16) * parameters.delta;
@@ -240,11 +257,11 @@ function expectIncarnation(incarnation: Uint8Array | undefined): void {
   if (incarnation?.length === INCARNATION_LENGTH) return;
   throw new ConcordatError<BankError>(
     { code: 'BANK_WITHOUT_INCARNATION' },
-    'a bank that lost its log needs an incarnation of 16 bytes, to know answers to itself from older ones',
+    'a bank that lost its log needs an incarnation of 16 bytes, to tell fresh answers from replayed ones',
   );
 }
 
-/** What a host is told of an epoch that was sealed without its bank. */
+/** Returns the output that tells the host of an epoch that was sealed without its bank. */
 export function missedEpochOutput(seal: Seal): Output {
   const { epoch, inputs } = seal.header;
   return { type: 'sealed', epoch, seal, outcome: null, table: null, inputs };

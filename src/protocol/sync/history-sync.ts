@@ -1,3 +1,4 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { ChainState } from '../config/chain.js';
@@ -12,56 +13,67 @@ import type { ResponseRateLimiter } from '../wire/response-rate-limiter.js';
 import type { CheckpointOffer, HistoryRequestMessage } from '../wire/settling-messages.js';
 import { selectCheckpoint } from './checkpoints.js';
 
-/** Runs out when a bank that was asked for sealed epochs has not answered. */
+/** The timer that fires when a peer has not answered a request for sealed epochs. */
 export const HISTORY_TIMER = 'recall';
 
-/** Runs out when all banks have had their time to tell of epochs that one of them has pruned. */
+/** The timer that ends a checkpoint poll. */
 export const CHECKPOINT_TIMER = 'survey';
 
-/** Why an answer about sealed epochs was refused. */
+/** The error for an answer to a history request that is refused. */
 export type HistorySyncError = {
   readonly code: 'HISTORY_INVALID';
-  /** `not-asked`: no request of this life of the bank; `out-of-order`: not the next epoch. */
+  /**
+   * `not-asked`: it matches no open request of this incarnation. `out-of-order`: its epochs are not
+   * consecutive.
+   */
   readonly reason: 'not-asked' | 'out-of-order';
 };
 
-/** Epochs that one answer showed to be sealed, after all earlier ones. */
+/** The verified sealed epochs from one answer, which extend this bank's chain. */
 export interface SyncedEpochs {
-  /** None when this bank knows all that the other does. */
+  /** The new epochs. Empty if the peer knows no more than this bank. */
   readonly epochs: readonly SealedEpoch[];
-  /** After the last of them. */
+  /** The chain state after the last of these epochs. */
   readonly chain: ChainState;
 }
 
 /**
- * How many other banks must have said what they know before a bank that lost its log may speak again:
- * n − q + f + 1, of which at least one is an honest signer of the commit certificate of any sealed epoch, whoever the f
- * liars are. Of the q signers at least q − 1 are others, and q − 1 + (n − q + f + 1) − (n − 1) = f + 1.
+ * Returns how many peers must have sent their whole history before a bank that lost its log may sign again: n
+ * − q + f + 1.
+ *
+ * These include an honest signer of the commit certificate of every sealed epoch. At least q − 1 of its q
+ * signers are peers, so at least q − 1 + (n − q + f + 1) − (n − 1) = f + 1 signers have answered.
  */
 export function recoveryQuorum({ size, quorum, faults }: Manifest): number {
   return Math.min(size - quorum + faults + 1, size - 1);
 }
 
 /**
- * Learns from other banks which epochs were sealed while this one was away. Everything that is told proves itself, so
- * that one honest bank is enough; a liar can only say less than it knows, and then another is asked.
+ * Downloads the epochs that were sealed while this bank was away, and limits how often it serves them to
+ * others. Every sealed epoch is verified, so one honest peer is enough. A Byzantine peer can only leave
+ * epochs out, and then the next peer is asked.
  *
- * A bank that merely was away asks one bank after the other. A bank that lost its log asks all, and must hear from
- * {@link recoveryQuorum}; its `incarnation` keeps answers to an earlier life from being taken for answers to this one.
+ * A bank normally asks one peer at a time. A bank that lost its log asks all at once, and needs answers from
+ * a {@link recoveryQuorum}. Its `incarnation` is a nonce that rules out answers to requests from before the
+ * loss.
  */
 export class HistorySync {
-  /** Banks that still have to be asked, or asked again. */
+  /** The peers that still have to be asked, or asked again. */
   readonly #toQuery = new Set<number>();
-  /** What each bank was last asked for and has not answered yet: the first epoch. */
+  /** The first requested epoch, for each peer that has not answered yet. */
   readonly #pending = new Map<number, number>();
-  /** Banks that have told all they know. */
+  /** The peers that have sent their whole history. */
   readonly #finished = new Set<number>();
-  /** Banks whose word made this one ask; each gets to once between two turns of the timer. */
+  /** The peers whose messages have triggered a request. Each may trigger one per timeout. */
   readonly #prompted = new Set<number>();
-  /** The first epoch that each bank has not been told of yet, and who is being told. */
+  /** The first epoch that has not been sent to each peer yet. */
   readonly #servedUpTo = new Map<number, number>();
+  /** The peers for which the host is preparing an answer. */
   readonly #serving = new Set<number>();
-  /** While all are asked because one has pruned: where this bank was then, and what each offers instead. */
+  /**
+   * Set while all peers are polled because one has pruned: this bank's epoch at the start, and each peer's
+   * offer.
+   */
   #checkpointPoll: { readonly since: number; readonly offers: Map<number, CheckpointOffer> } | null = null;
   #hasAmnesia = false;
 
@@ -74,17 +86,17 @@ export class HistorySync {
       readonly outbox: Outbox;
       readonly rateLimiter: ResponseRateLimiter;
       readonly incarnation: Uint8Array | undefined;
-      /** Where this bank's chain goes on: the first epoch that it does not know to be sealed. */
+      /** Returns the chain state of the first epoch that this bank does not know to be sealed. */
       readonly chain: () => ChainState;
     },
   ) {}
 
-  /** Whether enough banks were heard for a bank without its log. */
+  /** True once a {@link recoveryQuorum} of peers have sent their whole history. */
   get complete(): boolean {
     return this.#finished.size >= recoveryQuorum(this.deps.manifest);
   }
 
-  /** Asks every other bank: all at once when this one lost its log, else one after the other. */
+  /** Asks every peer: all at once if this bank lost its log, and otherwise one at a time. */
   queryAll(hasAmnesia: boolean): void {
     this.#hasAmnesia = hasAmnesia;
     this.#finished.clear();
@@ -94,7 +106,7 @@ export class HistorySync {
     this.#sendQueries();
   }
 
-  /** Bank `bank` spoke of an epoch that this one cannot be in yet: it is asked how that came about. */
+  /** Asks a peer that appears to be several epochs ahead. */
   queryPeer(bank: number): void {
     if (this.#prompted.has(bank) || this.#pending.has(bank)) return;
     this.#prompted.add(bank);
@@ -102,7 +114,7 @@ export class HistorySync {
     this.#sendQueries();
   }
 
-  /** Enough banks were heard: this one has no more to ask them than any other has. */
+  /** Cancels all requests at the end of a recovery from amnesia. */
   end(): void {
     this.#hasAmnesia = false;
     this.#toQuery.clear();
@@ -110,7 +122,7 @@ export class HistorySync {
     this.deps.outbox.timer(HISTORY_TIMER, null);
   }
 
-  /** Somebody did not answer in time. */
+  /** Moves on from the peers that did not answer in time. A bank with amnesia asks them again. */
   onTimer(): void {
     this.#prompted.clear();
     for (const bank of this.#pending.keys()) if (this.#hasAmnesia) this.#toQuery.add(bank);
@@ -119,7 +131,7 @@ export class HistorySync {
   }
 
   /**
-   * An answer. Nothing of it is taken when anything in it does not hold: its sender is then taken to have said nothing.
+   * Verifies an answer. If any part is invalid, the whole answer is ignored.
    * @throws {@link HistorySyncError}, `SealedEpochError`, `SealError` or an encoding error
    */
   onHistory(from: number, message: MessageOf<'history-response'>): SyncedEpochs {
@@ -130,7 +142,7 @@ export class HistorySync {
     const epochs: SealedEpoch[] = [];
     try {
       for (const [i, bytes] of message.epochs.entries()) {
-        // Another bank may have told this meanwhile; what is known already costs nothing.
+        // Another peer may have sent this epoch in the meantime. Known epochs are not verified again.
         if (message.epoch + i < chain.epoch) continue;
         const sealed = decode(codec, bytes);
         if (sealed.seal.header.epoch !== message.epoch + i) refuse('out-of-order');
@@ -147,8 +159,9 @@ export class HistorySync {
   }
 
   /**
-   * A bank does not have the epoch that it was asked for, and so has not told what it knows. All others are asked at once.
-   * @returns whether all of them have said so: there is no more to wait for
+   * Records that a peer has pruned the requested epoch, which does not count as its whole history, and polls
+   * all other peers.
+   * @returns whether every peer has now answered in this way, so that the poll can end
    * @throws {@link HistorySyncError}
    */
   onPruned(from: number, message: MessageOf<'pruned'>): boolean {
@@ -165,7 +178,10 @@ export class HistorySync {
     return this.#checkpointPoll.offers.size === manifest.size - 1;
   }
 
-  /** Has `skip` go on at a checkpoint, if one is vouched for, and asks those who had pruned for what came after. */
+  /**
+   * Ends the poll. Calls `skip` if enough peers offer the same checkpoint, and then asks them for the epochs
+   * after it.
+   */
   endCheckpointPoll(skip: (checkpoint: ChainState) => void): void {
     if (!this.#checkpointPoll) return;
     const { manifest, outbox, chain } = this.deps;
@@ -180,15 +196,18 @@ export class HistorySync {
     this.#sendQueries();
   }
 
-  /** Goes on after what {@link onHistory} returned was taken over, or not. */
+  /**
+   * Continues with the next request, after the caller has adopted or declined the result of {@link
+   * onHistory}.
+   */
   proceed(from: number, adopted: boolean): void {
     if (!adopted && !this.#hasAmnesia) this.#toQuery.delete(from);
     this.#continue();
   }
 
   /**
-   * Whether a bank that asks is to be answered. It is told of every epoch once, as fast as it asks for the next page; what it
-   * was told before, or is being told, it gets as often as anything else that may have been lost.
+   * Returns whether to answer a peer's request. A peer gets each epoch once without any limit, as fast as it
+   * asks for the next page. Repeated or concurrent requests are rate-limited.
    */
   admitRequest(bank: number, from: number): boolean {
     if (!this.#serving.has(bank) && from >= (this.#servedUpTo.get(bank) ?? 0)) {
@@ -198,27 +217,22 @@ export class HistorySync {
     return this.deps.rateLimiter.take({ to: bank, resource: 'history' });
   }
 
-  /** A bank was told of so many epochs. */
+  /** Records that `epochs` epochs, starting at `from`, were sent to a peer. */
   onServed(bank: number, from: number, epochs: number): void {
     this.#serving.delete(bank);
     this.#servedUpTo.set(bank, Math.max(this.#servedUpTo.get(bank) ?? 0, from + epochs));
   }
 
-  /** A new epoch began: bounds that hold for one epoch start anew. */
+  /** Resets the limits that apply per epoch. */
   onEpochChanged(): void {
     this.#serving.clear();
     this.#prompted.clear();
   }
 
   #matchResponse(from: number, message: HistoryRequestMessage): void {
-    if (this.#pending.get(from) !== message.epoch || !this.#isCurrent(message.incarnation))
+    if (this.#pending.get(from) !== message.epoch || !equalBytes(message.incarnation, this.#incarnation))
       refuse('not-asked');
     this.#pending.delete(from);
-  }
-
-  #isCurrent(incarnation: Uint8Array): boolean {
-    const mine = this.#incarnation;
-    return incarnation.every((byte, i) => byte === mine[i]);
   }
 
   get #incarnation(): Uint8Array {
@@ -243,7 +257,7 @@ export class HistorySync {
   }
 }
 
-/** Sealed epochs as they go into an answer, from the first that is asked for: as many as a page takes, at least one. */
+/** Returns the leading encoded epochs that fit into one answer. The first is always included. */
 export function historyPageOf(epochs: Iterable<Uint8Array>): Uint8Array[] {
   const page: Uint8Array[] = [];
   let bytes = 0;
@@ -255,10 +269,10 @@ export function historyPageOf(epochs: Iterable<Uint8Array>): Uint8Array[] {
   return page;
 }
 
-/** Bytes in one answer, unless a single epoch has more. */
+/** The maximum bytes in one answer, unless a single epoch is larger. */
 const PAGE_BYTES = 1 << 22;
 
-/** A sealed epoch as {@link historyPageOf} takes it and stores keep it. */
+/** Encodes a sealed epoch for storage and for {@link historyPageOf}. */
 export function encodeSealedEpoch(manifest: Manifest, epoch: SealedEpoch): Uint8Array {
   return encode(sealedEpochCodec(manifest.size), { seal: epoch.seal });
 }
@@ -266,6 +280,6 @@ export function encodeSealedEpoch(manifest: Manifest, epoch: SealedEpoch): Uint8
 function refuse(reason: HistorySyncError['reason']): never {
   throw new ConcordatError<HistorySyncError>(
     { code: 'HISTORY_INVALID', reason },
-    `an answer about sealed epochs was refused: ${reason}`,
+    `history response refused: ${reason}`,
   );
 }

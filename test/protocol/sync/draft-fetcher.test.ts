@@ -4,7 +4,7 @@ import { genesisChain } from '../../../src/protocol/config/chain.js';
 import type { QuorumCertificate } from '../../../src/protocol/consensus/certificate.js';
 import type { EpochContext } from '../../../src/protocol/context.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
-import { WANT_TIMER, Wanting } from '../../../src/protocol/sync/draft-fetcher.js';
+import { DraftFetcher, type DraftFetcherHost, WANT_TIMER } from '../../../src/protocol/sync/draft-fetcher.js';
 import { MessageSender } from '../../../src/protocol/wire/courier.js';
 import { MAX_EARLY_BYTES } from '../../../src/protocol/wire/early-messages.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';
@@ -55,22 +55,23 @@ function subject(held: Uint8Array[] = []) {
     isProvenFaulty: () => false,
     sendEvidence: () => {},
   };
-  const wanting = new Wanting(context, (wanted) => held.some((each) => each[0] === wanted[0]));
+  const drafts = { has: (wanted: Uint8Array) => held.some((each) => each[0] === wanted[0]) };
+  const fetcher = new DraftFetcher(context, { drafts, decision: () => null } as unknown as DraftFetcherHost);
   const asked = (): { to: number; fill: number }[] =>
     outbox.take().send.map(({ to, bytes }) => {
       const message = fixture.decode(bytes);
       return { to, fill: message.type === 'want' && message.value ? message.value[0]! : -1 };
     });
-  return { wanting, outbox, asked };
+  return { fetcher, outbox, asked };
 }
 
 describe('a draft that is wanted', () => {
   it('is asked for after a moment, of one signer after the other but itself', () => {
-    const { wanting, outbox, asked } = subject();
-    wanting.want(certificate(1, 0));
+    const { fetcher, outbox, asked } = subject();
+    fetcher.request(certificate(1, 0));
     expect(outbox.take()).toMatchObject({ send: [], timers: [{ id: WANT_TIMER, after: DELTA }] });
     const turns = Array.from({ length: 4 }, () => {
-      wanting.onTimer();
+      fetcher.onTimer();
       return asked()[0]!;
     });
     expect(turns.map(({ to }) => to)).toEqual([1, 3, 1, 3]);
@@ -78,59 +79,60 @@ describe('a draft that is wanted', () => {
   });
 
   it('is not put off by the same certificate, or by older ones, sent again and again', () => {
-    const { wanting, outbox, asked } = subject();
-    wanting.want(certificate(2, 3));
+    const { fetcher, outbox, asked } = subject();
+    fetcher.request(certificate(2, 3));
     outbox.take();
     for (const other of [certificate(2, 3), certificate(1, 0), certificate(3, 3), certificate(1, 2)])
-      wanting.want(other);
+      fetcher.request(other);
     expect(outbox.take().timers).toEqual([]);
-    wanting.onTimer();
+    fetcher.onTimer();
     expect(asked()).toEqual([{ to: 1, fill: 2 }]);
   });
 
   it('gives way to a higher certificate, and to a decision', () => {
-    const { wanting, asked } = subject();
-    wanting.want(certificate(2, 3));
-    wanting.want(certificate(4, 5));
-    expect(wanting.wants(value(4))).toBe(true);
-    wanting.want(certificate(1, 0, 'commit'));
-    expect(wanting.wants(value(1))).toBe(true);
-    wanting.onTimer();
+    const { fetcher, asked } = subject();
+    fetcher.request(certificate(2, 3));
+    fetcher.request(certificate(4, 5));
+    expect(fetcher.isFetching(value(4))).toBe(true);
+    fetcher.request(certificate(1, 0, 'commit'));
+    expect(fetcher.isFetching(value(1))).toBe(true);
+    fetcher.onTimer();
     expect(asked()).toEqual([{ to: 1, fill: 1 }]);
   });
 
   it('gives way to any other once it is here', () => {
     const held: Uint8Array[] = [];
-    const { wanting, outbox, asked } = subject(held);
-    wanting.want(certificate(2, 3));
+    const { fetcher, outbox, asked } = subject(held);
+    fetcher.request(certificate(2, 3));
     outbox.take();
     held.push(value(2));
-    wanting.onTimer();
+    fetcher.onTimer();
     expect(asked()).toEqual([]);
-    wanting.want(certificate(1, 0));
-    expect(wanting.wants(value(1))).toBe(true);
+    fetcher.request(certificate(1, 0));
+    expect(fetcher.isFetching(value(1))).toBe(true);
   });
 
   it('is asked for again when more of it is needed than was, once it is decided', () => {
-    const held = [value(2)];
-    const { wanting, outbox, asked } = subject(held);
-    wanting.want(certificate(2, 3));
-    wanting.onTimer(); // it has come by itself
+    const held: Uint8Array[] = [];
+    const { fetcher, outbox, asked } = subject(held);
+    fetcher.request(certificate(2, 3));
+    held.push(value(2)); // the draft arrives without a request
+    fetcher.onTimer();
     held.length = 0; // the headers of what it agrees on have not
     outbox.take();
-    wanting.want(certificate(2, 3, 'commit'));
+    fetcher.request(certificate(2, 3, 'commit'));
     expect(outbox.take().timers).toMatchObject([{ id: WANT_TIMER, after: DELTA }]);
-    wanting.onTimer();
+    fetcher.onTimer();
     expect(asked()).toEqual([{ to: 1, fill: 2 }]);
   });
 
   it('is asked for at once when the view waits for it', () => {
-    const { wanting, asked } = subject();
-    wanting.want(certificate(4, 5));
-    wanting.insist(certificate(2, 3));
+    const { fetcher, asked } = subject();
+    fetcher.request(certificate(4, 5));
+    fetcher.requestNow(certificate(2, 3));
     expect(asked()).toEqual([{ to: 1, fill: 2 }]);
-    wanting.stop();
-    wanting.onTimer();
+    fetcher.stop();
+    fetcher.onTimer();
     expect(asked()).toEqual([]);
   });
 });
