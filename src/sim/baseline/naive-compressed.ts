@@ -2,15 +2,15 @@ import { type NodeZlib, nodeZlib } from '../../crypto/hashes/node-crypto.js';
 import { type NaiveOptions, runNaive } from './naive.js';
 
 const QUALITY = 9;
-/** Canonical bytes that are compressed without being asked for, at most: less than a second's work. */
+/** The largest total of canonical record bytes that is compressed by default. It takes less than a second. */
 const DEFAULT_COMPRESSION_LIMIT = 2 << 20;
 
 /**
- * Bytes on the wire of naive broadcast in which every message of records is compressed by brotli (RFC 7932) at quality 9.
- * It is run so, and nothing is estimated: what was not compressed has no figure.
+ * Runs naive broadcast with every message of records compressed by brotli (RFC 7932) at quality 9, and
+ * returns the bytes on the wire. The figure is measured, never estimated.
  *
- * @param asked whether to measure; left out, only where the books are small
- * @returns null where it was not measured, or the host has no brotli
+ * @param asked whether to measure. By default only small datasets are measured.
+ * @returns null if nothing was measured, or the runtime has no brotli
  */
 export function compressedNaiveBytes(options: NaiveOptions, asked?: boolean): number | null {
   const zlib = nodeZlib();
@@ -18,7 +18,10 @@ export function compressedNaiveBytes(options: NaiveOptions, asked?: boolean): nu
   return runNaive({ ...options, pack: (message) => brotli(zlib, message) }).bytes;
 }
 
-/** A data set that several banks share is compressed once. */
+/**
+ * Returns whether the datasets are within the default limit. A dataset that several banks share counts once,
+ * because it is compressed once.
+ */
 function isSmall({ datasets }: NaiveOptions): boolean {
   let size = 0;
   for (const { entries } of new Set(datasets))
@@ -29,7 +32,10 @@ function isSmall({ datasets }: NaiveOptions): boolean {
   return true;
 }
 
-/** With the smallest window that holds the message: setting up a larger one takes ten times as long as a small book does. */
+/**
+ * Compresses with the smallest window that holds the message. Setting up a larger window takes ten times as
+ * long as compressing a small dataset.
+ */
 function brotli(zlib: NodeZlib, message: Uint8Array): Uint8Array {
   const { BROTLI_PARAM_QUALITY, BROTLI_PARAM_LGWIN } = zlib.constants;
   // A window has 2^bits − 16 bytes, for 10 to 24 bits.

@@ -11,16 +11,19 @@ import {
 import type { Dataset } from '../../data/records/dataset.js';
 import { MAX_RECORD_BYTES } from '../../data/records/record.js';
 
-/** Records of one message, with their lengths; a longer record travels alone. */
+/**
+ * The size limit of the records in one message, including their length prefixes. A longer record is sent
+ * alone.
+ */
 const CHUNK_BYTES = 1 << 20;
-/** What the codec puts before a record at most. */
+/** The maximum size of a record's length prefix. */
 const RECORD_OVERHEAD = 3;
 
-/** What banks send each other in naive broadcast. */
+/** The bodies of the messages of naive broadcast, by type. */
 type NaiveWire = {
-  /** A part of the sender's data set: `chunk` counts from 0, `chunks` is how many there are. */
+  /** One chunk of the sender's dataset. `chunk` counts from 0, and `chunks` is the total number. */
   records: { readonly chunk: number; readonly chunks: number; readonly records: readonly Uint8Array[] };
-  /** Digest of the union the sender computed; a higher round replaces a lower one. */
+  /** The digest of the union that the sender computed. A higher round replaces a lower one. */
   digest: { readonly round: number; readonly digest: Uint8Array };
 };
 
@@ -29,7 +32,7 @@ export type NaiveMessage = { [K in 'records' | 'digest']: { readonly type: K } &
   | 'records'
   | 'digest'];
 
-/** The form of {@link NaiveMessage} on the wire. */
+/** The wire encoding of {@link NaiveMessage}. */
 export const naiveCodec: Codec<NaiveMessage> = union<NaiveWire>({
   records: struct<NaiveWire['records']>({
     chunk: u32,
@@ -40,17 +43,20 @@ export const naiveCodec: Codec<NaiveMessage> = union<NaiveWire>({
 });
 
 /**
- * Encodes the messages of one naive broadcast, each once. Receivers get the very bytes that the sender made, so what
- * they say is looked up here and not decoded again by each: a simulation of many banks would do little else.
+ * Encodes each message of a naive broadcast once. Receivers get the same byte array that the sender made, so
+ * they look its content up here. Decoding it at every receiver would dominate a simulation with many banks.
  */
 export class NaiveMessages {
   readonly #messages = new WeakMap<Uint8Array, NaiveMessage>();
   readonly #chunks = new Map<Dataset, readonly Uint8Array[]>();
 
-  /** @param pack what a message of records is on the wire */
+  /** @param pack transforms an encoded message of records for the wire, for example by compressing it */
   constructor(private readonly pack = (message: Uint8Array): Uint8Array => message) {}
 
-  /** A data set's records in their order, in messages of about 1 MiB at most; one message when there is none. */
+  /**
+   * Returns a dataset's records in order, in messages of at most about 1 MiB. An empty dataset gives one
+   * empty message.
+   */
   recordMessages(dataset: Dataset): readonly Uint8Array[] {
     const known = this.#chunks.get(dataset);
     if (known) return known;
@@ -62,12 +68,12 @@ export class NaiveMessages {
     return encoded;
   }
 
-  /** @param digest 32 bytes */
+  /** Encodes the 32-byte digest of a union. */
   digestMessage(round: number, digest: Uint8Array): Uint8Array {
     return this.#encode({ type: 'digest', round, digest });
   }
 
-  /** What bytes of this mail say. */
+  /** Returns the message for a byte array that this object encoded. */
   read(encoded: Uint8Array): NaiveMessage {
     return this.#messages.get(encoded)!;
   }

@@ -4,7 +4,7 @@ import type { Dataset, Entry } from '../../data/records/dataset.js';
 
 /** The union of some banks' records. */
 export interface UnionResult {
-  /** Over the record digests in their order, 32 bytes. */
+  /** The 32-byte hash of the record digests, in order. */
   readonly digest: Uint8Array;
   /** One version of each key, in order of key digest. */
   readonly records: readonly Entry[];
@@ -18,16 +18,16 @@ interface Version {
 }
 
 /**
- * The plainest reconciliation: of each key the version that most of the inputs have, and of equals the one with the
- * least digest. When the schema says that absence is a claim, a key that more inputs lack than have in its best version
- * is left out. Computed once for each set of inputs, however many banks ask.
+ * Computes the simplest possible reconciliation. For each key it takes the version that most inputs hold, and
+ * breaks ties by the lowest digest. If absence is a vote, it drops a key when more inputs lack it than hold
+ * its best version. The result is cached for each set of inputs.
  */
 export class NaiveUnion {
   readonly #known = new Map<string, UnionResult>();
 
   constructor(private readonly datasets: readonly Dataset[]) {}
 
-  /** @param inputs for each bank whether its data set is among them; at least one is */
+  /** @param inputs whether each bank's dataset is included. At least one must be. */
   of(inputs: readonly boolean[]): UnionResult {
     const name = inputs.map(Number).join('');
     const known = this.#known.get(name);
@@ -57,7 +57,7 @@ function unite(datasets: readonly Dataset[]): UnionResult {
 
 function versionsByKey(datasets: readonly Dataset[]): Map<string, Version[]> {
   const byKey = new Map<string, Version[]>();
-  // Simulated banks share most records: each is named once.
+  // Simulated banks share most entries, so each entry is converted to hex only once.
   const names = new Map<Entry, readonly [key: string, name: string]>();
   for (const { entries } of datasets) {
     for (const entry of entries) {

@@ -1,3 +1,8 @@
+/**
+ * Naive broadcast, the baseline against which the protocol's traffic is compared. It runs on the same
+ * simulated network as the protocol.
+ */
+
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { expectTolerance, quorum } from '../../protocol/config/quorum.js';
@@ -9,54 +14,54 @@ import { type NodeEffects, type RunEnd, type SimNode, World } from '../network/w
 import { NaiveMessages } from './naive-mail.js';
 import { NaiveUnion } from './naive-union.js';
 
-/** What {@link runNaive} is told. */
+/** The options of {@link runNaive}. */
 export interface NaiveOptions {
-  /** Each bank's records, one schema for all. */
+  /** The dataset of each bank. All have the same schema. */
   readonly datasets: readonly Dataset[];
-  /** f, the faults to bear. */
+  /** The number of tolerated faults, f. */
   readonly faults: number;
   readonly network: NetworkModel;
-  /** Decides what the network does. */
+  /** The source of the network's random delays and faults. */
   readonly random: Random;
-  /** Byzantine banks, by index: they say nothing, which is the cheapest a fault can be for the others. */
+  /** The indices of the Byzantine banks. They stay silent, which is the cheapest fault for the others. */
   readonly silent?: readonly number[];
-  /** What a message of records is on the wire; itself when left out. */
+  /** Transforms an encoded message of records for the wire. By default it is sent unchanged. */
   readonly pack?: (message: Uint8Array) => Uint8Array;
-  /** Is told of every event. */
+  /** Called for every event. */
   readonly onTrace?: (event: TraceEvent) => void;
 }
 
-/** What naive broadcast came to. */
+/** The outcome and the cost of a naive broadcast. */
 export interface NaiveResult {
-  /** Whether every bank that is not silent holds the same digest, and knows of a quorum that holds it too. */
+  /** Whether all banks that are not silent hold the same digest, and each knows that a quorum holds it. */
   readonly agreed: boolean;
-  /** Digest of the agreed union, 32 bytes; null without agreement. */
+  /** The 32-byte digest of the agreed union, or null without agreement. */
   readonly digest: Uint8Array | null;
-  /** The agreed union in order of key digest; empty without agreement. */
+  /** The agreed union in order of key digest. It is empty without agreement. */
   readonly records: readonly Entry[];
   readonly messages: number;
   readonly bytes: number;
   /** The most bytes that one bank sent and received together. */
   readonly maxPerBank: number;
-  /** By step (`records`, `digest`) and by bank. */
+  /** The traffic by message type (`records`, `digest`) and by bank. */
   readonly traffic: Traffic;
-  /** Message delays of the longest chain: 2, or more when data sets came late. */
+  /** The longest chain of message delays: 2, or more if datasets arrived late. */
   readonly rounds: number;
-  /** Simulated milliseconds until nothing was left to happen. */
+  /** The simulated time of the last event, in milliseconds. */
   readonly timeMs: number;
-  /** `quiet`, or `events` when it did not come to its end. */
+  /** `quiet` if the run ended by itself, or `events` if it reached the event limit. */
   readonly end: RunEnd;
 }
 
-/** Far more than the largest consortium needs. */
+/** The event limit, far above what the largest consortium needs. */
 const MAX_EVENTS = 50_000_000;
 
 /**
- * The baseline: every bank sends its whole data set to every other, computes the union, and broadcasts its digest until
- * it has matching ones from a quorum. It runs in the same simulator as the protocol and is measured there.
+ * Simulates naive broadcast. Every bank sends its whole dataset to every other bank, computes the union, and
+ * broadcasts the union's digest until it has matching digests from a quorum.
  *
- * Nothing is signed, and there is no proof of anything at the end: real naive broadcast would cost more. A bank that
- * sends different data to different banks would break its agreement; none does so here.
+ * Nothing is signed and the result comes with no proof, so a real implementation would cost more. A bank that
+ * sent different data to different banks would break agreement, but no bank does so here.
  *
  * @throws `QuorumError` `TOO_MANY_FAULTS`, `NetworkError`
  */
@@ -71,7 +76,7 @@ export function runNaive(options: NaiveOptions): NaiveResult {
       new NaiveBank({ datasets, self, quorum: quorum(datasets.length, faults), network, messages, union }),
   );
   const world = new World({
-    nodes: nodes.map((node, i) => (silent.has(i) ? SILENT : node)),
+    nodes: nodes.map((node, i) => (silent.has(i) ? SILENT_NODE : node)),
     network,
     random,
     label: (bytes) => messages.read(bytes).type,
@@ -95,9 +100,6 @@ export function runNaive(options: NaiveOptions): NaiveResult {
   };
 }
 
-const NO_EFFECTS: NodeEffects = { send: [], timers: [] };
-const SILENT: SimNode = { start: () => NO_EFFECTS, message: () => NO_EFFECTS, timer: () => NO_EFFECTS };
-
 interface NaiveBankOptions {
   readonly datasets: readonly Dataset[];
   readonly self: number;
@@ -110,7 +112,7 @@ interface NaiveBankOptions {
 const PATIENCE_TIMER = 'patience';
 
 class NaiveBank implements SimNode {
-  /** Which chunks of each bank's data set have arrived. */
+  /** The chunks of each bank's dataset that have arrived. */
   readonly #chunks: readonly Set<number>[];
   readonly #complete: boolean[];
   /** The latest digest of each bank. */
@@ -124,7 +126,7 @@ class NaiveBank implements SimNode {
     this.#digests = datasets.map(() => undefined);
   }
 
-  /** The digest this bank holds together with a quorum, null for none. */
+  /** This bank's digest if a quorum shares it, otherwise null. */
   get agreedDigest(): Uint8Array | null {
     const own = this.#digests[this.options.self]?.digest;
     if (!own) return null;
@@ -132,7 +134,7 @@ class NaiveBank implements SimNode {
     return holders >= this.options.quorum ? own : null;
   }
 
-  /** Whether it holds this digest together with a quorum. */
+  /** Returns whether this bank and a quorum hold the given digest. */
   holds(digest: Uint8Array): boolean {
     const own = this.agreedDigest;
     return own !== null && equalBytes(own, digest);
@@ -153,7 +155,7 @@ class NaiveBank implements SimNode {
   message(from: number, bytes: Uint8Array): NodeEffects {
     const message = this.options.messages.read(bytes);
     if (message.type === 'digest') {
-      // The network may reorder what a bank said first and what it said in the end.
+      // The network may deliver a bank's earlier digest after its final one.
       if (message.round > (this.#digests[from]?.round ?? 0)) this.#digests[from] = message;
       return NO_EFFECTS;
     }
@@ -168,7 +170,7 @@ class NaiveBank implements SimNode {
     return { send: inputs >= this.options.quorum ? this.#publish() : [], timers: [] };
   }
 
-  /** Publishes once all data sets are in; until then it waits, anew with each that arrives. */
+  /** Publishes the digest if all datasets have arrived. Otherwise restarts the timeout. */
   #proceed(): NodeEffects {
     if (this.#complete.every((complete) => complete))
       return { send: this.#publish(), timers: [{ id: PATIENCE_TIMER, after: null }] };
@@ -184,7 +186,7 @@ class NaiveBank implements SimNode {
     return this.#toAll(mail.digestMessage(round, digest));
   }
 
-  /** 2Δ, and the time in which an uplink carries a data set like this bank's own to all others. */
+  /** Returns the timeout: 2Δ, plus the time to upload a dataset of this bank's size to all others. */
   #patienceMs(): number {
     const { datasets, self, network, messages: mail } = this.options;
     const size = mail.recordMessages(datasets[self]!).reduce((sum, chunk) => sum + chunk.length, 0);

@@ -4,28 +4,31 @@ import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
 import type { Random } from '../../protocol/local/random.js';
 
-/** Chance that one field more than the first is altered by {@link falsifyRecord}. */
+/** The probability that {@link falsifyRecord} changes each further field after the first. */
 const ANOTHER_FIELD = 0.25;
-/** The year 2000, in days: what a date is taken for that a record lacked. */
+/** The base value for a missing date: 1 January 2000, in days since 1970. */
 const SOME_DAY = 10_957n;
 
 /**
- * The record with other values in one or more of its fields; all are valid and the key stays, so nothing but the truth
- * tells the two apart.
+ * Returns a copy of a record with different values in one or more fields. The key is unchanged and all values
+ * are valid, so only a comparison with the true record reveals the change. The copy equals the original only
+ * if no field outside the key can take another value.
  *
- * @param values in the order of the schema's fields
- * @returns a copy, unchanged only if no field outside the key has a second value
+ * @param values the record's values, in the order of the schema's fields
  */
 export function falsifyRecord(schema: Schema, values: readonly Value[], random: Random): Value[] {
   return alter(schema, values, random, ANOTHER_FIELD);
 }
 
-/** {@link falsifyRecord} for exactly one field, as a slip of the pen would do it. */
+/** Like {@link falsifyRecord}, but changes exactly one field, as a typing error would. */
 export function misstateField(schema: Schema, values: readonly Value[], random: Random): Value[] {
   return alter(schema, values, random, 0);
 }
 
-/** The record with another value in this field, which must have one: see {@link misstateField}. */
+/**
+ * Returns a copy of a record with a different value in the given field. The field must allow at least two
+ * values.
+ */
 export function restateField(
   schema: Schema,
   values: readonly Value[],
@@ -72,14 +75,17 @@ function otherValue(field: Field, value: Value, random: Random): Value {
   }
 }
 
-/** The nearest number to `other` that is within the field's bounds and is not `value`. */
+/** Clamps `other` to the field's bounds, avoiding `value`. */
 function bounded({ min, max }: Field, other: bigint, value: Value): bigint {
   if (min !== undefined && other < min) return value === min ? min + 1n : min;
   if (max !== undefined && other > max) return value === max ? max - 1n : max;
   return other;
 }
 
-/** A number that differs by 1 to `most`, or for a large one by up to its eighth; downwards where `limit` is near. */
+/**
+ * Moves a number up or down by 1 to `most`, or by up to an eighth of its magnitude if that is larger. The
+ * result never exceeds `limit`.
+ */
 function shifted(value: Value, most: bigint, limit: bigint, random: Random): bigint {
   const from = value as bigint;
   const eighth = (from < 0n ? -from : from) / 8n;
@@ -91,8 +97,9 @@ function shifted(value: Value, most: bigint, limit: bigint, random: Random): big
 const ALPHABETS = ['abcdefghijklmnopqrstuvwxyz', 'ABCDEFGHIJKLMNOPQRSTUVWXYZ', '0123456789'];
 
 /**
- * Another letter or digit in the place of one. It is of the same kind, so that the bytes stay as many and the field's
- * `normalise` steps leave it alone; a text without any is replaced by a single letter, which fits every field.
+ * Replaces one letter or digit with another of the same kind, so that the length in bytes stays the same and
+ * the field's `normalise` steps do not undo the change. A text without letters or digits becomes a single
+ * letter, which fits every field.
  */
 function otherText(text: string, random: Random): string {
   const places = [...text].flatMap((_, i) => (alphabetOf(text[i]) ? [i] : []));

@@ -1,3 +1,9 @@
+/**
+ * Generates the banks' datasets for a simulation: a table of true payments, and a copy for each bank with
+ * random errors. `bank-errors.ts` decides which bank has which error, and `falsify.ts` changes individual
+ * records.
+ */
+
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { Dataset, type DatasetChanges } from '../../data/records/dataset.js';
 import { keyDigest } from '../../data/records/record.js';
@@ -18,58 +24,65 @@ import {
   MAX_NOISE,
 } from './slips.js';
 
-/** What {@link generate} throws. */
+/** The error that {@link generate} throws for an invalid option. */
 export type GenerateError = {
   readonly code: 'GENERATE_INVALID';
-  /** Name of the option. */
+  /** The name of the invalid option. */
   readonly option: string;
-  /** What is wrong with it, in words. */
+  /** A description of the problem. */
   readonly reason: string;
 };
 
-/** What {@link generate} is told. */
+/** The options of {@link generate}. */
 export interface GenerateOptions {
   /** The number of banks, 1 or more. */
   readonly banks: number;
-  /** Records of the truth, 1 or more. */
+  /** The number of true records, 1 or more. */
   readonly records: number;
-  /** The share of keys, 0 to 1, on which one honest bank errs. */
+  /** The fraction of keys, from 0 to 1, on which one honest bank has an error. */
   readonly divergence: number;
   /**
-   * The share of keys, other ones, on which so many honest banks err that no version settles, each in its own way: with
-   * `divergence` at most 1. 0 when left out. Of fewer honest banks than that takes, all err.
+   * The fraction of further keys on which so many honest banks have different errors that no version is
+   * settled. If there are too few honest banks for that, all of them have an error. `disputed + divergence`
+   * must not exceed 1. The default is 0.
    */
   readonly disputed?: number;
-  /** The share of keys, any, on which every honest bank's amount is off by up to five cents. 0 when left out. */
+  /**
+   * The fraction of keys on which every honest bank's amount is off by up to five cents. These keys may
+   * overlap with the others. The default is 0.
+   */
   readonly noise?: number;
-  /** f, which decides how many banks settle a key; ⌊(n − 1)/3⌋ when left out. */
+  /**
+   * The number of tolerated faults, f, which determines how many banks settle a key. The default is ⌊(n −
+   * 1)/3⌋.
+   */
   readonly faults?: number;
-  /** What it means that a bank lacks a record; a vote when left out. */
+  /** The meaning of a missing record. The default is `vote`. */
   readonly absence?: Schema['absence'];
-  /** Decides all that is drawn. */
+  /** The source of all random choices. */
   readonly random: Random;
-  /** Honest banks by index, at least one unless `divergence` is 0. */
+  /** The indices of the honest banks. There must be at least one if any errors are requested. */
   readonly honest: readonly number[];
 }
 
-/** A consortium's books, and what should be in them. */
+/** The generated dataset of each bank, and the true dataset. */
 export interface GeneratedDatasets {
-  /** The schema of a book of payments. */
+  /** The schema of the payments table. */
   readonly schema: Schema;
-  /** One for each bank; a bank that does not err, Byzantine ones included, has `truth` itself. */
+  /** The dataset of each bank. Banks without errors, including Byzantine banks, share the `truth` object. */
   readonly datasets: readonly Dataset[];
-  /** The records as they are before anybody errs. */
+  /** The records without any errors. */
   readonly truth: Dataset;
 }
 
 const CURRENCIES = ['EUR', 'USD', 'GBP', 'CHF', 'JPY', 'SEK', 'PLN'];
 
 /**
- * Payments between banks: a replicated table of 8 fields, about 100 canonical bytes a record. Disputed amounts come out as
- * the median, where amounts support one another that are a few cents apart; all else goes by majority.
+ * The schema of interbank payments: 8 fields and about 100 canonical bytes per record. A disputed amount is
+ * resolved to the median, with a tolerance of five cents. All other fields are resolved by majority.
  */
 export const PAYMENTS: Schema = paymentsWith('vote');
-/** The same where a bank that lacks a record abstains. */
+/** The payments schema in which a bank that lacks a record abstains. */
 const ABSTAINING: Schema = paymentsWith('abstain');
 
 function paymentsWith(absence: Schema['absence']): Schema {
@@ -92,11 +105,11 @@ function paymentsWith(absence: Schema['absence']): Schema {
 }
 
 /**
- * Generated payments for `banks` banks, decided by `random` alone.
+ * Generates a table of payments for each bank. The result depends only on the options and `random`.
  *
- * On `divergence` of the keys one honest bank, drawn for each, errs: of every four such keys two are altered (one field
- * that is not of the key), one is missing and one is extra (a record that the truth lacks, under a key of its own). What
- * `disputed` and `noise` add leaves all of that as it is.
+ * On a `divergence` fraction of the keys, one randomly chosen honest bank has an error. Of every four such
+ * errors, two change one field outside the key, one drops the record, and one adds a record under a new key.
+ * `disputed` and `noise` do not affect which of these errors are drawn.
  *
  * @throws {@link GenerateError}
  */
@@ -105,20 +118,24 @@ export function generate(options: GenerateOptions): GeneratedDatasets {
   return datasetsOf(drawTruth(options), options);
 }
 
-/** What {@link generateEpochs} is told. */
+/** The options of {@link generateEpochs}. */
 export interface GenerateEpochsOptions extends GenerateOptions {
   /** The number of epochs, 1 or more. */
   readonly epochs: number;
-  /** The share of records, 0 to 1, that change from one epoch to the next. Left out, every epoch has records of its own. */
+  /**
+   * The fraction of records, from 0 to 1, that change between epochs. If omitted, every epoch has entirely
+   * new records.
+   */
   readonly change?: number;
 }
 
 /**
- * The books of epochs in sequence, each as {@link generate} makes them.
+ * Generates the datasets of consecutive epochs, each like {@link generate}.
  *
- * With `change`, the truth of a later epoch is the one before with that share of its records altered in one field that is
- * not of the key. Banks have mended their errors by then and make as many new ones, so that an epoch tells how many
- * differences the next has, but not whose or where. The first epoch is the same with and without `change`.
+ * With `change`, the true table of each later epoch is the previous one with that fraction of its records
+ * changed in one field outside the key. The banks have fixed their old errors and make the same number of new
+ * ones, so one epoch predicts the number of differences in the next, but not their location. The first epoch
+ * does not depend on `change`.
  *
  * @throws {@link GenerateError}
  */
@@ -136,7 +153,7 @@ export function generateEpochs(options: GenerateEpochsOptions): GeneratedDataset
   });
 }
 
-/** The true records, in the order in which they were drawn and as a data set. */
+/** The true records, both in the order in which they were drawn and as a dataset. */
 interface Truth {
   readonly rows: readonly Value[][];
   readonly truth: Dataset;
@@ -185,7 +202,7 @@ function drawAllErrors(source: ErrorSource, options: GenerateOptions): BankError
   return slips;
 }
 
-/** What a bank's slips change of the truth: records altered or added, and, where one is null, missing. */
+/** Converts one bank's errors to changes of the true dataset. A null row is a missing record. */
 function toChanges(
   schema: Schema,
   rows: readonly Value[][],
@@ -204,7 +221,10 @@ function payments(count: number, random: Random): Value[][] {
 
 const AMOUNT = PAYMENTS.fields.findIndex(({ name }) => name === 'amount');
 
-/** Payment numbers grow by 1 to 97 a payment: unlike at every place, and not to be guessed by counting. */
+/**
+ * The first payment number. Each payment has a random number within its own range of 97, so numbers are
+ * unique but cannot be guessed by counting.
+ */
 const FIRST_PAYMENT = 740_000_000_000;
 const PAYMENT_GAP = 97;
 const FIRST_DAY = daysFromCivil(2026, 1, 5)!;
@@ -235,8 +255,7 @@ const CITIES = ['Rotterdam', 'Genève', 'Gdańsk', 'Antwerpen', 'Liverpool', 'Va
 const BANK_CODES = ['ALPB', 'BRCK', 'CNCD', 'DLTA', 'ECHO', 'FJRD', 'GRNT', 'HRBR'];
 
 function payment(place: number, random: Random): Value[] {
-  const [family, partner] = [random.pick(FAMILIES), random.pick(PARTNERS)];
-  const name = `${family} & ${partner} ${random.pick(TRADES)} ${random.pick(FORMS)}`;
+  const name = `${random.pick(FAMILIES)} & ${random.pick(PARTNERS)} ${random.pick(TRADES)} ${random.pick(FORMS)}`;
   const day = FIRST_DAY + BigInt(random.int(90));
   return [
     BigInt(FIRST_PAYMENT + place * PAYMENT_GAP + random.int(PAYMENT_GAP)),
@@ -250,13 +269,16 @@ function payment(place: number, random: Random): Value[] {
   ];
 }
 
-/** Shaped like the longest IBAN, of the country XX, which ISO 3166 assigns to nobody: it is no one's account. */
+/**
+ * Draws an account number shaped like the longest IBAN. ISO 3166 assigns the country code XX to nobody, so it
+ * cannot be a real account.
+ */
 function account(random: Random): string {
   const digits = Array.from({ length: 28 }, () => random.int(10)).join('');
   return `XX${digits.slice(0, 2)}${random.pick(BANK_CODES)}${digits.slice(2)}`;
 }
 
-/** From 1.00 to 9 999 999.99, small amounts as frequent as large ones are: each order of magnitude alike. */
+/** Draws an amount in cents from 1.00 to 9,999,999.99. Each order of magnitude is equally likely. */
 function amount(random: Random): bigint {
   const magnitude = 10 ** (2 + random.int(7));
   return BigInt(magnitude + random.int(9 * magnitude));

@@ -5,21 +5,21 @@ import type { Random } from '../../protocol/local/random.js';
 import { misstateField, restateField } from './falsify.js';
 
 /**
- * What the banks have wrong: for each its rows by their place in the truth, null where it lacks the row; beyond the
- * truth, extras.
+ * The erroneous rows of each bank, by bank index and then by row index in the true table. Null is a missing
+ * row, and an index beyond the true table is an extra row.
  */
 export type BankErrors = Map<number, Map<number, readonly Value[] | null>>;
 
-/** What slips are drawn from. */
+/** The true table and the banks among which errors are distributed. */
 export interface ErrorSource {
   readonly schema: Schema;
-  /** Rows of the truth. */
+  /** The true rows. */
   readonly rows: readonly (readonly Value[])[];
-  /** Banks that err. */
+  /** The banks that may have errors. */
   readonly honest: readonly number[];
 }
 
-/** The slips of one bank, to be added to. */
+/** Returns the mutable errors of one bank. */
 function errorsOf(slips: BankErrors, bank: number): Map<number, readonly Value[] | null> {
   const own = slips.get(bank) ?? new Map<number, readonly Value[] | null>();
   slips.set(bank, own);
@@ -27,10 +27,10 @@ function errorsOf(slips: BankErrors, bank: number): Map<number, readonly Value[]
 }
 
 /**
- * One honest bank, drawn for each, errs on `wrong` keys: of every four two are altered in one field, one is missing and
- * one is extra.
- * @param extra makes the record of a key that the truth lacks
- * @returns the slips, and the places of the truth that were drawn
+ * Draws `wrong` errors, each at one random honest bank. Of every four errors, two change one field, one drops
+ * a row and one adds a row.
+ * @param extra creates a row under a key that the true table lacks
+ * @returns the errors, and the indices of the true rows that were drawn
  */
 export function drawErrors(
   { schema, rows, honest }: ErrorSource,
@@ -50,15 +50,15 @@ export function drawErrors(
 }
 
 /**
- * How many honest banks have to err on a key, each in its own way, before what the others hold no longer settles it: those
- * who hold the truth, liars included, are then one short of the bound.
+ * Returns the number of banks that must have different errors in a record so that the banks with the true
+ * version, including Byzantine ones, are one short of settling it.
  */
 export const dissentersNeeded = (banks: number, faults: number): number =>
   banks - settledBound(banks, faults) + 1;
 
 /**
- * On each of these keys so many honest banks err that no version settles, each in another field as long as there are
- * fields. So most banks have every single field right, though hardly two have the same record.
+ * Gives `dissenters` honest banks an error in each of these rows, each in a different field while fields
+ * last. Most banks then have the right value in every single field, although few have the same record.
  */
 export function addDisputes(
   slips: BankErrors,
@@ -70,22 +70,20 @@ export function addDisputes(
   const fields = [...schema.fields.keys()].filter((field) => !schema.keyIndexes.includes(field));
   for (const place of places) {
     const order = random.shuffle(fields);
-    for (const [i, bank] of random
-      .shuffle([...honest])
-      .slice(0, dissenters)
-      .entries()) {
+    const banks = random.shuffle(honest).slice(0, dissenters);
+    for (const [i, bank] of banks.entries()) {
       const row = restateField(schema, rows[place]!, order[i % order.length]!, random);
       errorsOf(slips, bank).set(place, row);
     }
   }
 }
 
-/** Units of the last digit that {@link addNoise} moves a number by, at most. */
+/** The largest offset that {@link addNoise} adds, in units of the last digit. */
 export const MAX_NOISE = 5;
 
 /**
- * On each of these keys every honest bank's number in one field is off by its own −5 to 5 units, also where the bank errs
- * otherwise. Up to eleven banks are off by different amounts.
+ * Adds an offset from −5 to 5 units to one numeric field of these rows at every honest bank, on top of any
+ * other error. Up to eleven banks get distinct offsets.
  */
 export function addNoise(
   slips: BankErrors,

@@ -4,13 +4,14 @@ import type { Message } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
- * Watches that who commits twice is accused: an honest bank that shows two Commitments of one bank and epoch in its drafts
- * holds the proof. Asked only if nothing crashed, as what was heard before a crash is no longer known.
+ * Checks that a bank that signs two commitments is accused. An honest bank whose drafts contain two different
+ * commitments of one bank for one epoch holds the evidence. The check applies only if nothing crashed,
+ * because a bank forgets received messages in a crash.
  */
 export class AccountabilityChecker {
-  /** What each bank was shown to have committed to, by who showed it, epoch and bank. */
+  /** The first commitment seen in an honest bank's drafts, by sender, epoch and committing bank. */
   readonly #shown = new Map<string, Uint8Array>();
-  /** Who committed twice, and which honest bank knows it. */
+  /** The banks that committed twice, each with an honest bank that knows it. */
   readonly #proven = new Map<number, number>();
   readonly #accused = new Set<number>();
 
@@ -19,7 +20,7 @@ export class AccountabilityChecker {
     private readonly alarm: Alarm,
   ) {}
 
-  /** A message of an honest bank. */
+  /** Records a message that an honest bank sends. */
   onMessage(from: number, message: Message): void {
     for (const commitment of commitmentsIn(message)) {
       const { body } = commitmentStatement(commitment);
@@ -30,12 +31,12 @@ export class AccountabilityChecker {
     }
   }
 
-  /** An honest bank accuses this one. */
+  /** Records that an honest bank accuses `bank`. */
   onAccused(bank: number): void {
     this.#accused.add(bank);
   }
 
-  /** The end of an epoch. */
+  /** Runs the check at the end of an epoch. */
   check(): void {
     const { ids, timely } = this.facts;
     for (const [bank, by] of this.#proven)
@@ -46,7 +47,7 @@ export class AccountabilityChecker {
   }
 }
 
-/** What a draft says that its inputs committed to: who shows it has verified them. */
+/** Returns the commitments of the draft in a message. An honest sender has verified them. */
 function commitmentsIn(message: Message): readonly SignedCommitment[] {
   if (message.type === 'draft') return message.draft.commitments;
   return message.type === 'forward' ? message.draft.draft.commitments : [];

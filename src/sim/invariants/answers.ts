@@ -2,19 +2,30 @@ import { slotKey } from '../../protocol/signing/slot.js';
 import { epochOf, type Message, type MessageOf, type MessageType } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
-/** What banks give when they are asked, and how often they send it unasked, to one bank in an epoch. */
+/**
+ * The message types that banks send on request, each with the number of times that it is also sent
+ * unrequested to one bank in an epoch.
+ */
 const UNSOLICITED_RESPONSES: Partial<Record<MessageType, number>> = { seal: 1, release: 1, 'draft-copy': 0 };
-/** Answers that a bank may have at once, and the Δ after which it may have one more; the next after twice as many. */
+/** The number of responses that a bank may receive immediately. */
 const BURST = 2;
+/** The wait for one more response, in Δ. Each further wait is twice as long. */
 const FIRST_REFILL_DELTAS = 4;
-/** An epoch is served while it is under way, and counted anew when the next one has begun. */
+/**
+ * The number of allowances for one epoch's data: one while the epoch runs, and a fresh one when the next has
+ * begun.
+ */
 const LIMITER_RESETS = 2;
-/** Times that one bank shows another a draft: for its slices before it attests, and before it acknowledges; and for its list. */
+/**
+ * The number of times that one bank may forward a draft to another: for its slices before attesting, again
+ * before acknowledging, and for its list.
+ */
 const MAX_FORWARDS = 3;
 
 /**
- * Watches that nobody is given the same thing without end: a seal, slices or a draft goes to one bank twice at once, and then
- * once more whenever twice as long has passed. Asked only if nothing crashed: who starts anew has forgotten what it gave.
+ * Checks the rate limit on large responses. A seal, a release of slices or a draft may go to one bank twice
+ * immediately, and then once more after each doubling of the waiting time. The check applies only if nothing
+ * crashed, because a restarted bank has forgotten what it sent.
  */
 export class ResponseRateChecker {
   readonly #responses = new Map<string, { readonly since: number; count: number; isReported: boolean }>();
@@ -25,7 +36,7 @@ export class ResponseRateChecker {
     private readonly alarm: Alarm,
   ) {}
 
-  /** A message of an honest bank. */
+  /** Checks a message that an honest bank sends. */
   onMessage(from: number, to: number, message: Message): void {
     const { ids, timely, clock } = this.facts;
     if (message.type === 'forward' && timely) this.#onForward(from, to, message);
@@ -57,7 +68,10 @@ export class ResponseRateChecker {
   }
 }
 
-/** Drafts of one epoch are several. */
+/**
+ * Returns the slot of a draft copy, since an epoch can have several drafts. Returns an empty string for other
+ * messages.
+ */
 function slotOfCopy(message: Message): string {
   if (message.type !== 'draft-copy') return '';
   const { view, index } = message.contents.draft.header.slot;

@@ -3,10 +3,11 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { CheckerFacts } from './facts.js';
 
 /**
- * Honest banks of which inclusion and a result are not asked: they differ from more than f honest banks on more keys than
- * a bank may. Of the others it is, as far as they are a quorum.
+ * Returns the outliers: honest banks that differ from more than f honest banks on more than `maxDifferences`
+ * keys. The protocol promises them neither inclusion nor a result. It keeps its promises to the other honest
+ * banks as long as these form a quorum.
  *
- * @param datasets what each bank committed to, by index
+ * @param datasets the dataset that each bank committed to, by index
  */
 export function findOutliers(
   { honest, faults, maxDifferences = Number.POSITIVE_INFINITY }: CheckerFacts,
@@ -21,19 +22,20 @@ export function findOutliers(
   return new Set(beyond);
 
   function differ(a: Dataset, b: Dataset): number {
-    // No more keys than both have: then there is nothing to count.
+    // Two datasets cannot differ in more keys than they hold together, so small ones need no comparison.
     return a.size + b.size <= maxDifferences ? 0 : countDifferingKeys(a, b);
   }
 }
 
-/** Keys that one of them lacks, or that they hold in different versions. */
-export function countDifferingKeys(a: Dataset, b: Dataset): number {
-  let [common, alike] = [0, 0];
+/** Counts the keys that one dataset lacks, or that the two hold in different versions. */
+function countDifferingKeys(a: Dataset, b: Dataset): number {
+  let common = 0;
+  let equal = 0;
   for (const entry of a.entries) {
     const other = b.get(entry.keyDigest);
     if (!other) continue;
     common++;
-    if (equalBytes(entry.digest, other.digest)) alike++;
+    if (equalBytes(entry.digest, other.digest)) equal++;
   }
-  return a.size + b.size - common - alike;
+  return a.size + b.size - common - equal;
 }

@@ -7,24 +7,23 @@ import type { CheckerFacts } from './facts.js';
 import { classifyKey, type GroundTruth, type TrueKey } from './keys.js';
 import { decidedIn } from './rows.js';
 
-/** One row of the table with all that there is to compare its breaks with. */
+/** One row of the conflict table, with its reported breaks and the facts to check them against. */
 interface RowUnderCheck {
   readonly facts: CheckerFacts;
   readonly request: ReconcileRequest;
   readonly row: ConflictRow;
-  /** The truth about its key, as far as an honest input holds it. */
+  /** The ground truth about the row's key, if an honest input holds it. */
   readonly truth: TrueKey | undefined;
-  /** The decided record; undefined for none. */
+  /** The decided record, or undefined if there is none. */
   readonly values: readonly (Value | undefined)[] | undefined;
   readonly breaks: readonly Break[];
 }
 
 /**
- * What is wrong with the breaks that a bank tells its people, in words: every row of the table on which inputs differ must
- * be in one, with every input on one side; whoever is called a dissenter must differ, and an honest input whose record is
- * open and differs must be called one. It is not asked how a reason is put.
- *
- * @param truth by key digest (hex), and the key digests of the rows
+ * Checks the breaks that a bank reports, and returns a description of each error. Every row on which the
+ * inputs differ must appear in a break that puts each input on exactly one side. Every named dissenter must
+ * really differ, and an honest input whose opened record differs must be named. The wording of reasons is not
+ * checked.
  */
 export function checkBreaks(
   facts: CheckerFacts,
@@ -62,14 +61,20 @@ function classifyRow({ facts, row }: RowUnderCheck) {
   );
 }
 
-/** Whether a version has the bytes of another one, which takes a false witness. */
+/**
+ * Returns whether a version has the same bytes as another one, which is possible only with a false OPRF
+ * element.
+ */
 function isTwin({ request, row }: RowUnderCheck, version: number): boolean {
   const entries = request.versions.get(row) ?? [];
   const own = entries[version - 1];
   return entries.some((other) => own && other && other !== own && equalBytes(other.bytes, own.bytes));
 }
 
-/** An honest input's values in a row, undefined for a liar, null where it lacks the key. */
+/**
+ * Returns an honest input's values in a row. Returns null if the input lacks the key, and undefined if it is
+ * Byzantine.
+ */
 function valuesOf(
   { facts, request, row, truth }: RowUnderCheck,
   place: number,
@@ -80,7 +85,8 @@ function valuesOf(
   return facts.honest.includes(bank) && digest ? truth.entries.get(digest)?.values : undefined;
 }
 
-const isNear = (a: Value, b: Value, tolerance: bigint | null): boolean =>
+/** Returns whether two values are equal, or are numbers within the tolerance of each other. */
+export const isNear = (a: Value | undefined, b: Value, tolerance: bigint | null): boolean =>
   a === b ||
   (tolerance !== null &&
     typeof a === 'bigint' &&
@@ -88,7 +94,10 @@ const isNear = (a: Value, b: Value, tolerance: bigint | null): boolean =>
     a - b <= tolerance &&
     b - a <= tolerance);
 
-/** Whether a bank's value of a field is not the decided one, nor within tolerance of it, nor an empty cell that is no claim. */
+/**
+ * Returns whether a bank's value of field `f` differs from the decided one by more than the tolerance. An
+ * empty value that abstains does not differ.
+ */
 function differs({ facts, values }: RowUnderCheck, f: number, own: readonly Value[]): boolean {
   const agreed = values?.[f];
   const { tolerance, empty } = facts.schema.fields[f]!;
@@ -96,7 +105,7 @@ function differs({ facts, values }: RowUnderCheck, f: number, own: readonly Valu
   return agreed !== undefined && !isNear(own[f]!, agreed, tolerance);
 }
 
-/** Differences that no break tells. */
+/** Describes each difference that no break reports. */
 function unreportedDifferences(subject: RowUnderCheck): string[] {
   const { facts, request, row, values, breaks } = subject;
   const { exists } = classifyRow(subject);
@@ -119,7 +128,8 @@ function unreportedDifferences(subject: RowUnderCheck): string[] {
     facts.schema.fields.forEach((field, f) => {
       const isReported =
         named('field', field.name).has(bank) || (!isShown && named('record', null).has(bank));
-      // A version that is not shown is told as such, or its holder is on a hidden side of another break of the key.
+      // An undisclosed version is reported as a whole record, or its holder is on a hidden side of another
+      // break for the key.
       const isHidden =
         !isShown &&
         breaks.some(({ sides }) =>
@@ -132,7 +142,7 @@ function unreportedDifferences(subject: RowUnderCheck): string[] {
   return faults;
 }
 
-/** What a break says that is not so. */
+/** Describes each false statement in a break. */
 function falseStatements(subject: RowUnderCheck, { about, field, dissenters, sides }: Break): string[] {
   const { facts, request, row, values } = subject;
   const faults: string[] = [];

@@ -3,7 +3,10 @@ import { type ChainState, parentOf } from '../../protocol/config/chain.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
-/** By index, what banks owe in an epoch for versions that they claimed in others and that never opened. */
+/**
+ * Returns each bank's rate-limit penalty in an epoch. A bank incurs it by claiming versions that it never
+ * opens, and it decays by an eighth in each epoch.
+ */
 export function debtsInEpoch(
   { ids }: CheckerFacts,
   seals: ReadonlyMap<number, Seal>,
@@ -20,7 +23,7 @@ export function debtsInEpoch(
   return owed;
 }
 
-/** Whoever follows the protocol opens what it claims, where the network is in time: it owes nothing. */
+/** Checks that no honest bank is penalised for unopened versions while Δ holds. */
 export function checkDebts(
   { ids, honest, timely }: CheckerFacts,
   { header, unopened }: Seal,
@@ -32,7 +35,10 @@ export function checkDebts(
       alarm('inclusion', `honest ${ids[bank]} is to pay for versions that it opened`);
 }
 
-/** A checkpoint that an honest bank goes on at follows the seal before it, and has the debts that all seals add up to. */
+/**
+ * Checks that a checkpoint adopted by an honest bank follows the previous seal, and has the penalties that
+ * result from all earlier seals.
+ */
 export function checkCheckpoint(
   facts: CheckerFacts,
   seals: ReadonlyMap<number, Seal>,

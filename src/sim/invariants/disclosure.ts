@@ -16,15 +16,17 @@ interface Disclosure {
 }
 
 /**
- * Watches in one epoch what honest banks let out. Raw records go to a bank that lacks them, when their version is settled;
- * slices stay where they were dealt until the inputs are agreed, and hold nothing but what is disputed within the rate limit.
+ * Checks which data honest banks disclose in one epoch. A raw record may go only to a bank that lacks it, and
+ * only if its version is settled. Slices may be released only after the inputs are agreed, and may contain
+ * only disputed records within the rate limit.
  *
- * These rules hold in both profiles and follow the agreed table. `PrivacyChecker` checks the promises of `private` without it.
- * It reads messages as they are meant: what else a message may hide is for a search through all bytes to find.
+ * These rules hold in both profiles and follow the agreed conflict table. `PrivacyChecker` checks the
+ * promises of `private` without that table. This checker reads only the regular fields of messages; the
+ * confidentiality tests search the raw bytes.
  */
 export class DisclosureChecker {
   readonly #disclosures: Disclosure[] = [];
-  /** Key digests (hex) by honest bank, of records that it says it opened to everybody. */
+  /** The key digests (hex) of the records that each honest bank reports as opened to all banks. */
   readonly #opened = new Map<number, Set<string>>();
 
   constructor(
@@ -33,7 +35,9 @@ export class DisclosureChecker {
     private readonly alarm: Alarm,
   ) {}
 
-  /** A message of an honest bank; `agreed` is whether that bank had seen the inputs agreed. */
+  /**
+   * Records a message that an honest bank sends. `agreed` is whether the sender had seen the inputs agreed.
+   */
   onMessage(from: number, to: number, message: Message, agreed: boolean): void {
     if (message.type === 'records')
       for (const { record } of message.records)
@@ -46,7 +50,7 @@ export class DisclosureChecker {
     }
   }
 
-  /** An honest bank says that it opened a record to everybody. */
+  /** Records that an honest bank reports a record as opened to all banks. */
   onOpened(bank: number, keyDigest: Uint8Array, agreed: boolean): void {
     if (!agreed) this.#leak(bank, 'opened a record before the inputs were agreed');
     const keys = this.#opened.get(bank) ?? new Set();
@@ -54,8 +58,8 @@ export class DisclosureChecker {
   }
 
   /**
-   * Judges the epoch.
-   * @param truth null when nobody sealed: what was settled is then not known
+   * Runs the checks at the end of the epoch.
+   * @param truth null if no bank sealed, in which case it is unknown which versions are settled
    */
   check(epoch: EpochFacts | null, truth: GroundTruth | null): void {
     this.checkRecords(epoch, truth);
@@ -76,7 +80,10 @@ export class DisclosureChecker {
       }
   }
 
-  /** Judges the records that were sent since this was called last: those who are behind are served in the next epoch, too. */
+  /**
+   * Checks the records sent since the last call. Banks that are behind are still served during the next
+   * epoch.
+   */
   checkRecords(epoch: EpochFacts | null, truth: GroundTruth | null): void {
     for (const disclosure of this.#disclosures.splice(0)) this.#checkRecord(disclosure, epoch, truth);
   }
@@ -87,7 +94,7 @@ export class DisclosureChecker {
     truth: GroundTruth | null,
   ): void {
     const entry = this.#ownRecord(from, record);
-    if (!entry) return; // not its own record: nothing of its data left it
+    if (!entry) return; // not the sender's own record, so none of its data leaked
     const leak = (why: string) => this.#leak(from, `sent ${this.#name(to)} a record ${why}`);
     if (!afterAgreement) leak('before the inputs were agreed');
     if (!epoch || !truth) return;
@@ -95,24 +102,27 @@ export class DisclosureChecker {
     const stands = key && !key.closed && key.winner === toHex(entry.digest) ? key.class : null;
     const place = epoch.inputs.indexOf(to);
     const serving = key?.row && truth.disclosing.get(toHex(key.row.id));
-    // Whoever was left out may have all that the inputs agree on; an input holds that already.
+    // An excluded bank may receive unanimous records. An input already holds them.
     if (stands !== 'settled' && (stands !== 'unanimous' || place >= 0)) leak('that is not settled');
     if (place >= 0 && key?.held[place] === toHex(entry.digest)) leak('that it holds');
     if (serving && !serving.includes(epoch.inputs.indexOf(from))) leak('beyond its rate limit');
   }
 
-  /** Whether the table makes a bank open its version of a key: it is disputed, agreed to exist, not shut, and the bank among those who are to. */
+  /**
+   * Returns whether the conflict table requires a bank to open its version of a key: the key is disputed,
+   * exists and is not closed, and the bank is one of its openers.
+   */
   #mayOpen(bank: number, name: string, { inputs, requests }: EpochFacts, truth: GroundTruth): boolean {
     const key = truth.keys.get(name);
-    if (requests.size === 0) return true; // nobody told of a table
+    if (requests.size === 0) return true; // no bank reported a conflict table
     if (!key?.row || !isOpenable(key) || key.closed) return false;
     return truth.disclosing.get(toHex(key.row.id))?.includes(inputs.indexOf(bank)) === true;
   }
 
-  /** A bank's own record of these bytes; undefined when it has none. */
+  /** Returns the bank's own record with these bytes, or undefined if it has none. */
   #ownRecord(bank: number, sent: Uint8Array): Entry | undefined {
     const dataset = this.datasets[bank]!;
-    // Under tags two witnesses follow it.
+    // Under the private profile, two 32-byte OPRF elements follow the record.
     const record = dataset.oprf ? sent.subarray(0, -64) : sent;
     let values: Value[];
     try {

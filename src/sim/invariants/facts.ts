@@ -1,58 +1,65 @@
 import type { Schema } from '../../data/schema/schema.js';
 import type { Profile } from '../../protocol/config/parameters.js';
 
-/** The facts that the checker of the `private` profile's promises needs beside {@link CheckerFacts}. */
+/** The extra facts needed to check the promises of the `private` profile. */
 export interface PrivacyFacts {
   /** Whether the consortium explicitly chose to open statistics. */
   readonly opensStatistics: boolean;
-  /** The bytes of OPRF elements that follow a record on the wire. */
+  /** The number of bytes of OPRF elements that follow a record on the wire. */
   readonly oprfElementBytes: number;
-  /** Derives a view's sketch key from the salt proof in its Open, as every bank can. */
+  /** Derives a view's sketch key from the salt proof in its new-view message, as every bank can. */
   readonly viewKey: (saltProof: Uint8Array) => Uint8Array;
 }
 
-/** What the oracle is told of a consortium. It trusts nothing else. */
+/** The facts about a consortium and its run that the invariant checker takes as given. */
 export interface CheckerFacts {
-  /** Every bank's name, by index. */
+  /** The name of each bank, by index. */
   readonly ids: readonly string[];
-  /** f, the faults to bear. */
+  /** The number of tolerated faults, f. */
   readonly faults: number;
-  /** What the records are; whether absence is a vote stands in it. */
+  /** The schema of the records. */
   readonly schema: Schema;
   /** The disclosure rate limit: the most records that one bank may be charged for in an epoch. */
   readonly rateLimit: number;
-  /** The privacy profile; `shared` when left out. */
+  /** The privacy profile. The default is `shared`. */
   readonly profile?: Profile;
-  /** Where proofs are required, the most rows that a bank proves. */
+  /** The maximum number of rows that a bank proves, if proofs are required. */
   readonly provenRows?: number | undefined;
-  /** Keys on which a bank may differ from others and still be promised anything; without bound when left out. */
+  /**
+   * The number of keys on which a bank may differ from the others and still be promised inclusion. Unlimited
+   * by default.
+   */
   readonly maxDifferences?: number;
-  /** Present if the run is held to the promises of the `private` profile. */
+  /** Enables the checks of the `private` profile's promises. */
   readonly privacy?: PrivacyFacts | undefined;
-  /** Indices of the banks that run the protocol unaltered. */
+  /** The indices of the honest banks. */
   readonly honest: readonly number[];
-  /** Whether every message arrives within Δ: termination and inclusion are promised only then. */
+  /**
+   * Whether every message arrives within Δ and no honest bank is down. Inclusion and the bounds on time and
+   * views are checked only then.
+   */
   readonly timely: boolean;
-  /** Tells the time, where how long an epoch takes is to be judged. */
+  /** The simulated clock. Without it, durations are not checked. */
   readonly clock?: {
     /** Δ in milliseconds. */
     readonly deltaMs: number;
-    /** The manifest's `provingTime`, which a view with a draft may take once. */
+    /** The manifest's `provingTime`. A view with a draft may take this much longer, once. */
     readonly provingMs?: number;
-    /** Milliseconds since the run began. */
+    /** Returns the milliseconds since the run began. */
     readonly now: () => number;
-    /** The longest time that any message has taken so far, in milliseconds. */
+    /** Returns the longest delay of any message so far, in milliseconds. */
     readonly slowestMs: () => number;
   };
   /**
-   * Who decides what is in dispute: the schema's own rules, by default; `functions` of the host, whose decisions nobody
-   * can explain from the inputs; or a `host` that computes the whole result, which is then not judged.
+   * The source of decisions on disputed keys. The default, `schema`, is fully checked. With the host's
+   * `functions`, decisions on disputed keys are not checked. With `host`, which computes the whole result, no
+   * row is checked.
    */
   readonly decides?: 'schema' | 'functions' | 'host';
 }
 
-/** Takes a violation: of which guarantee, and what happened. */
+/** Reports a violation: the name of the guarantee, and what happened. */
 export type Alarm = (guarantee: string, what: string) => void;
 
-/** How the oracle calls a key, by its digest in hex. */
+/** Returns the short name of a key for messages, given its digest in hex. */
 export const nameKey = (key: string): string => `key ${key.slice(0, 8)}`;

@@ -6,8 +6,9 @@ import { type Alarm, type CheckerFacts, nameKey } from './facts.js';
 import { type GroundTruth, isOpenable } from './keys.js';
 
 /**
- * Whose data must be an input, whoever leads, as long as Δ holds: all honest banks', or that of q + f banks, which are more
- * than 2f + 1; so that liars are fewer than half of the other inputs.
+ * Checks the inclusion guarantee, which holds under any leader while Δ holds. The inputs must include all
+ * honest banks, or number at least a quorum plus f. Byzantine banks are then fewer than half of the other
+ * inputs.
  *
  * @param outliers honest banks that differ too much to be inputs
  */
@@ -31,10 +32,11 @@ export function checkInputs(
 }
 
 /**
- * What an honest bank is given to reconcile must have every version that an honest input has to open within its rate limit,
- * as long as Δ holds; and at any time what stands for a version of an honest input must be that version.
+ * Checks the versions that an honest bank is given to reconcile. While Δ holds, they must include every
+ * version that an honest input has to open within its rate limit. A version attributed to an honest input
+ * must always be the one that this input holds.
  *
- * @returns whether all of them are there
+ * @returns whether all honest versions of the openable keys are present
  */
 export function checkVersions(
   facts: CheckerFacts,
@@ -54,7 +56,8 @@ export function checkVersions(
   for (const [key, truthOfKey] of truth.keys) {
     const { row, held, entries, closed: shut } = truthOfKey;
     if (!row || !isOpenable(truthOfKey) || shut) continue;
-    // What only a liar has to open, since the honest holders have reached their rate limit, may stay shut.
+    // A version may stay closed if its honest holders have reached their rate limit and only a Byzantine bank
+    // has to open it.
     const opening = new Set(
       truth.disclosing.get(toHex(row.id))?.flatMap((place) => (isHonest(place) ? row.column[place]! : [])),
     );
@@ -72,7 +75,7 @@ export function checkVersions(
   return isComplete;
 }
 
-/** Watches in one epoch how many slots honest leaders use. */
+/** Checks how many slots honest leaders use in one epoch. */
 export class SlotChecker {
   readonly #used = new Map<string, Set<number>>();
 
@@ -81,7 +84,7 @@ export class SlotChecker {
     private readonly alarm: Alarm,
   ) {}
 
-  /** A message of an honest bank. */
+  /** Records a message that an honest bank sends. */
   onMessage(from: number, message: Message): void {
     const slot = slotOf(message);
     if (!slot) return;
@@ -90,18 +93,20 @@ export class SlotChecker {
     this.#used.set(name, (this.#used.get(name) ?? new Set()).add(slot.index));
   }
 
-  /** A slot that an honest bank proposed or agreed in: a view has f + 3 of them. */
+  /** Checks a slot in which an honest bank proposed or agreed. A view has f + 3 slots. */
   onSlot({ view, index }: Slot): void {
     const last = this.facts.faults + 2;
     if (index > last) this.alarm('termination', `slot ${index} of view ${view}, where ${last} is the last`);
   }
 
   /**
-   * Under an honest leader, as long as Δ holds, one draft does where nobody lies. Liars cost another one with those that were
-   * left out of it, W, and W once more for each of them that acknowledges to some. Slots follow one another: a view has no more
-   * than may be needed.
+   * Checks the number of slots at the end of the epoch, if Δ held. Without Byzantine banks, an honest leader
+   * needs one draft. Byzantine banks can cost a second draft that adds the excluded banks, a proposal with
+   * attestations, and one more proposal for each of them that acknowledges selectively. A leader must not
+   * skip slots.
    *
-   * @param outliers how many honest banks differ too much: each may cost as many slots as a liar
+   * @param outliers the number of honest banks that differ too much. Each may cost as many slots as a
+   * Byzantine bank.
    */
   check(outliers = 0): void {
     const faulty = this.facts.ids.length - this.facts.honest.length + outliers;

@@ -4,61 +4,72 @@ import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { type CheckerFacts, nameKey } from './facts.js';
 
-/** What the inputs make of a key: the same classes as the protocol's, worked out anew. */
+/** The classification of a key. It uses the protocol's classes, but is computed independently. */
 export interface KeyClassification {
   readonly class: 'unanimous' | 'settled' | 'unvouched' | 'disputed';
-  /** The version of a unanimous or settled key; null for none, and for absence. */
+  /** The winning version of a unanimous or settled key. It is null if there is no winner or absence won. */
   readonly winner: string | null;
-  /** Inputs in that version, or without the record where absence won. */
+  /** The number of inputs that hold the winning version, or that lack the record if absence won. */
   readonly support: number;
   /**
-   * Whether the key exists: most inputs, and more than f, say so or the contrary where absence is a vote; where it is none,
-   * true with more than f holders. Null where it is open.
+   * Whether the key exists, or null if that is undecided. If absence is a vote, a majority of the inputs that
+   * is larger than f decides. Otherwise the key exists if more than f inputs hold it.
    */
   readonly exists: boolean | null;
 }
 
-/** One key of the union of the honest inputs. */
+/** The ground truth about one key that an honest input holds. */
 export interface TrueKey extends KeyClassification {
-  /** What each input holds, in the order of the inputs: the digest of its record (hex), null when it lacks the key. */
+  /**
+   * The record digest (hex) that each input holds, in input order. Null means that the input lacks the key.
+   */
   readonly held: readonly (string | null)[];
   /** The versions that honest inputs hold, by digest. */
   readonly entries: ReadonlyMap<string, Entry>;
-  /** Its row in the table; null where the inputs are unanimous, or nobody told of a table. */
+  /**
+   * The key's row in the conflict table. It is null if the inputs are unanimous or no bank reported a table.
+   */
   readonly row: ConflictRow | null;
   /** Whether the holder threshold or the rate limit keeps it closed. */
   readonly closed: boolean;
 }
 
-/** What the oracle knows of an epoch when it ends. */
+/** The facts that the checker has collected by the end of an epoch. */
 export interface EpochFacts {
-  /** What each bank committed to, by index. */
+  /** The dataset that each bank committed to, by index. */
   readonly datasets: readonly Dataset[];
-  /** Indices of the inputs, ascending. */
+  /** The indices of the input banks, in ascending order. */
   readonly inputs: readonly number[];
-  /** What honest banks were to reconcile, by index. */
+  /** The reconcile request of each honest bank, by index. */
   readonly requests: ReadonlyMap<number, ReconcileRequest>;
-  /** By index, by how many records a bank's rate limit is lowered; nobody's when left out. */
+  /** The number of records by which each bank's rate limit is lowered. The default is 0 for all. */
   readonly owed?: readonly number[];
 }
 
 /**
- * The truth of an epoch: what the inputs hold under every key, and what must become of it.
+ * The ground truth of an epoch: what each input holds under every key, and how the key must be classified.
  *
- * Honest banks hold what they committed to. A liar holds what the agreed table says it claims, which may be neither what
- * it committed to nor what it has; where no table was told of, what it committed to. The table is believed about liars
- * only: what it says of honest banks is checked against their data, and a key that it conceals is found.
+ * An honest bank holds what it committed to. A Byzantine bank holds what the agreed conflict table says it
+ * claims, which may differ from its commitment and from its real data. If no table was reported, its
+ * commitment counts. The table is trusted only about Byzantine banks: its entries for honest banks are
+ * checked against their data, and a key that it omits is detected.
  */
 export class GroundTruth {
-  /** By key digest (hex): all keys that an honest input holds, and without a table all keys. */
+  /**
+   * All keys that an honest input holds, by key digest (hex). Without a conflict table, the keys of all
+   * inputs.
+   */
   readonly keys: ReadonlyMap<string, TrueKey>;
-  /** Key digests (hex) by row id (hex), as far as honest banks' records tell. */
+  /** The key digest (hex) for each row id (hex), as far as the honest banks' records reveal it. */
   readonly keyOfRow: ReadonlyMap<string, string>;
-  /** Ids (hex) of the rows that stay closed. */
+  /** The ids (hex) of the rows that stay closed. */
   readonly closed: ReadonlySet<string>;
-  /** By id (hex) of the rows that are charged to the rate limit and are not closed: the places of those who open their record, or hand it out. */
+  /**
+   * The positions of the inputs that disclose their record, by row id (hex), for each row that is subject to
+   * the rate limit. The list is empty for a closed row.
+   */
   readonly disclosing: ReadonlyMap<string, readonly number[]>;
-  /** What is wrong with the table. */
+  /** Descriptions of the errors in the conflict table. */
   readonly faults: readonly string[];
 
   constructor(facts: CheckerFacts, epoch: EpochFacts) {
@@ -119,7 +130,8 @@ export function classifyKey(
       (winner !== null || absence === 'vote') &&
       2 * count > votes + faults &&
       count > faults &&
-      // Where an empty field is no claim, others may be right in what they add, if more than f say it.
+      // If empty fields abstain, more than f other holders can still fill in a field, so the key is not
+      // settled.
       (winner === null || !abstains || holders - count <= faults)
     )
       return { class: 'settled', winner, support: count, exists };
@@ -138,14 +150,17 @@ function existenceOf(
   return decides(inputs - holders) ? false : null;
 }
 
-/** Whether the versions of a key are opened: it is disputed, and exists. */
+/** Returns whether the versions of a key are to be opened, which requires that it is disputed and exists. */
 export const isOpenable = ({ class: keyClass, exists }: KeyClassification): boolean =>
   keyClass === 'disputed' && exists === true;
 
 /**
- * In order of key id, who opens a record of a disputed row, f + 1 at most of each version, or hands out the winner of one that
- * few settled. A bank that has reached its rate limit is passed over. Nobody discloses anything unless more than f holders
- * are left, the disputed versions of at most f stay closed and, under the `private` profile, more than 2f inputs hold the key.
+ * Computes which inputs disclose their record of each row, in order of key id. For a disputed row, at most f
+ * + 1 holders of each version open it. For a row settled by at most 2f inputs, the winner's holders send it.
+ * A bank that has reached its rate limit is skipped.
+ *
+ * A row stays closed unless more than f holders remain, at most f inputs hold a disputed version that nobody
+ * can open, and, under the `private` profile, more than 2f inputs hold the key.
  */
 function disclosingIn(
   table: ConflictTable,
@@ -182,7 +197,7 @@ function disclosingIn(
   return disclosing;
 }
 
-/** Whether a row shows the digest of a version that nobody opens or hands out, though it may have to be. */
+/** Returns whether a rate-limited row reveals the digest of a version that no input discloses. */
 const revealsClosedVersion = (
   { column, digests }: ConflictRow,
   places: readonly number[] | undefined,
@@ -200,7 +215,10 @@ function keysOfRows(requests: readonly ReconcileRequest[]): Map<string, string> 
   return keys;
 }
 
-/** Who of these inputs holds what, by key digest (hex). Banks share most of their entries: each is named once. */
+/**
+ * Collects the version that each counted input holds, by key digest (hex). Banks share most entries, so each
+ * is converted to hex only once.
+ */
 function heldKeys(
   datasets: readonly Dataset[],
   inputs: readonly number[],
@@ -221,8 +239,9 @@ function heldKeys(
 }
 
 /**
- * Whether a row says of honest banks what they hold: who holds nothing, and who holds the same. Of two versions that show no
- * digest a leader may say anything.
+ * Returns whether a row correctly shows which honest inputs lack the key and which hold equal versions.
+ * Versions whose digests are hidden are exempt from the comparison, because nobody can check the leader on
+ * them.
  */
 function matchesHonestInputs(
   { column, digests }: ConflictRow,
@@ -241,7 +260,10 @@ function matchesHonestInputs(
   );
 }
 
-/** What a liar claims under a key: a version of honest banks, one of its own, nothing; what all hold, if there is no row. */
+/**
+ * Returns the version that a Byzantine input claims for a key: an honest bank's version, one of its own, or
+ * null. Without a row, it claims the version that all honest inputs hold.
+ */
 function claimOf(
   row: ConflictRow | null,
   held: readonly (string | null)[],
@@ -256,5 +278,5 @@ function claimOf(
   const version = row.column[place]!;
   if (version === 0) return null;
   const honest = row.column.findIndex((other, i) => isTrusted[i] && other === version);
-  return honest < 0 ? `liars/${version}` : held[honest]!;
+  return honest < 0 ? `byzantine/${version}` : held[honest]!;
 }

@@ -27,9 +27,9 @@ interface DealerTraffic {
 interface EpochKnowledge {
   /** Each bank's records under their plain digests. */
   readonly datasets: readonly Dataset[];
-  /** By dealer. */
+  /** The traffic of each honest dealer, by index. */
   readonly dispersals: Map<number, DealerTraffic>;
-  /** By view, the salt proofs (by their hex) of all Opens that were sent. */
+  /** The salt proofs of all new-view messages that were sent, by view and then by their hex. */
   readonly saltProofs: Map<number, Map<string, Uint8Array>>;
 }
 

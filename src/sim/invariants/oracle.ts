@@ -1,3 +1,12 @@
+/**
+ * The invariant checker, which tests a simulated run against the protocol's guarantees.
+ *
+ * `InvariantChecker` receives every message and output of a run. It checks agreement, integrity and
+ * termination itself, and delegates to one checker in this folder for each other guarantee. The checkers are
+ * written from the documented guarantees, and work from the banks' true datasets and the messages on the
+ * wire.
+ */
+
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dealing } from '../../crypto/slices/dealing.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
@@ -29,30 +38,33 @@ import { MessageSizeChecker } from './weights.js';
 
 export type { CheckerFacts, PrivacyFacts } from './facts.js';
 
-/** An epoch that has ended, as far as what is said in it later can be judged. */
+/** The state of an ended epoch that is needed to check late messages about it. */
 interface EndedEpoch {
   readonly epoch: number;
-  /** Honest banks that saw its inputs agreed. */
+  /** The honest banks that saw its inputs agreed. */
   readonly agreed: Set<number>;
   readonly disclosures: DisclosureChecker;
   readonly checkRecords: () => void;
 }
 
-/** A broken run can break a guarantee once a record; the first hundred tell enough. */
+/** The limit on reported violations. A broken run can violate a guarantee once for every record. */
 const MAX_VIOLATIONS = 100;
 
-/** Bytes of one sender that a bank may keep before it can check them: four times the longest slices among four banks. */
+/**
+ * The most bytes that a bank may buffer from one sender before it can verify them: four times the longest
+ * slices message among four banks.
+ */
 const MAX_BUFFERED_BYTES = 2 ** 25;
 
 /**
- * The independent judge of a simulation: it checks the guarantees against the ground truth, which only a simulator
- * has. It is written from the guarantees and calls none of the protocol's own predicates, so that a mistake in them
- * cannot excuse itself.
+ * Checks the guarantees of a simulated run against the ground truth, which only a simulator has. It is
+ * written from the guarantees and calls none of the protocol's own predicates, so a bug in those cannot hide
+ * itself.
  *
- * Agreement and integrity are checked at every event, the others when an epoch ends.
+ * Agreement and integrity are checked at every event, and the other guarantees at the end of each epoch.
  */
 export class InvariantChecker {
-  /** What was found broken, one sentence each: guarantee, epoch, facts. */
+  /** The violations found so far, each in the form `guarantee: epoch N: description`. */
   readonly violations: string[] = [];
   readonly #honest: ReadonlySet<number>;
   readonly #alarm = (guarantee: string, what: string): void => this.#violated(guarantee, what);
@@ -62,32 +74,32 @@ export class InvariantChecker {
   #sealed = new Map<number, { readonly root: string; readonly outcome: Outcome | null }>();
   #requests = new Map<number, ReconcileRequest>();
   #inputs: readonly number[] | null = null;
-  /** By epoch, the first seal that an honest bank took. */
+  /** The first seal that an honest bank accepted in each epoch. */
   readonly #seals = new Map<number, Seal>();
   #views = 0;
   #disclosures: DisclosureChecker;
-  /** The epoch before, in which some may still be served. */
+  /** The previous epoch, whose records may still be sent to banks that are behind. */
   #previous: EndedEpoch | null = null;
   #ended: EndedEpoch | null = null;
   #slots: SlotChecker;
   #symbols: SketchChecker;
-  /** Honest banks that differ from others too much for anything to be promised to them. */
+  /** The honest banks that differ too much from the others to be promised inclusion. */
   #outliers: ReadonlySet<number> = new Set();
   #timing: TimingChecker;
   #sizes: MessageSizeChecker;
   readonly #equivocations: EquivocationChecker;
   readonly #recoveries: RecoveryChecker;
   readonly #schedule: ScheduleChecker;
-  /** Of every epoch so far, the value and the root (hex) that honest banks saw first. */
+  /** The agreed value and the result root (hex) that an honest bank first reported in each epoch. */
   readonly #decided = new Map<number, { value?: string; root?: string }>();
-  /** Banks that are down in this epoch. */
+  /** The banks that are down in this epoch. */
   #absent: ReadonlySet<number> = new Set();
   readonly #accountability: AccountabilityChecker;
   readonly #evidence: EvidenceChecker;
   readonly #responses: ResponseRateChecker;
   readonly #privacy: PrivacyChecker | undefined;
 
-  /** An oracle that knows what no bank does: who is honest, and what the network does. */
+  /** Creates a checker from facts that no bank knows, such as which banks are honest. */
   constructor(private readonly facts: CheckerFacts) {
     this.#honest = new Set(facts.honest);
     this.#disclosures = new DisclosureChecker(facts, [], this.#alarm);
@@ -105,9 +117,9 @@ export class InvariantChecker {
   }
 
   /**
-   * Begins an epoch: what was seen in the one before is judged no more, its violations stay.
-   * @param datasets what each bank commits to in this epoch, by index: a liar's after its lies
-   * @param absent honest banks that are down in this epoch, of which nothing is asked
+   * Starts checking a new epoch. Earlier violations are kept.
+   * @param datasets the dataset that each bank commits to, including any falsifications by Byzantine banks
+   * @param absent honest banks that are down in this epoch and need not finish it
    */
   beginEpoch(epoch: number, datasets: readonly Dataset[], absent: ReadonlySet<number> = new Set()): void {
     this.#absent = absent;
@@ -129,22 +141,25 @@ export class InvariantChecker {
     this.#sizes = new MessageSizeChecker(this.facts, datasets, this.#alarm);
   }
 
-  /** An honest bank loses all that it had stored. */
+  /** Records that an honest bank has lost all its stored data. */
   onStorageLoss(bank: number): void {
     this.#recoveries.onStorageLoss(bank, this.#epoch);
   }
 
-  /** The host of an honest bank is up again. */
+  /** Records that an honest bank has restarted. */
   onRestart(bank: number): void {
     this.#recoveries.onRestart(bank);
   }
 
-  /** Whether this bank need not finish the epoch: it is down, or counts to the faults because it lost its log. */
+  /**
+   * Returns whether a bank need not finish the epoch, because it is down or has lost its write-ahead log and
+   * counts towards f.
+   */
   isExcused(bank: number): boolean {
     return this.#absent.has(bank) || this.#recoveries.isExcused(bank, this.#epoch);
   }
 
-  /** Something that a bank's core reported. Only honest banks' reports count. */
+  /** Checks an output of a bank's core. Outputs of Byzantine banks are ignored. */
   onOutput(bank: number, output: Output): void {
     if (!this.#honest.has(bank)) return;
     this.#recoveries.onOutput(bank, output);
@@ -170,7 +185,7 @@ export class InvariantChecker {
       this.#disclosures.onOpened(bank, output.keyDigest, this.#values.has(bank));
   }
 
-  /** A message as a bank sends it, not as it arrives. Only what honest banks send counts. */
+  /** Checks a message at the moment it is sent. Only messages of honest banks can cause violations. */
   onMessage(from: number, to: number, message: Message): void {
     this.#privacy?.onMessage(from, to, message);
     if (isEpochMessage(message) && epochOf(message) === this.#epoch) {
@@ -193,18 +208,21 @@ export class InvariantChecker {
     this.#slots.onMessage(from, message);
   }
 
-  /** Notes the public header of a dealing that a bank has decoded, so that the oracle can open the slices on the wire. */
+  /**
+   * Records the public header of a dispersal that a bank has decoded, so that the checker can open the slices
+   * on the wire.
+   */
   onDealing(dealing: Dealing): void {
     this.#privacy?.onDealing(dealing);
   }
 
-  /** An honest bank keeps so many bytes of what another one sent and nobody can check yet. */
+  /** Checks how many unverified bytes an honest bank buffers from the bank `of`. */
   onBuffered(bank: number, of: number, bytes: number): void {
     if (bytes > MAX_BUFFERED_BYTES)
       this.#violated('memory', `${this.#name(bank)} keeps ${bytes} bytes that ${this.#name(of)} sent early`);
   }
 
-  /** Judges the epoch that just ended. */
+  /** Runs the end-of-epoch checks. */
   endEpoch(): void {
     this.#checkTermination();
     this.#slots.check(this.#outliers.size);
@@ -221,7 +239,8 @@ export class InvariantChecker {
     };
     if (seal) {
       checkDebts(this.facts, seal, (bank) => this.isExcused(bank), this.#alarm);
-      // Among fewer than f + 3, a curious bank and f Byzantine ones subtract their own figures and get those of one bank.
+      // With fewer than f + 3 summands, a curious bank and f Byzantine ones can subtract their own figures
+      // and learn those of one bank.
       const summed = seal.agreed.summed.length;
       if (summed > 0 && summed < this.facts.faults + 3)
         this.#alarm('confidentiality', `totals over ${summed} banks tell what one of them has`);
@@ -255,7 +274,7 @@ export class InvariantChecker {
       this.#violated('integrity', `${this.#name(bank)} suspects honest ${this.#name(output.bank)}`);
   }
 
-  /** What a bank that was away, or is behind, reports of an epoch that is over. */
+  /** Checks an output about an ended epoch, from a bank that was down or is behind. */
   #onEarlierEpoch(bank: number, output: Output): void {
     const before = this.#previous;
     if (output.type === 'agreed') {
@@ -270,13 +289,13 @@ export class InvariantChecker {
       before.disclosures.onOpened(bank, output.keyDigest, before.agreed.has(bank));
   }
 
-  /** Whoever learns later what was decided learns the same. */
+  /** Checks that a bank that learns a decision late learns the same one as the others. */
   #checkDecided(bank: number, epoch: number, what: 'value' | 'root', bytes: Uint8Array): void {
     if (this.#noteDecided(epoch, what, bytes) !== toHex(bytes))
       this.#violated('agreement', `${this.#name(bank)} learnt of another ${what} of epoch ${epoch}`);
   }
 
-  /** @returns what was seen first (hex) */
+  /** Records a decision unless one is known, and returns the first one (hex). */
   #noteDecided(epoch: number, what: 'value' | 'root', bytes: Uint8Array): string {
     const known = this.#decided.get(epoch) ?? {};
     this.#decided.set(epoch, known);
@@ -313,7 +332,10 @@ export class InvariantChecker {
     this.#inputs ??= inputs;
   }
 
-  /** Any two quorums share an honest bank, and so do any two sets of signers among the 3f + 1 executors. */
+  /**
+   * Checks that a seal has enough signers for any two quorums, and any two sets among the 3f + 1 executors,
+   * to share an honest bank.
+   */
   #checkSigners(bank: number, { executors, commit }: Seal): void {
     const { faults, ids } = this.facts;
     if (executors.length < 2 * faults + 1)
@@ -327,7 +349,7 @@ export class InvariantChecker {
 
   #checkTermination(): void {
     const names = (banks: readonly number[]): string => banks.map((b) => this.#name(b)).join(', ');
-    // With fewer than a quorum whose records can be compared nothing is agreed, and that is no fault.
+    // If the honest banks that are not outliers form no quorum, the epoch need not terminate.
     const { honest, ids, faults } = this.facts;
     if (this.#outliers.size > 0 && 2 * (honest.length - this.#outliers.size) <= ids.length + faults) return;
     const open = honest.filter((bank) => !this.#sealed.has(bank) && !this.isExcused(bank));
@@ -337,12 +359,14 @@ export class InvariantChecker {
       (bank) => !this.#sealed.get(bank)!.outcome && !this.#outliers.has(bank),
     );
     if (behind.length > 0) this.#violated('termination', `${names(behind)} sealed without the result`);
-    // Each Byzantine leader may cost a view, and each that differs too much; so many may stand before another one.
+    // Each Byzantine bank and each outlier may waste one view before another bank leads.
     const bound = ids.length - honest.length + this.#outliers.size + 1;
     if (this.#views > bound) this.#violated('termination', `${this.#views} views, where ${bound} suffice`);
   }
 
-  /** Recomputes from the raw inputs what must be decided, and compares each honest bank's result with it. */
+  /**
+   * Recomputes the required decisions from the raw inputs, and compares each honest bank's result with them.
+   */
   #checkResults(epoch: EpochFacts, truth: GroundTruth): void {
     const { inputs, requests } = epoch;
     for (const fault of truth.faults) this.#violated('result', fault);
@@ -372,7 +396,10 @@ export class InvariantChecker {
     if (!this.facts.decides || this.facts.decides === 'schema') this.#checkSameDecisions(truth);
   }
 
-  /** Disputed keys may be decided this way or that, but alike: the roots that banks sealed do not say so by themselves. */
+  /**
+   * Checks that all honest banks decide disputed keys identically. Equal result roots alone would not prove
+   * this.
+   */
   #checkSameDecisions({ keys }: GroundTruth): void {
     let first: { readonly bank: number; readonly rows: string } | null = null;
     for (const [bank, { outcome }] of this.#sealed) {

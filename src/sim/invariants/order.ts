@@ -2,18 +2,19 @@ import type { Slot } from '../../protocol/signing/slot.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
-/** What one bank has signed in one epoch, as far as it bounds what it may still sign. */
+/** The votes and timeouts of one bank in one epoch, which limit what it may still sign. */
 interface VotingHistory {
   readonly voted: Set<string>;
   highest: Slot | null;
-  /** The highest view that it gave up on; −1 before the first. */
+  /** The highest view in which the bank timed out, or −1. */
   timedOutView: number;
 }
 
 /**
- * Watches that honest banks vote upwards: for the first time only in a slot above all in which they voted, for the second
- * time not below one, and not at all in a view that they gave up on. Agreement rests on it, and a bank that breaks it may do
- * so for long before two values are decided. A vote that is sent again is none.
+ * Checks the voting rules on which agreement rests. An honest bank casts a prepare vote only in a slot above
+ * all its earlier votes, casts a commit vote only in a slot that is not below them, and never votes in a view
+ * in which it timed out. A bank can break these rules long before two values are decided, so they are checked
+ * directly. A retransmitted vote is ignored.
  */
 export class VoteOrderChecker {
   readonly #histories = new Map<string, VotingHistory>();
@@ -23,7 +24,7 @@ export class VoteOrderChecker {
     private readonly alarm: Alarm,
   ) {}
 
-  /** A message of an honest bank, when it is sent. */
+  /** Checks a message that an honest bank sends. */
   onMessage(from: number, message: Message): void {
     if (message.type === 'timeout') {
       const history = this.#historyOf(from, message.epoch);
@@ -55,4 +56,5 @@ export class VoteOrderChecker {
   }
 }
 
+/** Formats a slot as `view.index`. */
 const name = ({ view, index }: Slot): string => `${view}.${index}`;

@@ -6,9 +6,12 @@ import type { Output } from '../../protocol/wire/effects.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
- * What proofs promise, from the books and without the code that proves. Take from the totals the books of honest banks, and for
- * each liar the common records and the versions that the table names: what is left must be figures that the liars' other rows can
- * have within the schema's bounds, so nothing where there are none. And no honest bank is named as unproven while Δ holds.
+ * Checks the promises of proven statistics against the datasets, without using the prover's code.
+ *
+ * It subtracts from the totals the honest banks' datasets and, for each Byzantine bank, the common records
+ * and the versions that the conflict table names. The remainder must be achievable by the Byzantine banks'
+ * other rows within the schema's bounds, so it must be zero if there are no such rows. In addition, no honest
+ * bank may be reported as unproven while Δ holds.
  */
 export function checkProofs(
   { provenRows, schema, ids, honest, timely }: CheckerFacts,
@@ -51,7 +54,10 @@ export function checkProofs(
   }
 }
 
-/** Necessary for so many rows to have these figures: the bounds, Cauchy and Schwarz, and Σ (x − min)(max − x) ≥ 0. */
+/**
+ * Checks necessary conditions for `rows` rows to have this count, sum and sum of squares: the field's bounds,
+ * the Cauchy–Schwarz inequality, and Σ (x − min)(max − x) ≥ 0.
+ */
 function isFeasible(
   { optional, min = -(2n ** 63n), max = 2n ** 63n }: Field,
   rows: bigint,

@@ -3,19 +3,20 @@ import type { Message } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 import { signaturesIn } from './statements.js';
 
-/** A bank that lost its disk. */
+/** The state of a bank that lost its storage. */
 interface StorageLoss {
-  /** The epoch in which it did. */
+  /** The epoch in which the loss happened. */
   readonly epoch: number;
-  /** Whether it is up again; what it was sending when it crashed it had signed with its log. */
+  /** Whether the bank has restarted. Messages sent during the crash were still signed with the log intact. */
   restarted: boolean;
-  /** The last epoch in which it signs nothing; null until it has heard enough others. */
+  /** The last epoch in which the bank must not sign. It is null until enough other banks have answered it. */
   through: number | null;
 }
 
 /**
- * Watches banks that lost all that they had stored: until they have asked enough others, and then up to the epoch that they
- * name, they may have signed anything and sign nothing. Until then they count to the faults that are borne.
+ * Checks banks with amnesia. A bank that lost its storage does not know what it has signed, so it must sign
+ * nothing until enough banks have answered it, and then nothing through the epoch that it reports. Until then
+ * it counts towards f.
  */
 export class RecoveryChecker {
   readonly #losses = new Map<number, StorageLoss>();
@@ -25,30 +26,30 @@ export class RecoveryChecker {
     private readonly alarm: Alarm,
   ) {}
 
-  /** An honest bank loses its disk in this epoch. */
+  /** Records that an honest bank lost its storage in this epoch. */
   onStorageLoss(bank: number, epoch: number): void {
     this.#losses.set(bank, { epoch, restarted: false, through: null });
   }
 
-  /** A bank is up again. */
+  /** Records that a bank has restarted. */
   onRestart(bank: number): void {
     const loss = this.#losses.get(bank);
     if (loss) loss.restarted = true;
   }
 
-  /** What an honest bank reports of its log. */
+  /** Checks an honest bank's reports of amnesia and recovery. */
   onOutput(bank: number, output: Output): void {
     const loss = this.#losses.get(bank);
     if (output.type === 'amnesia' && !loss)
       this.alarm('integrity', `${this.#name(bank)} finds signatures that its log does not have`);
     if (output.type !== 'recovered' || !loss) return;
     loss.through = output.through;
-    // It may have begun the epoch in which it lost its disk, and nothing later.
+    // The bank may have signed in the epoch in which it lost its storage, but in no later one.
     if (output.through < loss.epoch)
       this.alarm('integrity', `${this.#name(bank)} signs again from epoch ${output.through + 1} on`);
   }
 
-  /** A message of an honest bank, when it is sent. */
+  /** Checks a message that an honest bank sends. */
   onMessage(from: number, message: Message): void {
     const loss = this.#losses.get(from);
     if (!loss?.restarted) return;
@@ -57,11 +58,12 @@ export class RecoveryChecker {
         this.alarm('integrity', `${this.#name(from)} lost its log and signs: ${place}`);
   }
 
-  /** Whether nothing is asked of a bank in this epoch but to say nothing. */
+  /** Returns whether a bank is still recovering, and so need not finish this epoch. */
   isExcused(bank: number, epoch: number): boolean {
     const loss = this.#losses.get(bank);
     if (!loss) return false;
-    // An epoch is enough for it to hear the others: from then on, whoever waits for it waits until it has.
+    // One epoch is enough to query the other banks. After that, the simulation waits until the bank has
+    // recovered.
     return loss.through === null ? epoch <= loss.epoch : epoch <= loss.through;
   }
 

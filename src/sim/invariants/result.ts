@@ -8,7 +8,10 @@ import { type CheckerFacts, nameKey } from './facts.js';
 import { isOpenable, type TrueKey } from './keys.js';
 import { decidedIn } from './rows.js';
 
-/** What one input says about a field: undefined where a liar may say anything. */
+/**
+ * One input's value of a field. The value is undefined for a Byzantine bank's own version, which may be
+ * anything.
+ */
 interface Claim {
   readonly bank: number;
   readonly honest: boolean;
@@ -16,16 +19,16 @@ interface Claim {
 }
 
 /**
- * What is wrong with one bank's result, in words.
+ * Checks the rows of one bank's result, and returns a description of each error.
  *
- * Unanimous and settled keys must be decided as they stand, and no other key may have a record unless it is agreed to
- * exist. Disputed ones that are may be decided, by the schema's rules, and then
- * within what those promise whatever the liars say: it is not asked what the rule computes, but whether its value is one
- * that honest inputs bear out. All else must be left open.
+ * Unanimous and settled keys must have their winning version. A disputed key that is agreed to exist may be
+ * decided by the schema's rules. The check does not recompute these rules; it requires that the honest inputs
+ * support the decided value, whatever the Byzantine banks claim. All other keys must be left undecided.
  *
- * @param keys the truth, by key digest (hex)
- * @param inputs in the order in which the truth tells what they hold
- * @param opened whether all versions that honest inputs hold are open: then what they make certain must be decided
+ * @param keys the ground truth, by key digest (hex)
+ * @param inputs the indices of the input banks, in the order of `TrueKey.held`
+ * @param opened whether all versions of honest inputs were opened. If so, every value that they determine
+ * must be decided.
  */
 export function checkRows(
   facts: CheckerFacts,
@@ -55,7 +58,7 @@ export function checkRows(
   return faults;
 }
 
-/** Fields of a disputed key whose value the inputs do not bear out. */
+/** Describes each field of a disputed key whose decided value the inputs do not support. */
 function unsupportedFields(
   { schema, faults, ids, honest }: CheckerFacts,
   key: string,
@@ -82,25 +85,19 @@ function isSupported(
   ids: readonly string[],
 ): boolean {
   const honest = claims.flatMap((claim) => (claim.honest ? [claim.value as Value] : []));
-  const isNear = (own: Value | undefined): boolean =>
-    own === value ||
-    (tolerance !== null &&
-      typeof own === 'bigint' &&
-      typeof value === 'bigint' &&
-      own - value <= tolerance &&
-      value - own <= tolerance);
-  // No value, where an empty field is no claim: at most f honest banks, whom nobody heard, may claim one.
+  const agrees = (own: Value | undefined): boolean => isNear(own, value, tolerance);
+  // If empty fields abstain, the result may be empty only when at most f honest banks claim a value.
   if (empty === 'abstain' && value === null) return honest.length <= faults;
   if (resolve === 'majority') {
-    const support = claims.filter(({ value: own }) => own === undefined || isNear(own)).length;
-    return 2 * support > claims.length && support > faults && honest.some(isNear);
+    const support = claims.filter(({ value: own }) => own === undefined || agrees(own)).length;
+    return 2 * support > claims.length && support > faults && honest.some(agrees);
   }
   if (resolve === 'median' || resolve === 'trimmed-mean') {
     if (value === null) return honest.includes(null);
     const below = honest.some((own) => typeof own === 'bigint' && own <= (value as bigint));
     return below && honest.some((own) => typeof own === 'bigint' && own >= (value as bigint));
   }
-  if ('latest' in resolve) return honest.some(isNear);
+  if ('latest' in resolve) return honest.some(agrees);
   if ('authority' in resolve) {
     const authoritative = resolve.authority.flatMap((id) => claims.filter(({ bank }) => ids[bank] === id))[0];
     return (
@@ -110,7 +107,10 @@ function isSupported(
   return true;
 }
 
-/** What honest holders that outvote all others say by majority, and the result does not. */
+/**
+ * Describes each majority field on which the honest holders outvote all others, but the result does not
+ * follow them.
+ */
 function overlookedMajorities(
   { schema, faults, honest }: CheckerFacts,
   key: string,
@@ -118,7 +118,7 @@ function overlookedMajorities(
   inputs: readonly number[],
   values: readonly (Value | undefined)[] | undefined,
 ): string[] {
-  // A tag is known to be true only with more than f holders that open it, and liars need not.
+  // An OPRF output is confirmed only when more than f holders open it, and Byzantine holders may refuse.
   const hasOprfOutputs = [...truth.entries.values()].some(({ oprfElements: witnesses }) => witnesses);
   const sure = truth.held.filter((version) => version !== null && truth.entries.has(version));
   if (!values && hasOprfOutputs && sure.length <= faults) return [];
@@ -136,7 +136,7 @@ function overlookedMajorities(
   });
 }
 
-/** Whether an honest input says nothing of the field; a liar may say anything. */
+/** Returns whether an honest input abstains on a field by leaving it empty. */
 const abstains = ({ empty }: Field, { honest, value }: Claim): boolean =>
   honest && value === null && empty === 'abstain';
 
@@ -154,7 +154,10 @@ function claimsOf(
   });
 }
 
-/** Statistics in a request that are not those of the honest banks they are said to be of, in words. */
+/**
+ * Checks the opened statistics in a request against the honest banks' datasets, and returns a description of
+ * each error.
+ */
 export function checkStatistics(
   { ids, honest, schema }: CheckerFacts,
   datasets: readonly Dataset[],
@@ -174,7 +177,7 @@ export function checkStatistics(
   return faults;
 }
 
-/** Those of every data set that was asked for: each bank is told of the same ones. */
+/** A cache of each dataset's figures, since all banks are given the same statistics. */
 const figures = new WeakMap<Dataset, readonly bigint[]>();
 
 function figuresOf(schema: Schema, dataset: Dataset): readonly bigint[] {
@@ -183,7 +186,10 @@ function figuresOf(schema: Schema, dataset: Dataset): readonly bigint[] {
   return known;
 }
 
-/** Count, sum and sum of squares of every numeric column outside the key; values of 2^96 or more are not counted. */
+/**
+ * Computes the count, sum and sum of squares of every numeric column outside the key. Values with a magnitude
+ * of 2^96 or more are skipped.
+ */
 function computeFigures(schema: Schema, { entries }: Dataset): bigint[] {
   return schema.fields.flatMap(({ type }, f) => {
     if ((type !== 'integer' && type !== 'decimal') || schema.keyIndexes.includes(f)) return [];

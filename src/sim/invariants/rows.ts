@@ -1,19 +1,19 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
 
-/** Decided values by key digest (hex). */
+/** The decided values, by key digest (hex). */
 export type DecidedRows = ReadonlyMap<string, OutcomeRow['values']>;
 
 const known = new WeakMap<readonly OutcomeRow[], DecidedRows>();
 
-/** The rows of a result by key digest, made once for each list of them. */
+/** Indexes the rows of a result by key digest. The index is cached for each list. */
 export function decidedIn(rows: readonly OutcomeRow[]): DecidedRows {
   const decided = known.get(rows) ?? new Map(rows.map((row) => [toHex(row.keyDigest), row.values]));
   known.set(rows, decided);
   return decided;
 }
 
-/** Whether two results decide the same keys in the same way, in the same order. */
+/** Returns whether two results have the same rows in the same order. */
 const areEqual = (a: readonly OutcomeRow[], b: readonly OutcomeRow[]): boolean =>
   a.length === b.length &&
   a.every(({ keyDigest, values }, i) => {
@@ -26,14 +26,14 @@ const areEqual = (a: readonly OutcomeRow[], b: readonly OutcomeRow[]): boolean =
   });
 
 /**
- * The results of an epoch's banks, as far as they differ. Honest banks come to one, and what is wrong with it need not be
- * found once for each of them.
+ * Deduplicates the results of an epoch's banks. Honest banks normally have the same result, which then needs
+ * to be checked only once.
  */
 export class DistinctRows {
   readonly #lists: (readonly OutcomeRow[])[] = [];
   readonly #faults = [new Map<unknown, readonly string[]>(), new Map<unknown, readonly string[]>()] as const;
 
-  /** The first list with the same rows as these, perhaps themselves. */
+  /** Returns the first list seen with the same rows, which may be `rows` itself. */
   canonical(rows: readonly OutcomeRow[]): readonly OutcomeRow[] {
     const alike = this.#lists.find((list) => areEqual(list, rows));
     if (!alike) this.#lists.push(rows);
@@ -41,8 +41,8 @@ export class DistinctRows {
   }
 
   /**
-   * What `judge` finds wrong with rows that {@link canonical} gave, found once.
-   * @param opened whether all versions were open to the bank: then more is asked of its result
+   * Returns the cached result of `check` for a list returned by {@link canonical}.
+   * @param opened whether all versions were opened to the bank, which makes the check stricter
    */
   checkOnce(rows: readonly OutcomeRow[], opened: boolean, check: () => readonly string[]): readonly string[] {
     const faults = this.#faults[opened ? 1 : 0].get(rows) ?? check();

@@ -5,12 +5,12 @@ import type { Seal } from '../../protocol/seal/seal.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
- * Watches the order of leaders: every epoch's is the one that the seal before it leads to. It is drawn from the output of
- * the leader whose draft was agreed, and who led a view below that draft's own comes last. Written from that sentence, not
- * from the chain, which has to come to the same.
+ * Checks that each epoch's order of leaders follows from the previous seal. The order is drawn from the VRF
+ * output of the leader whose draft was agreed, and the leaders of the failed views before it come last. This
+ * rule is implemented here independently of the protocol's chain.
  */
 export class ScheduleChecker {
-  /** The order that the first honest bank's seal of the epoch before leads to, by epoch. */
+  /** The expected order of each epoch, derived from the first honest seal of the previous epoch. */
   readonly #expected = new Map<number, string>();
 
   constructor(
@@ -18,7 +18,7 @@ export class ScheduleChecker {
     private readonly alarm: Alarm,
   ) {}
 
-  /** An honest bank has sealed an epoch, or learnt that it was sealed. */
+  /** Checks a seal that an honest bank has made or received. */
   onSealed(bank: number, { header }: Seal): void {
     const name = this.facts.ids[bank];
     const { epoch, schedule } = header;

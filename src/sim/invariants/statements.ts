@@ -1,10 +1,11 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Slot } from '../../protocol/signing/slot.js';
 import { epochOf, type Message } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 import { VoteOrderChecker } from './order.js';
 
-/** Something that may be said in one way only: where, and what was said. */
+/**
+ * A signature that a bank sent. `place` names the statement, which an honest bank signs in only one version.
+ */
 interface SentSignature {
   readonly epoch: number;
   readonly place: string;
@@ -12,9 +13,9 @@ interface SentSignature {
 }
 
 /**
- * Watches that no honest bank contradicts itself: of what may be signed once it sends one version, to whomever, in whichever
- * epoch and however often it restarts. The protocol's own evidence needs one bank that heard both; this sees all that is
- * sent.
+ * Checks that no honest bank equivocates: it sends only one version of each statement that may be signed
+ * once, across all receivers, epochs and restarts. The protocol's own evidence requires one bank to receive
+ * both versions, whereas this checker sees every message.
  */
 export class EquivocationChecker {
   readonly #signatures = new Map<string, Uint8Array>();
@@ -27,7 +28,7 @@ export class EquivocationChecker {
     this.#order = new VoteOrderChecker(facts, alarm);
   }
 
-  /** A message of an honest bank, when it is sent. */
+  /** Checks a message that an honest bank sends. */
   onMessage(from: number, message: Message): void {
     this.#order.onMessage(from, message);
     for (const { place, signature: word } of signaturesIn(message)) {
@@ -40,9 +41,10 @@ export class EquivocationChecker {
   }
 }
 
-const at = ({ view, index }: Slot): string => `${view}.${index}`;
-
-/** What a message signs in its sender's own name. Signatures here are deterministic: another one is another statement. */
+/**
+ * Returns the sender's own signatures in a message. Signatures are deterministic, so a different signature
+ * means a different statement.
+ */
 export function signaturesIn(message: Message): SentSignature[] {
   const signed = (epoch: number, kind: string, where: string, signature: Uint8Array): SentSignature => ({
     epoch,

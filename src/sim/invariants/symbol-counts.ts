@@ -1,12 +1,12 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../data/sketch/sketch-symbols.js';
 
-/** More than any sketch can hold in one symbol. */
+/** An upper bound on the number of items in one symbol of any sketch. */
 const MAX_SYMBOL_COUNT = 2 ** 30;
 
 /**
- * The count in each of these symbols, null when they are none.
- * @param first whether they begin with symbol 0, which holds every item
+ * Returns the item count of each encoded sketch symbol, or null if the bytes are malformed.
+ * @param first whether the symbols start at symbol 0, which contains every item
  */
 export function symbolCounts(symbols: Uint8Array, first: boolean): readonly number[] | null {
   try {

@@ -3,32 +3,38 @@ import type { Message } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 import { symbolCounts } from './symbol-counts.js';
 
-/** Further symbols that a bank may show for each difference it may see, and besides: three and 64, and twice a quarter more. */
+/** The further symbols that a bank may send for each estimated difference: 3, with two margins of a quarter. */
 const SYMBOLS_PER_DIFFERENCE = 5;
+/** The further symbols that a bank may send in addition: 64, with the same margins. */
 const EXTRA_SYMBOLS = 100;
-/** Further symbols for each that the leader has shown; or so many, if it has shown few. */
+/** The symbols that one reply may contain for each symbol that the leader has sent. */
 const SYMBOLS_PER_LEADER_SYMBOL = 16;
+/** The symbols that one reply may contain however few the leader has sent. */
 const MIN_PART_LIMIT = 1 << 12;
-/** Further symbols beyond one for each record, and the bytes of an item in the list that is given in place of more. */
+/** The further symbols that a bank may send beyond one for each of its records. */
 const SYMBOLS_BEYOND_RECORDS = 128;
+/** The size of an item in the plain list that a bank sends when that is shorter than more symbols. */
 const ITEM_BYTES = 24;
-/** Ways to read what a leader said of itself, if it contradicts itself. */
+/** The limit on the alternative sketches that are tracked for a leader that sends conflicting parts. */
 const MAX_READINGS = 64;
 
-/** What passed between a leader and one bank in a view. */
+/** The symbols exchanged between a leader and one bank in a view. */
 interface SymbolExchange {
-  /** Counts of the symbols that the bank has shown. */
+  /** The item counts of the symbols that the bank has sent. */
   counts: number[];
-  /** Of these, the ones that travelled with its Commitment. */
+  /** The number of symbols that the bank sent with its commitment. */
   first: number;
-  /** Counts that the leader may have shown, for each part that it asked for: more than one way, if it sent two of a part. */
+  /**
+   * The item counts of the leader's symbols after each request. There are several alternatives if it sent
+   * conflicting parts.
+   */
   readings: { readonly parts: number; readonly counts: readonly number[] }[];
 }
 
 /**
- * Watches in one epoch how many symbols of its sketch an honest bank shows a leader: no more than a multiple of what the
- * leader may lack, as far as its own symbols tell, nor of what it showed itself. It looks at the counts in the messages of
- * both, and at nothing that the bank computed.
+ * Checks how many sketch symbols an honest bank reveals to a leader in one epoch. The limit is a multiple of
+ * the differences that the leader's own symbols indicate, and a multiple of the symbols that the leader has
+ * sent. The check uses only the item counts on the wire, and nothing that the bank computed.
  */
 export class SketchChecker {
   readonly #exchanges = new Map<string, SymbolExchange>();
@@ -38,13 +44,13 @@ export class SketchChecker {
     private readonly alarm: Alarm,
   ) {}
 
-  /** A message of any bank, as it is sent. */
+  /** Checks a message that any bank sends. */
   onMessage(from: number, to: number, message: Message): void {
     if (message.type === 'sketch-request') this.#onRequest(from, to, message);
     if (!this.facts.honest.includes(from)) return;
     if (message.type === 'commitment') {
       const exchange = this.#between(to, from, message.sketch.view);
-      if (exchange.first > 0) return; // said again after a restart
+      if (exchange.first > 0) return; // resent after a restart
       exchange.counts = [...(symbolCounts(message.sketch.symbols, true) ?? [])];
       exchange.first = exchange.counts.length;
     }

@@ -13,18 +13,18 @@ import { type OprfRequest, oprfMessageCodec } from '../../protocol/oprf/messages
 import type { OprfTerms } from '../../protocol/oprf/terms.js';
 import type { Alarm } from './facts.js';
 
-/** What the oracle is told of the key of tags. */
+/** The facts about the OPRF key that the checker takes as given. */
 export interface OprfFacts {
   readonly manifest: Manifest;
-  /** Of all banks: the oracle alone ever has the key. */
+  /** The key shares of all banks. Only the checker ever holds the whole key. */
   readonly shares: readonly Uint8Array[];
   readonly honest: readonly number[];
   readonly group: Ristretto;
-  /** Inputs in a request. */
+  /** The number of inputs in one request. */
   readonly batchSize: number;
 }
 
-/** Evaluations by budget period; of a batch that comes again, only those that are new. */
+/** Counts OPRF evaluations by budget period. A repeated batch counts only for its new elements. */
 class EvaluationCounter {
   total = 0;
   readonly batches = new Map<string, number>();
@@ -44,51 +44,58 @@ class EvaluationCounter {
     return this.#periods.get(period) ?? 0;
   }
 
-  /** The evaluations that no period's budget covers. */
+  /** Returns the number of evaluations that exceed the budget of their period. */
   beyond(budget: number): number {
     return [...this.#periods.values()].reduce((sum, count) => sum + Math.max(0, count - budget), 0);
   }
 }
 
-/** What went between a server and a client under one key. */
+/** The evaluations that one client has requested from one server, and been granted, under one key. */
 interface EvaluationAccount {
   readonly asked: EvaluationCounter;
   readonly granted: EvaluationCounter;
 }
 
-/** What the shares of these banks make: the key, if they are enough. */
+/** Interpolates the shares of the given banks. The result is the OPRF key if there are enough of them. */
 export const keyOfShares = (shares: readonly Uint8Array[], holders: readonly number[]): bigint =>
   lagrange(holders).reduce(
     (sum, weight, i) => (sum + weight * decodeScalar(shares[holders[i]!]!)) % ORDER,
     0n,
   );
 
-/** Bytes of an element. */
+/** The size of a ristretto255 element. */
 const ELEMENT_BYTES = 32;
 
 /**
- * Watches how tags are bought. It counts what is on the wire, believes neither a server's counts nor the period that it names, and
- * computes tags from the whole key.
+ * Checks the threshold OPRF: budgets, the bound on guesses, and the correctness of outputs. It counts
+ * evaluations on the wire, trusts neither a server's counters nor the period that a server names, and
+ * computes the true outputs from the whole key.
  */
 export class OprfChecker {
   readonly #terms: OprfTerms;
   readonly #key: bigint;
-  /** By the names of server and client: it outlasts a manifest as the key does. */
+  /** The accounts by server name and client name. They carry over to the next manifest if the key does. */
   readonly #accounts: Map<string, EvaluationAccount>;
   readonly #trueElements = new Map<string, Uint8Array>();
-  /** The periods under this manifest, each named by its end; the last is the current one. */
+  /** The end times of the budget periods under this manifest. The last period is the current one. */
   readonly #periods: number[] = [];
   /** The message that each server is answering. */
   readonly #lastReceived: { readonly from: number; readonly bytes: Uint8Array }[] = [];
-  /** Requests that honest banks sent. */
+  /** The hashes (hex) of the requests that honest banks sent. */
   readonly #genuine = new Set<string>();
-  /** Servers that lost their counts under this key, by name, with the last period in which they need not grant anything. */
+  /**
+   * The servers that lost their counters under this key, by name, each with the last period in which it need
+   * not grant anything.
+   */
   readonly #lost: Map<string, number>;
-  /** By honest server, its evaluations for liars under this manifest. */
+  /** The number of evaluations that each honest server has made for Byzantine banks under this manifest. */
   readonly #byzantineEvaluations = new Map<number, number>();
-  /** Digests whose true witnesses liars have made. */
+  /** The digests (hex) whose true OPRF elements Byzantine banks have computed. */
   readonly #confirmed = new Set<string>();
-  /** By honest bank in this round: how many tags it wants, its credit at each honest server, and what it has asked for. */
+  /**
+   * The state of each honest client in this round: the number of outputs it needs, its credit at each honest
+   * server, its requests, and its first input without blinding.
+   */
   #clients = new Map<
     number,
     {
@@ -99,7 +106,7 @@ export class OprfChecker {
     }
   >();
 
-  /** @param previous the watch of the manifest before */
+  /** @param previous the checker of the previous manifest */
   constructor(
     private readonly facts: OprfFacts,
     private readonly alarm: Alarm,
@@ -121,7 +128,10 @@ export class OprfChecker {
         alarm('guessing', `${id} has left with a share of the key`);
   }
 
-  /** The most guesses that the evaluations for liars can have tested, however they were blinded: no server serves twice for one. */
+  /**
+   * The most guesses that Byzantine banks can have tested with their evaluations, however these were blinded.
+   * Each guess needs evaluations by distinct servers.
+   */
   get guesses(): number {
     const { manifest, honest } = this.facts;
     const needed = Math.max(1, 2 * manifest.faults + 1 - (manifest.size - honest.length));
@@ -133,7 +143,7 @@ export class OprfChecker {
     return most;
   }
 
-  /** The true tags that liars have made of them. */
+  /** The number of true OPRF outputs that Byzantine banks have actually computed. */
   get confirmedGuesses(): number {
     return this.#confirmed.size;
   }
@@ -148,9 +158,9 @@ export class OprfChecker {
   }
 
   /**
-   * Banks begin to ask.
-   * @param wanted by bank, the digests that it lacks, joined; null for one that is down
-   * @param periodEnd the end of the period in which they do, by the true time
+   * Starts a round of requests.
+   * @param wanted the concatenated digests that each bank lacks outputs for, or null if the bank is down
+   * @param periodEnd the true end of the current budget period
    */
   beginRound(wanted: readonly (Uint8Array | null)[], periodEnd: number): void {
     const { honest, group } = this.facts;
@@ -167,23 +177,26 @@ export class OprfChecker {
     }
   }
 
-  /** A server starts without its counts: it owes nothing in this period and the next, and never an allowance. */
+  /**
+   * Records that a server starts without its counters. It need not grant anything in this period or the next,
+   * nor ever again any of the allowance.
+   */
   onStorageLoss(bank: number): void {
     this.#lost.set(this.#name(bank), this.#period + this.#terms.period);
     for (const { credits } of this.#clients.values()) credits.delete(bank);
   }
 
-  /** A message arrives. */
+  /** Records the delivery of a message. */
   onDeliver(from: number, to: number, bytes: Uint8Array): void {
     this.#lastReceived[to] = { from, bytes };
   }
 
-  /** A request arrives that did come from this bank. */
+  /** Records the delivery of a request that really came from this client. */
   onRequest(client: number, server: number, { blinded }: OprfRequest): void {
     this.#between(server, client).asked.add(this.#period, blinded, blinded.length / ELEMENT_BYTES);
   }
 
-  /** An honest bank sends a message, also to itself. */
+  /** Checks a message that an honest bank sends, including one to itself. */
   onSend(from: number, bytes: Uint8Array): void {
     const { body } = decode(oprfMessageCodec, bytes);
     if (body.type === 'answer') this.#onAnswer(from, body.client, body.evaluated.length / ELEMENT_BYTES);
@@ -195,7 +208,10 @@ export class OprfChecker {
       this.alarm('confidentiality', `${this.#name(from)} asks for a tag without blinding`);
   }
 
-  /** An honest bank holds evidence against a server. @returns what it proves, null for nothing */
+  /**
+   * Checks an honest bank's evidence against a server. Returns the proven fault, or null if the evidence is
+   * invalid.
+   */
   onEvidence(bank: number, server: number, evidence: Uint8Array): OprfFault | null {
     const fault = unlessRefused(() => verifyOprfEvidence(this.facts.manifest, evidence, this.facts.group));
     if (this.facts.honest.includes(server))
@@ -205,7 +221,10 @@ export class OprfChecker {
     return null;
   }
 
-  /** A bank takes a witness for true: an honest one must be right, and a liar that is has tested a guess. */
+  /**
+   * Records that a bank accepts an OPRF element. An honest bank's element must be correct. A Byzantine bank
+   * with a correct element has tested a guess.
+   */
   onElement(bank: number, digest: Uint8Array, element: Uint8Array): void {
     const isTrue = equalBytes(element, this.#trueElement(digest));
     if (this.facts.honest.includes(bank)) {
@@ -214,14 +233,15 @@ export class OprfChecker {
   }
 
   /**
-   * Judges an honest bank at the end of a round.
-   * @param got tags that it has now and lacked before
-   * @param charged by client, what its server says it has charged under this key
+   * Checks an honest bank at the end of a round.
+   * @param got the number of outputs that the bank obtained in this round
+   * @param charged the evaluations that the bank's server reports having charged to each client under this
+   * key
    */
   checkBank(bank: number, got: number, charged: readonly number[]): void {
     const { wanted, credits, asked } = this.#clients.get(bank)!;
     const credit = [...credits.values()].sort((a, b) => b - a)[2 * this.facts.manifest.faults] ?? 0;
-    // Every batch ends with an element that checks the others.
+    // Every batch ends with one extra element that verifies the others.
     const due = Math.min(wanted, credit - Math.floor(credit / (this.facts.batchSize + 1)));
     const name = this.#name(bank);
     if (got < due) this.alarm('termination', `${name} got ${got} tags, where its budget covers ${due}`);
@@ -232,7 +252,7 @@ export class OprfChecker {
         this.alarm('budget', `${name} charges ${this.#name(client)} for more than it asked`);
   }
 
-  /** Judges the tags of an honest bank's dataset. */
+  /** Checks the OPRF outputs in an honest bank's dataset. */
   checkDataset(bank: number, dataset: Dataset): void {
     const outputOf = (digest: Uint8Array) => tagOf(digest, this.#trueElement(digest));
     const isTrue = (entry: Entry): boolean => {
@@ -244,7 +264,10 @@ export class OprfChecker {
       this.alarm('tags', `${this.#name(bank)} has a record under a false tag`);
   }
 
-  /** Judges what the liars have bought so far: each of f has so much at n − f servers, and a guess takes f + 1 of these. */
+  /**
+   * Checks the bound on guesses. Each of f Byzantine banks has its credit at n − f honest servers, and one
+   * guess needs f + 1 of these servers.
+   */
   checkGuessBound(): void {
     const { size, faults } = this.facts.manifest;
     const credit = this.#terms.allowance + this.periods * this.#terms.budget;
@@ -274,7 +297,7 @@ export class OprfChecker {
       this.#byzantineEvaluations.set(server, (this.#byzantineEvaluations.get(server) ?? 0) + fresh);
   }
 
-  /** The least that a server must still grant a client in this period. */
+  /** Returns the minimum number of evaluations that a server must still grant a client in this period. */
   #credit(server: number, client: number): number {
     const { budget, allowance } = this.#terms;
     const closedThrough = this.#lost.get(this.#name(server));

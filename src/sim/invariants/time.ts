@@ -2,24 +2,28 @@ import type { Message } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
- * Watches how long an epoch takes when Δ holds. Written from the documented bounds, without the protocol's own functions.
+ * Checks the duration of an epoch while Δ holds. It is written from the documented bounds and uses none of
+ * the protocol's functions.
  *
- * A view lasts 28Δ at most and a change of view 2Δ; each liar leads one view at most before an honest bank does, and that one
- * needs 30Δ at most, whatever the liars do. After that a bank may lack its draft (11Δ), the records under U (12Δ for each of
- * f + 1 inputs), settled records (3Δ for each of f + 1 holders) and the seal (4Δ for each of f + 1 collectors), and some more.
- * Where proofs are required, a view in which a draft was sent may take `provingTime` longer, once. Nothing else may.
+ * A view lasts at most 28Δ and a view change 2Δ. Each Byzantine bank leads at most one view before an honest
+ * bank does, and an honest leader needs at most 30Δ. After agreement a bank may still have to fetch the draft
+ * (11Δ), the common records (12Δ for each of f + 1 inputs), settled records (3Δ for each of f + 1 holders)
+ * and the seal (4Δ for each of f + 1 collectors), with a margin of 20Δ. If proofs are required, a view in
+ * which a draft was sent may take `provingTime` longer, once.
  */
 export class TimingChecker {
   readonly #began: number;
-  /** By bank and view: when an honest bank entered it, until it gives up on it; and whether anybody sent it an Open. */
+  /** The time at which each honest bank entered each view, until it times out there. */
   readonly #entered = new Map<string, number>();
+  /** The pairs of bank and view for which the bank has sent or been sent a new-view message. */
   readonly #opened = new Set<string>();
   /** The views in which anybody sent a draft. */
   readonly #drafted = new Set<number>();
 
   /**
-   * The epoch begins now.
-   * @param outliers how many honest banks differ too much to lead: each may cost a view, as a liar does
+   * Creates the checker for an epoch that begins now.
+   * @param outliers the number of honest banks that differ too much to lead. Each may cost a view, like a
+   * Byzantine bank.
    */
   constructor(
     private readonly facts: CheckerFacts,
@@ -29,12 +33,15 @@ export class TimingChecker {
     this.#began = facts.clock?.now() ?? 0;
   }
 
-  /** An honest bank entered a view. */
+  /** Records that an honest bank entered a view. */
   onView(bank: number, view: number): void {
     this.#entered.set(`${bank}/${view}`, this.facts.clock?.now() ?? 0);
   }
 
-  /** A message of any bank, as it is sent. An honest one gives up on a view after 28Δ, and after 3Δ where there is no Open. */
+  /**
+   * Checks a message that any bank sends. An honest bank must time out after 28Δ in a view, or after 3Δ if
+   * there is no new-view message.
+   */
   onMessage(from: number, to: number, message: Message): void {
     const open = message.type === 'new-view' ? message : message.type === 'forward' ? message.newView : null;
     if (open) for (const bank of [from, to]) this.#opened.add(`${bank}/${open.view}`);
@@ -50,40 +57,40 @@ export class TimingChecker {
     this.#expect(from, `gave up on view ${view}`, bound, since);
   }
 
-  /** An honest bank saw the inputs agreed. */
+  /** Checks the time at which an honest bank saw the inputs agreed. */
   onAgreed(bank: number): void {
     this.#expect(bank, 'agreed', this.#consensusBound());
   }
 
-  /** An honest bank ended the epoch. */
+  /** Checks the time at which an honest bank sealed the epoch. */
   onSealed(bank: number): void {
     this.#expect(bank, 'sealed', this.#consensusBound() + this.#finalizationBound());
   }
 
-  /** In Δ. */
+  /** Returns the bound on the time until agreement, in Δ. */
   #consensusBound(): number {
     const { ids, honest, faults } = this.facts;
     let bound = 0;
-    // Views 0 to f are equally long, and then each is twice as long as the one before.
+    // Views 0 to f have the same length. Each later view is twice as long as the previous one.
     for (let view = 0; view <= ids.length - honest.length + this.outliers; view++)
       bound += (30 + this.#provingAllowance(view)) * 2 ** Math.max(0, view - faults);
     return bound;
   }
 
-  /** The time that a view may spend on proofs, in Δ. */
+  /** Returns the time that a view may spend on proofs, in Δ. */
   #provingAllowance(view: number): number {
     const { clock } = this.facts;
     return clock?.provingMs && this.#drafted.has(view) ? clock.provingMs / clock.deltaMs : 0;
   }
 
-  /** In Δ. */
+  /** Returns the bound on the time from agreement to the seal, in Δ. */
   #finalizationBound(): number {
     return 11 + (12 + 3 + 4) * (this.facts.faults + 1) + 20;
   }
 
   #expect(bank: number, what: string, bound: number, since = this.#began): void {
     const { clock, timely, ids } = this.facts;
-    // A congested uplink breaks Δ on a network that would keep it.
+    // A congested uplink can break Δ even if the network model keeps it.
     if (!clock || !timely || clock.slowestMs() >= clock.deltaMs) return;
     const took = Math.floor(clock.now() - since) / clock.deltaMs;
     if (took > bound)

@@ -7,25 +7,26 @@ import type { InclusionRequest } from '../../protocol/wire/view-messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 import { symbolCounts } from './symbol-counts.js';
 
-/** Bytes of an item, and of a symbol of a sketch at most. */
-const ITEM_BYTES = 24;
+/** The maximum size of a sketch symbol. */
 const MAX_SYMBOL_BYTES = 33;
-/** Symbols that list a difference of so many keys, and besides. */
+/** The symbols allowed for each differing key. */
 const SYMBOLS_PER_KEY = 4;
-const EXTRA_SYMBOLS = 128;
-/** Bytes of signatures, names and numbers in a message. */
+/** The symbols allowed in addition to those for the differing keys. */
+const SPARE_SYMBOLS = 128;
+/** The bytes allowed for the signatures, names and numbers in a message. */
 const OVERHEAD_BYTES = 1000;
-/** Bytes of one signed Groth16 proof with its 42 signals. */
+/** The bytes allowed for one signed Groth16 proof with its 42 public signals. */
 const PROOF_CLAIM_BYTES = 1600;
 
 /**
- * Watches in one epoch that no message of an honest bank weighs more than what it is about: what a liar signed or asked for may
- * be as long as it likes, and is passed on by all who believe it is needed. Judged by how many records there are.
+ * Checks that the size of each honest message in an epoch is bounded by the number of records. A Byzantine
+ * bank can sign or request something arbitrarily large, and honest banks must not amplify it by passing it
+ * on.
  */
 export class MessageSizeChecker {
-  /** Most records of any bank, as committed to. */
+  /** The size of the largest committed dataset. */
   readonly #records: number;
-  /** By giver and receiver, bytes of raw records. */
+  /** The number of raw records sent, by sender and receiver. */
   readonly #recordsSent = new Map<string, number>();
 
   constructor(
@@ -36,7 +37,7 @@ export class MessageSizeChecker {
     this.#records = Math.max(0, ...datasets.map(({ size }) => size));
   }
 
-  /** A message of an honest bank. */
+  /** Checks a message that an honest bank sends. */
   onMessage(from: number, to: number, message: Message): void {
     switch (message.type) {
       case 'evidence':
@@ -68,7 +69,10 @@ export class MessageSizeChecker {
     }
   }
 
-  /** Signed parts, shares of the statistics of each field, and an audit path. */
+  /**
+   * Returns the size limit for evidence: the signed parts, the shares of each field's statistics, and a
+   * Merkle proof.
+   */
   #maxEvidenceBytes(): number {
     const { faults, schema } = this.facts;
     return OVERHEAD_BYTES + 96 * schema.fields.length + 64 * (faults + 1);
@@ -76,19 +80,22 @@ export class MessageSizeChecker {
 
   #onInclusionRequest(from: number, { rows, symbols }: InclusionRequest): void {
     const limit =
-      MAX_SYMBOL_BYTES * (SYMBOLS_PER_KEY * 2 * this.#records + EXTRA_SYMBOLS) +
+      MAX_SYMBOL_BYTES * (SYMBOLS_PER_KEY * 2 * this.#records + SPARE_SYMBOLS) +
       2 * ITEM_BYTES * this.#records;
     this.#expect(from, 'an amendment', ITEM_BYTES * rows.length + symbols.length, limit);
   }
 
-  /** The first time a leader asks, it has been shown as many as travel with a Commitment, and shows as many. */
+  /**
+   * Checks a leader's first sketch request, which must not contain more symbols than an honest bank sends
+   * with its commitment.
+   */
   #onSymbols(from: number, { part, symbols }: MessageOf<'sketch-request'>): void {
     const count = symbolCounts(symbols, part === 1)?.length ?? 0;
     if (part === 1)
       this.#expect(from, 'its first request', count, Math.max(FIRST_SYMBOLS, this.#records / 4), 'symbols');
   }
 
-  /** All that there is goes to a bank once; what the network loses, once more from time to time. */
+  /** Checks that each record goes to a bank only a few times, which allows for retransmissions. */
   #onRecords(from: number, to: number, { records }: MessageOf<'records'>): void {
     const { timely, ids } = this.facts;
     const name = `${from}/${to}`;

@@ -2,8 +2,9 @@ import type { Random } from '../../protocol/local/random.js';
 import type { NetworkModel } from './network.js';
 
 /**
- * A calm network in which Δ is all but broken: each link has a delay of its own, of Δ − 1 ms at most. Rules that wait for the
- * sum of some delays are tried by links that take all of it beside others that take next to nothing, so a third of them each do.
+ * Returns a network that stretches Δ to its limit: each link has its own fixed delay of at most Δ − 1 ms.
+ * About a third of the links take the maximum and a third take almost no time, which tests timeouts that add
+ * up several message delays.
  */
 export function farNetwork(calm: NetworkModel, banks: number, random: Random): NetworkModel {
   const longest = calm.deltaMs - 1;
@@ -12,7 +13,7 @@ export function farNetwork(calm: NetworkModel, banks: number, random: Random): N
   return { ...calm, latencyMs: { min: 0, max: 0 }, jitterMs: 0, regionsMs };
 }
 
-/** The network with the longest delays that Δ allows, on each link. */
+/** Returns the network with a delay of Δ − 1 ms on every link. */
 export function slowestNetwork(network: NetworkModel, banks: number): NetworkModel {
   const regionsMs = Array.from({ length: banks }, () => Array<number>(banks).fill(network.deltaMs - 1));
   return { ...network, latencyMs: { min: 0, max: 0 }, jitterMs: 0, reorder: 0, reorderMs: 0, regionsMs };

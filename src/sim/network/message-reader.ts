@@ -1,14 +1,13 @@
-import { type Codec, decode } from '../../crypto/encoding/encoding.js';
-import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { decode } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import { type OprfMessageBody, oprfMessageCodec } from '../../protocol/oprf/messages.js';
 import { messageCodec } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 
 /**
- * Reads the messages of a consortium of so many banks. Each bytes are read once: a broadcast is the same bytes for
- * everybody, when it is sent and when it arrives.
- *
- * @returns the message in these bytes, null when they are none: an adversary may send anything
+ * Returns a caching decoder for the messages of a consortium with `banks` banks. A broadcast shares one byte
+ * array among all receivers, so it is decoded only once. The decoder returns null for malformed bytes, which
+ * an adversary may send.
  */
 export function createMessageReader(banks: number): (bytes: Uint8Array) => Message | null {
   const codec = messageCodec(banks);
@@ -16,22 +15,15 @@ export function createMessageReader(banks: number): (bytes: Uint8Array) => Messa
   return (bytes) => {
     let message = known.get(bytes);
     if (message === undefined) {
-      message = decodeOrNull(codec, bytes);
+      message = unlessRefused(() => decode(codec, bytes));
       known.set(bytes, message);
     }
     return message;
   };
 }
 
-function decodeOrNull(codec: Codec<Message>, bytes: Uint8Array): Message | null {
-  try {
-    return decode(codec, bytes);
-  } catch (error) {
-    if (isConcordatError(error)) return null;
-    throw error;
-  }
-}
-
-/** What a message about tags says, whoever signed it; null for bytes that are none. */
+/**
+ * Returns the body of an OPRF message without verifying its signature, or null if the bytes are malformed.
+ */
 export const oprfBodyOf = (bytes: Uint8Array): OprfMessageBody | null =>
   unlessRefused(() => decode(oprfMessageCodec, bytes).body);

@@ -1,91 +1,101 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Random } from '../../protocol/local/random.js';
 
-/** Why a network model was refused. */
+/** The error for an invalid network model. */
 export type NetworkError = {
   readonly code: 'NETWORK_INVALID';
-  /** Name of the member of the model. */
+  /** The name of the invalid parameter. */
   readonly parameter: string;
-  /** What is wrong with it, in words. */
+  /** A description of the problem. */
   readonly reason: string;
 };
 
-/** A time during which banks of different groups cannot reach each other. A bank in no group reaches everybody. */
+/**
+ * A period during which banks in different groups cannot reach each other. A bank that is in no group can
+ * reach all banks.
+ */
 export interface Partition {
-  /** The first moment at which it holds. */
+  /** The time at which the partition starts, in milliseconds. */
   readonly fromMs: number;
-  /** The first moment at which it is healed. */
+  /** The time at which the partition heals, in milliseconds. */
   readonly untilMs: number;
-  /** Banks by index. */
+  /** The bank indices of each group. */
   readonly groups: readonly (readonly number[])[];
 }
 
-/** A time in which links keep no promise: Δ does not hold, and what is lost is not sent again. */
+/** An initial period of asynchrony, in which Δ does not hold and messages can be lost permanently. */
 export interface Instability {
-  /** The first moment at which it is over, as far as new transmissions go. */
+  /** The time from which new transmissions are no longer affected, in milliseconds. */
   readonly untilMs: number;
-  /** Chance that a transmission is lost for good, as when its link breaks and a new one is made. */
+  /** The probability that a transmission is lost permanently, as happens when a connection breaks. */
   readonly drop: number;
-  /** Chance that a transmission is delayed by 1 to `lateMs` more, while later ones overtake it. */
+  /**
+   * The probability that a transmission is delayed by an extra 1 to `lateMs` milliseconds, so that later ones
+   * can overtake it.
+   */
   readonly late: number;
-  /** Most milliseconds that such a delay adds. */
+  /** The maximum extra delay in milliseconds. */
   readonly lateMs: number;
 }
 
 /**
- * How links between banks behave. Times are whole milliseconds, sizes bytes, chances probabilities for one
- * transmission. All of it is plain data, so that a report can print every parameter.
+ * The behaviour of the links between banks. Times are whole milliseconds, sizes are bytes, and probabilities
+ * apply to each transmission. A model is plain data, so that a report can print every parameter.
  *
- * Links are reliable, as TCP or libp2p make them: what is lost or held back by a partition is sent again until it
- * arrives. Copies that were neither lost, held nor reordered arrive in the order in which they were sent.
+ * Links are reliable, like TCP: a message that is lost or blocked by a partition is retransmitted until it
+ * arrives. Messages that were not lost, blocked or reordered arrive in the order in which they were sent.
  */
 export interface NetworkModel {
-  /** What a report calls it. */
+  /** The name shown in reports. */
   readonly name: string;
-  /** One-way delay of a transmission, uniform between the two, both included. */
+  /** The one-way delay of a transmission, drawn uniformly from this inclusive range. */
   readonly latencyMs: { readonly min: number; readonly max: number };
   /**
-   * Delay between regions that is added to `latencyMs`: row and column are regions, and bank i is in region i modulo
-   * their number. Empty when distance plays no part.
+   * A square matrix of delays between regions, which are added to `latencyMs`. Bank i is in region i modulo
+   * the number of regions. An empty matrix means that distance has no effect.
    */
   readonly regionsMs: readonly (readonly number[])[];
-  /** A delay from 0 to this, uniform, is added to every transmission. */
+  /** The maximum jitter. A uniformly drawn delay from 0 to this value is added to every transmission. */
   readonly jitterMs: number;
-  /** Chance that a transmission is lost: at most 0.9, so that retransmission ends. */
+  /** The probability that a transmission is lost. It is at most 0.9, so that retransmission terminates. */
   readonly loss: number;
-  /** Chance that the link sends a message once more though it arrived. */
+  /** The probability that a message is delivered twice. */
   readonly duplicate: number;
-  /** Chance that a transmission is delayed by 1 to `reorderMs` more, while later ones overtake it. */
+  /**
+   * The probability that a transmission is delayed by an extra 1 to `reorderMs` milliseconds, so that later
+   * ones can overtake it.
+   */
   readonly reorder: number;
-  /** Most milliseconds that such a delay adds. */
+  /** The maximum extra delay of a reordered transmission. */
   readonly reorderMs: number;
-  /** Uplink of each bank, through which its messages pass one after the other; Infinity for no limit. */
+  /** The bandwidth of each bank's uplink, which sends one message at a time. Infinity means no limit. */
   readonly bandwidthBytesPerMs: number;
-  /** After this time a link sends what was lost again, and after a partition what it had held back. */
+  /** The time from a loss, or from the end of a partition, until the link retransmits. */
   readonly retransmitMs: number;
-  /** When which banks cannot reach each other; any number, and they may overlap. */
+  /** The partitions of the network. They may overlap. */
   readonly partitions: readonly Partition[];
-  /** From the beginning until then links are worse than all that; absent, they never are. */
+  /** An optional initial period of asynchrony. */
   readonly unstable?: Instability;
   /**
-   * The Δ that a manifest for this network should state: an upper bound on the delay of a message that is not lost and
-   * not held by a partition, uplinks that are not congested provided. {@link propagationBoundMs} is below it.
+   * The Δ that a manifest for this network should state: an upper bound on the delay of a message that is
+   * neither lost nor blocked by a partition, provided that uplinks are not congested. It exceeds {@link
+   * propagationBoundMs}.
    */
   readonly deltaMs: number;
 }
 
-/** Where a transmission goes: `retryAt` and `arrivals` are times in milliseconds. */
+/** The outcome of one attempt to transmit a message. `retryAt` and `arrivals` are times in milliseconds. */
 export type Transmission =
-  /** A partition lies between the banks: nothing left the sender, who tries again at `retryAt`. */
+  /** A partition separates the banks. Nothing was sent, and the sender tries again at `retryAt`. */
   | { readonly kind: 'held'; readonly retryAt: number }
-  /** It was sent in vain and is sent again at `retryAt`. */
+  /** The message was lost and is retransmitted at `retryAt`. */
   | { readonly kind: 'lost'; readonly retryAt: number }
-  /** It was sent in vain and is not sent again. */
+  /** The message was lost permanently. */
   | { readonly kind: 'dropped' }
-  /** It arrives, twice when the link duplicated it; every arrival was a transmission of its own. */
+  /** The message arrives, twice if the link duplicated it. Each arrival counts as one transmission. */
   | { readonly kind: 'sent'; readonly arrivals: readonly number[] };
 
-/** The longest time from the end of a transmission to its arrival, in milliseconds. */
+/** Returns the longest time from the end of a transmission to its arrival, in milliseconds. */
 export function propagationBoundMs(model: NetworkModel): number {
   const distance = Math.max(0, ...model.regionsMs.flat());
   const reordered = model.reorder > 0 ? model.reorderMs : 0;
@@ -93,29 +103,32 @@ export function propagationBoundMs(model: NetworkModel): number {
 }
 
 /**
- * Whether Δ bounds every message of this network, so that a protocol may be asked to end; uplinks that are not congested
- * provided (`World.slowestMs` tells what happened in fact).
+ * Returns whether Δ bounds the delay of every message, so that termination can be required. This assumes that
+ * uplinks are not congested; `World.slowestMs` reports the actual longest delay.
  */
 export function isTimely(model: NetworkModel): boolean {
   const { loss, partitions, deltaMs, unstable } = model;
   return loss === 0 && partitions.length === 0 && !unstable && propagationBoundMs(model) <= deltaMs;
 }
 
-/** When the last partition has healed and the links are stable, in milliseconds; 0 if they always are. */
+/**
+ * Returns the time in milliseconds at which all partitions and any instability are over, or 0 if there are
+ * none.
+ */
 export function healedAtMs(model: NetworkModel): number {
   return Math.max(0, model.unstable?.untilMs ?? 0, ...model.partitions.map(({ untilMs }) => untilMs));
 }
 
-/** The links of one simulation: a model, what chance makes of it, and what waits on each bank's uplink. */
+/** Applies a network model to individual transmissions, and tracks the backlog on each bank's uplink. */
 export class Network {
-  /** When each uplink is free again, in ms × bytes per ms: whole numbers, so that nothing is rounded on the way. */
+  /** The time at which each uplink becomes free, multiplied by the bandwidth so that it stays an integer. */
   readonly #uplinks: Float64Array;
-  /** The latest arrival on each link, from · banks + to, of what keeps its order. */
+  /** The latest in-order arrival time on each link, at index `from * banks + to`. */
   readonly #latestArrivals: Float64Array;
-  /** The group of each bank in each partition, −1 for none. */
+  /** The group of each bank in each partition, or −1 if it is in none. */
   readonly #groups: readonly Int32Array[];
 
-  /** @throws {@link NetworkError} when the model has a parameter that is out of bounds for this many banks */
+  /** @throws {@link NetworkError} if a parameter of the model is invalid for this number of banks */
   constructor(
     private readonly model: NetworkModel,
     private readonly banks: number,
@@ -131,7 +144,7 @@ export class Network {
     });
   }
 
-  /** Puts `size` bytes on the uplink of `from` at time `now`. */
+  /** Puts `size` bytes on the uplink of `from` at time `now`, and draws the outcome. */
   transmit(now: number, from: number, to: number, size: number): Transmission {
     const healed = this.#healedAt(this.#freeAt(now, from), from, to);
     if (healed !== null) return { kind: 'held', retryAt: healed + this.model.retransmitMs };
@@ -140,19 +153,22 @@ export class Network {
     if (unstable && this.random.chance(unstable.drop)) return { kind: 'dropped' };
     if (this.random.chance(this.model.loss)) return { kind: 'lost', retryAt: left + this.model.retransmitMs };
     const arrivals = [this.#drawArrival(left, from, to)];
-    // A duplicate is what TCP calls a spurious retransmission: it takes the uplink's time again.
+    // A duplicate models a spurious TCP retransmission, so it occupies the uplink again.
     if (this.random.chance(this.model.duplicate))
       arrivals.push(this.#drawArrival(this.#occupyUplink(now, from, size), from, to));
     return { kind: 'sent', arrivals };
   }
 
-  /** When the uplink begins to send what is given to it now. */
+  /** Returns the time at which the uplink can start to send a new message. */
   #freeAt(now: number, from: number): number {
     const { bandwidthBytesPerMs: rate } = this.model;
     return rate === Infinity ? now : Math.max(now, Math.floor(this.#uplinks[from]! / rate));
   }
 
-  /** Takes the uplink for `size` bytes, and returns the first whole millisecond at which they have left. */
+  /**
+   * Occupies the uplink with `size` bytes, and returns the first whole millisecond by which they have been
+   * sent.
+   */
   #occupyUplink(now: number, from: number, size: number): number {
     const { bandwidthBytesPerMs: rate } = this.model;
     if (rate === Infinity) return now;
@@ -179,7 +195,9 @@ export class Network {
     return unstable && at < unstable.untilMs ? unstable : null;
   }
 
-  /** When the partitions that separate two banks at this time have healed, null when none does. */
+  /**
+   * Returns the time at which the partitions that currently separate two banks heal, or null if none does.
+   */
   #healedAt(at: number, a: number, b: number): number | null {
     let healed: number | null = null;
     for (const [i, { fromMs, untilMs }] of this.model.partitions.entries()) {
@@ -191,7 +209,7 @@ export class Network {
   }
 }
 
-/** Longer than any delay that makes sense, and short enough for sums of many to be exact. */
+/** The limit on times in a model. It exceeds any realistic delay, and sums of many such times stay exact. */
 const MAX_MS = 2 ** 32;
 
 function checkModel(model: NetworkModel, banks: number): void {
@@ -201,7 +219,7 @@ function checkModel(model: NetworkModel, banks: number): void {
   checkMs('latencyMs.min', latencyMs.min);
   checkMs('latencyMs.max', latencyMs.max);
   if (latencyMs.min > latencyMs.max) networkError('latencyMs', 'has its min above its max');
-  // A message lost again and again at the very same moment would stop the clock.
+  // Retransmitting without any delay would stop the simulated clock.
   if (model.retransmitMs < 1) networkError('retransmitMs', 'is below 1');
   for (const name of ['duplicate', 'reorder'] as const) checkChance(name, model[name], 1);
   checkChance('loss', model.loss, 0.9);

@@ -12,10 +12,10 @@ export const NETWORK_PRESETS = ['synchronous', 'wan', 'lossy', 'partition'] as c
 /** The name of a built-in network. */
 export type NetworkPreset = (typeof NETWORK_PRESETS)[number];
 
-/** The longest latency that {@link networkPreset} takes, in milliseconds. */
+/** The highest latency that {@link networkPreset} accepts, in milliseconds. */
 export const MAX_LATENCY_MS = 60_000;
 
-/** Longest one-way latency when none is asked for, in milliseconds. */
+/** The default maximum one-way latency of each preset, in milliseconds. */
 const DEFAULT_LATENCY_MS: Readonly<Record<NetworkPreset, number>> = {
   synchronous: 50,
   wan: 120,
@@ -24,8 +24,8 @@ const DEFAULT_LATENCY_MS: Readonly<Record<NetworkPreset, number>> = {
 };
 
 /**
- * One-way distances of five regions in percent of the longest, in the proportions of London, Frankfurt, New York,
- * Singapore and Tokyo. They are plausible, not measured.
+ * The one-way delays between five regions, as percentages of the longest. The proportions resemble London,
+ * Frankfurt, New York, Singapore and Tokyo. They are plausible, but not measured.
  */
 const WAN_REGIONS = [
   [1, 7, 32, 72, 94],
@@ -37,27 +37,30 @@ const WAN_REGIONS = [
 
 /** 100 Mbit/s. */
 const WAN_BYTES_PER_MS = 12_500;
-/** What Δ of the wide-area preset leaves for messages that wait on their sender's uplink: 12.5 MB of backlog. */
+/** The part of the `wan` preset's Δ that allows for queueing on the sender's uplink: 12.5 MB of backlog. */
 const WAN_QUEUE_MS = 1000;
-/** How long the partition lasts, in Δ: a view of a small consortium times out while it does. */
+/**
+ * The time at which the partition heals, in Δ. This is long enough for a view of a small consortium to time
+ * out.
+ */
 const PARTITION_DELTAS = 20;
-/** Losses of one message in a row that Δ of the lossy preset allows for. */
+/** The number of consecutive losses of one message that the `lossy` preset's Δ allows for. */
 const LOSSES_IN_DELTA = 3;
 
 /**
- * A built-in network for `banks` banks.
+ * Returns a built-in network model.
  *
- * - `synchronous`: latency from half of `latencyMs` to all of it, 10 % jitter, no limit on bandwidth. Every delay is
- *   below Δ.
- * - `wan`: five regions as far apart as `latencyMs` at most, 10 % jitter, 100 Mbit/s for each bank's uplink. Every
+ * - `synchronous`: latency between half of `latencyMs` and `latencyMs`, 10% jitter and unlimited bandwidth. Every
+ *   delay is below Δ.
+ * - `wan`: five regions that are up to `latencyMs` apart, 10% jitter and a 100 Mbit/s uplink for each bank. Every
  *   delay is below Δ as long as no uplink has more than a second of backlog.
- * - `lossy`: `synchronous`, and of the transmissions 5 % are lost, 2 % sent twice, 10 % overtaken. Δ allows for three
- *   losses of one message in a row: now and then a message takes longer.
- * - `partition`: `synchronous`, and from Δ on, for 19 Δ, the banks are in groups of which none has a quorum, whatever
- *   is tolerated: two halves, and when the number of banks is odd one bank on its own. Δ is broken until it heals.
+ * - `lossy`: like `synchronous`, but 5% of transmissions are lost, 2% are duplicated and 10% are reordered. Δ allows
+ *   for three consecutive losses of one message, so a message occasionally takes longer.
+ * - `partition`: like `synchronous`, but from Δ until 20Δ the banks are split so that no group has a quorum: two
+ *   halves, plus one isolated bank if their number is odd. Δ does not hold until the partition heals.
  *
- * @param options.latencyMs longest one-way latency before jitter, a whole number from 0 to {@link MAX_LATENCY_MS};
- * 50 ms when left out, 120 ms for `wan`
+ * @param options.latencyMs the maximum one-way latency before jitter, a whole number from 0 to {@link MAX_LATENCY_MS}.
+ * The default is 50 ms, or 120 ms for `wan`.
  * @param options.banks the number of banks
  * @throws `NetworkError`
  */
@@ -124,7 +127,7 @@ function partition(latencyMs: number, banks: number): NetworkModel {
   const model = synchronous(latencyMs);
   const half = Math.floor(banks / 2);
   const all = Array.from({ length: banks }, (_, bank) => bank);
-  // The larger half of an odd number would be a quorum when no fault is tolerated: hence the third group.
+  // With f = 0, the larger half of an odd number of banks would be a quorum, so the odd bank is isolated.
   const groups = [all.slice(0, half), all.slice(half, 2 * half), all.slice(2 * half)];
   const split: Partition = {
     fromMs: model.deltaMs,
@@ -134,7 +137,15 @@ function partition(latencyMs: number, banks: number): NetworkModel {
   return { ...model, name: 'partition', partitions: [split] };
 }
 
-/** Every parameter of a model by name, as a report prints it. */
+/** Draws a period of asynchrony that ends at `untilMs`, or null half of the time. `delta` is Δ in milliseconds. */
+export function drawInstability(untilMs: number, delta: number, random: Random): Instability | null {
+  if (random.chance(0.5)) return null;
+  const drop = random.pick([0, 0.02, 0.1, 0.3]);
+  const late = random.pick([0.05, 0.2, 0.6]);
+  return { untilMs, drop, late, lateMs: delta * (1 + random.int(20)) };
+}
+
+/** Returns the parameters of a model by name, formatted for a report. */
 export function describeNetwork(model: NetworkModel): Record<string, number | string> {
   const { bandwidthBytesPerMs: rate } = model;
   return {

@@ -1,17 +1,17 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 
-/** One thing that happened to a node; `at` is simulated milliseconds. */
+/** An event at node `to`. `at` is the simulated time in milliseconds. */
 export type TraceEvent =
   /** A node starts. */
   | { readonly at: number; readonly kind: 'start'; readonly to: number }
   /** A node crashes. */
   | { readonly at: number; readonly kind: 'crash'; readonly to: number }
-  /** A node is up again. */
+  /** A node restarts after a crash. */
   | { readonly at: number; readonly kind: 'restart'; readonly to: number }
-  /** A timer of the node runs out. */
+  /** One of the node's timers fires. */
   | { readonly at: number; readonly kind: 'timer'; readonly to: number; readonly id: string }
-  /** A message arrives; `label` is the type it is counted under. */
+  /** A message arrives. `label` is the type under which it is counted. */
   | {
       readonly at: number;
       readonly kind: 'deliver';
@@ -19,11 +19,11 @@ export type TraceEvent =
       readonly to: number;
       readonly label: string;
       readonly bytes: Uint8Array;
-      /** When its sender first asked for it to be sent: transmissions that were lost or held count in between. */
+      /** The time at which the sender first sent the message, before any retransmission. */
       readonly sentAt: number;
     };
 
-/** A line of a trace as people read it: `123 deliver 0>2 draft 4096`. */
+/** Formats an event as one line of text, such as `123 deliver 0>2 draft 4096`. */
 export function formatTraceEvent(event: TraceEvent): string {
   const { at, kind, to } = event;
   switch (kind) {
@@ -38,24 +38,27 @@ export function formatTraceEvent(event: TraceEvent): string {
   }
 }
 
-/** Condenses a whole run into 32 bytes: two runs share them only if they had the same events with the same bytes. */
+/**
+ * A hash chain over all events of a run. Two runs have the same digest only if they had the same events with
+ * the same bytes.
+ */
 export class TraceDigest {
   #chain: Uint8Array = hash('simulation', utf8('trace'));
   #events = 0;
 
-  /** Takes the next event; to be passed to a `World` as its `onTrace`. */
+  /** Adds an event. Pass this function to a `World` as `onTrace`. */
   readonly record = (event: TraceEvent): void => {
     const bytes = event.kind === 'deliver' ? event.bytes : new Uint8Array();
     this.#chain = hash('simulation', this.#chain, utf8(formatTraceEvent(event)), bytes);
     this.#events++;
   };
 
-  /** SHA-256 chained over all events so far, 32 bytes. */
+  /** The 32-byte SHA-256 chain over all events so far. */
   get digest(): Uint8Array {
     return this.#chain;
   }
 
-  /** How many events there were. */
+  /** The number of events so far. */
   get events(): number {
     return this.#events;
   }

@@ -1,3 +1,11 @@
+/**
+ * A deterministic discrete-event simulator for nodes that exchange bytes.
+ *
+ * This folder knows nothing about the protocols that run on it. `World` owns the clock, the timers and the
+ * event queue. `Network` decides when each transmission arrives, `presets.ts` has ready-made network models,
+ * and `trace.ts` describes the events of a run.
+ */
+
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { EventQueue } from '../../protocol/local/event-queue.js';
 import type { Random } from '../../protocol/local/random.js';
@@ -5,13 +13,13 @@ import { type Traffic, TrafficMeter } from '../../protocol/local/traffic.js';
 import { Network, type NetworkModel } from './network.js';
 import type { TraceEvent } from './trace.js';
 
-/** What a {@link World} throws when a node asks for what no host could do. */
+/** The errors that a {@link World} throws when a node requests something impossible. */
 export type WorldError =
-  /** A message to an index that no node has. */
+  /** A message is addressed to a node that does not exist. */
   | { readonly code: 'WORLD_NO_SUCH_NODE'; readonly node: number; readonly nodes: number }
-  /** A message of a node to itself. */
+  /** A node sends a message to itself. */
   | { readonly code: 'WORLD_SELF_SEND'; readonly node: number }
-  /** A time that is no number from 0. */
+  /** A delay is negative or not finite. */
   | {
       readonly code: 'WORLD_TIMER_INVALID';
       readonly node: number;
@@ -19,60 +27,90 @@ export type WorldError =
       readonly after: number;
     };
 
-/** What a node asks of its host: the sends in their order, then the timers; then, perhaps, it crashes. */
+/**
+ * The actions that a node requests. The world sends the messages in order, sets the timers, and then crashes
+ * the node if requested.
+ */
 export interface NodeEffects {
-  /** Bytes may be shared between receivers; nobody changes them. */
+  /** The messages to send. Receivers may share the same bytes, so nobody may modify them. */
   readonly send: readonly { readonly to: number; readonly bytes: Uint8Array }[];
-  /** Sets timer `id` to run out `after` milliseconds from now, in place of an earlier one; null cancels it. */
+  /**
+   * The timers to set. A timer fires `after` milliseconds from now and replaces an earlier one with the same
+   * `id`. Null cancels it.
+   */
   readonly timers: readonly { readonly id: string; readonly after: number | null }[];
   /**
-   * When given, the node's host crashes now, and restarts after so many milliseconds: its timers and the messages under
-   * way to it are lost, so is what its links would send again, and what arrives before it restarts.
+   * If present, the node crashes now and restarts after this many milliseconds. It loses its timers, its
+   * pending retransmissions, the messages in flight to it, and all messages that arrive while it is down.
    */
   readonly downMs?: number;
 }
 
-/** A participant of a simulation. It computes in no time and has no clock. */
+/** A participant in a simulation. Its computations take no simulated time, and it has no clock. */
 export interface SimNode {
-  /** Called once, at the node's start. */
+  /** Called once, when the node starts. */
   start(): NodeEffects;
-  /** May come before `start` when nodes start at different times. */
+  /** Called when a message arrives. This can happen before `start` if nodes start at different times. */
   message(from: number, bytes: Uint8Array): NodeEffects;
-  /** A timer that the node set has run out. */
+  /** Called when one of the node's timers fires. */
   timer(id: string): NodeEffects;
-  /** The host is up again after a crash that the node asked for. Such a node has this. */
+  /** Called when the node comes back up after a crash. Only nodes that can crash need it. */
   restart?(): NodeEffects;
 }
 
-/** What a {@link World} is made of. */
+/** The effects of a node that does nothing. */
+export const NO_EFFECTS: NodeEffects = { send: [], timers: [] };
+
+/** A node that ignores every event. */
+export const SILENT_NODE: SimNode = {
+  start: () => NO_EFFECTS,
+  message: () => NO_EFFECTS,
+  timer: () => NO_EFFECTS,
+};
+
+/** Wraps a node so that its effects pass through `observe` before the world carries them out. */
+export const observeNode = (node: SimNode, observe: (effects: NodeEffects) => NodeEffects): SimNode => ({
+  start: () => observe(node.start()),
+  message: (from, bytes) => observe(node.message(from, bytes)),
+  timer: (id) => observe(node.timer(id)),
+  restart: () => observe(node.restart?.() ?? NO_EFFECTS),
+});
+
+/** The options of a {@link World}. */
 export interface WorldOptions {
-  /** The nodes; a node's place here is its index. */
+  /** The nodes. A node's position in this list is its index. */
   readonly nodes: readonly SimNode[];
-  /** How links between them behave. */
+  /** The model of the links between the nodes. */
   readonly network: NetworkModel;
-  /** Decides what the network does with each message. */
+  /** The source of the network's random delays and faults. */
   readonly random: Random;
-  /** The name under which a message is counted. */
+  /** Returns the label under which a message is counted, usually its type. */
   readonly label: (bytes: Uint8Array) => string;
-  /** Whether a message of this label is a step of the protocol, see {@link World.depthOf}; all are by default. */
+  /**
+   * Returns whether messages with this label count as a message delay (see {@link World.depthOf}). By default
+   * all do.
+   */
   readonly countsAsDelay?: (label: string) => boolean;
-  /** Is told of every event before the node is. */
+  /** Called for every event, before the node handles it. */
   readonly onTrace?: (event: TraceEvent) => void;
-  /** When each node starts, in milliseconds; 0 by default. */
+  /** Returns a node's start time in milliseconds. The default is 0. */
   readonly startAt?: (node: number) => number;
 }
 
-/** When {@link World.run} ends; whichever comes first. */
+/** The conditions that end {@link World.run}. The first one that is met applies. */
 export interface RunLimits {
-  /** Asked before every event. */
+  /** Ends the run by returning true. It is called before every event. */
   readonly until?: () => boolean;
-  /** Nothing after this moment of the world's clock happens. */
+  /** The last simulated time at which an event may happen, in milliseconds. */
   readonly maxTimeMs: number;
-  /** Events of this run; a timer that was replaced or cancelled is none. */
+  /** The maximum number of events in this run. Replaced and cancelled timers do not count. */
   readonly maxEvents: number;
 }
 
-/** `done`: `until` held. `quiet`: nothing is left to happen. `time`, `events`: a limit was met. */
+/**
+ * The reason why a run ended: `until` returned true (`done`), no events are left (`quiet`), or a limit was
+ * reached (`time`, `events`).
+ */
 export type RunEnd = 'done' | 'quiet' | 'time' | 'events';
 
 interface Packet {
@@ -80,12 +118,12 @@ interface Packet {
   readonly to: number;
   readonly bytes: Uint8Array;
   readonly label: string;
-  /** The sender's message delays when it sent this, and one more if this counts. */
+  /** The sender's depth when it sent the packet, plus one. */
   readonly depth: number;
-  /** Which counting of depths it belongs to. */
+  /** The number of calls to `resetDepths` before the packet was sent. */
   readonly depthGeneration: number;
   readonly sentAt: number;
-  /** How often its sender and its receiver had crashed when it was sent. */
+  /** The crash counts of the sender and the receiver when the packet was sent. */
   readonly crashes: { readonly from: number; readonly to: number };
 }
 
@@ -97,27 +135,35 @@ type Event =
   | { readonly type: 'deliver'; readonly parcel: Packet };
 
 /**
- * Discrete-event simulation of nodes that send each other bytes. The same nodes, model and seed give the same events
- * at the same times; events of one moment happen in the order in which they were caused.
+ * A discrete-event simulation of nodes that send each other bytes. The same nodes, network model and seed
+ * produce the same events at the same times. Simultaneous events happen in the order in which they were
+ * scheduled.
  */
 export class World {
   readonly #options: WorldOptions;
   readonly #network: Network;
   readonly #meter: TrafficMeter;
   readonly #queue = new EventQueue<Event>();
-  /** The event of every timer that is set; one found in the queue but not here was replaced or cancelled. */
+  /** The active timers of each node. A queued timer event that is missing here was replaced or cancelled. */
   readonly #timers: readonly Map<string, Event>[];
   readonly #depths: number[];
-  /** How often each node has crashed. */
+  /** The number of times each node has crashed. */
   readonly #crashes: number[];
   readonly #down = new Set<number>();
-  /** The event with which each node that is down restarts; one found in the queue but not here was overtaken by a stop. */
+  /**
+   * The pending restart of each node that is down. A queued restart that is missing here was cancelled by
+   * `stop`.
+   */
   readonly #restarts = new Map<number, Event>();
   #now = 0;
   #depthGeneration = 0;
   #slowestMs = 0;
 
-  /** @throws `NetworkError` when the model does not suit the nodes; {@link WorldError} for a bad `startAt` */
+  /**
+   * Creates the world and schedules the start of each node.
+   * @throws `NetworkError` if the model is invalid for this number of nodes, or {@link WorldError} if a start
+   * time is invalid
+   */
   constructor(options: WorldOptions) {
     const { nodes, network, random, startAt } = options;
     this.#options = options;
@@ -133,27 +179,30 @@ export class World {
     }
   }
 
-  /** Simulated milliseconds since the beginning. */
+  /** The simulated time in milliseconds. */
   get now(): number {
     return this.#now;
   }
 
-  /** Everything that was sent and received so far. */
+  /** The traffic sent and received so far. */
   get traffic(): Traffic {
     return this.#meter.snapshot();
   }
 
-  /** The longest time any message took from its sending to its first arrival, retransmissions included, in ms. */
+  /**
+   * The longest time that any message has taken from sending to first arrival, including retransmissions, in
+   * milliseconds.
+   */
   get slowestMs(): number {
     return this.#slowestMs;
   }
 
-  /** Whether this node's host has crashed and not restarted. */
+  /** Returns whether the node has crashed and not yet restarted. */
   isDown(node: number): boolean {
     return this.#down.has(node);
   }
 
-  /** The node's host crashes and stays down until {@link World.restart}. */
+  /** Crashes the node. It stays down until {@link World.restart} is called. */
   stop(node: number): void {
     if (this.#options.nodes[node] === undefined) this.#noSuchNode(node);
     this.#options.onTrace?.({ at: this.#now, kind: 'crash', to: node });
@@ -164,7 +213,7 @@ export class World {
   }
 
   /**
-   * The node's host, which is down, is up again so many milliseconds from now.
+   * Schedules the restart of a crashed node in `after` milliseconds. Does nothing if the node is up.
    * @throws {@link WorldError}
    */
   restart(node: number, after: number): void {
@@ -176,28 +225,28 @@ export class World {
   }
 
   /**
-   * Message delays of a node: the length of the longest chain of messages, each sent after its sender had received the
-   * one before, that has reached it. Messages that `countsAsDelay` denies leave their receiver's figure as it is. The
-   * node's figure has risen already when its `message` is called.
+   * Returns a node's depth in message delays: the length of the longest causal chain of messages that has
+   * reached it. Messages that `countsAsDelay` excludes do not change the receiver's depth. The depth is
+   * updated before the node's `message` method is called.
    */
   depthOf(node: number): number {
     return this.#depths[node] ?? this.#noSuchNode(node);
   }
 
-  /** Does something so many milliseconds from now; at once for none. */
+  /** Runs an action in `ms` milliseconds, or immediately if `ms` is 0 or undefined. */
   after(ms: number | undefined, action: () => void): void {
     if (ms) this.#queue.add(this.#now + ms, { type: 'call', action });
     else action();
   }
 
-  /** Begins to count message delays anew, from 0; what is under way raises nobody's figure any more. */
+  /** Resets all depths to 0. Messages that are already in flight no longer affect them. */
   resetDepths(): void {
     this.#depths.fill(0);
     this.#depthGeneration++;
   }
 
   /**
-   * Carries out effects as if `node` had asked for them now.
+   * Carries out effects as if `node` had just requested them.
    * @throws {@link WorldError}
    */
   inject(node: number, effects: NodeEffects): void {
@@ -208,8 +257,8 @@ export class World {
   }
 
   /**
-   * Lets events happen until a limit is met; a later call goes on from there.
-   * @throws {@link WorldError}, and whatever a node throws
+   * Processes events until a limit is reached. A later call continues from there.
+   * @throws {@link WorldError}, or any error that a node throws
    */
   run({ until, maxTimeMs, maxEvents }: RunLimits): RunEnd {
     for (let events = 0; ; ) {
@@ -225,7 +274,7 @@ export class World {
     }
   }
 
-  /** Returns false for a timer that is not set any more. */
+  /** Processes one event. Returns false if it is a cancelled timer or restart. */
   #dispatch(at: number, event: Event): boolean {
     if (event.type === 'timer' && this.#timers[event.node]!.get(event.id) !== event) return false;
     if (event.type === 'restart' && this.#restarts.get(event.node) !== event) return false;
@@ -239,7 +288,7 @@ export class World {
         this.#down.delete(event.node);
         this.#restarts.delete(event.node);
         this.#options.onTrace?.({ at, kind: 'restart', to: event.node });
-        this.inject(event.node, this.#options.nodes[event.node]!.restart?.() ?? { send: [], timers: [] });
+        this.inject(event.node, this.#options.nodes[event.node]!.restart?.() ?? NO_EFFECTS);
         break;
       case 'timer':
         this.#timers[event.node]!.delete(event.id);
@@ -259,10 +308,11 @@ export class World {
     return true;
   }
 
-  #deliver({ from, to, bytes, label, depth, depthGeneration: count, sentAt, crashes }: Packet): void {
+  #deliver({ from, to, bytes, label, depth, depthGeneration, sentAt, crashes }: Packet): void {
     if (this.#down.has(to) || crashes.to !== this.#crashes[to]) return;
     this.#meter.received(to, bytes.length);
-    if (count === this.#depthGeneration && this.#countsAsDelay(label))
+    const countsAsDelay = this.#options.countsAsDelay?.(label) ?? true;
+    if (depthGeneration === this.#depthGeneration && countsAsDelay)
       this.#depths[to] = Math.max(this.#depths[to]!, depth);
     this.#options.onTrace?.({ at: this.#now, kind: 'deliver', from, to, label, bytes, sentAt });
     this.inject(to, this.#options.nodes[to]!.message(from, bytes));
@@ -270,7 +320,7 @@ export class World {
 
   #send(from: number, to: number, bytes: Uint8Array): void {
     if (this.#options.nodes[to] === undefined) this.#noSuchNode(to);
-    // What a node says to itself does not travel: counting it would flatter or burden a protocol for nothing.
+    // A message to oneself never crosses the network, so counting it would distort the traffic figures.
     if (to === from)
       throw new ConcordatError<WorldError>(
         { code: 'WORLD_SELF_SEND', node: from },
@@ -328,10 +378,6 @@ export class World {
     this.#queue.add(this.#now + after, event);
   }
 
-  #countsAsDelay(label: string): boolean {
-    return this.#options.countsAsDelay?.(label) ?? true;
-  }
-
   #noSuchNode(node: number): never {
     const nodes = this.#options.nodes.length;
     throw new ConcordatError<WorldError>(
@@ -341,7 +387,7 @@ export class World {
   }
 }
 
-/** A time must be finite and not in the past, or the order of events would not be defined. */
+/** Rejects a delay that is negative or not finite, because the order of events would be undefined. */
 function checkTime(node: number, id: string, after: number): void {
   if (!Number.isFinite(after) || after < 0)
     throw new ConcordatError<WorldError>(
