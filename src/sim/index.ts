@@ -78,7 +78,8 @@ export {
 export type { CrashPoint, Outage } from './hosts/crash-point.js';
 export { Simulation, type SimulationOptions } from './hosts/simulation.js';
 export type { OprfCrashPoint, SimulatedOprfOptions } from './hosts/tag-options.js';
-export { type CheckerFacts, InvariantChecker, type PrivacyFacts } from './invariants/oracle.js';
+export type { CheckerFacts, PrivacyFacts } from './invariants/facts.js';
+export { InvariantChecker } from './invariants/oracle.js';
 export {
   type Instability,
   type NetworkError,

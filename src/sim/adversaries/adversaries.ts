@@ -1,3 +1,13 @@
+/**
+ * The built-in Byzantine strategies.
+ *
+ * An adversary controls one bank and alters its records, its inputs, its outgoing messages or its whole core.
+ * `adversary.ts` defines that interface, and `combine.ts` composes adversaries. `strategies/` has one file
+ * for each part of the protocol under attack, and `toolkit/` has the building blocks that several strategies
+ * share. To add a strategy, define it in the matching file under `strategies/` and append it to the list
+ * below. Campaigns draw from this list by position, so its order determines their scenarios.
+ */
+
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { claimant, keyLister, keySplitter, lateClaimant, twoNewViews } from './data/claims.js';
 import { copycat } from './data/copycat.js';
@@ -36,7 +46,7 @@ import type { Adversary, AdversaryError } from './strategy/adversary.js';
 
 const OPRF_ADVERSARIES = [greedyGuesser, guessedRecords, badServer, budgetThief, oldKey, falseOprfElement];
 
-/** Names of the strategies that act only under the private profile. */
+/** The names of the strategies that act only under the private profile. */
 export const OPRF_STRATEGIES: readonly string[] = OPRF_ADVERSARIES.map(({ name }) => name);
 
 /** The built-in strategies by name. */
@@ -107,8 +117,8 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
 );
 
 /**
- * The strategy of this name, or the one given.
- * @throws {@link AdversaryError} `ADVERSARY_UNKNOWN`, naming those there are.
+ * Looks up a built-in strategy by name. An `Adversary` object is returned unchanged.
+ * @throws {@link AdversaryError} `ADVERSARY_UNKNOWN`, with the list of known names
  */
 export function resolveAdversary(adversary: string | Adversary): Adversary {
   if (typeof adversary !== 'string') return adversary;
@@ -117,7 +127,7 @@ export function resolveAdversary(adversary: string | Adversary): Adversary {
   if (!found)
     throw new ConcordatError<AdversaryError>(
       { code: 'ADVERSARY_UNKNOWN', name: adversary, known },
-      `there is no adversary "${adversary}"; known are ${known.join(', ')}`,
+      `unknown adversary "${adversary}"; the known ones are ${known.join(', ')}`,
     );
   return found;
 }

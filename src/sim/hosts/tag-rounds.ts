@@ -17,8 +17,7 @@ import { OprfChecker } from '../invariants/tags.js';
 import { oprfBodyOf } from '../network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
-import { observeNode } from '../network/watched-node.js';
-import { type NodeEffects, type SimNode, World } from '../network/world.js';
+import { type NodeEffects, observeNode, type SimNode, World } from '../network/world.js';
 import { OprfNode, type OprfNodeOptions, type OprfStorage } from './tag-node.js';
 import type { SimulatedOprfOptions } from './tag-options.js';
 

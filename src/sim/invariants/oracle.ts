@@ -14,7 +14,7 @@ import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import { type EpochMessage, epochOf, type Message } from '../../protocol/wire/messages.js';
+import { epochOf, isEpochMessage, type Message } from '../../protocol/wire/messages.js';
 import { AccountabilityChecker } from './accountability.js';
 import { ResponseRateChecker } from './answers.js';
 import { findOutliers } from './bounds.js';
@@ -35,8 +35,6 @@ import { EquivocationChecker } from './statements.js';
 import { SketchChecker } from './symbols.js';
 import { TimingChecker } from './time.js';
 import { MessageSizeChecker } from './weights.js';
-
-export type { CheckerFacts, PrivacyFacts } from './facts.js';
 
 /** The state of an ended epoch that is needed to check late messages about it. */
 interface EndedEpoch {
@@ -425,6 +423,3 @@ export class InvariantChecker {
       this.violations.push(`${guarantee}: epoch ${this.#epoch}: ${what}`);
   }
 }
-
-const isEpochMessage = (message: Message): message is EpochMessage =>
-  !['evidence', 'history-request', 'history-response', 'pruned'].includes(message.type);

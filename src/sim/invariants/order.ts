@@ -35,7 +35,7 @@ export class VoteOrderChecker {
 
   #onVote(from: number, { phase, epoch, slot }: MessageOf<'vote'>): void {
     const history = this.#historyOf(from, epoch);
-    const place = `${phase} ${epoch}/${name(slot)}`;
+    const place = `${phase} ${epoch}/${slotName(slot)}`;
     if (history.voted.has(place)) return;
     history.voted.add(place);
     const bank = `honest ${this.facts.ids[from]}`;
@@ -44,7 +44,7 @@ export class VoteOrderChecker {
     const { highest } = history;
     const above = highest ? slot.view - highest.view || slot.index - highest.index : 1;
     if (above < 0 || (above === 0 && phase === 'prepare'))
-      this.alarm('agreement', `${bank} votes after ${name(highest!)}: ${place}`);
+      this.alarm('agreement', `${bank} votes after ${slotName(highest!)}: ${place}`);
     if (above > 0) history.highest = slot;
   }
 
@@ -55,6 +55,3 @@ export class VoteOrderChecker {
     return history;
   }
 }
-
-/** Formats a slot as `view.index`. */
-const name = ({ view, index }: Slot): string => `${view}.${index}`;

@@ -4,6 +4,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Field } from '../../data/schema/field.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
+import { isNear } from './breaks.js';
 import { type CheckerFacts, nameKey } from './facts.js';
 import { isOpenable, type TrueKey } from './keys.js';
 import { decidedIn } from './rows.js';

@@ -65,20 +65,22 @@ export function signaturesIn(message: Message): SentSignature[] {
     case 'timeout':
       return [signed(message.epoch, message.type, `${message.view}`, message.signature)];
     case 'vote':
-      return [signed(message.epoch, message.phase, at(message.slot), message.signature)];
+      return [signed(message.epoch, message.phase, slotName(message.slot), message.signature)];
     case 'result':
       return [signed(message.epoch, 'result', '', message.signature)];
     case 'slices':
-      return [signed(message.epoch, 'slices', at(message.slot), message.dispersal.signature)];
+      return [signed(message.epoch, 'slices', slotName(message.slot), message.dispersal.signature)];
     case 'acknowledgement':
     case 'inclusion-request':
-      return [signed(message.epoch, message.type, at(message.slot), message.signature)];
+      return [signed(message.epoch, message.type, slotName(message.slot), message.signature)];
     case 'draft':
-      return [signed(epochOf(message), 'proposal', at(message.draft.header.slot), message.signature)];
+      return [signed(epochOf(message), 'proposal', slotName(message.draft.header.slot), message.signature)];
     case 'reproposal':
     case 'proposal':
-      return [signed(epochOf(message), 'proposal', at(message.slot), message.signature)];
+      return [signed(epochOf(message), 'proposal', slotName(message.slot), message.signature)];
     default:
       return [];
   }
 }
+
+const slotName = ({ view, index }: Slot): string => `${view}.${index}`;

@@ -1,3 +1,4 @@
+import type { Random } from '../../protocol/local/random.js';
 import {
   type Instability,
   type NetworkModel,

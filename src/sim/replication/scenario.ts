@@ -1,8 +1,7 @@
 import { Random } from '../../protocol/local/random.js';
 import type { CrashPoint } from '../hosts/crash-point.js';
-import { drawInstability } from '../network/instability.js';
 import type { Instability, NetworkModel, Partition } from '../network/network.js';
-import { networkPreset } from '../network/presets.js';
+import { drawInstability, networkPreset } from '../network/presets.js';
 
 /** A run of replication, as data. */
 export interface ReplicationScenario {

@@ -3,9 +3,8 @@ import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { CrashPoint } from '../../../src/sim/hosts/crash-point.js';
 import { farNetwork } from '../../../src/sim/network/far-links.js';
-import { drawInstability } from '../../../src/sim/network/instability.js';
 import type { Instability, NetworkModel, Partition } from '../../../src/sim/network/network.js';
-import { networkPreset } from '../../../src/sim/network/presets.js';
+import { drawInstability, networkPreset } from '../../../src/sim/network/presets.js';
 import { drawPartitions } from '../epochs/draw-scenario.js';
 import { drawCrashes } from '../epochs/recovery.js';
 

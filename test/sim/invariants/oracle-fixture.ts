@@ -8,7 +8,8 @@ import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
-import { type CheckerFacts, InvariantChecker } from '../../../src/sim/invariants/oracle.js';
+import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
+import { InvariantChecker } from '../../../src/sim/invariants/oracle.js';
 
 /** A field for each rule. */
 export const LEDGER: Schema = defineSchema({

@@ -13,11 +13,11 @@ import { withHoldings } from '../strategy/copied-draft.js';
 import { forgeDrafts } from '../strategy/forged-leading.js';
 import { decodeDraft, ownData, trackDrafts } from '../strategy/redealing.js';
 
-/** Claims keys whose ids the sketches have shown, so that they seem to be in dispute and their records are opened. */
+/** Claims keys whose ids the sketches revealed, so that they appear disputed and their records are opened. */
 export const claimant = defineAdversary({
   name: 'claimant',
   description:
-    'as leader lists made-up versions of keys that few banks hold under the names of the liars; its likes attest it',
+    'as leader, lists made-up versions of rare keys for the Byzantine banks, which attest the table',
   attack: forgeDrafts((draft, seen, context) => {
     const { accomplices, random, manifest } = context;
     const { inputs } = draft.header;
@@ -28,10 +28,10 @@ export const claimant = defineAdversary({
   }),
 });
 
-/** The honest bank that `two-new-views` attacks: another one in each epoch. */
-function victimOf({ manifest, accomplices, bank }: AttackContext): number {
-  const honest = [...manifest.banks.keys()].filter((each) => !accomplices.includes(each));
-  return honest[bank.chain.epoch % honest.length]!;
+/** Returns the honest bank that `two-new-views` attacks, a different one in each epoch. */
+function victimOf(context: AttackContext): number {
+  const honest = honestBanks(context);
+  return honest[context.bank.chain.epoch % honest.length]!;
 }
 
 /** Lists the victim's own versions in the Byzantine banks' columns, so that its keys seem to be settled. */
@@ -46,13 +46,14 @@ const copyVictimVersions = forgeDrafts((draft, seen, context) => {
 }, victimOf);
 
 /**
- * Opens a view twice, first for the victim and then for the others, so the leader knows the victim's key ids before any other bank
- * has heard from it. No honest bank sees a contradiction. Only the holder threshold keeps the victim from handing out its records.
+ * Starts a view first for the victim and then for the others, so the leader knows the victim's key ids before
+ * any other bank has received anything from it. No honest bank sees a contradiction. Only the holder
+ * threshold keeps the victim from disclosing its records.
  */
 export const twoNewViews = defineAdversary({
   name: 'two-new-views',
   description:
-    "as leader opens the view for one bank first and then for the others, claims that bank's records and calls it silent",
+    "as leader, starts the view for one bank before the others, claims that bank's records and presents it as non-attesting",
   attack: (outgoing, context) => {
     const { memory, received: heard, input, decode } = context;
     const victim = victimOf(context);
@@ -89,24 +90,28 @@ export const keyLister = defineAdversary({
   },
 });
 
-/** Makes a consortium leave open what it agrees on: a key in dispute stays shut once its holders reach their rate limit. */
+/**
+ * Tries to leave agreed keys undecided: a disputed key stays closed once its holders reach their rate limit.
+ */
 export const keySplitter = defineAdversary({
   name: 'key-splitter',
   description:
-    'as leader lists banks that hold one record in several versions, so that a settled key seems to be in dispute',
+    'as leader, lists the holders of one record with different versions, so that a settled key appears disputed',
   attack: forgeDrafts((draft, seen, context) =>
     withHoldings(draft, seen, context, ({ classification: standing }, held) => {
       if (standing.class !== 'settled' || !standing.winner) return null;
-      // As alike as can be: the first bits are right.
+      // Keep the first 12 bytes, so that any disclosed prefix of the digest is still correct.
       return held.map((digest) => digest && concatBytes(digest.subarray(0, 12), context.random.bytes(4)));
     }),
   ),
 });
 
-/** Records that a late claimant says it holds beside its own. */
+/** The maximum number of keys that `late-claimant` claims in addition to its own. */
 const MAX_LATE_CLAIMS = 64;
 
-/** An amendment by which its sender holds a version of each key in the table that few hold. */
+/**
+ * Returns a copy of an inclusion request that also claims a version of each key that at most f inputs hold.
+ */
 function addFalseClaims(request: InclusionRequest, context: AttackContext): InclusionRequest | null {
   const { memory, random, manifest, sign } = context;
   const name = `late/${request.epoch}/${request.slot.view}/${request.slot.index}`;
@@ -126,7 +131,7 @@ function addFalseClaims(request: InclusionRequest, context: AttackContext): Incl
     .slice(0, MAX_LATE_CLAIMS)
     .map(({ id }) => concatBytes(id, random.bytes(16)));
   const items = own.concat(claimed);
-  // One Commitment an epoch: it has room for all that may still be claimed.
+  // A bank signs one commitment in an epoch, so its record count leaves room for all later claims.
   const known = memory.get(`late/${request.epoch}`) as SignedCommitment | undefined;
   const unsigned = { ...request.commitment, records: own.length + MAX_LATE_CLAIMS };
   const commitment = known ?? { ...unsigned, signature: sign(commitmentStatement(unsigned)) };
@@ -144,21 +149,21 @@ function addFalseClaims(request: InclusionRequest, context: AttackContext): Incl
   return signed;
 }
 
-/** The same without leading: whoever is taken in late has seen the table of those who were in time. */
+/**
+ * Makes false claims like `claimant`, but without leading: a bank that is included late has already seen the
+ * conflict table.
+ */
 export const lateClaimant = defineAdversary({
   name: 'late-claimant',
   description:
-    'holds its Commitment back until it has seen a draft, then wants to be taken in with made-up versions of what few hold',
+    'withholds its commitment until it has seen a draft, then requests inclusion with made-up versions of rare keys',
   attack: (outgoing, context) => {
     trackDrafts(outgoing, context);
-    return outgoing.flatMap((send) => {
-      const message = context.decode(send.bytes);
-      if (message.type === 'commitment') return [];
-      if (message.type !== 'inclusion-request') return [send];
+    return rewriteMessages(outgoing, context, (message) => {
+      if (message.type === 'commitment') return null;
+      if (message.type !== 'inclusion-request') return message;
       const request = addFalseClaims(message, context);
-      return request
-        ? [{ ...send, bytes: context.encode({ type: 'inclusion-request', ...request }) }]
-        : [send];
+      return request ? { type: 'inclusion-request', ...request } : message;
     });
   },
 });

@@ -2,10 +2,13 @@ import { defineAdversary } from '../strategy/adversary.js';
 import { copyHonestVersion } from '../strategy/copied-draft.js';
 import { forgeDrafts } from '../strategy/forged-leading.js';
 
-/** Makes keys disputed that are not, so that versions are opened which few banks hold. */
+/**
+ * Inflates the number of holders of a rare version, so that its key appears disputed and the version is
+ * opened.
+ */
 export const copycat = defineAdversary({
   name: 'copycat',
   description:
-    "as leader lists an honest bank's version under the liars' names, so that it must be opened; its likes attest it",
+    "as leader, lists an honest bank's version for the Byzantine banks too, to force it to be opened",
   attack: forgeDrafts(copyHonestVersion),
 });

@@ -5,13 +5,14 @@ import { misstateField } from '../../datasets/falsify.js';
 import { defineAdversary } from '../strategy/adversary.js';
 
 /**
- * Every record is another, so that every key is in the table: with an honest bank that errs, or with accomplices that say
- * the same, a key that would stand is disputed and has to be opened. On half of the keys all accomplices tell one lie.
+ * Changes every record, so that every key enters the conflict table. Together with an honest bank's error, or
+ * with accomplices that make the same change, this can turn a settled key into a disputed one that has to be
+ * opened. All accomplices make the same change on half of the keys.
  */
 export const disputeStorm = defineAdversary({
   name: 'dispute-storm',
   description:
-    'commits to another version of every record, half of them as its accomplices do, to have records opened',
+    'commits to a false version of every record, half of them shared with its accomplices, to force records to be opened',
   records: (dataset, { random, sharedRandom: common }) => {
     const seed = common.fork('storm').bytes(32);
     const rows = dataset.entries.map(({ values, keyDigest }) => {

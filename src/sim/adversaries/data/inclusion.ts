@@ -1,7 +1,7 @@
 import type { MessageType } from '../../../protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
-/** What a leader sends. */
+/** The types of message that a leader sends. */
 const LEADER_MESSAGES: ReadonlySet<MessageType> = new Set([
   'new-view',
   'sketch-request',
@@ -10,31 +10,35 @@ const LEADER_MESSAGES: ReadonlySet<MessageType> = new Set([
   'certificate',
 ]);
 
-/** Whom a censor shuts out, and how, for all of the epoch. */
+/** The choices that `censor` draws once for the whole run. */
 interface Censorship {
   readonly victims: ReadonlySet<number>;
-  /** Whether it also keeps its own messages from them, so that they hear of its draft from others only. */
+  /**
+   * Whether the leader also withholds its messages from the victims, so that they learn of its draft only
+   * from others.
+   */
   readonly mute: boolean;
-  /** Whether it goes on leaving them out when they or others object. */
+  /** Whether the leader ignores inclusion requests and refusals. */
   readonly stubborn: boolean;
 }
 
-function censorshipOf({ memory, random, manifest, accomplices }: AttackContext): Censorship {
-  const honest = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-  const drawn = (memory.get('censorship') as Censorship | undefined) ?? {
-    victims: new Set(random.shuffle(honest).slice(0, 1 + random.int(manifest.faults))),
+function censorshipOf(context: AttackContext): Censorship {
+  const { random, manifest } = context;
+  return remember(context, 'censorship', () => ({
+    victims: new Set(random.shuffle(honestBanks(context)).slice(0, 1 + random.int(manifest.faults))),
     mute: random.chance(0.7),
     stubborn: random.chance(0.5),
-  };
-  memory.set('censorship', drawn);
-  return drawn;
+  }));
 }
 
-/** A thin draft is the least that a quorum may agree on: the censor takes it, and the rule of thin drafts undoes it. */
+/**
+ * Proposes a partial draft without some honest banks. The rules for partial drafts must get these banks
+ * included anyway.
+ */
 export const censor = defineAdversary({
   name: 'censor',
   description:
-    'as leader leaves up to f honest banks out of its drafts, keeps its messages from them and ignores objections',
+    'as leader, excludes up to f honest banks from its drafts, withholds its messages from them and ignores objections',
   accepts: (context) => {
     const { input, received: heard } = context;
     if (input.type !== 'message' || !heard) return true;
@@ -50,20 +54,25 @@ export const censor = defineAdversary({
   },
 });
 
-/** How late a bank may speak that was left out and taken in, in Δ: within what others wait for it, or just not. */
+/** The maximum delays of `late-inclusion`, in Δ. They reach to about the time that the other banks wait. */
 const MAX_LATENESS = { 'inclusion-request': 2, acknowledgement: 4 };
 
-/** Spends the time of thin drafts: it is left out, objects to one bank only, is taken in, and acknowledges to one only. */
+/** Returns the one honest bank to which a strategy sends certain messages. It is drawn once. */
+const confidantOf = (context: AttackContext): number =>
+  remember(context, 'confidant', () => context.random.pick(honestBanks(context)));
+
+/**
+ * Uses up the timeouts for partial drafts: it gets itself excluded, then sends its inclusion request and its
+ * acknowledgement to only one bank.
+ */
 export const lateInclusion = defineAdversary({
   name: 'late-inclusion',
   description:
-    'holds its Commitment back, so that drafts become thin; then shows its amendment and its acknowledgement late, to one bank',
+    'withholds its commitment to force a partial draft, then sends its inclusion request and acknowledgement late, to one bank',
   attack: (outgoing, context) => {
-    const { manifest, accomplices, random, memory } = context;
+    const { manifest, random } = context;
     const { delta } = manifest.parameters;
-    const honest = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-    const confidant = (memory.get('witness') as number | undefined) ?? random.pick(honest);
-    memory.set('witness', confidant);
+    const confidant = confidantOf(context);
     return outgoing.flatMap((send) => {
       const { type } = context.decode(send.bytes);
       if (type === 'commitment') return [];
@@ -74,16 +83,17 @@ export const lateInclusion = defineAdversary({
   },
 });
 
-/** Spends the time of a leader that waits for all: what it does not attest others have to vouch for, and ask it about. */
+/**
+ * Uses up the time that a leader waits for all attestations, and forces the others to vouch for its column
+ * and to query it.
+ */
 export const reticent = defineAdversary({
   name: 'reticent',
   description:
-    'shows its records and deals, but attests no draft; then tells one bank alone, late, which slices it holds',
+    'commits and deals its slices but attests no draft, then tells only one bank, late, which slices it holds',
   attack: (outgoing, context) => {
-    const { manifest, accomplices, random, memory } = context;
-    const honest = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-    const confidant = (memory.get('witness') as number | undefined) ?? random.pick(honest);
-    memory.set('witness', confidant);
+    const { manifest, random } = context;
+    const confidant = confidantOf(context);
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'vote') return message.electorate === null ? [send] : [];

@@ -1,19 +1,18 @@
 import { concatBytes } from '../../../crypto/encoding/bytes.js';
 import { Dataset, type Entry } from '../../../data/records/dataset.js';
-import { leaderOf } from '../../../protocol/config/chain.js';
 import { Random } from '../../../protocol/local/random.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { sketchStatement } from '../../../protocol/wire/requests.js';
 import { falsifyRecord } from '../../datasets/falsify.js';
-import { type AttackContext, defineAdversary, type RecordsContext } from '../strategy/adversary.js';
+import { defineAdversary, type RecordsContext } from '../strategy/adversary.js';
 import { falsifyDraft } from '../strategy/lying-draft.js';
 
-/** The share of its records that a liar alters. */
+/** The fraction of its records that `falsify` and `collude` alter. */
 const FALSIFIED_SHARE = 0.05;
 
 export const falsify = defineAdversary({
   name: 'falsify',
-  description: 'commits to records of which it altered 5%, then follows the protocol',
+  description: 'alters 5% of its records, then follows the protocol',
   records: (dataset, { random }) =>
     Dataset.fromRecords(
       dataset.schema,
@@ -25,7 +24,7 @@ export const falsify = defineAdversary({
 
 export const collude = defineAdversary({
   name: 'collude',
-  description: 'all colluders commit to the same lies about the same 5% of the keys',
+  description: 'all colluding banks make the same changes to the same 5% of the records',
   records: (dataset, { sharedRandom: common }: RecordsContext) => {
     const seed = common.fork('lie').bytes(32);
     return Dataset.fromRecords(
@@ -40,61 +39,57 @@ export const collude = defineAdversary({
 
 export const lyingLeader = defineAdversary({
   name: 'lying-leader',
-  description: 'as leader drafts a conflict table with a row left out or a column changed; otherwise honest',
+  description: 'as leader, drafts a conflict table with a row omitted or an entry changed; otherwise honest',
   attack: (outgoing, context) => {
-    // One lie a slot, the same for all: two would be an equivocation, which is another attack.
-    let lie: Uint8Array | null = null;
-    return outgoing.flatMap((send) => {
-      const message = context.decode(send.bytes);
+    // All receivers get the same false draft. Two versions would be equivocation, which is a different attack.
+    let lie: Message | undefined;
+    return rewriteMessages(outgoing, context, (message) => {
       if (message.type === 'draft') {
-        lie ??= context.encode(falsifyDraft(message, context));
-        return [{ ...send, bytes: lie }];
+        lie ??= falsifyDraft(message, context);
+        return lie;
       }
-      // Its core would show the others the draft it never sent, and so prove it faulty.
-      if (message.type === 'timeout' && message.proposal && leads(context, message.proposal.slot.view))
-        return [{ ...send, bytes: context.encode({ ...message, proposal: null }) }];
-      if (message.type === 'forward' && leads(context, message.newView.view)) return [];
-      return [send];
+      // The core would reveal the draft that was never sent, which is evidence of equivocation.
+      if (message.type === 'timeout' && message.proposal && isLeader(context, message.proposal.slot.view))
+        return { ...message, proposal: null };
+      return message.type === 'forward' && isLeader(context, message.newView.view) ? null : message;
     });
   },
 });
 
-const leads = ({ bank, index }: AttackContext, view: number): boolean => leaderOf(bank.chain, view) === index;
-
 export const garbageSketch = defineAdversary({
   name: 'garbage-sketch',
-  description: 'sends random bytes for the symbols of its sketch',
+  description: 'sends random bytes instead of the symbols of its sketch',
   attack: (outgoing, context) =>
-    outgoing.map((send) => {
-      const message = context.decode(send.bytes);
+    rewriteMessages(outgoing, context, (message) => {
       const part =
         message.type === 'commitment' ? message.sketch : message.type === 'sketch' ? message : null;
-      if (!part) return send;
+      if (!part) return message;
       const unsigned = { ...part, symbols: context.random.bytes(part.symbols.length) };
       const sketch = { ...unsigned, signature: context.sign(sketchStatement(unsigned)) };
-      const garbage: Message =
-        message.type === 'commitment' ? { ...message, sketch } : { ...sketch, type: 'sketch' };
-      return { ...send, bytes: context.encode(garbage) };
+      return message.type === 'commitment' ? { ...message, sketch } : { ...sketch, type: 'sketch' };
     }),
 });
 
-/** The share of its records that a bank claims to hold otherwise than it committed to them. */
+/**
+ * The fraction of its records for which `false-attestation` claims a different version than it committed to.
+ */
 const MISCLAIMED_SHARE = 0.25;
 
 /**
- * Its sketch and its column say another version than lies under its data root. The version under the root is a lie as
- * well, so that whoever holds the truth is as many banks either way.
+ * Claims versions in its sketch and its column that differ from those under its data root. Both versions are
+ * false, so the true version has the same number of holders either way.
  */
 export const falseAttestation = defineAdversary({
   name: 'false-attestation',
   description:
-    'commits to other versions of a quarter of its records than its sketch and its votes say it holds',
+    'for a quarter of its records, commits to one version and claims another in its sketch and its votes',
   records: (dataset, { random }) => {
     const falsified = (): Entry[] => {
       const rows = dataset.entries.map(({ values }) => falsifyRecord(dataset.schema, values, random));
       return [...Dataset.fromRecords(dataset.schema, rows).entries];
     };
-    const [committed, claimed] = [falsified(), falsified()];
+    const committed = falsified();
+    const claimed = falsified();
     const entries = dataset.entries.map((entry, i) =>
       random.next() < MISCLAIMED_SHARE ? { ...committed[i]!, digest: claimed[i]!.digest } : entry,
     );

@@ -16,13 +16,15 @@ import { restateField } from '../../datasets/falsify.js';
 import { type Adversary, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { decodeDraft, ownData, trackDrafts } from '../strategy/redealing.js';
 
-/** For a book in which one number was altered: by how much its statistics exceed the true ones. */
+/** The amounts by which the statistics of each falsified dataset exceed the true ones. */
 const excesses = new WeakMap<Dataset, readonly bigint[]>();
 
 /**
- * Alters a number of one record and keeps that record's digest: sketch and table are those of the true book, and the statistics
- * that the bank commits to are not. Does nothing unless proofs are required.
- * @param where `common`: a record that all hold; `row`: one that some hold, as few as there are, and not this bank alone
+ * Creates a `records` hook that changes a number in one record but keeps the record's digest. The sketch and
+ * the conflict table then match the true dataset, but the committed statistics do not. It does nothing unless
+ * proofs are required.
+ * @param where `common` picks a record that all banks hold. `row` picks one with as few holders as possible,
+ * but at least two.
  */
 export const falsifyStatistics =
   (where: 'common' | 'row'): NonNullable<Adversary['records']> =>
@@ -51,7 +53,10 @@ export const falsifyStatistics =
     return data;
   };
 
-/** A proof that passes all but the pairings: true rows, and chunks that hide whatever makes the false statistics add up. */
+/**
+ * Forges a proof that passes every check except the pairings. Its rows are true, and its chunk commitments
+ * are chosen so that the false statistics add up.
+ */
 function forgeProofMessage(message: MessageOf<'proof'>, read: DecodedDraft, context: AttackContext): Message {
   const { manifest, index, dataset, sign } = context;
   const own = ownData(context);
@@ -64,7 +69,7 @@ function forgeProofMessage(message: MessageOf<'proof'>, read: DecodedDraft, cont
     (x, i) => (x + ORDER + (excesses.get(dataset.oprf?.plain ?? dataset)?.[i] ?? 0n)) % ORDER,
   );
   const each = chunkCount(rows.length, 1);
-  // The first chunk of a pair of columns has all its figures; every blinding is 1.
+  // The first chunk of each pair of columns holds all their figures. Every blinding factor is 1.
   const commitments = proof.commitments.map((_, chunk) =>
     commit(
       Array.from({ length: 6 }, (_, i) =>
@@ -79,10 +84,11 @@ function forgeProofMessage(message: MessageOf<'proof'>, read: DecodedDraft, cont
   return proofMessage(subject, read, { ...proof, commitments, link }, sign);
 }
 
-/** Only the pairings stand between this lie and the totals. */
+/** Tries to falsify the totals with a proof that only the pairing check can reject. */
 export const forgeProof = defineAdversary({
   name: 'forge-proof',
-  description: 'with proofs: commits to false statistics, and signs proofs of the true ones as theirs',
+  description:
+    'with proofs: commits to false statistics, and passes off proofs of the true ones as proofs of these',
   records: falsifyStatistics('common'),
   attack: (outgoing, context) => {
     const drafts = trackDrafts(outgoing, context);
@@ -98,15 +104,15 @@ export const forgeProof = defineAdversary({
   },
 });
 
-/** Its proof is true of what it commits to: only who has the record can tell. */
+/** Gives a valid proof about a false row commitment. Only a bank that holds the record can detect it. */
 export const falseRowCommitment = defineAdversary({
   name: 'false-row-commitment',
   description:
-    'with proofs: commits to another amount than its version of a row has, and proves statistics with it',
+    'with proofs: commits to a different amount than its version of a row has, and proves statistics that use it',
   records: falsifyStatistics('row'),
 });
 
-/** Deals false statistics in good order, and hopes that nobody asks. */
+/** Deals false statistics correctly, in the hope that the missing proof goes unnoticed. */
 export const withholdProof = defineAdversary({
   name: 'withhold-proof',
   description: 'with proofs: commits to false statistics, deals them, and sends no proof',

@@ -19,10 +19,13 @@ import {
   replaceDealing,
 } from '../strategy/redealing.js';
 
-/** Commits to fragments of no codeword: nobody sees it before they are put together, and then everybody. */
+/**
+ * Commits to fragments that do not form a codeword. This is undetectable until reconstruction, and then
+ * evident to all banks.
+ */
 export const corruptSlices = defineAdversary({
   name: 'corrupt-slices',
-  description: 'deals slices that every bank accepts and that do not fit together when they are opened',
+  description: 'deals slices that every bank accepts, but that are inconsistent when they are reconstructed',
   attack: replaceDealing((read, context) => {
     const dealt = dealFrom(ownData(context), read, context);
     const { header, fragments: parcels } = corruptFragment(
@@ -34,7 +37,7 @@ export const corruptSlices = defineAdversary({
   }),
 });
 
-/** One fragment is another, and the root is over it: every slice still proves its place. */
+/** Corrupts one fragment and rebuilds the Merkle tree, so that every slice still has a valid proof. */
 function corruptFragment(
   dealt: DealtSlices,
   manifest: Manifest,
@@ -57,17 +60,18 @@ function corruptFragment(
   };
 }
 
-/** The same records under other randomness: what they deal is as good, and not the same. */
+/** The bank's data with different randomness, which yields a second valid dispersal of the same records. */
 class OtherEntropy extends OwnData {
   override entropy(...place: Parameters<OwnData['entropy']>): Uint8Array {
     return flipBit(super.entropy(...place));
   }
 }
 
-/** Two dealings in one slot, each in order: no quorum may come to hold both for one. */
+/** Makes two valid dispersals in one slot. No quorum may treat them as the same one. */
 export const splitSlices = defineAdversary({
   name: 'split-slices',
-  description: 'deals twice under one draft, and gives each half of the banks slices of another dealing',
+  description:
+    'deals twice under one draft, and sends each half of the banks slices of a different dispersal',
   attack: replaceDealing((read, context) => {
     const { dataset, secrets } = context;
     const other = new OtherEntropy(dataset, secrets.vault, ownDataPlace(context));
@@ -80,16 +84,16 @@ export const splitSlices = defineAdversary({
   }),
 });
 
-/** Half of the banks that are no accomplices, at least one and not all, as the stream draws them. */
-function drawHonestHalf({ manifest, accomplices, random }: AttackContext): ReadonlySet<number> {
-  const honest = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-  return new Set(random.shuffle(honest).slice(0, Math.max(1, honest.length >> 1)));
+/** Draws half of the honest banks, and at least one. */
+function drawHonestHalf(context: AttackContext): ReadonlySet<number> {
+  const honest = honestBanks(context);
+  return new Set(context.random.shuffle(honest).slice(0, Math.max(1, honest.length >> 1)));
 }
 
-/** Signs wrong shares, which the header's commitments give away to whoever gets one. */
+/** Signs wrong shares, which every receiver can detect with the commitments in the header. */
 export const badShares = defineAdversary({
   name: 'bad-shares',
-  description: 'sends half of the banks wrong shares of what it deals, signed',
+  description: 'sends signed but wrong shares to half of the banks',
   attack: replaceDealing((read, context) => {
     const { header, fragments: parcels } = dealFrom(ownData(context), read, context);
     const victims = drawHonestHalf(context);
@@ -105,14 +109,17 @@ function wrongShares({ slice, share }: AvidFragment): AvidFragment {
   return { slice: slice && wrong(slice), share: share?.map(otherScalar) ?? null };
 }
 
-/** Bytes of junk, at most: as much as a proof that still has room in a seal. */
+/** The maximum size of the junk payload, such that the evidence would still fit into a seal. */
 const MAX_JUNK_BYTES = 3_900_000;
 
-/** As much junk as its receivers take for the versions that it has to open: the proof of it weighs as much. */
+/**
+ * Deals the largest junk payload that its receivers accept for the versions that it has to open. The evidence
+ * is equally large.
+ */
 export const evidenceBomb = defineAdversary({
   name: 'evidence-bomb',
   description:
-    'deals junk as long as its receivers take it, so that the proof of it weighs as much as can be',
+    'deals the largest junk payload that its receivers accept, to make the evidence against it as large as possible',
   attack: replaceDealing((read, context) => {
     const { manifest, index } = context;
     const own = ownData(context);

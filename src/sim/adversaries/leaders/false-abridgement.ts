@@ -4,19 +4,21 @@ import { conflictTableCodec } from '../../../data/conflict/conflict.js';
 import { maxTableRows, tableRule } from '../../../protocol/proposal/draft.js';
 import { defineAdversary } from '../strategy/adversary.js';
 
-/** What a reader is sent of a table is under no signature: it must neither be believed, nor keep the true table out. */
+/**
+ * Falsifies an abridged conflict table, which no signature covers. The receiver must neither trust it nor let
+ * it displace the true table.
+ */
 export const falseAbridgement = defineAdversary({
   name: 'false-abridgement',
   description:
-    'as leader sends one input a table with false digests of what it lacks, and the others true ones',
+    'as leader, sends one input a table with false digests for the versions it lacks, and true tables to the others',
   attack: (outgoing, context) => {
     const { manifest, bank, random } = context;
     let deceived = false;
-    return outgoing.map((send) => {
-      const message = context.decode(send.bytes);
-      if (message.type !== 'draft' || !message.draft.header.inputs.includes(send.to)) return send;
+    return rewriteMessages(outgoing, context, (message, to) => {
+      if (message.type !== 'draft' || !message.draft.header.inputs.includes(to)) return message;
       const { draft } = message;
-      const place = draft.header.inputs.indexOf(send.to);
+      const place = draft.header.inputs.indexOf(to);
       const rule = tableRule(manifest, bank.chain, draft.header);
       const truth = decode(
         conflictTableCodec(draft.header.inputs.length, rule, maxTableRows(manifest)),
@@ -30,7 +32,7 @@ export const falseAbridgement = defineAdversary({
       deceived ||= rows.some(({ digests, column }) =>
         digests.some((digest, v) => digest && column[place] !== v + 1),
       );
-      return { ...send, bytes: context.encode({ ...message, draft: { ...draft, table } }) };
+      return { ...message, draft: { ...draft, table } };
     });
   },
 });

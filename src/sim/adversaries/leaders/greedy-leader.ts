@@ -9,22 +9,25 @@ import { symbolCounts } from '../../invariants/symbol-counts.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { ownData } from '../strategy/redealing.js';
 
-/** Whose symbols are shown as one's own: one's own, those of no records, of as many that nobody has, or of far more. */
+/**
+ * The sketches that `greedy-leader` may present: its own, an empty one, one of as many random records, or one
+ * of far more.
+ */
 const SKETCH_KINDS = ['own', 'none', 'foreign', 'inflated'] as const;
-/** Records of an inflated book besides four for each true one. */
+/** The number of records in an inflated sketch, in addition to four for each true record. */
 const INVENTED_RECORDS = 4000;
 
-/** Times that each bank is asked in a view: once more than it answers. */
+/** The number of requests to each bank in a view, which is one more than a bank answers. */
 const SYMBOL_REQUESTS = 4;
 
-/** What was shown to a bank in a view, and given by it. */
+/** The number of requests made to one bank in a view, and the symbols received from it and sent to it. */
 interface SymbolProgress {
   part: number;
   given: number;
   shown: number;
 }
 
-/** The sketch that is shown in a view. */
+/** Returns the sketch that the leader presents in a view, or null before its new-view message. */
 function sketchToShow(view: number, context: AttackContext): Sketch | null {
   const { memory, random, manifest, suite, bank, dataset } = context;
   const name = `greedy/${bank.chain.epoch}/${view}`;
@@ -47,7 +50,7 @@ function sketchToShow(view: number, context: AttackContext): Sketch | null {
   return sketch;
 }
 
-/** The request that follows on what a bank has just given. */
+/** Returns the next sketch request to the bank whose symbols have just arrived. */
 function nextSymbolRequest(context: AttackContext): AdversarialSend[] {
   const { input, received: heard, memory, encode, sign } = context;
   if (input.type !== 'message' || (heard?.type !== 'commitment' && heard?.type !== 'sketch')) return [];
@@ -69,11 +72,11 @@ function nextSymbolRequest(context: AttackContext): AdversarialSend[] {
   return [{ to: input.from, bytes: encode(message) }];
 }
 
-/** Wants to see all that each bank holds, whatever it lacks itself. */
+/** Tries to learn each bank's whole sketch, however little it really differs from the leader's. */
 export const greedyLeader = defineAdversary({
   name: 'greedy-leader',
   description:
-    'as leader asks every bank for symbols as long as it gets any, and shows those of other records as its own',
+    'as leader, keeps requesting sketch symbols from every bank, and presents a false sketch as its own',
   attack: (outgoing, context) => {
     const kept = outgoing.filter(({ bytes }) => {
       const message = context.decode(bytes);

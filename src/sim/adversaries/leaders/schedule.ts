@@ -18,10 +18,13 @@ import { countForgedVote, type ForgedBallot } from '../strategy/forged-ballot.js
 import { holdingsOf, signDraft, withTable } from '../strategy/lying-draft.js';
 import { decodeDraft, ownData } from '../strategy/redealing.js';
 
-/** The ways to lead more often, one for each bank, drawn by its stream. */
-const GRINDING_TACTICS = ['hoards', 'keeps', 'leads-alone'] as const;
+/** The tactics of `grind-schedule`. Each bank draws one. */
+const GRINDING_TACTICS = ['withhold-commitment', 'withhold-draft', 'lead-without-input'] as const;
 
-/** Whether an accomplice would lead the next epoch first, if the draft under this proof of this view is agreed. */
+/**
+ * Returns whether an accomplice would lead the next epoch first if the draft with this VRF proof and view
+ * were agreed.
+ */
 function favorsAccomplice(
   { bank, suite, accomplices }: AttackContext,
   proof: Uint8Array,
@@ -34,10 +37,10 @@ function favorsAccomplice(
 }
 
 /**
- * The leader's draft without the leader among its inputs: everything else is as it should be, so that the others attest it.
- * Null when the others agree on a record that the leader does not hold, since it does not know their common root.
+ * Returns a valid copy of a draft without the leader among its inputs. Returns null if the other inputs agree
+ * on a record that the leader lacks, because the leader then does not know their common root.
  */
-export function draftWithoutLeader(draft: DraftProposal, context: AttackContext): DraftProposal | null {
+function draftWithoutLeader(draft: DraftProposal, context: AttackContext): DraftProposal | null {
   const { manifest, index, random } = context;
   const read = decodeDraft(context, draft);
   const place = draft.header.inputs.indexOf(index);
@@ -62,81 +65,63 @@ export function draftWithoutLeader(draft: DraftProposal, context: AttackContext)
   return withTable({ ...draft, header, commitments, symbols }, table, rule);
 }
 
-/** Its draft of a view without itself, and what it makes of the votes on that: its core counts them for another draft. */
+/**
+ * Replaces the core's first draft of a view with one that excludes the leader, and collects the votes on it.
+ */
 function leadWithoutOwnInput(
   outgoing: readonly AdversarialSend[],
   context: AttackContext,
 ): readonly AdversarialSend[] {
-  const { memory, received: heard, input, index, manifest, suite } = context;
+  const { memory, received, input, manifest, suite } = context;
   const messages = outgoing.map((send) => ({ send, message: context.decode(send.bytes) }));
   const drafted = messages.find(({ message }) => message.type === 'draft')?.message as
     | MessageOf<'draft'>
     | undefined;
-  let forged = memory.get('forged') as (ForgedBallot & { readonly epoch: number }) | undefined;
+  let forged = memory.get('forged') as ForgedBallot | undefined;
   const broadcasts: Message[] = [];
   const slot = drafted?.draft.header.slot;
   const lie = drafted && slot?.index === 0 ? draftWithoutLeader(drafted.draft, context) : null;
   if (lie) {
     const { header } = lie;
     const tally = new AttestationTally(manifest, suite, header);
-    forged = { epoch: header.epoch, view: header.slot.view, header, tally };
+    forged = { view: header.slot.view, header, tally };
     memory.set('forged', forged);
     broadcasts.push(signDraft(lie, context));
   }
-  if (!forged || forged.epoch !== context.bank.chain.epoch) return outgoing;
+  if (!forged || forged.header.epoch !== context.bank.chain.epoch) return outgoing;
   if (heard?.type === 'vote' && input.type === 'message' && heard.slot.view === forged.view) {
     const answer = countForgedVote(forged, input.from, heard, context);
     if (answer) broadcasts.push(answer);
   }
-  const others = [...manifest.banks.keys()].filter((bank) => bank !== index);
+  const { view } = forged;
+  const revealsCoreDraft = (message: Message): boolean =>
+    isAboutCoreDraft(message, view) ||
+    (message.type === 'timeout' && message.proposal !== null && message.view === view);
   return [
-    ...messages.flatMap(({ send, message }) => (isOfCore(message, forged.view) ? [] : [send])),
-    ...broadcasts.flatMap((message) => others.map((to) => ({ to, bytes: context.encode(message) }))),
+    ...messages.flatMap(({ send, message }) => (revealsCoreDraft(message) ? [] : [send])),
+    ...broadcasts.flatMap((message) => toOthers(message, context)),
   ];
 }
 
-/** What the core says of the draft that it believes it proposed in this view. */
-function isOfCore(message: Message, view: number): boolean {
-  switch (message.type) {
-    case 'draft':
-      return message.draft.header.slot.view === view;
-    case 'certificate':
-      return message.certificate.slot.view === view;
-    case 'proposal':
-    case 'proposal-notice':
-    case 'slices':
-      return message.slot.view === view;
-    case 'forward':
-      return message.newView.view === view;
-    case 'timeout':
-      return message.proposal !== null && message.view === view;
-    default:
-      return false;
-  }
-}
-
 /**
- * What somebody does who wants to lead: is an input only in epochs after which an accomplice leads first, shows a draft only
- * where that follows from it, or leads without being an input. Only the second changes the order, and costs its leader
- * the next one.
+ * Tries to bias the next epoch's order of leaders. It sends its commitment, or its draft, only if an
+ * accomplice would then lead first, or it leads without being an input. Only withholding a draft changes the
+ * order, and that moves the leader to the end of the next one.
  */
 export const grindSchedule = defineAdversary({
   name: 'grind-schedule',
   description:
-    'to lead sooner, keeps back its Commitment or its draft where the next order does not please it, or drafts without itself',
+    'tries to lead sooner by withholding its commitment or its draft, or by drafting without itself',
   attack: (outgoing, context) => {
-    const { memory, random } = context;
-    const tactic =
-      (memory.get('way') as (typeof GRINDING_TACTICS)[number] | undefined) ?? random.pick(GRINDING_TACTICS);
-    memory.set('way', tactic);
-    if (tactic === 'leads-alone') return leadWithoutOwnInput(outgoing, context);
+    const tactic = remember(context, 'tactic', () => context.random.pick(GRINDING_TACTICS));
+    if (tactic === 'lead-without-input') return leadWithoutOwnInput(outgoing, context);
     return outgoing.filter(({ bytes }) => {
       const message = context.decode(bytes);
-      if (tactic === 'keeps' && message.type === 'draft') {
+      if (tactic === 'withhold-draft' && message.type === 'draft') {
         const { vrfProof: opening, slot } = message.draft.header;
         return favorsAccomplice(context, opening, slot.view);
       }
-      if (tactic === 'hoards' && message.type === 'commitment') {
+      if (tactic === 'withhold-commitment' && message.type === 'commitment') {
         const { received: heard } = context;
         return heard?.type !== 'new-view' || favorsAccomplice(context, heard.proof, heard.view);
       }

@@ -3,10 +3,13 @@ import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { MessageType } from '../../../protocol/wire/messages.js';
 import { type ByzantineCore, defineAdversary } from '../strategy/adversary.js';
 
-/** Its own waits are stretched to that, in Δ: about as long as others wait for a first proposal, and for another. */
+/**
+ * The length to which `slow-leader` stretches its timers, in Δ: just under the time that the others wait for
+ * each proposal.
+ */
 const SLOT_DELTAS = 9.5;
 const STRETCHED_TIMERS: ReadonlySet<string> = new Set(['collect', 'attest']);
-/** What would make a leader go on before its time is over. */
+/** The types of message that would let a leader proceed before its timer fires. */
 const REPLY_TYPES: ReadonlySet<string> = new Set<MessageType>([
   'commitment',
   'sketch',
@@ -14,47 +17,40 @@ const REPLY_TYPES: ReadonlySet<string> = new Set<MessageType>([
   'refusal',
   'acknowledgement',
 ]);
-const PROPOSAL_TYPES: ReadonlySet<string> = new Set<MessageType>(['draft', 'proposal', 'reproposal']);
 
-const NOTHING: Effects = { persist: [], send: [], timers: [], output: [] };
-
-/** A timer's name, without the epoch before it. */
+/** Returns a timer's name without its epoch prefix. */
 const timerName = (id: string): string => id.slice(id.lastIndexOf('/') + 1);
 
-const both = (a: Effects, b: Effects): Effects => ({
-  persist: [...a.persist, ...b.persist],
-  send: [...a.send, ...b.send],
-  timers: [...a.timers, ...b.timers],
-  output: [...a.output, ...b.output],
-});
+const sends = ({ send }: Effects, ...types: MessageType[]): boolean =>
+  send.some(({ bytes }) => types.some((type) => type === messageTypeOf(bytes)));
+const proposes = (effects: Effects): boolean => sends(effects, 'draft', 'proposal', 'reproposal');
 
-const sends = ({ send }: Effects, types: ReadonlySet<string>): boolean =>
-  send.some(({ bytes }) => types.has(messageTypeOf(bytes)));
-
-/** Leads, and takes for each slot as long as the others bear. */
+/** Makes each of its slots last as long as the other banks tolerate. */
 export const slowLeader = defineAdversary({
   name: 'slow-leader',
   description:
-    'leads by the rules, but drafts just before the others give up, and proposes again just before each slot ends, without one of them',
+    'as leader, follows the rules but sends each draft and proposal just before the others time out, ignoring one vote',
   core: ({ bank, manifest }): ByzantineCore => {
-    /** What it does not look at yet. */
+    /** The replies that are held back from the core until its timer fires. */
     let kept: Input[] = [];
-    /** Whose vote it never looks at. */
+    /** The bank whose vote is dropped in this slot. */
     let victim = bank.index;
-    /** Whether it proposed W: then it looks at no vote any more, or it would have to decide. */
+    /**
+     * Whether the last proposal carried attestations. All votes are then dropped, or the core would reach a
+     * decision.
+     */
     let hasProposed = false;
     let leads = false;
     const stretched = (effects: Effects): Effects => {
-      if (effects.output.some(({ type }) => type === 'view')) leads = sends(effects, new Set(['new-view']));
+      if (effects.output.some(({ type }) => type === 'view')) leads = sends(effects, 'new-view');
       const delay = SLOT_DELTAS * manifest.parameters.delta;
       return {
         ...effects,
-        // With its own vote the others would make the certificate themselves.
+        // With the leader's vote, the others could assemble the certificate themselves.
         send: effects.send.filter(({ bytes }) => !leads || messageTypeOf(bytes) !== 'vote'),
         timers: effects.timers.map(({ id, after }) => {
-          // Its core waits for nothing once it has proposed W. It wants to go on when others refuse that.
-          const isSet =
-            after !== null || (timerName(id) === 'attest' && sends(effects, new Set(['proposal'])));
+          // The core cancels this timer after proposing with attestations, but the attack needs it to propose again.
+          const isSet = after !== null || (timerName(id) === 'attest' && sends(effects, 'proposal'));
           return { id, after: isSet && STRETCHED_TIMERS.has(timerName(id)) ? delay : after };
         }),
       };
@@ -67,22 +63,21 @@ export const slowLeader = defineAdversary({
       step: (input) => {
         if (input.type === 'message' && REPLY_TYPES.has(messageTypeOf(input.bytes))) {
           kept.push(input);
-          return NOTHING;
+          return NO_CORE_EFFECTS;
         }
         if (input.type !== 'timer' || !STRETCHED_TIMERS.has(timerName(input.id)))
           return stretched(bank.step(input));
-        // The slot is all but over: looks at what came, without one more bank's vote each time.
+        // The slot is almost over. Deliver the held replies, dropping the vote of a different bank each time.
         do victim = (victim + 1) % manifest.size;
         while (victim === bank.index);
         const answers = kept.filter((answer) => !isVote(answer));
         kept = [];
-        let effects = NOTHING;
+        let effects = NO_CORE_EFFECTS;
         for (const answer of answers)
-          if (!sends(effects, PROPOSAL_TYPES)) effects = both(effects, bank.step(answer));
-        // Objections to a draft have their time, and then attestations.
-        for (let i = 0; i < 2 && !sends(effects, PROPOSAL_TYPES); i++)
-          effects = both(effects, bank.step(input));
-        if (sends(effects, PROPOSAL_TYPES)) hasProposed = sends(effects, new Set(['proposal']));
+          if (!proposes(effects)) effects = concatEffects(effects, bank.step(answer));
+        // The timer may have to fire twice: once for objections to the draft, and once for attestations.
+        for (let i = 0; i < 2 && !proposes(effects); i++) effects = concatEffects(effects, bank.step(input));
+        if (proposes(effects)) hasProposed = sends(effects, 'proposal');
         return stretched(effects);
       },
     };

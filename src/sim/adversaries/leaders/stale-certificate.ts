@@ -6,18 +6,18 @@ import {
 import type { Message } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
-/** What an attack remembers of earlier views: the first of each. */
+/** The earliest quorum and timeout certificates that the bank has received. */
 interface OldCertificates {
   readonly certificates: QuorumCertificate[];
   readonly justifications: TimeoutCertificate[];
 }
 
-/** Certificates that are remembered, at most. */
+/** The maximum number of certificates kept of each kind. */
 const MAX_OLD_CERTIFICATES = 16;
 
-function collectCertificates({ memory, received: heard }: AttackContext): OldCertificates {
-  const old = (memory.get('old') as OldCertificates | undefined) ?? { certificates: [], justifications: [] };
-  memory.set('old', old);
+function collectCertificates(context: AttackContext): OldCertificates {
+  const { received } = context;
+  const old = remember<OldCertificates>(context, 'old', () => ({ certificates: [], justifications: [] }));
   if (heard?.type === 'certificate' && old.certificates.length < MAX_OLD_CERTIFICATES)
     old.certificates.push(heard.certificate);
   const shown = heard?.type === 'new-view' || heard?.type === 'timeout' ? heard.justification : null;
@@ -25,7 +25,7 @@ function collectCertificates({ memory, received: heard }: AttackContext): OldCer
   return old;
 }
 
-/** The message with what it shows replaced by something older, or by nothing. */
+/** Replaces the certificates in a message with older ones, or removes them. */
 function withOldCertificate(
   message: Message,
   { certificates, justifications }: OldCertificates,
@@ -44,7 +44,7 @@ function withOldCertificate(
   return message;
 }
 
-/** The second phase without its votes: what prepared a value, shown as if it had decided it. */
+/** Relabels a prepare certificate as a commit certificate, without the votes of the second phase. */
 const relabelAsCommit = (certificate: QuorumCertificate): Message => ({
   type: 'certificate',
   certificate: { ...certificate, phase: 'commit', attested: false },
@@ -53,15 +53,11 @@ const relabelAsCommit = (certificate: QuorumCertificate): Message => ({
 export const staleCertificate = defineAdversary({
   name: 'stale-certificate',
   description:
-    'reports old certificates or none, opens views with old ones, and shows prepared values as decided',
+    'reports old certificates or none, starts views with old ones, and presents prepared values as decided',
   attack: (outgoing, context) => {
     const { random, manifest, index } = context;
     const old = collectCertificates(context);
-    const sent = outgoing.map((send) => {
-      const message = context.decode(send.bytes);
-      const other = withOldCertificate(message, old, context);
-      return other === message ? send : { ...send, bytes: context.encode(other) };
-    });
+    const sent = rewriteMessages(outgoing, context, (message) => withOldCertificate(message, old, context));
     const extra: AdversarialSend[] = [];
     const to = random.int(manifest.size);
     if (to !== index && old.certificates.length > 0) {

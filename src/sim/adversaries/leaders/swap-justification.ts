@@ -1,23 +1,25 @@
-import { leaderOf } from '../../../protocol/config/chain.js';
 import { type QuorumCertificate, timeoutStatement } from '../../../protocol/consensus/certificate.js';
 import { TimeoutCollector } from '../../../protocol/consensus/pacemaker.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
-/** What it keeps to itself of a view that it led. */
+/** The state that a leader keeps secret about a view that it led. */
 interface HiddenView {
   readonly draft: MessageOf<'draft'>;
   readonly timeouts: TimeoutCollector;
   prepared: QuorumCertificate | null;
 }
 
-/** The next leader's Open beside a proof that demands the secret value, for all: it may come before the true one. */
+/**
+ * Forwards the next leader's new-view message with a timeout certificate that requires the hidden value. It
+ * may arrive before the genuine message.
+ */
 function forwardWithHiddenLock(
   open: MessageOf<'new-view'>,
   { draft, timeouts, prepared }: HiddenView,
   context: AttackContext,
 ): AdversarialSend[] {
-  const { manifest, index, sign, encode } = context;
+  const { index, sign } = context;
   if (!prepared || open.view !== prepared.slot.view + 1) return [];
   const { epoch, slot } = prepared;
   const signature = sign(timeoutStatement(epoch, slot.view, slot));
@@ -29,17 +31,19 @@ function forwardWithHiddenLock(
     newView: { ...open, justification },
     draft: { ...draft, draft: { ...draft.draft, header } },
   };
-  const bytes = encode({ type: 'forward', ...shown, wantsAcknowledgement: false });
-  return [...manifest.banks.keys()].filter((to) => to !== index).map((to) => ({ to, bytes }));
+  return toOthers({ type: 'forward', ...shown, wantsAcknowledgement: false }, context);
 }
 
-/** Would choose the next schedule after it has seen the next leader's VRF output, if it could make that one's view fail. */
+/**
+ * Tries to make the next leader's view fail after seeing that leader's VRF output, which would let it choose
+ * between two schedules.
+ */
 export const swapJustification = defineAdversary({
   name: 'swap-justification',
   description:
-    'as leader keeps its prepare certificate secret, then passes on the next Open with timeouts that show it',
+    'as leader, hides its prepare certificate, then forwards the next new-view message with timeouts that reveal it',
   attack: (outgoing, context) => {
-    const { memory, manifest, suite, bank, index, received: heard, input, decode } = context;
+    const { memory, manifest, suite, bank, received, input, decode } = context;
     const name = `secret/${bank.chain.epoch}`;
     let secret = memory.get(name) as HiddenView | undefined;
     if (secret?.prepared) {
@@ -57,9 +61,7 @@ export const swapJustification = defineAdversary({
         memory.set(name, secret);
       }
       if (secret && message.type === 'certificate') secret.prepared ??= message.certificate;
-      return (
-        !secret?.prepared && !(message.type === 'vote' && leaderOf(bank.chain, message.slot.view) === index)
-      );
+      return !secret?.prepared && !(message.type === 'vote' && isLeader(context, message.slot.view));
     });
   },
 });

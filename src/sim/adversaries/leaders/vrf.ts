@@ -2,10 +2,13 @@ import { newViewStatement } from '../../../protocol/wire/requests.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { flipBit } from '../strategy/forgery.js';
 
-/** The order of edwards25519's subgroup, little-endian: added to s it would make a second proof, were s not below it. */
+/** The order of the prime-order subgroup of edwards25519. */
 const EDWARDS_ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
 
-/** Another proof for the same output, if a verifier takes an s that is not reduced. */
+/**
+ * Adds the group order to the proof's little-endian scalar s. A verifier that accepts an unreduced s would
+ * see a second proof of the same output.
+ */
 function unreduced(proof: Uint8Array): Uint8Array {
   const forged = proof.slice();
   let s = 0n;
@@ -14,7 +17,7 @@ function unreduced(proof: Uint8Array): Uint8Array {
   return forged;
 }
 
-/** A proof that does not hold: altered, not reduced, or good for another input. */
+/** Returns an invalid VRF proof: corrupted, unreduced, valid for another input, or random. */
 function forgeVrfProof(proof: Uint8Array, { random, suite, secrets }: AttackContext): Uint8Array {
   const forge = random.pick([
     () => flipBit(proof),
@@ -25,29 +28,20 @@ function forgeVrfProof(proof: Uint8Array, { random, suite, secrets }: AttackCont
   return forge();
 }
 
-/** Calls `forge` once for each place, so that the same is said to all: two proofs of a view would be another attack. */
-function once<T>(context: AttackContext, place: string, forge: () => T): T {
-  const { memory } = context;
-  const known = (memory.get(place) as T | undefined) ?? forge();
-  memory.set(place, known);
-  return known;
-}
-
 export const forgeVrf = defineAdversary({
   name: 'forge-vrf',
-  description: 'puts forged VRF proofs into its Opens, signed as they should be',
+  description: 'sends correctly signed new-view messages with forged VRF proofs',
   attack: (outgoing, context) =>
-    outgoing.map((send) => {
-      const message = context.decode(send.bytes);
-      if (message.type !== 'new-view') return send;
-      const place = `open ${message.epoch}.${message.view}`;
+    rewriteMessages(outgoing, context, (message) => {
+      if (message.type !== 'new-view') return message;
       const which = context.random.chance(0.5) ? 'proof' : 'saltProof';
-      const { proof, saltProof } = once(context, place, () => ({
+      // All receivers get the same forgery. Two versions would be equivocation, which is a different attack.
+      const proofs = remember(context, `new-view ${message.epoch}.${message.view}`, () => ({
         proof: message.proof,
         saltProof: message.saltProof,
         [which]: forgeVrfProof(message[which], context),
       }));
-      const open = { ...message, proof, saltProof };
-      return { ...send, bytes: context.encode({ ...open, signature: context.sign(newViewStatement(open)) }) };
+      const newView = { ...message, ...proofs };
+      return { ...newView, signature: context.sign(newViewStatement(newView)) };
     }),
 });

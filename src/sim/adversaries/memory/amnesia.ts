@@ -1,22 +1,20 @@
-import type { Effects, Input } from '../../../protocol/wire/effects.js';
+import type { Input } from '../../../protocol/wire/effects.js';
 import { defineAdversary } from '../strategy/adversary.js';
 
-/** Inputs between two losses of memory, at most. */
+/** The maximum number of inputs between two restarts of `amnesia`. */
 const MAX_INPUTS_BETWEEN_RESTARTS = 20;
-/** Losses of memory, at most: among liars each would be the occasion of another one's. */
+/**
+ * The maximum number of restarts. Without it, Byzantine banks would trigger each other's restarts forever.
+ */
 const MAX_RESTARTS = 20;
 
-const both = (first: Effects, second: Effects): Effects => ({
-  persist: [...first.persist, ...second.persist],
-  send: [...first.send, ...second.send],
-  timers: [...first.timers, ...second.timers],
-  output: [...first.output, ...second.output],
-});
-
-/** A restart without the log: what it signed before, it may contradict. Its keys and records it still has. */
+/**
+ * Restarts with its keys and records but without its write-ahead log, so it may contradict what it has
+ * signed.
+ */
 export const amnesia = defineAdversary({
   name: 'amnesia',
-  description: 'restarts again and again having forgotten its log, and starts the epoch anew',
+  description: 'repeatedly restarts without its write-ahead log, and begins the epoch again',
   core: ({ bank, create, random }) => {
     let current = bank;
     let started: Input | null = null;
@@ -30,7 +28,7 @@ export const amnesia = defineAdversary({
         losses++;
         left = 1 + random.int(MAX_INPUTS_BETWEEN_RESTARTS);
         current = create({ chain: current.chain });
-        return both(current.step(started), current.step(input));
+        return concatEffects(current.step(started), current.step(input));
       },
     };
   },

@@ -8,7 +8,7 @@ import { flipBit } from '../strategy/forgery.js';
 type History = MessageOf<'history-response'>;
 type HistoryLie = (history: History, context: AttackContext) => History;
 
-/** An answer whose last epoch is changed: nothing in it comes after that could contradict. */
+/** Alters the last epoch of a response, so that no later epoch contradicts it. */
 const alterLastEpoch =
   (change: (epoch: Uint8Array, context: AttackContext) => Uint8Array): HistoryLie =>
   (history, context) => ({
@@ -16,14 +16,14 @@ const alterLastEpoch =
     epochs: history.epochs.with(-1, change(history.epochs.at(-1)!, context)),
   });
 
-/** The epoch with something else in it, under the signatures that it had. */
+/** Alters the content of the last seal and keeps its signatures. */
 const alterLastSeal = (change: (epoch: SealedEpoch) => SealedEpoch): HistoryLie =>
   alterLastEpoch((bytes, { manifest }) => {
     const codec = sealedEpochCodec(manifest.size);
     return encode(codec, change(decode(codec, bytes)));
   });
 
-/** Where there is nothing to tell only these can be told. */
+/** The lies that are possible in a response without any epochs. */
 const EMPTY_HISTORY_LIES: readonly HistoryLie[] = [
   (history, { random }) => ({ ...history, incarnation: random.bytes(history.incarnation.length) }),
   (history) => ({ ...history, epoch: history.epoch + 1 }),
@@ -40,7 +40,7 @@ const HISTORY_LIES: readonly HistoryLie[] = [
   (history) => ({ ...history, epochs: [history.epochs[0]!, ...history.epochs].slice(0, PAGE_EPOCHS) }),
   alterLastEpoch((bytes, { random }) => bytes.subarray(0, random.int(bytes.length))),
   alterLastSeal(({ seal, ...epoch }) => ({ ...epoch, seal: { ...seal, root: flipBit(seal.root) } })),
-  // With another opening, or made in another view, the next leaders would come in another order.
+  // A different VRF proof or view would change the next epoch's order of leaders.
   alterLastSeal(({ seal }) => ({
     seal: { ...seal, header: { ...seal.header, vrfProof: flipBit(seal.header.vrfProof) } },
   })),
@@ -50,7 +50,10 @@ const HISTORY_LIES: readonly HistoryLie[] = [
   }),
 ];
 
-/** Checkpoints with another parent, or with debts that no seal shows to be false; each as often as it takes banks to vouch. */
+/**
+ * Offers checkpoints with a false parent or false disclosure debts. Each is repeated f + 1 times, as if
+ * enough banks vouched for it.
+ */
 function falseOffer(offer: MessageOf<'pruned'>, { random, manifest }: AttackContext): MessageOf<'pruned'> {
   const lies = offer.checkpoints
     .slice(-3)
@@ -65,13 +68,12 @@ function falseOffer(offer: MessageOf<'pruned'>, { random, manifest }: AttackCont
 
 export const falseHistory = defineAdversary({
   name: 'false-history',
-  description: 'tells banks that were away of epochs that were not sealed so, or of fewer; otherwise honest',
+  description: 'sends false or incomplete history to banks that are catching up; otherwise honest',
   attack: (outgoing, context) =>
-    outgoing.map((send) => {
-      const message = context.decode(send.bytes);
-      if (message.type === 'pruned') return { ...send, bytes: context.encode(falseOffer(message, context)) };
-      if (message.type !== 'history-response') return send;
+    rewriteMessages(outgoing, context, (message) => {
+      if (message.type === 'pruned') return falseOffer(message, context);
+      if (message.type !== 'history-response') return message;
       const lie = context.random.pick(message.epochs.length > 0 ? HISTORY_LIES : EMPTY_HISTORY_LIES);
-      return { ...send, bytes: context.encode(lie(message, context)) };
+      return lie(message, context);
     }),
 });

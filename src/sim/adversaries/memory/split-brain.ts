@@ -3,21 +3,23 @@ import type { Effects, Input } from '../../../protocol/wire/effects.js';
 import { type ByzantineCore, type CoreContext, defineAdversary } from '../strategy/adversary.js';
 
 const TWIN_TIMER_PREFIX = 'twin/';
-/** Chance that the twin has other records than the first instance, so that they cannot commit alike. */
+/**
+ * The probability that the twin has different records from the first instance, so that their commitments
+ * differ.
+ */
 const OTHER_RECORDS_CHANCE = 0.5;
 
-/** Who hears which of the two instances, and is heard by it. */
+/** The instance or instances with which a bank exchanges messages. */
 type Side = 'first' | 'twin' | 'both';
 
 function createTwins({ bank, create, index, manifest, random }: CoreContext): ByzantineCore {
   const twin = create();
   const sides = manifest.banks.map((): Side => random.pick(['first', 'twin', 'first', 'twin', 'both']));
-  // Neither instance is alone, whatever was drawn.
+  // Give each instance at least one peer.
   const [one, other] = random.shuffle([...sides.keys()].filter((each) => each !== index));
   if (one !== undefined) sides[one] = 'first';
   if (other !== undefined) sides[other] = 'twin';
   const differs = random.chance(OTHER_RECORDS_CHANCE);
-  const idle: Effects = { persist: [], send: [], timers: [], output: [] };
   const steps = {
     first: (input: Input): Effects => {
       const effects = bank.step(input);
@@ -44,14 +46,9 @@ function createTwins({ bank, create, index, manifest, random }: CoreContext): By
         input.type === 'timer' && side === 'twin'
           ? { ...input, id: input.id.slice(TWIN_TIMER_PREFIX.length) }
           : input;
-      const first = side === 'twin' ? idle : steps.first(own);
-      const second = side === 'first' ? idle : steps.twin(own);
-      return {
-        persist: [],
-        send: [...first.send, ...second.send],
-        timers: [...first.timers, ...second.timers],
-        output: [...first.output, ...second.output],
-      };
+      const first = side === 'twin' ? NO_CORE_EFFECTS : steps.first(own);
+      const second = side === 'first' ? NO_CORE_EFFECTS : steps.twin(own);
+      return { ...concatEffects(first, second), persist: [] };
     },
   };
 }
@@ -66,9 +63,13 @@ const withoutFirstRecord = ({ dataset, ...input }: Extract<Input, { type: 'start
       ),
 });
 
-/** Bano et al., Twins: BFT Systems Made Robust (OPODIS 2021): two honest instances with one key are a Byzantine bank. */
+/**
+ * Runs two honest instances with the same keys, which together act as a Byzantine bank. See Bano et al.,
+ * "Twins: BFT Systems Made Robust" (OPODIS 2021).
+ */
 export const splitBrain = defineAdversary({
   name: 'split-brain',
-  description: 'runs two instances with one key, each of which follows the protocol with other banks',
+  description:
+    'runs two instances with the same keys, each of which follows the protocol with different banks',
   core: createTwins,
 });

@@ -1,4 +1,3 @@
-import { leaderOf } from '../../../protocol/config/chain.js';
 import { recordsIn } from '../../../protocol/proposal/amendment.js';
 import { maxRequestSymbols } from '../../../protocol/proposal/amendment-size.js';
 import { lastSlotIndex } from '../../../protocol/signing/slot.js';
@@ -8,26 +7,29 @@ import { type AdversarialSend, type AttackContext, defineAdversary } from '../st
 import { signDraft } from '../strategy/lying-draft.js';
 import { decodeDraft, ownData } from '../strategy/redealing.js';
 
-/** How late a leader may show something, in Δ: beyond what anybody waits for a bank. */
+/** The maximum delay of a draft of `two-faced`, in Δ. It is longer than any bank waits for another. */
 const MAX_DRAFT_DELAY = 5;
 
-/** Whom a leader shows something else than the others, and whether it leaves that bank out, for all of the epoch. */
+/**
+ * The bank that `two-faced` treats differently, and whether it is excluded from drafts. Both are drawn once.
+ */
 interface TwoFacedPlan {
   readonly victim: number;
   readonly isExcluded: boolean;
 }
 
-function twoFacedPlanOf({ memory, random, manifest, accomplices }: AttackContext): TwoFacedPlan {
-  const honest = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-  const drawn = (memory.get('faces') as TwoFacedPlan | undefined) ?? {
-    victim: random.pick(honest),
+function twoFacedPlanOf(context: AttackContext): TwoFacedPlan {
+  const { random } = context;
+  return remember(context, 'two-faced', () => ({
+    victim: random.pick(honestBanks(context)),
     isExcluded: random.chance(0.7),
-  };
-  memory.set('faces', drawn);
-  return drawn;
+  }));
 }
 
-/** The same draft in a later slot, for the victim alone: whoever has seen it cannot vote in the slots before. */
+/**
+ * Returns the same draft in the view's last slot. A bank that has seen it can no longer vote in the earlier
+ * slots.
+ */
 function inLastSlot(message: MessageOf<'draft'>, context: AttackContext): MessageOf<'draft'> | null {
   const { draft, inclusionRequests: amendments } = message;
   const index = lastSlotIndex(context.manifest.faults);
@@ -36,7 +38,10 @@ function inLastSlot(message: MessageOf<'draft'>, context: AttackContext): Messag
   return { ...signDraft({ ...draft, header }, context), inclusionRequests: amendments };
 }
 
-/** An amendment of its own draft: who believes it alone refuses what the others do not. */
+/**
+ * Returns an inclusion request by the leader against its own draft. A bank that alone acted on it would
+ * refuse a draft that the others accept.
+ */
 function ownInclusionRequest(
   { draft }: MessageOf<'draft'>,
   context: AttackContext,
@@ -48,7 +53,7 @@ function ownInclusionRequest(
   const { slot } = draft.header;
   const own = ownData(context);
   const { sketch } = own.keyed(read.newView.sketchKey);
-  // All that it holds is in its draft: any symbols list the rest.
+  // The draft already covers all of the leader's records, so the minimum number of symbols is enough.
   const symbols = sketch.symbols(0, maxRequestSymbols(0));
   const request = {
     epoch: bank.chain.epoch,
@@ -60,18 +65,16 @@ function ownInclusionRequest(
   return { type: 'inclusion-request', ...request, signature: sign(inclusionRequestStatement(request)) };
 }
 
-/** One draft, as one bank is shown it: sooner or later than others, and the victim more than that. */
+/** Sends a draft to the victim either before or after the other banks, possibly with extra messages. */
 function deliverDraft(
   send: AdversarialSend,
   message: MessageOf<'draft'>,
   context: AttackContext,
 ): AdversarialSend[] {
-  const { random, manifest, memory, encode } = context;
+  const { random, manifest, encode } = context;
   const { victim } = twoFacedPlanOf(context);
   const { view, index } = message.draft.header.slot;
-  const name = `first/${view}.${index}`;
-  const victimFirst = (memory.get(name) as boolean | undefined) ?? random.chance(0.5);
-  memory.set(name, victimFirst);
+  const victimFirst = remember(context, `first/${view}.${index}`, () => random.chance(0.5));
   const first = (send.to === victim) === victimFirst;
   const sends = [{ ...send, after: first ? 0 : random.int(MAX_DRAFT_DELAY * manifest.parameters.delta) }];
   if (send.to !== victim) return sends;
@@ -83,26 +86,23 @@ function deliverDraft(
 }
 
 /**
- * Leaves an honest bank out by the order and the time in which it shows things: each is on time and signed, and nobody sees
- * a contradiction.
+ * Tries to exclude an honest bank through the order and timing of messages alone. Every message is correctly
+ * signed, and no bank sees a contradiction.
  */
 export const twoFaced = defineAdversary({
   name: 'two-faced',
   description:
-    'as leader shows one honest bank its drafts much sooner or later than the others, and later slots and amendments alone',
+    'as leader, sends its drafts to one honest bank much earlier or later than to the others, with extra slots and inclusion requests',
   accepts: (context) => {
     const { input, received: heard } = context;
-    const { victim, isExcluded: shut } = twoFacedPlanOf(context);
-    const opening = heard?.type === 'commitment' || heard?.type === 'sketch';
-    return !(shut && input.type === 'message' && input.from === victim && opening);
+    const { victim, isExcluded } = twoFacedPlanOf(context);
+    const isSketch = received?.type === 'commitment' || received?.type === 'sketch';
+    return !(isExcluded && input.type === 'message' && input.from === victim && isSketch);
   },
-  attack: (outgoing, context) => {
-    const { bank, index } = context;
-    return outgoing.flatMap((send) => {
+  attack: (outgoing, context) =>
+    outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'draft') return deliverDraft(send, message, context);
-      const own = message.type === 'forward' && leaderOf(bank.chain, message.newView.view) === index;
-      return own ? [] : [send];
-    });
-  },
+      return message.type === 'forward' && isLeader(context, message.newView.view) ? [] : [send];
+    }),
 });

@@ -1,13 +1,13 @@
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
-/** Types of messages there are, and one more that is none. */
+/** The number of message types, plus one invalid type byte. */
 const TYPE_BYTES =
   1 + [...Array(256).keys()].findIndex((tag) => messageTypeOf(Uint8Array.of(tag)) === 'unknown');
-/** Malformed messages, at most: a simulation has to end. */
+/** The limit on malformed messages, so that the simulation ends. */
 const MAX_MALFORMED = 400;
 
-/** Bytes that are nearly a message: cut off, too long, or with a bit turned over. */
+/** Damages a message by truncating it, extending it or flipping one bit. */
 function damaged(bytes: Uint8Array, { random }: AttackContext): Uint8Array {
   const damage = random.int(3);
   if (damage === 0) return bytes.slice(0, random.int(bytes.length));
@@ -17,7 +17,7 @@ function damaged(bytes: Uint8Array, { random }: AttackContext): Uint8Array {
   return copy;
 }
 
-/** A type byte and noise: each type in turn. */
+/** Returns random bytes after a type byte, cycling through all types. */
 function noise({ memory, random }: AttackContext): Uint8Array {
   const turn = (memory.get('type') as number | undefined) ?? 0;
   memory.set('type', turn + 1);
@@ -28,8 +28,7 @@ function noise({ memory, random }: AttackContext): Uint8Array {
 
 export const badEncoding = defineAdversary({
   name: 'bad-encoding',
-  description:
-    'sends malformed bytes of every type of message beside its own messages, and now and then in their place',
+  description: 'sends malformed messages of every type in addition to its own, and sometimes instead of them',
   attack: (outgoing, context) => {
     const { memory, random, manifest, index } = context;
     const spent = (memory.get('malformed') as number | undefined) ?? 0;

@@ -1,4 +1,3 @@
-import { leaderOf } from '../../../protocol/config/chain.js';
 import {
   ballotStatement,
   certifiedBallot,
@@ -11,7 +10,9 @@ import type { Message } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { flipBit } from '../strategy/forgery.js';
 
-/** The statement a message signs, altered, with a signature of its own: the other half of an equivocation. */
+/**
+ * Returns a correctly signed message that conflicts with the given one, or null for other types of message.
+ */
 function otherVersion(message: Message, context: AttackContext): Message | null {
   const { sign, manifest } = context;
   if (message.type === 'commitment') {
@@ -35,11 +36,14 @@ function otherVersion(message: Message, context: AttackContext): Message | null 
   return null;
 }
 
-/** Sends both versions of what it may sign once: of a draft one to each half, of everything else both to its receiver. */
+/**
+ * Signs two versions of each statement that may be signed only once. Each half of the banks gets one version
+ * of a draft, and every receiver gets both versions of the other statements.
+ */
 export const equivocate = defineAdversary({
   name: 'equivocate',
   description:
-    'signs two versions of its Commitments, votes and results, and as leader two drafts, one for each half',
+    'signs two versions of its commitments, votes and results, and as leader sends each half of the banks a different draft',
   attack: (outgoing, context) =>
     outgoing.flatMap((send, i) => {
       const message = context.decode(send.bytes);
@@ -51,9 +55,12 @@ export const equivocate = defineAdversary({
     }),
 });
 
-/** A leader's own vote never travels: this one shows both of its votes to a bank that can see through it. */
+/**
+ * Sends two conflicting votes of a leader to an honest bank. A leader's own vote need not cross the network,
+ * so the double vote could otherwise go unseen.
+ */
 function revealBothVotes(certificate: QuorumCertificate, context: AttackContext): AdversarialSend[] {
-  const { manifest, index, accomplices, sign, encode } = context;
+  const { manifest, sign, encode } = context;
   const ballot = certifiedBallot(certificate);
   const vote: Message = {
     type: 'vote',
@@ -61,37 +68,39 @@ function revealBothVotes(certificate: QuorumCertificate, context: AttackContext)
     holdings: null,
     signature: sign(ballotStatement(ballot, manifest.size)),
   };
-  const observer = manifest.banks.findIndex((_, bank) => bank !== index && !accomplices.includes(bank));
-  return [vote, otherVersion(vote, context)!].map((message) => ({ to: observer, bytes: encode(message) }));
+  const to = honestBanks(context)[0] ?? -1;
+  return [vote, otherVersion(vote, context)!].map((message) => ({ to, bytes: encode(message) }));
 }
 
 export const doubleVote = defineAdversary({
   name: 'double-vote',
   description:
-    'votes for two values in every phase and slot, first under a false signature; as leader shows both votes to another bank',
+    'votes for two values in every phase and slot, after a vote with an invalid signature; as leader, shows both votes to one bank',
   attack: (outgoing, context) => {
     const messages = outgoing.map((send) => ({ send, message: context.decode(send.bytes) }));
     const led = messages.find(({ message }) => message.type === 'certificate')?.message;
     const votes = messages.flatMap(({ send, message }) => {
       const other = message.type === 'vote' ? otherVersion(message, context) : null;
       if (!other || message.type !== 'vote') return [send];
-      // First under a signature that does not hold: who keeps that one cannot prove the other two.
+      // An invalid signature goes first. A bank that kept only the first vote could not prove the
+      // equivocation.
       const unsigned = { ...message, signature: flipBit(message.signature) };
       return [unsigned, message, other].map((each) => ({ ...send, bytes: context.encode(each) }));
     });
-    const leads =
-      led?.type === 'certificate' &&
-      leaderOf(context.bank.chain, led.certificate.slot.view) === context.index;
+    const leads = led?.type === 'certificate' && isLeader(context, led.certificate.slot.view);
     return leads ? [...revealBothVotes(led.certificate, context), ...votes] : votes;
   },
 });
 
-/** What only one bank knows of a liar is in no seal, and ends no view of its: this one sees to it that one bank knows. */
+/**
+ * Tests that evidence spreads. Evidence that only one bank knows would appear in no seal and would not end
+ * this bank's views.
+ */
 export const confide = defineAdversary({
   name: 'confide',
-  description: 'contradicts itself once an epoch, and shows the proof of it to one bank alone',
+  description: 'equivocates once in each epoch, and sends the evidence to only one bank',
   attack: (outgoing, context) => {
-    const { bank, received: heard, memory, index, manifest, accomplices, random, sign, encode } = context;
+    const { bank, received, memory, index, random, sign, encode } = context;
     const { epoch } = bank.chain;
     if (memory.get('confided') === epoch || heard?.type !== 'certificate') return outgoing;
     memory.set('confided', epoch);
@@ -110,14 +119,16 @@ export const confide = defineAdversary({
       first: signRandomCommit(),
       second: signRandomCommit(),
     } as const;
-    const honest = [...manifest.banks.keys()].filter((each) => !accomplices.includes(each));
-    return [...outgoing, { to: random.pick(honest), bytes: encode({ type: 'evidence', evidence }) }];
+    return [
+      ...outgoing,
+      { to: random.pick(honestBanks(context)), bytes: encode({ type: 'evidence', evidence }) },
+    ];
   },
 });
 
 export const replay = defineAdversary({
   name: 'replay',
-  description: 'follows the protocol, and sends old messages, its own and those of others, to random banks',
+  description: 'follows the protocol, and replays old messages, its own and those of others, to random banks',
   attack: (outgoing, { memory, random, manifest, index, input }) => {
     const old = (memory.get('old') as Uint8Array[] | undefined) ?? [];
     if (input.type === 'message' && old.length < 256) old.push(input.bytes);

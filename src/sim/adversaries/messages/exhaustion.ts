@@ -5,14 +5,15 @@ import type { Message } from '../../../protocol/wire/messages.js';
 import { releaseRequestStatement, wantStatement } from '../../../protocol/wire/requests.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
-/** Views for which slices are sent before anything is dealt in them: that of the epoch's beginning and two more. */
+/** The number of views, from view 0, for which `early-slices-flood` sends slices. */
 const FLOODED_VIEWS = 3;
 
-/** What nobody can check before the draft of its slot is known: whoever keeps it all has its memory filled. */
+/**
+ * Tries to fill a bank's memory with slices that cannot be verified until the draft of their slot is known.
+ */
 export const earlySlicesFlood = defineAdversary({
   name: 'early-slices-flood',
-  description:
-    'sends slices as long as any can be for every slot of three views before there is a draft of it',
+  description: 'sends slices of the maximum size for every slot of three views, before any draft exists',
   attack: (outgoing, context) => {
     const { bank, received: heard, memory, manifest, index, encode } = context;
     const { epoch } = bank.chain;
@@ -33,7 +34,8 @@ export const earlySlicesFlood = defineAdversary({
             signature: new Uint8Array(64),
           },
         });
-        // One bank is enough to show what its bounds are; to send as much to all takes a simulation long.
+        // One receiver is enough to test the limits, and sending this much to all banks would slow the
+        // simulation.
         const to = leaderOf(bank.chain, 0) === index ? (index + 1) % manifest.size : leaderOf(bank.chain, 0);
         more.push({ to, bytes });
       }
@@ -41,14 +43,14 @@ export const earlySlicesFlood = defineAdversary({
   },
 });
 
-/** Requests of one kind to one bank in an epoch. */
+/** The number of requests of each type that `beggar` sends to each bank at a time. */
 const BEGGAR_REQUESTS = 40;
 
-/** Asks for what others give who have it: all of it costs next to nothing to ask for. */
+/** Sends many small requests that each draw a large response. */
 export const beggar = defineAdversary({
   name: 'beggar',
   description:
-    'asks every bank forty times for each of the draft, the slices, the seal and the history; otherwise honest',
+    'requests the draft, the slices, the seal and the history forty times from every bank; otherwise honest',
   attack: (outgoing, context) => {
     const { bank, received: heard, memory } = context;
     const { epoch } = bank.chain;
@@ -67,7 +69,7 @@ export const beggar = defineAdversary({
 });
 
 function beggarRequests(value: Uint8Array, context: AttackContext): AdversarialSend[] {
-  const { bank, manifest, index, encode, sign } = context;
+  const { bank, encode, sign } = context;
   const { epoch } = bank.chain;
   const draft = { epoch, value };
   const seal = { epoch, value: null };
@@ -78,8 +80,7 @@ function beggarRequests(value: Uint8Array, context: AttackContext): AdversarialS
     { type: 'history-request', epoch: 0, incarnation: new Uint8Array(16) },
   ];
   const requests = messages.map((message) => encode(message));
-  const others = [...manifest.banks.keys()].filter((to) => to !== index);
-  return others.flatMap((to) =>
+  return otherBanks(context).flatMap((to) =>
     requests.flatMap((bytes) => Array.from({ length: BEGGAR_REQUESTS }, () => ({ to, bytes }))),
   );
 }

@@ -1,17 +1,17 @@
 import { type AdversarialSend, defineAdversary } from '../strategy/adversary.js';
 
-/** Messages beyond those of its core, at most: a simulation has to end. */
+/** The limit on extra messages, so that the simulation ends. */
 const MAX_FLOOD_MESSAGES = 300;
-/** Bytes of the ones that are too long for anything they could be. */
+/** The size of an oversized message. */
 const OVERSIZED_BYTES = 1 << 18;
 const OVERSIZED_CHANCE = 0.1;
-/** Message types there are, and one more. */
+/** The number of type bytes, from 0, that oversized messages use. */
 const FLOOD_TYPE_BYTES = 30;
 
-/** Copies first: who keeps one message of each sender must not be made to keep or to check them all. */
+/** Sends duplicates and oversized messages. A bank must not have to store or verify all of them. */
 export const flood = defineAdversary({
   name: 'flood',
-  description: 'sends everything many times over, and messages far too long to be any',
+  description: 'sends every message many times, and adds oversized messages',
   attack: (outgoing, { memory, random, manifest, index }) => {
     const spent = (memory.get('flood') as number | undefined) ?? 0;
     const more: AdversarialSend[] = [];
@@ -20,7 +20,7 @@ export const flood = defineAdversary({
     if (to !== index && random.chance(OVERSIZED_CHANCE)) {
       const bytes = random.bytes(OVERSIZED_BYTES);
       bytes[0] = random.int(FLOOD_TYPE_BYTES);
-      // Where a length may stand: as long as can be written down.
+      // Set the bytes that may hold a length prefix to their maximum.
       bytes.fill(0xff, 1 + random.int(120), 130);
       more.push({ to, bytes });
     }

@@ -15,7 +15,7 @@ export const silent = defineAdversary({
 
 export const crash = defineAdversary({
   name: 'crash',
-  description: 'works as it should, then stops for good at a moment drawn from the seed',
+  description: 'follows the protocol, then stops permanently at a random point',
   attack: (outgoing, { memory, random, stop }) => {
     const lives = (memory.get('lives') as number | undefined) ?? 1 + random.int(12);
     const sent = outgoing.slice(0, lives);
@@ -27,30 +27,29 @@ export const crash = defineAdversary({
 
 export const delay = defineAdversary({
   name: 'delay',
-  description: 'sends everything up to four Δ too late',
+  description: 'delays every message by up to 4Δ',
   attack: (outgoing, { manifest, random }) =>
     outgoing.map((send) => ({ ...send, after: random.int(4 * manifest.parameters.delta) })),
 });
 
 const WITHHELD: ReadonlySet<MessageType> = new Set(['slices', 'release']);
 
-/** Deals nothing and gives nothing back. */
 export const withholdSlices = defineAdversary({
   name: 'withhold-slices',
-  description: 'deals no slices and gives back none of those it was dealt; otherwise honest',
+  description: 'deals no slices and releases none of those it received; otherwise honest',
   attack: (outgoing, { decode }) => outgoing.filter(({ bytes }) => !WITHHELD.has(decode(bytes).type)),
 });
 
-/** Δ after which a bank that catches up asks another one, at most: an answer just before is listened to. */
+/** The delay of `drip`'s responses, in Δ: just before a bank that is catching up would query another one. */
 const DRIP_DELTAS = 3.5;
-/** Says that it is in nine records; no sum of nine is of such bytes. */
+/** A sketch symbol that claims to contain nine records, but is not the sum of any real ones. */
 const INVALID_SYMBOL = Uint8Array.of(9, ...new Uint8Array(MIN_SYMBOL_LENGTH - 1).fill(7));
 
-/** Keeps a bank that was left out busy for as long as others are there to help it. */
+/** Stalls an excluded bank for as long as possible while it catches up. */
 export const drip = defineAdversary({
   name: 'drip',
   description:
-    'gives a bank that catches up symbols of no records, and no records, just before it would ask another bank',
+    'answers a bank that is catching up with useless sketch symbols and no records, just before it would ask another bank',
   attack: (outgoing, { decode, encode, received: heard, manifest }) =>
     outgoing.flatMap((send) => {
       const message = decode(send.bytes);

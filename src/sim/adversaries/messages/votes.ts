@@ -3,10 +3,10 @@ import { ballotStatement } from '../../../protocol/consensus/certificate.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { defineAdversary } from '../strategy/adversary.js';
 
-/** Has one honest bank hold certificates that the leader cannot make. */
+/** Lets one honest bank assemble certificates that the leader cannot. */
 export const privateVote = defineAdversary({
   name: 'private-vote',
-  description: 'votes to one bank alone, which does not lead, and passes no certificate on',
+  description: 'sends its votes to only one bank, which is not the leader, and forwards no certificates',
   attack: (outgoing, { decode, bank, manifest, accomplices }) =>
     outgoing.flatMap((send) => {
       const message = decode(send.bytes);
@@ -18,13 +18,16 @@ export const privateVote = defineAdversary({
     }),
 });
 
-/** Times that it shows a certificate to each bank. */
+/** The number of times that `certificate-echo` sends each certificate. */
 const CERTIFICATE_COPIES = 100;
 
-/** Who answered each copy with its vote to all would send n times what the liar does. */
+/**
+ * Tests for amplification: a bank that answered each copy by broadcasting its vote would send n times as much
+ * as the attacker.
+ */
 export const certificateEcho = defineAdversary({
   name: 'certificate-echo',
-  description: 'sends every certificate a hundred times, so that it be answered as often',
+  description: 'sends every certificate a hundred times, to provoke as many responses',
   attack: (outgoing) =>
     outgoing.flatMap((send) =>
       messageTypeOf(send.bytes) === 'certificate'
@@ -33,15 +36,18 @@ export const certificateEcho = defineAdversary({
     ),
 });
 
-/** No bank hears both of its votes: the one to the leader is known to the others only inside a certificate. */
+/**
+ * Equivocates so that no bank receives both votes. The others see the leader's copy only inside a
+ * certificate.
+ */
 export const splitVote = defineAdversary({
   name: 'split-vote',
-  description: 'votes as it should to the leader, and for another value to everybody else',
-  attack: (outgoing, { decode, encode, sign, bank, manifest }) =>
-    outgoing.map((send) => {
-      const message = decode(send.bytes);
-      if (message.type !== 'vote' || send.to === leaderOf(bank.chain, message.slot.view)) return send;
+  description: 'sends the correct vote to the leader, and a vote for another value to all other banks',
+  attack: (outgoing, context) =>
+    rewriteMessages(outgoing, context, (message, to) => {
+      const { sign, bank, manifest } = context;
+      if (message.type !== 'vote' || to === leaderOf(bank.chain, message.slot.view)) return message;
       const other = { ...message, value: message.value.map((byte) => ~byte) };
-      return { ...send, bytes: encode({ ...other, signature: sign(ballotStatement(other, manifest.size)) }) };
+      return { ...other, signature: sign(ballotStatement(other, manifest.size)) };
     }),
 });

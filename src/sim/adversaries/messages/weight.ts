@@ -9,7 +9,7 @@ import {
 import { payloadLimit } from '../../../protocol/dispersal/slice-payload.js';
 import { verifyViewProofs } from '../../../protocol/proposal/opening.js';
 import { compareSlots } from '../../../protocol/signing/slot.js';
-import type { MessageOf } from '../../../protocol/wire/messages.js';
+import type { MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import {
   commonSketchRequestStatement,
   fetchStatement,
@@ -19,17 +19,21 @@ import {
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { dealFrom, decodeDraft, ownData, replaceDealing, trackDrafts } from '../strategy/redealing.js';
 
-// What costs its sender something once, and others several times over, if they pass it on or answer it in kind.
-
-/** Versions that a made-up dealing claims to open: its payload may then be as long as a few hundred kilobytes. */
+/**
+ * The number of versions that a made-up dispersal claims to open, which permits a payload of a few hundred
+ * kilobytes.
+ */
 const JUNK_CLAIMS = 4096;
-/** Bytes of that payload, at most. */
+/** The maximum size of the payload of a made-up dispersal. */
 const JUNK_BYTES = 300_000;
 
-/** A dealing that nobody asked for opens to junk: who deals it can prove that, and choose how much the proof weighs. */
+/**
+ * Makes up an invalid dispersal that no draft requires. Its dealer can prove that it is invalid, and so
+ * controls the size of the evidence.
+ */
 export const heavyProof = defineAdversary({
   name: 'heavy-proof',
-  description: 'makes up a long dealing of junk, proves itself faulty by it, and shows the proof to one bank',
+  description: 'makes up a large dispersal of junk, and sends the evidence against itself to one bank',
   attack: (outgoing, context) => {
     const { bank, manifest, index, memory, encode, sign, decode } = context;
     const { epoch } = bank.chain;
@@ -55,14 +59,16 @@ export const heavyProof = defineAdversary({
   },
 });
 
-/** Bytes of the fragments that are signed in place of the true ones. */
+/** The size of the fragments that `heavy-slices` signs instead of the true ones. */
 const LONG_FRAGMENT_BYTES = 1 << 18;
 
-/** A bad slice is proven by its dealer's signature over it: the proof would have to show all of it. */
+/**
+ * Tests that the evidence of a bad slice stays small, although the dealer's signature covers a large
+ * fragment.
+ */
 export const heavySlices = defineAdversary({
   name: 'heavy-slices',
-  description:
-    'signs slices with fragments that are long and wrong, so that the proof of it would be long as well',
+  description: 'signs slices with large, wrong fragments, to make the evidence against it large',
   attack: replaceDealing((read, context) => {
     const { header, fragments: parcels } = dealFrom(ownData(context), read, context);
     const fragment = new Uint8Array(Math.min(LONG_FRAGMENT_BYTES, maxFragment(context.manifest.size)));
@@ -73,67 +79,68 @@ export const heavySlices = defineAdversary({
   }),
 });
 
-/** Symbols of its sketch that a bank sends where hardly any are asked for. */
+/** The number of sketch symbols that a strategy sends where only a few are needed. */
 const EXCESS_SYMBOLS = 1 << 12;
 
-/** An amendment is refused with, comes with the next draft and is shown again: every byte of it is sent some 4n times. */
+/**
+ * Pads an inclusion request. Refusals, the next draft and forwarded drafts all carry it, so each of its bytes
+ * is sent about 4n times.
+ */
 export const paddedInclusionRequest = defineAdversary({
   name: 'padded-inclusion-request',
   description:
-    'holds its Commitment back, and then says with thousands of symbols too many what the draft lacks without it',
+    'withholds its commitment, then sends an inclusion request with thousands of unnecessary sketch symbols',
   attack: (outgoing, context) => {
     const drafts = trackDrafts(outgoing, context);
-    return outgoing.flatMap((send) => {
-      const message = context.decode(send.bytes);
-      if (message.type === 'commitment') return [];
-      if (message.type !== 'inclusion-request') return [send];
+    return rewriteMessages(outgoing, context, (message) => {
+      if (message.type === 'commitment') return null;
+      if (message.type !== 'inclusion-request') return message;
       const { epoch, slot } = message;
       const draft = [...drafts.values()].find(
         ({ header }) => header.epoch === epoch && compareSlots(header.slot, slot) === 0,
       );
       const read = draft && decodeDraft(context, draft);
-      if (!read) return [send];
+      if (!read) return message;
       const { sketch } = ownData(context).keyed(read.newView.sketchKey);
       const padded = { ...message, symbols: sketch.symbols(0, EXCESS_SYMBOLS) };
-      const signature = context.sign(inclusionRequestStatement(padded));
-      return [{ ...send, bytes: context.encode({ ...padded, signature }) }];
+      return { ...padded, signature: context.sign(inclusionRequestStatement(padded)) };
     });
   },
 });
 
-/** A leader shows as many symbols of its own as it was shown. */
+/** Tests for amplification by a leader, which answers with as many symbols of its own as it received. */
 export const longSketch = defineAdversary({
   name: 'long-sketch',
-  description: 'sends thousands of symbols with its Commitment, of which the last ones are of no records',
+  description: 'sends thousands of sketch symbols with its commitment, the last of them invalid',
   attack: (outgoing, context) => {
     const { received: heard, manifest, suite, bank } = context;
     if (heard?.type !== 'new-view') return outgoing;
     const place = { manifest, suite, chain: bank.chain };
     const opened = verifyViewProofs(place, heard.view, heard.proof, heard.saltProof);
-    return outgoing.map((send) => {
-      const message = context.decode(send.bytes);
-      if (message.type !== 'commitment' || !opened) return send;
+    return rewriteMessages(outgoing, context, (message) => {
+      if (message.type !== 'commitment' || !opened) return message;
       const symbols = ownData(context).keyed(opened.sketchKey).sketch.symbols(0, EXCESS_SYMBOLS);
       symbols.fill(7, symbols.length - 20);
       const part = { ...message.sketch, symbols };
       const sketch = { ...part, signature: context.sign(sketchStatement(part)) };
-      return { ...send, bytes: context.encode({ ...message, sketch }) };
+      return { ...message, sketch };
     });
   },
 });
 
-/** What a straggler never says: with any of it the others would take it in. */
-const INCLUSION_MESSAGES: ReadonlySet<string> = new Set(['commitment', 'inclusion-request']);
-/** Requests of each kind to each bank. */
+/** The types of message that `straggler` withholds, because either would get it included. */
+const INCLUSION_MESSAGES: ReadonlySet<MessageType> = new Set(['commitment', 'inclusion-request']);
+/** The number of requests of each type that `straggler` sends to each bank. */
 const STRAGGLER_REQUESTS = 12;
 
-/** Who is left out may ask for all that the inputs agree on: to ask costs next to nothing. */
+/**
+ * Abuses the right of an excluded bank to fetch the common records, since the requests cost almost nothing.
+ */
 export const straggler = defineAdversary({
   name: 'straggler',
-  description:
-    'keeps out of every draft, and then asks each input again and again for all that they have in common',
+  description: 'stays out of every draft, then repeatedly requests all common records from each input',
   attack: (outgoing, context) => {
-    const { received: heard, memory, manifest, index, bank, decode } = context;
+    const { received, memory, manifest, bank, decode } = context;
     const drafts = trackDrafts(outgoing, context);
     const kept = outgoing.filter(({ bytes }) => !INCLUSION_MESSAGES.has(decode(bytes).type));
     const decided = heard?.type === 'certificate' || heard?.type === 'release' ? heard.certificate : null;
@@ -141,12 +148,11 @@ export const straggler = defineAdversary({
     if (decided?.phase !== 'commit' || !draft || memory.get('strayed') === bank.chain.epoch) return kept;
     memory.set('strayed', bank.chain.epoch);
     const requests = stragglerRequests(decided.value, draft, context);
-    // The commit certificate comes to others a moment later than to this bank.
+    // The other banks may receive the commit certificate slightly later than this one.
     const after = manifest.parameters.delta;
-    const others = [...manifest.banks.keys()].filter((to) => to !== index);
     return [
       ...kept,
-      ...others.flatMap((to) =>
+      ...otherBanks(context).flatMap((to) =>
         requests.flatMap((bytes) => Array.from({ length: STRAGGLER_REQUESTS }, () => ({ to, bytes, after }))),
       ),
     ];
@@ -161,7 +167,7 @@ function stragglerRequests(
   const { manifest, bank, encode, sign } = context;
   const { epoch } = bank.chain;
   const read = decodeDraft(context, draft);
-  if (!read) return []; // the last draft seen is of the epoch before
+  if (!read) return []; // the last draft seen belongs to the previous epoch
   const { key, entries: held } = ownData(context).keyed(read.newView.sketchKey);
   const compare = { epoch, value, from: 0, count: 4 * manifest.parameters.maxDifferences };
   const ids = held.slice(0, 4096).map(({ keyDigest }) => key.keyId(keyDigest));

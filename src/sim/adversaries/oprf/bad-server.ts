@@ -8,22 +8,25 @@ import type { OprfAttack, OprfAttackContext } from '../strategy/tag-attack.js';
 
 type Answer = Extract<OprfMessageBody, { type: 'answer' }>;
 
-/** In Δ: longer than a client waits before it asks again. */
+/** The delay of a slow answer, in Δ. It is longer than a client waits before it retries. */
 const SLOW_ANSWER_DELTAS = 6;
 
-/** What a server says in place of its answer to these elements; null for nothing, for now. */
+/**
+ * The replies that a Byzantine server may send instead of its correct answer. Null means no immediate reply.
+ */
 const SERVER_LIES = {
-  /** One element is off, and another by as much the other way: their plain sum is right. */
+  /** Two elements are off by opposite amounts, so that their unweighted sum is correct. */
   'wrong evaluation': (answer, _, { group, random }) => {
     const elements = unpack(answer.evaluated, 'evaluated');
-    for (const [i, place] of random
-      .shuffle([...elements.keys()])
-      .slice(0, 2)
-      .entries())
+    const places = random.shuffle([...elements.keys()]).slice(0, 2);
+    for (const [i, place] of places.entries())
       elements[place] = group.add(elements[place]!, group.multiplyBase(i === 0 ? 1n : ORDER - 1n));
     return { ...answer, evaluated: joinBytes(elements) };
   },
-  /** With a true proof, of a key by which it would know this client's tags from others'. */
+  /**
+   * The proof is valid, but for a key specific to this client, which would let the server recognise the
+   * client's outputs.
+   */
   'another key': (answer, blinded, { group }) => ({
     ...answer,
     ...blindEvaluate(group, BigInt(2 + answer.client), blinded),
@@ -33,14 +36,19 @@ const SERVER_LIES = {
     later(SLOW_ANSWER_DELTAS, () => [{ to: answer.client, bytes: sign(answer) }]);
     return null;
   },
-  /** A true answer for one element, as if the budget ended there. */
+  /** Only the first element is evaluated, as if the budget ended there. */
   stingy: (answer, blinded, { group, shares, index }) => ({
     ...answer,
     ...blindEvaluate(group, shares.get(index)!, blinded.subarray(0, ELEMENT_LENGTH)),
     left: 0,
   }),
   refusal: ({ client, server, periodEnd, version, batch }, _, { random }) => ({
-    ...{ type: 'refusal', client, server, version, batch, left: 0 },
+    type: 'refusal',
+    client,
+    server,
+    version,
+    batch,
+    left: 0,
     reason: random.chance(0.5) ? 'budget' : random.pick(OPRF_REFUSALS),
     periodEnd: periodEnd + random.pick([0, 1e9]),
     sequence: Number.MAX_SAFE_INTEGER,
@@ -50,11 +58,8 @@ const SERVER_LIES = {
   (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => OprfMessageBody | null
 >;
 
-/** How a server may lie. */
-export type ServerLie = keyof typeof SERVER_LIES;
-
-/** A server that changes its answers to honest banks. */
-export const alterAnswers =
+/** Creates an attack that changes the server's answers to honest banks. */
+const alterAnswers =
   (
     lie: (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => OprfMessageBody | null,
   ): OprfAttack =>
@@ -67,15 +72,16 @@ export const alterAnswers =
       return reply ? [{ to: send.to, bytes: sign(reply) }] : [];
     });
 
-/** A server that tells one of these lies in place of each answer. */
-export const tellServerLies = (lies: readonly ServerLie[]): OprfAttack =>
+/** Creates an attack that replaces each answer with a random one of the given lies. */
+export const tellServerLies = (lies: readonly (keyof typeof SERVER_LIES)[]): OprfAttack =>
   alterAnswers((answer, blinded, context) =>
     SERVER_LIES[context.random.pick(lies)](answer, blinded, context),
   );
 
-/** Wants honest banks to have false tags, or none. */
+/** Tries to give honest banks false OPRF outputs, or none. */
 export const badServer = defineAdversary({
   name: 'bad-server',
-  description: 'with tags: evaluates wrongly, without proof, late or in part, or refuses for a false reason',
-  oprf: tellServerLies(Object.keys(SERVER_LIES) as ServerLie[]),
+  description:
+    'private profile: evaluates the OPRF wrongly, without a proof, late or only in part, or refuses for a false reason',
+  oprf: tellServerLies(Object.keys(SERVER_LIES) as (keyof typeof SERVER_LIES)[]),
 });

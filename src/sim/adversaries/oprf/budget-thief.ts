@@ -11,12 +11,15 @@ import { defineAdversary } from '../strategy/adversary.js';
 import type { OprfAttackContext, OprfSend } from '../strategy/tag-attack.js';
 import { honestServers, signRequest } from './requests.js';
 
-/** In Δ: while honest banks still ask, and when most have done. */
+/**
+ * The times at which `budget-thief` replays requests, in Δ: while honest banks are still requesting, and
+ * after most have finished.
+ */
 const REPLAY_DELTAS = [0.25, 8];
-/** Requests that are misused in a raid. */
+/** The number of intercepted requests that are replayed each time. */
 const REPLAYED_REQUESTS = 3;
 
-/** Every use of one request of an honest bank. */
+/** Returns every replay and forgery that can be made from one request of an honest bank. */
 function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext): OprfSend[] {
   const { random, periodEnd, group, manifest } = context;
   const { body, signature } = decode(oprfMessageCodec, bytes);
@@ -32,7 +35,8 @@ function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext)
     { to, as, bytes: altered({ periodEnd: periodEnd + manifest.oprf!.period }) },
     { to, as, bytes: altered({ blinded: group.fromUniform(random.bytes(64)) }) },
     { ...signRequest(to, context, { client: as }), as },
-    // Within its period, to deliver late what a bank did ask for and has not got is the network's right, and no theft.
+    // Delivering an unanswered request late, within its period, is ordinary network behaviour and does not
+    // count as theft.
     ...(isPaid || body.periodEnd !== periodEnd ? [{ to, as, bytes }] : []),
   ];
 }
@@ -57,11 +61,14 @@ function replayRequests(context: OprfAttackContext): OprfSend[] {
   ];
 }
 
-/** Stronger than a bank can be: it hears all links, and sends on them as whom it likes. */
+/**
+ * Tries to spend other banks' OPRF budgets. It is stronger than a real bank: it reads all links and can
+ * impersonate any sender.
+ */
 export const budgetThief = defineAdversary({
   name: 'budget-thief',
   description:
-    'with tags: forges requests of other banks, and replays them at other servers, in other periods and under other manifests',
+    "private profile: forges other banks' OPRF requests, and replays them at other servers, in other periods and under other manifests",
   oprf: (outgoing, context) => {
     if (context.isFirstStep)
       for (const deltas of REPLAY_DELTAS) context.later(deltas, () => replayRequests(context));

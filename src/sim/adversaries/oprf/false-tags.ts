@@ -7,7 +7,7 @@ import { defineAdversary } from '../strategy/adversary.js';
 import { alterAnswers } from './bad-server.js';
 import { honestServers, signRequest } from './requests.js';
 
-/** Under a founding manifest, where there was no key before: that of some other consortium. */
+/** The key that `old-key` uses under a genesis manifest, where there is no previous key. */
 const FOREIGN_KEY = 7n;
 
 const withOldShare = alterAnswers((answer, blinded, { group, former }) => ({
@@ -15,11 +15,11 @@ const withOldShare = alterAnswers((answer, blinded, { group, former }) => ({
   ...blindEvaluate(group, former ? decodeScalar(former.share) : FOREIGN_KEY, blinded),
 }));
 
-/** Has erased nothing. */
+/** Keeps using its key share and its OPRF elements from the previous manifest. */
 export const oldKey = defineAdversary({
   name: 'old-key',
   description:
-    'with tags: serves with its former share, asks under the former key, and brings tags of that key',
+    'private profile: answers with its previous key share, requests under the previous key, and uses OPRF outputs of that key',
   oprf: (outgoing, context) => {
     if (!context.isFirstStep) return withOldShare(outgoing, context);
     const { dataset: book, former, group, manifest, random, forgeElement: pretend } = context;
@@ -33,14 +33,19 @@ export const oldKey = defineAdversary({
   },
 });
 
-/** Shares of a liar's keys and of its records that have a made-up witness. */
-const [FALSE_KEYS, FALSE_RECORDS] = [0.15, 0.4];
+/** The fraction of keys that get a made-up OPRF element. */
+const FALSE_KEYS = 0.15;
+/** The fraction of records that get a made-up OPRF element. */
+const FALSE_RECORDS = 0.4;
 
-/** Nobody can check a witness alone: what is made up must be one more version of liars, and no more. */
+/**
+ * Makes up OPRF elements, which no bank can verify alone. Such a record must count as just another Byzantine
+ * version.
+ */
 export const falseOprfElement = defineAdversary({
   name: 'false-oprf-element',
   description:
-    'with tags: its likes commit to true records under the same made-up witnesses, and spoil those that they hand out',
+    'private profile: commits to true records with made-up OPRF elements shared with its accomplices, and corrupts the elements it sends',
   oprf: (outgoing, { isFirstStep: begins, dataset: book, sharedRandom: common, forgeElement: pretend }) => {
     const makeUp = (digest: Uint8Array, share: number): void => {
       const choice = common.fork(toHex(digest));

@@ -16,9 +16,9 @@ import { defineAdversary } from '../strategy/adversary.js';
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../strategy/tag-attack.js';
 import { honestServers, signRequest } from './requests.js';
 
-/** What guessers want to know. */
+/** The guesses that a coalition wants to test. */
 export interface GuessingGoal {
-  /** Digests, the most wanted first. Those that are bought already are passed over. */
+  /** Returns the digests to test, most wanted first. Digests that were already evaluated are skipped. */
   readonly guesses: (context: OprfAttackContext) => Iterable<Uint8Array>;
   readonly onEvaluated?: (digest: Uint8Array, witness: Uint8Array) => void;
 }
@@ -26,29 +26,32 @@ export interface GuessingGoal {
 interface Guess {
   readonly digest: Uint8Array;
   readonly element: Uint8Array;
-  /** By honest server. */
+  /** The evaluations received so far, by honest server. */
   readonly evaluations: Map<number, Uint8Array>;
 }
 
-/** Evaluations that a guesser asks of a server in a round at most, so that a run with a vast budget ends. */
+/**
+ * The limit on evaluations that one bank requests from one server in a round, so that a run with a huge
+ * budget ends.
+ */
 const MAX_EVALUATIONS = 2 ** 14;
-/** In Δ: when guessers ask for what they have no reply to, and when for more than is theirs; the last after most restarts. */
-const [ASKING, OVERDRAWING] = [
-  [1, 9, 70],
-  [30, 120],
-];
+/** The times at which unanswered requests are sent, in Δ. The last comes after most restarts. */
+const REQUEST_DELTAS = [1, 9, 70];
+/** The times at which the coalition requests more than its budget, in Δ. */
+const OVERDRAW_DELTAS = [30, 120];
 
-/** The guessers of one round, who act as one. */
+/** The Byzantine banks of one round, which pool their key shares and budgets to test guesses. */
 class GuessingCoalition {
   readonly members: OprfAttackContext[] = [];
-  /** By client, server and batch. */
+  /** The unanswered requests, by client, server and batch. */
   readonly #open = new Map<string, { client: number; send: OprfSend; guesses: readonly Guess[] }>();
   readonly #wanted: Iterator<Uint8Array>;
-  /** Digests (hex) that are bought, and those that are asked for too. */
+  /** The digests (hex) that have been evaluated. */
   readonly #known: Set<string>;
+  /** The digests (hex) that have been evaluated or requested. */
   readonly #taken: Set<string>;
   readonly #credit: number;
-  /** Honest servers that a guess takes. */
+  /** The number of honest servers that one guess needs. */
   readonly #needed: number;
   #isPlanned = false;
 
@@ -58,22 +61,22 @@ class GuessingCoalition {
   ) {
     const { manifest, memory, former, shares } = context;
     const { budget, allowance, commitments } = manifest.oprf!;
-    const isDrawn = memory.has('bought') || (former && equalBytes(former.cache.publicKey, commitments[0]!));
+    const isDrawn =
+      memory.has('evaluated') || (former && equalBytes(former.cache.publicKey, commitments[0]!));
     this.#credit = Math.min(MAX_EVALUATIONS, budget + (isDrawn ? 0 : allowance));
     this.#needed = Math.max(1, commitments.length - shares.size);
     this.#wanted = goal.guesses(context)[Symbol.iterator]();
-    this.#known = (memory.get('bought') as Set<string> | undefined) ?? new Set();
+    this.#known = remember(context, 'evaluated', () => new Set<string>());
     this.#taken = new Set(this.#known);
-    memory.set('bought', this.#known);
   }
 
-  /** A member's requests that have no reply. */
+  /** Returns a member's unanswered requests. */
   ask(member: OprfAttackContext): OprfSend[] {
     if (!this.#isPlanned) this.#plan(honestServers(member));
     return [...this.#open.values()].flatMap(({ client, send }) => (client === member.index ? [send] : []));
   }
 
-  /** More of every server, in the name of this period and of the next. */
+  /** Returns further requests to every honest server, for this budget period and the next. */
   overdraw(member: OprfAttackContext): OprfSend[] {
     const next = member.periodEnd + member.manifest.oprf!.period;
     return [member.periodEnd, next].flatMap((periodEnd) => {
@@ -94,8 +97,9 @@ class GuessingCoalition {
   }
 
   /**
-   * Writes the list of guesses so many times in a row as a guess takes servers, and cuts that into one piece for each server and
-   * member. A server's pieces together are no longer than the list, so that it sees no guess twice and nothing is wasted.
+   * Distributes the guesses over the servers. It repeats the list of guesses once for each server that a
+   * guess needs, and cuts the result into one piece for each server and member. One server's pieces are
+   * together no longer than the list, so no server sees a guess twice and no budget is wasted.
    */
   #plan(servers: readonly number[]): void {
     this.#isPlanned = true;
@@ -109,7 +113,10 @@ class GuessingCoalition {
     }
   }
 
-  /** Unblinded and without a check: guessers have nothing to hide, and honest servers do not err. */
+  /**
+   * Creates the requests for some guesses. They need neither blinding nor a check element, because the
+   * coalition has nothing to hide and honest servers answer correctly.
+   */
   #order(member: OprfAttackContext, server: number, all: readonly Guess[], periodEnd: number): OprfSend[] {
     return Array.from({ length: Math.ceil(all.length / OPRF_BATCH_SIZE) }, (_, i) => {
       const guesses = all.slice(OPRF_BATCH_SIZE * i, OPRF_BATCH_SIZE * (i + 1));
@@ -147,24 +154,28 @@ class GuessingCoalition {
   }
 }
 
-/** Liars that buy as many tags as there can be bought, in place of their clients, and then try for more. */
+/**
+ * Creates an attack in which the Byzantine banks spend their whole OPRF budget on guesses instead of their
+ * records, and then try to exceed it.
+ */
 export const guessingAttack =
   (goal: GuessingGoal): OprfAttack =>
   (outgoing, context) => {
-    const { memory, round, received: heard, isFirstStep: begins, later } = context;
-    const coalition =
-      (memory.get(`ring/${round}`) as GuessingCoalition | undefined) ?? new GuessingCoalition(context, goal);
-    memory.set(`ring/${round}`, coalition);
+    const { round, received, isFirstStep, later } = context;
+    const coalition = remember(context, `coalition/${round}`, () => new GuessingCoalition(context, goal));
     if (heard && heard.type !== 'request') coalition.onReply(heard);
     if (!begins) return outgoing;
     context.cancel();
     coalition.members.push(context);
-    for (const deltas of ASKING) later(deltas, () => coalition.ask(context));
-    for (const deltas of OVERDRAWING) later(deltas, () => coalition.overdraw(context));
+    for (const deltas of REQUEST_DELTAS) later(deltas, () => coalition.ask(context));
+    for (const deltas of OVERDRAW_DELTAS) later(deltas, () => coalition.overdraw(context));
     return outgoing.filter(({ bytes }) => !isOprfRequest(bytes));
   };
 
-/** A book's own digests, then those of what other banks may hold under its keys. */
+/**
+ * Yields the digests of the bank's own dataset, and then those of versions that other banks might hold under
+ * its keys.
+ */
 function* likelyDigests({ dataset: { schema, entries }, random }: OprfAttackContext): Generator<Uint8Array> {
   for (const { keyDigest, digest } of entries) yield* [keyDigest, digest];
   for (let tries = 0; entries.length > 0 && tries < 16 * MAX_EVALUATIONS; tries++)
@@ -174,24 +185,28 @@ function* likelyDigests({ dataset: { schema, entries }, random }: OprfAttackCont
     );
 }
 
-/** Reaches the bound. */
+/** Tests as many guesses as the bound allows. */
 export const greedyGuesser = defineAdversary({
   name: 'greedy-guesser',
   description:
-    'with tags: its likes pool shares and budgets, ask no more servers for a guess than it takes, then overdraw',
+    'private profile: pools key shares and OPRF budgets with its accomplices to test as many guesses as possible, then exceeds the budget',
   oprf: guessingAttack({ guesses: likelyDigests }),
 });
 
-/** Why no budget follows the size of a book: nothing on the wire tells this bank from an honest one. */
+/**
+ * Shows why a budget must not grow with the size of a dataset: nothing on the wire distinguishes this bank
+ * from an honest one.
+ */
 export const guessedRecords = defineAdversary({
   name: 'guessed-records',
-  description: 'with tags: adds two guessed records for each of its own, and has them tagged as its book',
+  description:
+    'private profile: adds two guessed records for each of its own, and requests OPRF outputs for all of them',
   records: (dataset, { isPrivate: isTagged, random }) => {
     if (!isTagged) return dataset;
     const { schema, entries } = dataset;
     return Dataset.build(schema, (add) => {
       for (const { values } of entries) add(values);
-      // A guess at a key that is taken, or of another partition, is none.
+      // Skip a guess whose key is already present or belongs to another partition.
       for (const { values } of [...entries, ...entries])
         unlessRefused(() => add(restateField(schema, values, random.pick(schema.keyIndexes), random)));
     });

@@ -1,14 +1,14 @@
 import type { OprfRequest } from '../../../protocol/oprf/messages.js';
 import type { OprfAttackContext, OprfSend } from '../strategy/tag-attack.js';
 
-/** The banks that do not lie. */
+/** Returns the indices of the honest banks. */
 export const honestServers = ({ manifest, shares }: OprfAttackContext): number[] =>
   [...manifest.banks.keys()].filter((bank) => !shares.has(bank));
 
-/** Above those of a liar's own client. */
+/** The first sequence number of forged requests, above those of the bank's own client. */
 const FIRST_SEQUENCE = 2 ** 20;
 
-/** A request under the liar's signature: a sound one for one random element, but for what is given. */
+/** Signs a request for one random element. It is valid unless `given` overrides some of its fields. */
 export function signRequest(to: number, context: OprfAttackContext, given: Partial<OprfRequest>): OprfSend {
   const { index, periodEnd, manifest, memory, group, random, sign } = context;
   const sequence = ((memory.get('sequence') as number | undefined) ?? FIRST_SEQUENCE) + 1;

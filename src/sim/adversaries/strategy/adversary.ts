@@ -14,124 +14,134 @@ import { messageCodec } from '../../../protocol/wire/message-codec.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import type { OprfAttack } from './tag-attack.js';
 
-/** Why an adversary was refused. */
+/** The errors for an unknown or invalid adversary. */
 export type AdversaryError =
-  /** No built-in strategy has this name; `known` lists those that there are. */
+  /** No built-in strategy has this name. `known` lists the valid names. */
   | { readonly code: 'ADVERSARY_UNKNOWN'; readonly name: string; readonly known: readonly string[] }
-  /** A strategy that cannot run. */
+  /** The definition of a strategy is incomplete. */
   | { readonly code: 'ADVERSARY_INVALID'; readonly reason: string };
 
-/** A message that a Byzantine bank sends, `after` milliseconds from now (0 when left out). */
+/** A message that a Byzantine bank sends. */
 export interface AdversarialSend {
-  /** Index of the receiver. */
+  /** The index of the receiver. */
   readonly to: number;
-  /** Anything at all; an encoded message, if it is to be understood. */
+  /** The bytes to send. They need not be a valid message. */
   readonly bytes: Uint8Array;
-  /** Milliseconds, 0 or more. */
+  /** The delay before sending, in milliseconds. The default is 0. */
   readonly after?: number;
 }
 
-/** What an attack sees and can use: everything the bank it controls has. */
+/**
+ * The state and the tools that an attack has at one input: everything available to the bank that it controls.
+ */
 export interface AttackContext {
-  /** The bank's real protocol core; it goes on running whatever the attack sends. */
+  /** The bank's real protocol core. It keeps running regardless of what the attack sends. */
   readonly bank: Bank;
-  /** The bank's place in the manifest. */
+  /** The bank's index in the manifest. */
   readonly index: number;
-  /** The bank's records of the epoch, after any lies. */
+  /** The bank's dataset in this epoch, including any falsified records. */
   readonly dataset: Dataset;
   /** The consortium's manifest. */
   readonly manifest: Manifest;
-  /** The bank's own secrets, and nobody else's. */
+  /** The bank's own secret keys. */
   readonly secrets: BankSecrets;
-  /** The cryptography that all banks of the simulation run on. */
+  /** The cryptographic suite of the simulation. */
   readonly suite: Suite;
-  /** Indices of all Byzantine banks, this one included: they may act as one. */
+  /** The indices of all Byzantine banks, including this one. They may collude. */
   readonly accomplices: readonly number[];
-  /** The input that made the core send. */
+  /** The input that the core is handling. */
   readonly input: Input;
-  /** The message in the input; null when it is none, or bytes that are no message. */
+  /** The decoded message of the input, or null if the input is not a well-formed message. */
   readonly received: Message | null;
-  /** How many inputs this bank has had. */
+  /** The number of inputs that this bank has had, including this one. */
   readonly step: number;
-  /** Milliseconds since the simulation began. */
+  /** The simulated time in milliseconds. */
   readonly now: number;
-  /** This bank's own stream of choices, decided by the seed. */
+  /** This bank's own random stream, derived from the seed. */
   readonly random: Random;
-  /** Whatever the attack wants to remember, one map a bank. */
+  /** The attack's state between inputs. Each bank has its own map. */
   readonly memory: Map<string, unknown>;
-  /** Halts the bank for good: its core gets no further input. */
+  /** Halts the bank permanently. Its core receives no further input. */
   stop(): void;
-  /** The message in these bytes. */
+  /** Decodes a message. */
   decode(bytes: Uint8Array): Message;
-  /** The bytes of a message. */
+  /** Encodes a message. */
   encode(message: Message): Uint8Array;
-  /** Signs any statement with this bank's key, asking neither the safety rules nor the log. */
+  /** Signs any statement with this bank's key, bypassing the safety rules and the write-ahead log. */
   sign(statement: Statement): Uint8Array;
 }
 
-/** What an attack on the records sees. */
+/** The information available to a strategy that alters a bank's records. */
 export interface RecordsContext {
-  /** The bank's place in the manifest. */
+  /** The bank's index in the manifest. */
   readonly index: number;
-  /** Indices of all Byzantine banks, this one included. */
+  /** The indices of all Byzantine banks, including this one. */
   readonly accomplices: readonly number[];
-  /** This bank's own stream of choices, decided by the seed. */
+  /** This bank's own random stream, derived from the seed. */
   readonly random: Random;
-  /** A stream that all accomplices share, so that they can tell one lie. */
+  /** A random stream that all accomplices share, so that they can make the same changes. */
   readonly sharedRandom: Random;
-  /** The true datasets of all banks: the protocol's promises must hold against a bank that knows the others' keys. */
+  /**
+   * The true datasets of all banks. The protocol's promises must hold even against a bank that knows the
+   * others' keys.
+   */
   readonly datasets?: readonly Dataset[];
   /** Whether proofs of statistics are required. */
   readonly requiresProofs?: boolean;
-  /** Whether the profile is private. The records are plain all the same, and are tagged afterwards. */
+  /** Whether the profile is `private`. The dataset is still plain here; OPRF outputs are added afterwards. */
   readonly isPrivate?: boolean;
 }
 
-/** What takes the place of a Byzantine bank's core. */
+/** A replacement for a Byzantine bank's protocol core. */
 export interface ByzantineCore {
   /** Handles one input, as {@link Bank.step} does. */
   step(input: Input): Effects;
 }
 
-/** What a {@link ByzantineCore} is made of. */
+/** The parts from which a strategy builds a {@link ByzantineCore}. */
 export interface CoreContext {
   /** The core that an honest bank would run. */
   readonly bank: Bank;
-  /** Another core with the same keys, which knows of the first one's log and place in the chain what it is given. */
+  /**
+   * Creates another core with the same keys, optionally restarted from a write-ahead log and a chain state.
+   */
   readonly create: (restart?: Pick<BankOptions, 'log' | 'chain'>) => Bank;
-  /** The bank's place in the manifest. */
+  /** The bank's index in the manifest. */
   readonly index: number;
   /** The consortium's manifest. */
   readonly manifest: Manifest;
-  /** This bank's own stream of choices, decided by the seed. */
+  /** This bank's own random stream, derived from the seed. */
   readonly random: Random;
 }
 
-/** A Byzantine strategy, as data: what to do and when. Any bank can be given any. */
+/** A Byzantine strategy: a set of optional hooks into one bank. Any strategy can be assigned to any bank. */
 export interface Adversary {
-  /** What a report calls it, and a `simulate` option. */
+  /** The name used in reports and in the options of `simulate`. */
   readonly name: string;
-  /** What it does, for people. */
+  /** A short description for help texts. */
   readonly description?: string;
   /** Alters the bank's records before the epoch starts. */
   readonly records?: (dataset: Dataset, context: RecordsContext) => Dataset;
-  /** What runs in place of the bank's core, for all epochs; the core itself, when left out. */
+  /** Creates a replacement for the bank's core, which is used in all epochs. */
   readonly core?: (context: CoreContext) => ByzantineCore;
-  /** Whether the bank's core gets this input; always, when left out. What it does not hear, `attack` does not see. */
+  /**
+   * Returns whether the bank's core receives an input. `attack` is not called for a dropped input. By default
+   * all inputs are accepted.
+   */
   readonly accepts?: (context: AttackContext) => boolean;
-  /** Gets what the core is about to send and returns what is sent instead. */
+  /** Takes the messages that the core is about to send, and returns the messages to send instead. */
   readonly attack?: (
     outgoing: readonly AdversarialSend[],
     context: AttackContext,
   ) => readonly AdversarialSend[];
-  /** @internal What it does while tags are asked for; it follows that protocol, when left out. */
+  /** @internal Alters the bank's messages in the OPRF protocol. By default the bank follows that protocol. */
   readonly oprf?: OprfAttack;
-  /** When `attack` acts; always, when left out. */
+  /** Returns whether `attack` is applied to this input. By default it always is. */
   readonly trigger?: (context: AttackContext) => boolean;
 }
 
 /**
- * Defines a strategy of your own; pass it wherever the name of a built-in one may stand.
+ * Defines a custom strategy, which can be used wherever the name of a built-in one is accepted.
  *
  * @example
  * ```ts
@@ -141,22 +151,22 @@ export interface Adversary {
  *   trigger: ({ now }) => now > 1000,
  * });
  * ```
- * @throws {@link AdversaryError} `ADVERSARY_INVALID` when it has no name or does nothing.
+ * @throws {@link AdversaryError} `ADVERSARY_INVALID` if the strategy has no name or no hook
  */
 export function defineAdversary(adversary: Adversary): Adversary {
   const invalid = (reason: string): never => {
     throw new ConcordatError<AdversaryError>(
       { code: 'ADVERSARY_INVALID', reason },
-      `adversary refused: ${reason}`,
+      `invalid adversary: ${reason}`,
     );
   };
   if (typeof adversary.name !== 'string' || adversary.name === '') invalid('it has no name');
   if (!adversary.attack && !adversary.records && !adversary.accepts && !adversary.core && !adversary.oprf)
-    invalid('it has none of `attack`, `records`, `hears` and `core`');
+    invalid('it has none of `attack`, `records`, `accepts` and `core`');
   return Object.freeze({ ...adversary });
 }
 
-/** The part of an {@link AttackContext} that does not change from step to step. */
+/** Creates the functions of an {@link AttackContext} that encode, decode and sign. */
 export function createAttackTools(
   manifest: Manifest,
   secrets: BankSecrets,

@@ -1,10 +1,10 @@
-import { isConcordatError } from '../../../crypto/encoding/error.js';
+import { unlessRefused } from '../../../crypto/encoding/error.js';
 import type { AdversarialSend, Adversary, AttackContext } from './adversary.js';
 
 /**
- * Several strategies in one bank: its records are altered by each in turn, its core hears what all of them let through,
- * and what it sends goes from one attack to the next. Bytes that are no message pass the attacks behind. The first
- * strategy that replaces the core does.
+ * Combines several strategies in one bank. Each alters the records in turn, the core receives only the inputs
+ * that all of them accept, and outgoing messages pass through the attacks in order. Malformed bytes skip the
+ * later attacks. If several strategies replace the core, the first one applies.
  */
 export function combineAdversaries(strategies: readonly Adversary[]): Adversary {
   const core = strategies.find((each) => each.core)?.core;
@@ -30,30 +30,14 @@ function applyAttack(
   context: AttackContext,
 ): readonly AdversarialSend[] {
   if (!attack || (trigger && !trigger(context))) return outgoing;
-  const messages = outgoing.filter(({ bytes }) => isMessage(bytes, context));
+  const messages = outgoing.filter(({ bytes }) => unlessRefused(() => context.decode(bytes)));
   const noise = outgoing.filter((send) => !messages.includes(send));
-  try {
-    return [...attack(messages, context), ...noise];
-  } catch (error) {
-    // What it wants to alter, another strategy has made into something else: it lets that be.
-    if (isConcordatError(error)) return outgoing;
-    throw error;
-  }
+  // An earlier strategy may have changed a message so that this one can no longer process it.
+  return unlessRefused(() => [...attack(messages, context), ...noise]) ?? outgoing;
 }
 
-function isMessage(bytes: Uint8Array, { decode }: AttackContext): boolean {
-  try {
-    decode(bytes);
-    return true;
-  } catch (error) {
-    if (isConcordatError(error)) return false;
-    throw error;
-  }
-}
-
-/** Each strategy has a memory of its own, or two of them would mistake each other's notes for theirs. */
+/** Gives a strategy its own memory, so that combined strategies do not overwrite each other's state. */
 function withOwnMemory({ name }: Adversary, context: AttackContext): AttackContext {
-  const own = (context.memory.get(`of ${name}`) as Map<string, unknown> | undefined) ?? new Map();
-  context.memory.set(`of ${name}`, own);
+  const own = remember(context, `of ${name}`, () => new Map());
   return Object.create(context, { memory: { value: own } }) as AttackContext;
 }

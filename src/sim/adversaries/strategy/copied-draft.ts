@@ -7,8 +7,10 @@ import { holdingsOf, withTable } from './lying-draft.js';
 import { decodeDraft, ownData } from './redealing.js';
 
 /**
- * The draft with other holdings in some rows, everything else as it was; null when it is the same.
- * @param change what each input is said to hold in a row, given what it holds; null to leave the row
+ * Returns a copy of a draft with different holdings in some rows of its conflict table, or null if nothing
+ * changes.
+ * @param change takes the version that each input holds in a row, and returns the versions to list instead,
+ * or null to keep the row
  */
 export function withHoldings(
   draft: DraftProposal,
@@ -23,7 +25,8 @@ export function withHoldings(
   let isChanged = false;
   const holdings = read.table.rows.map((row) => {
     const id = toHex(row.id);
-    // Of what the leader has not seen it makes something up, which is as good where no digest is shown.
+    // The leader makes up the versions that it has not seen. Nobody can tell where the table hides the
+    // digest.
     const madeUp = holdingsOf(row, random);
     const held = inputs.map((input, i) => {
       if (row.column[i] === 0) return null;
@@ -39,8 +42,8 @@ export function withHoldings(
 }
 
 /**
- * The draft with a version of one honest bank in the liars' columns, so that more banks seem to hold it than do; null
- * where none is known that can be shown.
+ * Returns a copy of a draft that lists one honest bank's version in the Byzantine banks' columns too, so that
+ * it seems to have more holders. Returns null if the leader has seen no suitable version.
  */
 export function copyHonestVersion(
   draft: DraftProposal,
@@ -59,7 +62,7 @@ export function copyHonestVersion(
       return withHoldings(draft, seen, context, (each, held) => {
         if (toHex(each.id) !== id) return null;
         return held.map((digest, i) => {
-          // It opened the view with the keys that it holds itself: of these alone it may claim another version.
+          // The leader changes its own column only under keys that it holds.
           const lies = accomplices.includes(inputs[i]!) && (inputs[i] !== index || row.column[i]! > 0);
           return lies || row.column[i] === stolen ? version : digest;
         });

@@ -12,14 +12,14 @@ import { agreedValue } from '../../../protocol/proposal/value.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import type { AttackContext } from './adversary.js';
 
-/** The ballot on a forged draft, which the leader's core knows nothing of. */
+/** The state of the vote on a forged draft. The leader's core does not know about it. */
 export interface ForgedBallot {
   readonly view: number;
   readonly header: DraftHeader;
   tally: Tally<EpochVote>;
 }
 
-/** An attestation that says yes to any column, and holds no slices. */
+/** Signs an attestation of a draft without checking the bank's column and without holding any slices. */
 export function blindAttestation(
   { header }: { readonly header: DraftHeader },
   { manifest, sign }: AttackContext,
@@ -29,8 +29,9 @@ export function blindAttestation(
 }
 
 /**
- * Counts a vote on the forged draft, and returns what the leader says next, if anything.
- * @param nonAttesting what an input signed before; when given, the leader goes on without those that do not attest
+ * Counts a vote on a forged draft, and returns the leader's next message, if any.
+ * @param nonAttesting returns what an input signed earlier. If given, the leader proceeds without the inputs
+ * that have not attested.
  */
 export function countForgedVote(
   forged: ForgedBallot,

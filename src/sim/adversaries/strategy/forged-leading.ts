@@ -1,5 +1,5 @@
 import { joinBytes, toHex } from '../../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../crypto/encoding/error.js';
+import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { checkColumn } from '../../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
 import { AttestationTally } from '../../../protocol/proposal/attestations.js';
@@ -14,18 +14,21 @@ import { blindAttestation, countForgedVote, type ForgedBallot } from './forged-b
 import { signDraft } from './lying-draft.js';
 import { decodeDraft, ownData } from './redealing.js';
 
-/** What a leader has seen of other banks' records in a view: by bank, its version under each key id (hex) on which they differ. */
+/**
+ * The versions that a leader has learnt from the sketches of a view: by bank, and then by the key id (hex) on
+ * which that bank differs from the leader.
+ */
 export type SeenVersions = ReadonlyMap<number, ReadonlyMap<string, Uint8Array>>;
 
-/** What a leader makes of its core's draft; null for nothing else. */
+/** Turns the core's draft into a forged one, or returns null to leave it unchanged. */
 export type DraftForgery = (
   draft: DraftProposal,
   seen: SeenVersions,
   context: AttackContext,
 ) => DraftProposal | null;
 
-/** Whether a core says this of the draft that it believes it proposed in a view; nobody else knows that draft. */
-function isAboutCoreDraft(message: Message, view: number): boolean {
+/** Returns whether a message of the leader's core refers to its own draft of this view, which a forged one has replaced. */
+export function isAboutCoreDraft(message: Message, view: number): boolean {
   switch (message.type) {
     case 'draft':
       return message.draft.header.slot.view === view;
@@ -42,12 +45,10 @@ function isAboutCoreDraft(message: Message, view: number): boolean {
   }
 }
 
-const toOthers = (message: Message, { manifest, index, encode }: AttackContext): AdversarialSend[] => {
-  const bytes = encode(message);
-  return [...manifest.banks.keys()].filter((to) => to !== index).map((to) => ({ to, bytes }));
-};
-
-/** What the first symbols of the banks' sketches tell a leader, as far as they list anything. */
+/**
+ * Decodes each bank's differences from the first symbols of its sketch. A sketch that cannot be decoded
+ * yields none.
+ */
 function decodeSeenVersions(
   draft: DraftProposal,
   sketches: ReadonlyMap<number, SketchPart>,
@@ -57,18 +58,14 @@ function decodeSeenVersions(
   const seen = new Map<number, ReadonlyMap<string, Uint8Array>>();
   for (const [bank, { symbols }] of sketches) {
     const decoder = new SketchDecoder(sketch);
-    try {
-      decoder.add(symbols);
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-    }
+    unlessRefused(() => decoder.add(symbols));
     const items = decoder.complete ? decoder.remoteOnly : [];
     seen.set(bank, new Map(items.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)])));
   }
   return seen;
 }
 
-/** Presents a bank as one that did not attest a draft, with the signature that it gave with its sketch. */
+/** Presents a bank as not having attested a draft, using the signature that came with its sketch. */
 function presentAsNonAttesting(
   bank: number,
   { records, symbols, signature }: SketchPart,
@@ -84,7 +81,7 @@ function presentAsNonAttesting(
   return { bank, records: records!, symbols: hashSymbols(symbols), signature, versions: joinBytes(versions) };
 }
 
-/** As leader: sends a forged draft instead of its core's first one, and has it voted on. */
+/** Replaces the first draft of the leader's core with a forged one, and collects the votes on it. */
 function leadWithForgery(
   forge: DraftForgery,
   victim: number | undefined,
@@ -92,8 +89,7 @@ function leadWithForgery(
   context: AttackContext,
 ): AdversarialSend[] {
   const { memory, received: heard, input, index, manifest, suite, decode, encode } = context;
-  const sketches = (memory.get('sketches') as Map<number, SketchPart> | undefined) ?? new Map();
-  memory.set('sketches', sketches);
+  const sketches = remember(context, 'sketches', () => new Map<number, SketchPart>());
   if (heard?.type === 'commitment' && input.type === 'message') sketches.set(input.from, heard.sketch);
   const messages = outgoing.map((send) => ({ send, message: decode(send.bytes) }));
   const drafted = messages.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0];
@@ -131,14 +127,15 @@ function leadWithForgery(
     if (isAboutCoreDraft(message, view)) return [];
     return message.type === 'timeout' ? [{ ...send, bytes: encode({ ...message, proposal: null }) }] : [send];
   });
-  // The victim hears only of certificates, and so of the draft only when it is too late to object.
+  // The victim receives only certificates, so it learns of the draft too late to object.
   const delivered = forgery.filter(({ to, bytes }) => to !== victim || decode(bytes).type === 'certificate');
   return [...kept, ...delivered];
 }
 
 /**
- * An attack by leaders that draft other tables than their cores, and by their likes, who attest whatever they say of them.
- * @param victimOf chooses a bank that is not sent the forged draft and is presented as silent
+ * Creates an attack in which a Byzantine leader forges the conflict table, and its accomplices attest
+ * whatever the table says about them.
+ * @param victimOf chooses a bank that does not receive the forged draft and is presented as non-attesting
  */
 export const forgeDrafts =
   (forge: DraftForgery, victimOf?: (context: AttackContext) => number): NonNullable<Adversary['attack']> =>
@@ -150,7 +147,7 @@ export const forgeDrafts =
     if (!draft || place < 0 || input.type !== 'message' || !accomplices.includes(input.from)) return sent;
     const read = decodeDraft(context, draft);
     if (!read) return sent;
-    // Its core attests a column that is right. Two votes would prove it faulty.
+    // The core attests a correct column by itself, and a second vote would be evidence of equivocation.
     const own = ownData(context).keyed(read.newView.sketchKey);
     if (!checkColumn(read.table, place, (id) => own.find(toHex(id))?.version ?? null)) return sent;
     return [...sent, { to: input.from, bytes: context.encode(blindAttestation(draft, context)) }];

@@ -23,9 +23,8 @@ import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { AttackContext } from './adversary.js';
 
 /**
- * The draft of a leader that lies about the differences: a row is left out, so that the bank it is about would seem to
- * agree, or a bank's column in it is changed. Where there are no differences, one is denied: the common root is another.
- * Everything else is as it was, whole and signed.
+ * Returns a signed copy of a draft whose conflict table omits one row or has one wrong entry. If the table is
+ * empty, the common root is falsified instead.
  */
 export function falsifyDraft(
   { draft, inclusionRequests: amendments }: MessageOf<'draft'>,
@@ -43,7 +42,7 @@ export function falsifyDraft(
   return { ...signDraft(lie, context), inclusionRequests: amendments };
 }
 
-/** A draft that takes nobody in, as its leader sends it. */
+/** Signs a draft as its leader, without any inclusion requests. */
 export function signDraft(draft: DraftProposal, { sign }: AttackContext): MessageOf<'draft'> {
   const { epoch, slot } = draft.header;
   const signature = sign(proposalStatement(epoch, slot, draftDigest(draft.header)));
@@ -54,7 +53,7 @@ function withFalseCommonRoot(draft: DraftProposal, random: Random): DraftProposa
   return { ...draft, header: { ...draft.header, commonRoot: random.bytes(32) } };
 }
 
-/** The draft with another table, and the header that goes with it. */
+/** Returns a copy of a draft with another conflict table and the matching header. */
 export function withTable(draft: DraftProposal, table: ConflictTable, rule: TableRule): DraftProposal {
   const encoded = encodeConflictTable(table, rule);
   return {
@@ -72,7 +71,10 @@ function falseTable({ inputs, rows }: ConflictTable, rule: TableRule, random: Ra
   return buildConflictTable(inputs, [...kept, ...changed], rule);
 }
 
-/** What a row says each input holds; a withheld digest is made up, since its class withholds it again, but for the bits shown. */
+/**
+ * Returns the version that a row lists for each input. A hidden digest is made up, apart from its disclosed
+ * prefix, since the rebuilt table hides it again.
+ */
 export function holdingsOf(row: ConflictRow, random: Random): (Uint8Array | null)[] {
   const madeUp = (v: number): Uint8Array => {
     const digest = random.bytes(16);
@@ -84,7 +86,10 @@ export function holdingsOf(row: ConflictRow, random: Random): (Uint8Array | null
   return row.column.map((version) => (version === 0 ? null : digests[version - 1]!));
 }
 
-/** The same with one input's word turned round: a holder is said to lack the record, another bank to hold it. */
+/**
+ * Returns a row's holdings with one random input inverted: a holder is listed as lacking the record, or the
+ * reverse.
+ */
 function falseHoldings(row: ConflictRow, random: Random): Holdings {
   const holdings = holdingsOf(row, random);
   const at = random.int(holdings.length);
@@ -93,6 +98,6 @@ function falseHoldings(row: ConflictRow, random: Random): Holdings {
   return holdings;
 }
 
-/** A draft whose table may be abridged, whole as soon as the liar's core keeps it. */
+/** Returns the full draft for one with an abridged table, if the bank's core has it. */
 export const wholeDraft = (draft: DraftProposal, { bank }: Pick<AttackContext, 'bank'>): DraftProposal =>
   (isAbridged(draft.table) && bank.draft(draftDigest(draft.header))) || draft;

@@ -25,37 +25,36 @@ import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, Adversary, AttackContext } from './adversary.js';
 import { wholeDraft } from './lying-draft.js';
 
-/** What one receiver is dealt, with the header that it is told. */
+/** The fragment that one receiver is sent, and the header that comes with it. */
 export type DealtFragment = Pick<DealtSlices, 'header'> & { readonly parcel: AvidFragment };
 
-/** Decodes a draft under the Open that it names; null when it is malformed. */
+/** Decodes a draft with the VRF proofs that it contains. Returns null if it is malformed. */
 export function decodeDraft(
   { manifest, suite, bank }: AttackContext,
   draft: DraftProposal,
 ): DecodedDraft | null {
-  // All of an epoch's context that reading takes: the rest is inside the bank's core.
+  // Decoding needs only this part of the epoch's context. The rest is private to the bank's core.
   const context = { manifest, suite, chain: bank.chain } as EpochContext;
   const opened = verifyDraftProofs(context, draft);
   return opened && decodeVerifiedDraft(context, wholeDraft(draft, { bank }), opened);
 }
 
-/** The bank's records as its core uses them in the epoch. */
+/** Returns the bank's records in the form in which its core uses them in this epoch. */
 export function ownData(context: AttackContext): OwnData {
   return new OwnData(context.dataset, context.secrets.vault, ownDataPlace(context));
 }
 
-/** Where the bank's core uses its records now. */
+/** Returns the scope (bank and epoch) in which the core currently uses its records. */
 export const ownDataPlace = ({ manifest, index, bank }: AttackContext): OwnDataScope =>
   ownDataScope(manifest, index, bank.chain.epoch);
 
-/** Every draft that the bank has seen or made, by digest (hex). Notes those of this step. */
+/** Records the drafts received and sent in this step, and returns all drafts seen so far by digest (hex). */
 export function trackDrafts(
   outgoing: readonly AdversarialSend[],
-  { memory, received: heard, decode }: AttackContext,
+  context: AttackContext,
 ): ReadonlyMap<string, DraftProposal> {
-  const seen =
-    (memory.get('drafts') as Map<string, DraftProposal> | undefined) ?? new Map<string, DraftProposal>();
-  memory.set('drafts', seen);
+  const { received, decode } = context;
+  const seen = remember(context, 'drafts', () => new Map<string, DraftProposal>());
   const sent = outgoing.flatMap(({ bytes }) => (messageTypeOf(bytes) === 'draft' ? [decode(bytes)] : []));
   for (const message of heard ? [heard, ...sent] : sent) {
     const shown = message.type === 'forward' ? message.draft.draft : null;
@@ -65,7 +64,7 @@ export function trackDrafts(
   return seen;
 }
 
-/** The draft under which the core dealt these slices: the one that its signature holds for. */
+/** Finds the draft under which the core dealt these slices, by checking their signature. */
 function findDealtDraft(
   { slot, dispersal: dealing }: MessageOf<'slices'>,
   drafts: Iterable<DraftProposal>,
@@ -83,7 +82,7 @@ function findDealtDraft(
   return null;
 }
 
-/** Deals under a draft as the core does, from these data: other ones than its own, for an attack. */
+/** Deals slices under a draft as the core does, but from the given data. */
 export function dealFrom(own: OwnData, read: DecodedDraft, { manifest, index }: AttackContext): DealtSlices {
   return dealSlices({
     manifest,
@@ -98,8 +97,9 @@ export function dealFrom(own: OwnData, read: DecodedDraft, { manifest, index }: 
 }
 
 /**
- * An attack on what a bank deals: `redeal` says what each bank gets in place of what the core dealt, with all signatures
- * in order. The core holds what it dealt itself, which it must not show: that would be a second header.
+ * Creates an attack that replaces the slices that a bank deals. `redeal` chooses each receiver's fragment,
+ * and the attack signs it correctly. The core's own signed header is suppressed, because a second header
+ * would be evidence of equivocation.
  */
 export function replaceDealing(
   redeal: (read: DecodedDraft, context: AttackContext) => (receiver: number) => DealtFragment,

@@ -5,15 +5,21 @@ import type { Manifest } from '../../../protocol/config/manifest.js';
 import type { Random } from '../../../protocol/local/random.js';
 import type { OprfMessageBody } from '../../../protocol/oprf/messages.js';
 
-/** A message about tags. */
+/** A message of the OPRF protocol to be sent. */
 export interface OprfSend {
   readonly to: number;
   readonly bytes: Uint8Array;
-  /** Of a liar: the bank from which it seems to come. Real links do not allow that, and signatures must hold without them. */
+  /**
+   * The bank that a Byzantine sender impersonates. Real links prevent this, but the signatures must be secure
+   * without them.
+   */
   readonly as?: number;
 }
 
-/** What a liar has while tags are asked for, in one round. An epoch that waits for renewals has several. */
+/**
+ * The state and the tools of a Byzantine bank in one round of OPRF requests. An epoch that waits for budget
+ * renewals has several rounds.
+ */
 export interface OprfAttackContext {
   readonly index: number;
   readonly epoch: number;
@@ -23,34 +29,40 @@ export interface OprfAttackContext {
   readonly periodEnd: number;
   readonly manifest: Manifest;
   readonly group: Ristretto;
-  /** Its plain records, after any lies. */
+  /** The bank's plain dataset, including any falsified records. */
   readonly dataset: Dataset;
-  /** The shares of all liars, by index. */
+  /** The key shares of all Byzantine banks, by index. */
   readonly shares: ReadonlyMap<number, bigint>;
-  /** What it had under the manifest before, if there was one. */
+  /** The bank's key share and element cache under the previous manifest, if there was one. */
   readonly former: { readonly share: Uint8Array; readonly cache: OprfElementCache } | null;
-  /** The last messages of honest banks to anybody, under earlier manifests too. */
+  /** The most recent messages that honest banks sent to anyone, including those under earlier manifests. */
   readonly intercepted: readonly Uint8Array[];
-  /** Whether this is its first step in this round. */
+  /** Whether this is the bank's first step in this round. */
   readonly isFirstStep: boolean;
-  /** The message that it has just received. */
+  /** The message that the bank has just received, if any. */
   readonly received: OprfMessageBody | null;
   readonly random: Random;
-  /** To be forked: the same at all liars. */
+  /** A random stream that is the same for all Byzantine banks. Fork it before drawing. */
   readonly sharedRandom: Random;
-  /** One for all liars and epochs. */
+  /** State shared by all Byzantine banks across all epochs. */
   readonly memory: Map<string, unknown>;
-  /** Any message, under its own signature. */
+  /** Signs and encodes any message with this bank's key. */
   sign(body: OprfMessageBody): Uint8Array;
-  /** Sends what the action returns, so many Δ from now. */
+  /** Runs an action after `deltas` times Δ, and sends the messages that it returns. */
   later(deltas: number, action: () => readonly OprfSend[]): void;
-  /** Its client asks for nothing more in this round. */
+  /** Stops the bank's OPRF client for this round. */
   cancel(): void;
-  /** Keeps a witness that it has made of evaluations, and believes to be true. The oracle counts it. */
+  /**
+   * Stores an OPRF element that the attack has computed. The checker counts it as a tested guess if it is
+   * correct.
+   */
   storeElement(digest: Uint8Array, witness: Uint8Array): void;
-  /** Its book takes this witness in this epoch, whatever the true one is. */
+  /** Makes the bank's dataset use this element in this epoch instead of the true one. */
   forgeElement(digest: Uint8Array, witness: Uint8Array): void;
 }
 
-/** Gets what a bank's server and client of tags are about to send, and returns what is sent instead. */
+/**
+ * Takes the messages that a bank's OPRF server and client are about to send, and returns the messages to send
+ * instead.
+ */
 export type OprfAttack = (outgoing: readonly OprfSend[], context: OprfAttackContext) => readonly OprfSend[];

@@ -1,15 +1,15 @@
 import type { MessageType } from '../../../protocol/wire/messages.js';
 import type { Adversary, AttackContext } from './adversary.js';
 
-/** When an attack acts, as data. */
+/** A serialisable condition for when an attack is active. */
 export type Trigger =
-  /** At each input. */
+  /** The attack is always active. */
   | { readonly kind: 'always' }
-  /** Simulated milliseconds, the second excluded. */
+  /** The attack is active from `fromMs` up to, but not including, `untilMs`. */
   | { readonly kind: 'between'; readonly fromMs: number; readonly untilMs: number }
-  /** At each input with this chance. */
+  /** The attack is active at each input with probability `share`. */
   | { readonly kind: 'chance'; readonly share: number }
-  /** From when it has heard a message of this type. */
+  /** The attack becomes active once the bank has received a message of this type. */
   | { readonly kind: 'after'; readonly received: MessageType };
 
 function isActive(trigger: Trigger, { now, random, received: heard, memory }: AttackContext): boolean {
@@ -21,18 +21,15 @@ function isActive(trigger: Trigger, { now, random, received: heard, memory }: At
     case 'chance':
       return random.chance(trigger.share);
     case 'after': {
-      const name = `heard ${trigger.received}`;
+      const name = `received ${trigger.received}`;
       if (heard?.type === trigger.received) memory.set(name, true);
       return memory.has(name);
     }
   }
 }
 
-/** The adversary, whose attack acts only when the trigger says so, and its own one, if it has any. */
+/** Returns a copy of an adversary whose attack is active only when both this trigger and its own one hold. */
 export const withTrigger = (adversary: Adversary, trigger: Trigger): Adversary => ({
   ...adversary,
-  trigger: (context) => {
-    const now = isActive(trigger, context);
-    return now && (adversary.trigger?.(context) ?? true);
-  },
+  trigger: (context) => isActive(trigger, context) && (adversary.trigger?.(context) ?? true),
 });
