@@ -24,10 +24,10 @@ import { signRoot } from '../dist/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../dist/protocol/seal/receipts/issuer.js';
 import { sealCodec } from '../dist/protocol/seal/seal.js';
 import { defaultSuite } from '../dist/protocol/signing/default-suite.js';
-import { guessingAttack } from '../dist/sim/adversaries/oprf/guessers.js';
-import { combineAdversaries } from '../dist/sim/adversaries/strategy/combined.js';
+import { combineAdversaries } from '../dist/sim/adversaries/combine.js';
+import { guessingAttack } from '../dist/sim/adversaries/strategies/guessing.js';
 import { adversaries, networkPreset, Random, Simulation } from '../dist/sim/index.js';
-import { GuessSearch } from '../dist/sim/run/guess-search.js';
+import { GuessSearch } from '../test/sim/confidentiality/guess-search.js';
 
 const EPOCHS = Number(parseArgs({ options: { epochs: { type: 'string', default: '20' } } }).values.epochs);
 const BANKS = 7;

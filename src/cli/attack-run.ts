@@ -27,9 +27,9 @@ import { messageCodec } from '../protocol/wire/message-codec.js';
 import type { Message } from '../protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../protocol/wire/requests.js';
 import type { CheckpointOffer } from '../protocol/wire/settling-messages.js';
-import { type Adversary, createAttackTools } from '../sim/adversaries/strategy/adversary.js';
+import { type Adversary, createAttackTools } from '../sim/adversaries/adversary.js';
 import { BankNode } from '../sim/hosts/bank-node.js';
-import { EquivocationChecker } from '../sim/invariants/statements.js';
+import { EquivocationChecker } from '../sim/invariants/equivocation.js';
 import { createMessageReader } from '../sim/network/message-reader.js';
 import type { NodeEffects } from '../sim/network/world.js';
 

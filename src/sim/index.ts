@@ -55,9 +55,8 @@ export {
   type CoreContext,
   defineAdversary,
   type RecordsContext,
-} from './adversaries/strategy/adversary.js';
-export { combineAdversaries } from './adversaries/strategy/combined.js';
-export { type Trigger, withTrigger } from './adversaries/strategy/triggers.js';
+} from './adversaries/adversary.js';
+export { combineAdversaries, type Trigger, withTrigger } from './adversaries/combine.js';
 export { type CompareOptions, compare } from './comparison/compare.js';
 export { falsifyRecord, misstateField } from './datasets/falsify.js';
 export {
@@ -79,7 +78,7 @@ export type { CrashPoint, Outage } from './hosts/crash-point.js';
 export { Simulation, type SimulationOptions } from './hosts/simulation.js';
 export type { OprfCrashPoint, SimulatedOprfOptions } from './hosts/tag-options.js';
 export type { CheckerFacts, PrivacyFacts } from './invariants/facts.js';
-export { InvariantChecker } from './invariants/oracle.js';
+export { InvariantChecker } from './invariants/invariant-checker.js';
 export {
   type Instability,
   type NetworkError,

@@ -22,7 +22,7 @@ import { manifestDocument, readSeal } from '../../dist/protocol/seal/documents.j
 import { checkSeal } from '../../dist/protocol/seal/seal.js';
 import { defaultSuite } from '../../dist/protocol/signing/default-suite.js';
 import { csvLine } from '../../dist/report/csv-text.js';
-import { EquivocationChecker, signaturesIn } from '../../dist/sim/invariants/statements.js';
+import { EquivocationChecker, signaturesIn } from '../../dist/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../dist/sim/network/message-reader.js';
 import { booksOf, idsOf, parametersOf } from '../../test/campaign/epochs/change.js';
 import { DISK, Member } from './member.mjs';

@@ -7,7 +7,7 @@ import { inspectNode } from '../../node/service/inspect.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { MessageType } from '../../protocol/wire/messages.js';
 import { jsonText } from '../../report/artifacts.js';
-import { createTrackedAdversary } from '../../sim/adversaries/strategy/observed.js';
+import { createTrackedAdversary } from '../../sim/adversaries/tracking.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, replaceFile } from '../../system/output.js';
 import { STOP_SIGNALS } from '../../system/signals.js';

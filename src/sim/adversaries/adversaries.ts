@@ -9,40 +9,47 @@
  */
 
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { claimant, keyLister, keySplitter, lateClaimant, twoNewViews } from './data/claims.js';
-import { copycat } from './data/copycat.js';
-import { feignedLack } from './data/disclosure.js';
-import { disputeStorm } from './data/dispute-storm.js';
-import { censor, lateInclusion, reticent } from './data/inclusion.js';
-import { collude, falseAttestation, falsify, garbageSketch, lyingLeader } from './data/lies.js';
-import { falseRowCommitment, forgeProof, withholdProof } from './data/proofs.js';
-import { badShares, corruptSlices, evidenceBomb, splitSlices } from './data/slices.js';
-import { forgeStats } from './data/statistics.js';
-import { falseAbridgement } from './leaders/false-abridgement.js';
-import { forkSchedule } from './leaders/fork-schedule.js';
-import { greedyLeader } from './leaders/greedy-leader.js';
-import { grindSchedule } from './leaders/schedule.js';
-import { slowLeader } from './leaders/slow-leader.js';
-import { staleCertificate } from './leaders/stale-certificate.js';
-import { swapJustification } from './leaders/swap-justification.js';
-import { forgeVrf } from './leaders/vrf.js';
-import { amnesia } from './memory/amnesia.js';
-import { falseHistory } from './memory/false-history.js';
-import { splitBrain } from './memory/split-brain.js';
-import { twoFaced } from './memory/two-faced.js';
-import { badEncoding } from './messages/bad-encoding.js';
-import { confide, doubleVote, equivocate, replay } from './messages/equivocation.js';
-import { beggar, earlySlicesFlood } from './messages/exhaustion.js';
-import { flood } from './messages/flood.js';
-import { crash, delay, drip, silent, withholdSlices } from './messages/omission.js';
-import { selectiveSend } from './messages/selective-send.js';
-import { certificateEcho, privateVote, splitVote } from './messages/votes.js';
-import { heavyProof, heavySlices, longSketch, paddedInclusionRequest, straggler } from './messages/weight.js';
-import { badServer } from './oprf/bad-server.js';
-import { budgetThief } from './oprf/budget-thief.js';
-import { falseOprfElement, oldKey } from './oprf/false-tags.js';
-import { greedyGuesser, guessedRecords } from './oprf/guessers.js';
-import type { Adversary, AdversaryError } from './strategy/adversary.js';
+import type { Adversary, AdversaryError } from './adversary.js';
+import {
+  beggar,
+  certificateEcho,
+  evidenceBomb,
+  heavyProof,
+  heavySlices,
+  longSketch,
+  paddedInclusionRequest,
+  straggler,
+} from './strategies/amplification.js';
+import { privateVote, slowLeader, staleCertificate } from './strategies/consensus.js';
+import {
+  claimant,
+  copycat,
+  feignedLack,
+  greedyLeader,
+  keyLister,
+  keySplitter,
+  lateClaimant,
+  twoNewViews,
+} from './strategies/disclosure.js';
+import { badShares, corruptSlices, splitSlices, withholdSlices } from './strategies/dispersal.js';
+import {
+  amnesia,
+  confide,
+  doubleVote,
+  equivocate,
+  splitBrain,
+  splitVote,
+} from './strategies/equivocation.js';
+import { collude, disputeStorm, falseAttestation, falsify, garbageSketch } from './strategies/false-data.js';
+import { falseAbridgement, lyingLeader } from './strategies/false-drafts.js';
+import { badEncoding, earlySlicesFlood, flood, replay } from './strategies/flooding.js';
+import { greedyGuesser, guessedRecords } from './strategies/guessing.js';
+import { censor, lateInclusion, reticent, twoFaced } from './strategies/inclusion.js';
+import { forgeVrf, forkSchedule, grindSchedule, swapJustification } from './strategies/leader-election.js';
+import { crash, delay, selectiveSend, silent } from './strategies/omission.js';
+import { badServer, budgetThief, falseOprfElement, oldKey } from './strategies/oprf.js';
+import { falseRowCommitment, forgeProof, forgeStats, withholdProof } from './strategies/statistics.js';
+import { drip, falseHistory } from './strategies/sync.js';
 
 const OPRF_ADVERSARIES = [greedyGuesser, guessedRecords, badServer, budgetThief, oldKey, falseOprfElement];
 

@@ -10,8 +10,15 @@ import type { Random } from '../../protocol/local/random.js';
 import { maxBytesPerBank, type Traffic } from '../../protocol/local/traffic.js';
 import type { NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
-import { type NodeEffects, type RunEnd, type SimNode, World } from '../network/world.js';
-import { NaiveMessages } from './naive-mail.js';
+import {
+  NO_EFFECTS,
+  type NodeEffects,
+  type RunEnd,
+  SILENT_NODE,
+  type SimNode,
+  World,
+} from '../network/world.js';
+import { NaiveMessages } from './naive-messages.js';
 import { NaiveUnion } from './naive-union.js';
 
 /** The options of {@link runNaive}. */

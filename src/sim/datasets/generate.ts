@@ -13,7 +13,6 @@ import { defineSchema } from '../../data/schema/schema-json.js';
 import type { Value } from '../../data/schema/value.js';
 import { maxFaults } from '../../protocol/config/quorum.js';
 import type { Random } from '../../protocol/local/random.js';
-import { misstateField } from './falsify.js';
 import {
   addDisputes,
   addNoise,
@@ -22,7 +21,8 @@ import {
   drawErrors,
   type ErrorSource,
   MAX_NOISE,
-} from './slips.js';
+} from './bank-errors.js';
+import { misstateField } from './falsify.js';
 
 /** The error that {@link generate} throws for an invalid option. */
 export type GenerateError = {

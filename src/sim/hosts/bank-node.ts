@@ -8,17 +8,12 @@ import type { Effects, Input, Output, TimerRequest } from '../../protocol/wire/e
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proof-messages.js';
-import type {
-  AdversarialSend,
-  Adversary,
-  AttackContext,
-  ByzantineCore,
-} from '../adversaries/strategy/adversary.js';
-import { wholeDraft } from '../adversaries/strategy/lying-draft.js';
+import type { AdversarialSend, Adversary, AttackContext, ByzantineCore } from '../adversaries/adversary.js';
+import { wholeDraft } from '../adversaries/toolkit/drafts.js';
 import { createMessageReader } from '../network/message-reader.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
 import type { CrashPoint } from './crash-point.js';
-import { SimulatedStore } from './host-store.js';
+import { SimulatedStore } from './simulated-store.js';
 
 /** What a simulated host does for its bank and what it reports. */
 export interface BankNodeOptions {

@@ -7,7 +7,7 @@ import type { DryRunProofs } from '../../protocol/local/proof-host.js';
 import type { ResultRules } from '../../protocol/local/result-rules.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import type { Adversary } from '../adversaries/strategy/adversary.js';
+import type { Adversary } from '../adversaries/adversary.js';
 import type { NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
 import type { CrashPoint, Outage } from './crash-point.js';

@@ -28,18 +28,18 @@ import type { Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
-import { createAttackTools } from '../adversaries/strategy/adversary.js';
-import { withVoteRoute } from '../datasets/vote-route.js';
+import { createAttackTools } from '../adversaries/adversary.js';
 import type { PrivacyFacts } from '../invariants/facts.js';
-import { InvariantChecker } from '../invariants/oracle.js';
+import { InvariantChecker } from '../invariants/invariant-checker.js';
 import { createMessageReader } from '../network/message-reader.js';
 import { healedAtMs, isTimely } from '../network/network.js';
 import { TraceDigest } from '../network/trace.js';
 import { type NodeEffects, observeNode, World } from '../network/world.js';
 import { BankNode } from './bank-node.js';
 import type { CrashPoint } from './crash-point.js';
+import { OprfRounds } from './oprf-rounds.js';
 import type { SimulationOptions } from './simulation-options.js';
-import { OprfRounds } from './tag-rounds.js';
+import { withVoteRoute } from './vote-route.js';
 
 export type { SimulationOptions };
 

@@ -4,8 +4,8 @@ import type { Break, Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Value } from '../../data/schema/value.js';
 import type { CheckerFacts } from './facts.js';
-import { classifyKey, type GroundTruth, type TrueKey } from './keys.js';
-import { decidedIn } from './rows.js';
+import { classifyKey, type GroundTruth, type TrueKey } from './ground-truth.js';
+import { decidedIn, isNear } from './result.js';
 
 /** One row of the conflict table, with its reported breaks and the facts to check them against. */
 interface RowUnderCheck {
@@ -84,15 +84,6 @@ function valuesOf(
   const digest = truth?.held[place];
   return facts.honest.includes(bank) && digest ? truth.entries.get(digest)?.values : undefined;
 }
-
-/** Returns whether two values are equal, or are numbers within the tolerance of each other. */
-export const isNear = (a: Value | undefined, b: Value, tolerance: bigint | null): boolean =>
-  a === b ||
-  (tolerance !== null &&
-    typeof a === 'bigint' &&
-    typeof b === 'bigint' &&
-    a - b <= tolerance &&
-    b - a <= tolerance);
 
 /**
  * Returns whether a bank's value of field `f` differs from the decided one by more than the tolerance. An

@@ -5,7 +5,7 @@ import { decodeRecord, keyDigest } from '../../data/records/record.js';
 import type { Value } from '../../data/schema/value.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
-import { classifyKey, type EpochFacts, type GroundTruth, isOpenable } from './keys.js';
+import { classifyKey, type EpochFacts, type GroundTruth, isOpenable } from './ground-truth.js';
 
 /** A raw record that one honest bank sent to another bank. */
 interface Disclosure {

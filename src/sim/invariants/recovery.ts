@@ -1,7 +1,7 @@
 import type { Output } from '../../protocol/wire/effects.js';
 import type { Message } from '../../protocol/wire/messages.js';
+import { signaturesIn } from './equivocation.js';
 import type { Alarm, CheckerFacts } from './facts.js';
-import { signaturesIn } from './statements.js';
 
 /** The state of a bank that lost its storage. */
 interface StorageLoss {

@@ -1,13 +1,9 @@
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
-import type { ReconcileRequest } from '../../data/outcome/request.js';
-import type { Dataset } from '../../data/records/dataset.js';
 import type { Field } from '../../data/schema/field.js';
-import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import { isNear } from './breaks.js';
 import { type CheckerFacts, nameKey } from './facts.js';
-import { isOpenable, type TrueKey } from './keys.js';
-import { decidedIn } from './rows.js';
+import { isOpenable, type TrueKey } from './ground-truth.js';
 
 /**
  * One input's value of a field. The value is undefined for a Byzantine bank's own version, which may be
@@ -155,50 +151,61 @@ function claimsOf(
   });
 }
 
-/**
- * Checks the opened statistics in a request against the honest banks' datasets, and returns a description of
- * each error.
- */
-export function checkStatistics(
-  { ids, honest, schema }: CheckerFacts,
-  datasets: readonly Dataset[],
-  { statistics }: ReconcileRequest,
-): string[] {
-  if (!statistics) return [];
-  const { banks, totals, each } = statistics;
-  const indices = banks.map((id) => ids.indexOf(id));
-  const own = indices.map((bank) => (honest.includes(bank) ? figuresOf(schema, datasets[bank]!) : null));
-  const faults = (each ?? []).flatMap((figures, i) =>
-    own[i]?.some((figure, f) => figure !== figures[f]) ? [`was given false statistics of ${banks[i]}`] : [],
-  );
-  const whole = own.flatMap((figures) => figures ?? []).length === totals.length * banks.length;
-  const sums = totals.map((_, f) => own.reduce((sum, figures) => sum + (figures?.[f] ?? 0n), 0n));
-  if (whole && sums.some((sum, f) => sum !== totals[f]))
-    faults.push('was given false totals of honest banks');
-  return faults;
+/** Returns whether two values are equal, or are numbers within the tolerance of each other. */
+export const isNear = (a: Value | undefined, b: Value, tolerance: bigint | null): boolean =>
+  a === b ||
+  (tolerance !== null &&
+    typeof a === 'bigint' &&
+    typeof b === 'bigint' &&
+    a - b <= tolerance &&
+    b - a <= tolerance);
+
+/** The decided values, by key digest (hex). */
+export type DecidedRows = ReadonlyMap<string, OutcomeRow['values']>;
+
+const known = new WeakMap<readonly OutcomeRow[], DecidedRows>();
+
+/** Indexes the rows of a result by key digest. The index is cached for each list. */
+export function decidedIn(rows: readonly OutcomeRow[]): DecidedRows {
+  const decided = known.get(rows) ?? new Map(rows.map((row) => [toHex(row.keyDigest), row.values]));
+  known.set(rows, decided);
+  return decided;
 }
 
-/** A cache of each dataset's figures, since all banks are given the same statistics. */
-const figures = new WeakMap<Dataset, readonly bigint[]>();
-
-function figuresOf(schema: Schema, dataset: Dataset): readonly bigint[] {
-  const known = figures.get(dataset) ?? computeFigures(schema, dataset);
-  figures.set(dataset, known);
-  return known;
-}
-
-/**
- * Computes the count, sum and sum of squares of every numeric column outside the key. Values with a magnitude
- * of 2^96 or more are skipped.
- */
-function computeFigures(schema: Schema, { entries }: Dataset): bigint[] {
-  return schema.fields.flatMap(({ type }, f) => {
-    if ((type !== 'integer' && type !== 'decimal') || schema.keyIndexes.includes(f)) return [];
-    const column = entries.flatMap(({ values }) => {
-      const value = values[f];
-      return typeof value === 'bigint' && value < 1n << 96n && value > -(1n << 96n) ? [value] : [];
-    });
-    const sum = (numbers: readonly bigint[]) => numbers.reduce((total, number) => total + number, 0n);
-    return [BigInt(column.length), sum(column), sum(column.map((value) => value * value))];
+/** Returns whether two results have the same rows in the same order. */
+const areEqual = (a: readonly OutcomeRow[], b: readonly OutcomeRow[]): boolean =>
+  a.length === b.length &&
+  a.every(({ keyDigest, values }, i) => {
+    const other = b[i]!;
+    if (keyDigest !== other.keyDigest && !equalBytes(keyDigest, other.keyDigest)) return false;
+    return (
+      values === other.values ||
+      (values.length === other.values.length && values.every((value, f) => value === other.values[f]))
+    );
   });
+
+/**
+ * Deduplicates the results of an epoch's banks. Honest banks normally have the same result, which then needs
+ * to be checked only once.
+ */
+export class DistinctRows {
+  readonly #lists: (readonly OutcomeRow[])[] = [];
+  readonly #faults = [new Map<unknown, readonly string[]>(), new Map<unknown, readonly string[]>()] as const;
+
+  /** Returns the first list seen with the same rows, which may be `rows` itself. */
+  canonical(rows: readonly OutcomeRow[]): readonly OutcomeRow[] {
+    const alike = this.#lists.find((list) => areEqual(list, rows));
+    if (!alike) this.#lists.push(rows);
+    return alike ?? rows;
+  }
+
+  /**
+   * Returns the cached result of `check` for a list returned by {@link canonical}.
+   * @param opened whether all versions were opened to the bank, which makes the check stricter
+   */
+  checkOnce(rows: readonly OutcomeRow[], opened: boolean, check: () => readonly string[]): readonly string[] {
+    const faults = this.#faults[opened ? 1 : 0].get(rows) ?? check();
+    this.#faults[opened ? 1 : 0].set(rows, faults);
+    return faults;
+  }
 }

@@ -11,7 +11,7 @@ import { Random } from '../../protocol/local/random.js';
 import { dryRunReport, type FinishedRun, wallClock } from '../../report/model/dry-run-report.js';
 import { epochReport } from '../../report/model/epoch-report.js';
 import type { EpochReport, Report, Timeline } from '../../report/model/report.js';
-import type { Adversary } from '../adversaries/strategy/adversary.js';
+import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
 import { Simulation } from '../hosts/simulation.js';

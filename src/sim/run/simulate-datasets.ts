@@ -7,7 +7,7 @@ import {
 } from '../../protocol/local/options.js';
 import { dryRunOutcome, type ReconcileOutcome } from '../../report/model/dry-run-report.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
-import type { Adversary } from '../adversaries/strategy/adversary.js';
+import type { Adversary } from '../adversaries/adversary.js';
 import { networkPreset } from '../network/presets.js';
 import { type BaselineOptions, booleanOption, runConsortium } from './run.js';
 

@@ -12,7 +12,7 @@ import { dryRunDetails } from '../../report/model/dry-run-report.js';
 import type { OutcomeDetails } from '../../report/model/outcome-details.js';
 import type { SimulationReport } from '../../report/model/report.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
-import type { Adversary } from '../adversaries/strategy/adversary.js';
+import type { Adversary } from '../adversaries/adversary.js';
 import { generateEpochs } from '../datasets/generate.js';
 import { NETWORK_PRESETS, type NetworkPreset, networkPreset } from '../network/presets.js';
 import { naiveReport } from './naive-report.js';

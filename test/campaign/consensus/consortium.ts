@@ -10,7 +10,7 @@ import {
 import { DEFAULT_PARAMETERS, type VoteRoute } from '../../../src/protocol/config/parameters.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { withVoteRoute } from '../../../src/sim/datasets/vote-route.js';
+import { withVoteRoute } from '../../../src/sim/hosts/vote-route.js';
 import type { simulatedSuite } from './signatures.js';
 
 /** Banks that agree on values which mean nothing, with keys that only the simulation can sign with. */

@@ -5,7 +5,7 @@ import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { crashDuring } from '../../../src/sim/hosts/crash-point.js';
 import { DurableLog } from '../../../src/sim/hosts/durable-log.js';
-import { EquivocationChecker } from '../../../src/sim/invariants/statements.js';
+import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../../../src/sim/network/network.js';
 import { type NodeEffects, observeNode, type SimNode, World } from '../../../src/sim/network/world.js';

@@ -2,11 +2,11 @@ import type { VoteRoute } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { CrashPoint } from '../../../src/sim/hosts/crash-point.js';
-import { farNetwork } from '../../../src/sim/network/far-links.js';
 import type { Instability, NetworkModel, Partition } from '../../../src/sim/network/network.js';
 import { drawInstability, networkPreset } from '../../../src/sim/network/presets.js';
 import { drawPartitions } from '../epochs/draw-scenario.js';
 import { drawCrashes } from '../epochs/recovery.js';
+import { farNetwork } from '../worst-case-networks.js';
 
 /** What a bank of the engine campaign that is not honest does. */
 export const ENGINE_STRATEGIES = ['silent', 'twins', 'amnesia', 'liar', 'lying-twins'] as const;

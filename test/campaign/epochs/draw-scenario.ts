@@ -2,10 +2,10 @@ import { PROFILES, STATISTICS_MODES } from '../../../src/protocol/config/paramet
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
-import type { Trigger } from '../../../src/sim/adversaries/strategy/triggers.js';
-import { farNetwork } from '../../../src/sim/network/far-links.js';
+import type { Trigger } from '../../../src/sim/adversaries/combine.js';
 import type { NetworkModel, Partition } from '../../../src/sim/network/network.js';
 import { drawInstability, networkPreset } from '../../../src/sim/network/presets.js';
+import { farNetwork } from '../worst-case-networks.js';
 import { drawCrashes, drawRecovery } from './recovery.js';
 import { type ByzantineBank, honestOf, type Scenario } from './scenario.js';
 import { withPrivateProfile } from './tags.js';

@@ -7,9 +7,9 @@ import type { EpochRecord, OprfRecord } from '../../../src/protocol/local/epoch-
 import { Random } from '../../../src/protocol/local/random.js';
 import { methodsOf } from '../../../src/protocol/signing/counting-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { createTrackedAdversary } from '../../../src/sim/adversaries/strategy/observed.js';
+import { createTrackedAdversary } from '../../../src/sim/adversaries/tracking.js';
 import { Simulation, type SimulationOptions } from '../../../src/sim/hosts/simulation.js';
-import { slowestNetwork } from '../../../src/sim/network/far-links.js';
+import { slowestNetwork } from '../worst-case-networks.js';
 import { booksOf, Change, idsOf, parametersOf, type Term } from './change.js';
 import { costOf, overspent } from './costs.js';
 import { networkOf, startsOf } from './draw-scenario.js';

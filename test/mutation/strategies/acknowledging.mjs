@@ -1,4 +1,4 @@
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
 /** Strategies that bend what banks say of slices under a draft that takes one of them in. */
 export function acknowledging() {

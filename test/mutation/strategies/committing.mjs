@@ -1,6 +1,6 @@
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
 /** Strategies that commit to more than one thing. */
 export function committing() {

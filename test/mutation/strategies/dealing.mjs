@@ -1,6 +1,7 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { dealFrom, ownData, replaceDealing } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { dealFrom, replaceDealing } from '../../../src/sim/adversaries/toolkit/dealing.js';
+import { ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
 
 /** Strategies of dealers that hold what they deal together with as few as possible, and then keep it. */
 export function dealing() {

@@ -1,6 +1,6 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ballotStatement, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
 /** Strategies that show proofs of what was never decided, or of something that was decided elsewhere. */
 export function forging() {

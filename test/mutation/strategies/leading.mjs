@@ -2,8 +2,8 @@ import { decode as decodeWith } from '../../../src/crypto/encoding/encoding.js';
 import { buildConflictTable, conflictTableCodec } from '../../../src/data/conflict/conflict.js';
 import { AttestationTally } from '../../../src/protocol/proposal/attestations.js';
 import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { holdingsOf, signDraft, withTable } from '../../../src/sim/adversaries/strategy/lying-draft.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { holdingsOf, signDraft, withTable } from '../../../src/sim/adversaries/toolkit/drafts.js';
 
 /** Strategies of leaders that bend the rules of thin drafts. */
 export function leading() {

@@ -4,8 +4,8 @@ import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { fetchStatement } from '../../../src/protocol/wire/requests.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { decodeDraft, ownData } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { misstateField } from '../../../src/sim/datasets/falsify.js';
 
 /** Strategies after the decision: of who serves records, asks for them, or collects results. */

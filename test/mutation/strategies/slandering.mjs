@@ -10,8 +10,8 @@ import {
   sketchRequestStatement,
   sketchStatement,
 } from '../../../src/protocol/wire/requests.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { decodeDraft } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
 
 /** Strategies that accuse honest banks. */
 export function slandering() {

@@ -1,6 +1,6 @@
 import { leaderOf } from '../../../src/protocol/config/chain.js';
 import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
 /** Strategies around the end of a view. */
 export function timingOut() {

@@ -1,5 +1,5 @@
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
 /** Liars among banks that vote to all. */
 export const voting = () => ({

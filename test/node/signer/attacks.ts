@@ -9,7 +9,7 @@ import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { ballotStatement, certifiedBallot } from '../../../src/protocol/consensus/certificate.js';
 import { cosignedDigest } from '../../../src/protocol/seal/cosignatures.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { signaturesIn } from '../../../src/sim/invariants/statements.js';
+import { signaturesIn } from '../../../src/sim/invariants/equivocation.js';
 import { consortium, ledger } from '../../protocol/fixtures/network.js';
 import { type Carried, endOf, inWorld, type World } from './world.js';
 

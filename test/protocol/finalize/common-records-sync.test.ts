@@ -6,7 +6,7 @@ import { HOLDER_TIMEOUT_DELTAS } from '../../../src/protocol/finalize/common-rec
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { commonSketchRequestStatement } from '../../../src/protocol/wire/requests.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
-import type { AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
+import type { AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import {
   consortium,
   DELTA,

@@ -16,7 +16,7 @@ import {
   maxRequestSymbols,
   symbolsToList,
 } from '../../../src/protocol/proposal/amendment-size.js';
-import { symbolCounts } from '../../../src/sim/invariants/symbol-counts.js';
+import { symbolCounts } from '../../../src/sim/invariants/sketches.js';
 import { deskOf, draftOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, LEDGER, ledger } from '../fixtures/network.js';
 

@@ -5,7 +5,7 @@ import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { Simulation } from '../../../src/sim/hosts/simulation.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';

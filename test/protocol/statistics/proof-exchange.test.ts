@@ -17,9 +17,9 @@ import { ProofExchange, proofMessage } from '../../../src/protocol/statistics/pr
 import { ownRows, proofSubjectOf } from '../../../src/protocol/statistics/rows.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';
 import type { ProofMessage } from '../../../src/protocol/wire/proof-messages.js';
-import type { AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { flipBit } from '../../../src/sim/adversaries/strategy/forgery.js';
-import { decodeDraft } from '../../../src/sim/adversaries/strategy/redealing.js';
+import type { AttackContext } from '../../../src/sim/adversaries/adversary.js';
+import { flipBit } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
+import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { Cluster } from '../../node/cluster.js';
 import { Disk } from '../../node/storage/disk.js';
 import { consortium, type Fixture, LEDGER, ledger, Net } from '../fixtures/network.js';

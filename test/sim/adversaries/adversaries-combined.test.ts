@@ -2,9 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import type { Adversary, AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { combineAdversaries } from '../../../src/sim/adversaries/strategy/combined.js';
-import { withTrigger } from '../../../src/sim/adversaries/strategy/triggers.js';
+import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
+import { combineAdversaries, withTrigger } from '../../../src/sim/adversaries/combine.js';
 import { BOOKS, contextOf, leader, messagesIn, named, read, sentBy } from './attack-fixture.js';
 
 describe('combined', () => {

@@ -13,7 +13,7 @@ import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { newViewStatement } from '../../../src/protocol/wire/requests.js';
-import type { AdversarialSend, Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import type { AdversarialSend, Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import {
   BANKS,

@@ -14,7 +14,7 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { claimsOf, commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/reading.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
-import { decodeDraft, ownData } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { expectGuarantees } from '../guarantees/guarantees.js';
 import { sealedBy } from '../guarantees/guarantees-facts.js';

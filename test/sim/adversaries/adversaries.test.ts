@@ -20,7 +20,7 @@ import type { Statement } from '../../../src/protocol/signing/statement.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { sketchStatement } from '../../../src/protocol/wire/requests.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
-import type { Adversary, AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
+import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
 import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
-import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { simulate } from '../remembered.js';
 
 const BANKS = 4;

@@ -10,7 +10,7 @@ import {
   type Adversary,
   type AttackContext,
   createAttackTools,
-} from '../../../src/sim/adversaries/strategy/adversary.js';
+} from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';

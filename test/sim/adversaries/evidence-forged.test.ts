@@ -13,8 +13,8 @@ import { badShares, type OpenedProof } from '../../../src/protocol/evidence/slic
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { claimsOf, commitmentIn } from '../../../src/protocol/proposal/reading.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { flipBit, otherScalar } from '../../../src/sim/adversaries/strategy/forgery.js';
-import { decodeDraft } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { flipBit, otherScalar } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
+import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { type Liar, runCell, type Seen, suite } from '../guarantees/guarantees-run.js';
 
 const run = (strategy: string): Seen =>

@@ -2,8 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { symbolCounts } from '../../../src/sim/invariants/symbol-counts.js';
-import { SketchChecker } from '../../../src/sim/invariants/symbols.js';
+import { SketchChecker, symbolCounts } from '../../../src/sim/invariants/sketches.js';
 import { booksOf, REFERENCE, run } from '../run/disputed-fixture.js';
 
 const RECORDS = 200;

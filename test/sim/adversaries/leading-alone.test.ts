@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
-import { grindSchedule } from '../../../src/sim/adversaries/leaders/schedule.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { grindSchedule } from '../../../src/sim/adversaries/strategies/leader-election.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { ScheduleChecker } from '../../../src/sim/invariants/schedule.js';
+import { ScheduleChecker } from '../../../src/sim/invariants/leader-schedule.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { FACTS } from '../invariants/oracle-fixture.js';
 import { Simulation } from '../remembered.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 
 const flipBit = defineAdversary({

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 
 /** Commits to other data in the amendment by which it comes back into the draft. */

@@ -4,7 +4,7 @@ import { Dataset, defineSchema } from '../../../src/data/index.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, runNaive } from '../../../src/sim/baseline/naive.js';
 import { compressedNaiveBytes } from '../../../src/sim/baseline/naive-compressed.js';
-import { NaiveMessages } from '../../../src/sim/baseline/naive-mail.js';
+import { NaiveMessages } from '../../../src/sim/baseline/naive-messages.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 

@@ -5,7 +5,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, type NaiveResult, runNaive } from '../../../src/sim/baseline/naive.js';
-import { NaiveMessages, naiveCodec } from '../../../src/sim/baseline/naive-mail.js';
+import { NaiveMessages, naiveCodec } from '../../../src/sim/baseline/naive-messages.js';
 import { NaiveUnion } from '../../../src/sim/baseline/naive-union.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';

@@ -16,10 +16,10 @@ import { verifyDraftProofs } from '../../../src/protocol/proposal/opening.js';
 import { commitmentIn, type DecodedDraft, decodeDraft } from '../../../src/protocol/proposal/reading.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { SlicesMessage } from '../../../src/protocol/wire/view-messages.js';
-import { GroundTruth } from '../../../src/sim/invariants/keys.js';
+import { GroundTruth } from '../../../src/sim/invariants/ground-truth.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
-import { LeakSearch, type Secret, secretsIn, secretsOf } from '../../../src/sim/run/leak-search.js';
 import { requestOf, run, type Setup, suite } from '../run/disputed-fixture.js';
+import { LeakSearch, type Secret, secretsIn, secretsOf } from './leak-search.js';
 
 /** A message as it was sent. */
 interface Sent {

@@ -8,8 +8,7 @@ import {
   type Adversary,
   type AttackContext,
   defineAdversary,
-} from '../../../src/sim/adversaries/strategy/adversary.js';
-import { LeakSearch, secretsOf } from '../../../src/sim/run/leak-search.js';
+} from '../../../src/sim/adversaries/adversary.js';
 import { AMOUNT, booksOf, CUSTOMER, REFERENCE, type Setup } from '../run/disputed-fixture.js';
 import {
   CoalitionSearch,
@@ -18,6 +17,7 @@ import {
   type Transcript,
   transcriptOf,
 } from './confidentiality-fixture.js';
+import { LeakSearch, secretsOf } from './leak-search.js';
 
 /**
  * Books in which all can happen to a record: 12 keys are unanimous, 8 disputed in two camps, 8 in as many versions as

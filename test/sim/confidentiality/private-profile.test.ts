@@ -5,11 +5,11 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Profile, ProtocolParameters } from '../../../src/protocol/config/parameters.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
-import type { Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { GuessSearch, type Overheard } from '../../../src/sim/run/guess-search.js';
 import { Simulation } from '../remembered.js';
 import { suite } from '../run/disputed-fixture.js';
+import { GuessSearch, type Overheard } from './guess-search.js';
 
 // Each attack runs for several epochs. It must find nothing under the defaults of `private`, and must succeed under `shared` or
 // with opened statistics, which shows that the test can fail.

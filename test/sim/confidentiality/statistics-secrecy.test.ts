@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type * as group from '../../../src/crypto/groups/babyjubjub.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { AMOUNT, booksOf, requestOf, run } from '../run/disputed-fixture.js';
 
 const { Point } = babyjubjub;

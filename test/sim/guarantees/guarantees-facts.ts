@@ -4,7 +4,7 @@ import { entryOf } from '../../../src/data/records/dataset.js';
 import { classRule } from '../../../src/protocol/proposal/draft.js';
 import { claimsOf } from '../../../src/protocol/proposal/reading.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { decodeDraft, ownData } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import type { Liar, Seen } from './guarantees-run.js';
 
 /** What a strategy may be proven to have done, and whether in a given run it must be, by what it did in it. */

@@ -5,9 +5,9 @@ import { keysFrom } from '../../../src/protocol/local/consortium.js';
 import type { OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
 import { guessBound } from '../../../src/protocol/oprf/terms.js';
 import { oprfTable } from '../../../src/report/html/tables.js';
-import { tellServerLies } from '../../../src/sim/adversaries/oprf/bad-server.js';
-import { guessingAttack } from '../../../src/sim/adversaries/oprf/guessers.js';
-import { OprfRounds } from '../../../src/sim/hosts/tag-rounds.js';
+import { guessingAttack } from '../../../src/sim/adversaries/strategies/guessing.js';
+import { tellServerLies } from '../../../src/sim/adversaries/strategies/oprf.js';
+import { OprfRounds } from '../../../src/sim/hosts/oprf-rounds.js';
 import {
   type Adversary,
   adversaries,
@@ -21,13 +21,13 @@ import {
   Simulation,
   simulate,
 } from '../../../src/sim/index.js';
-import { OprfChecker } from '../../../src/sim/invariants/tags.js';
+import { OprfChecker } from '../../../src/sim/invariants/oprf.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
-import { type Guesser, GuessSearch, type Overheard } from '../../../src/sim/run/guess-search.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
 import { Campaign } from '../../campaign/epochs/run.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
+import { type Guesser, GuessSearch, type Overheard } from '../confidentiality/guess-search.js';
 import { AMOUNT, booksOf, POSITIONS, run, simulationOf, suite, truthOf } from '../run/disputed-fixture.js';
 
 const alike = (banks: number, records: number) => booksOf(banks, records, (truth) => truth);

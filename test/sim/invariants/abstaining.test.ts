@@ -3,7 +3,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import type { TrueKey } from '../../../src/sim/invariants/keys.js';
+import type { TrueKey } from '../../../src/sim/invariants/ground-truth.js';
 import { checkRows } from '../../../src/sim/invariants/result.js';
 import { run } from '../run/disputed-fixture.js';
 

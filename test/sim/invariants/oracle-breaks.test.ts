@@ -3,7 +3,7 @@ import { type Break, type Outcome, reconcileOutcome } from '../../../src/data/ou
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { checkBreaks } from '../../../src/sim/invariants/breaks.js';
-import { GroundTruth } from '../../../src/sim/invariants/keys.js';
+import { GroundTruth } from '../../../src/sim/invariants/ground-truth.js';
 import { FACTS, requestOf } from './oracle-fixture.js';
 
 const schema = defineSchema({

@@ -5,7 +5,7 @@ import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import type { InvariantChecker } from '../../../src/sim/invariants/oracle.js';
+import type { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
 import { type Fabricated, judge as judgeAll, LEDGER, withValue } from './oracle-fixture.js';
 
 type Row = readonly [id: bigint, text: string, amount: bigint, rate: bigint, owner: string, booked: bigint];

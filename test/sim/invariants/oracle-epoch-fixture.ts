@@ -2,7 +2,7 @@ import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
-import { InvariantChecker } from '../../../src/sim/invariants/oracle.js';
+import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
 import { HEADER } from './oracle-fixture.js';
 
 const schema = defineSchema({

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { EvidenceChecker } from '../../../src/sim/invariants/evidence.js';
+import { EvidenceChecker } from '../../../src/sim/invariants/accountability.js';
 import { FACTS } from './oracle-fixture.js';
 
 function judged(holders: readonly number[], timely = true): string[] {

@@ -9,7 +9,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
-import { InvariantChecker } from '../../../src/sim/invariants/oracle.js';
+import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
 
 /** A field for each rule. */
 export const LEDGER: Schema = defineSchema({

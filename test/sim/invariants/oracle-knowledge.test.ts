@@ -5,7 +5,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { PrivacyChecker } from '../../../src/sim/invariants/knowledge.js';
+import { PrivacyChecker } from '../../../src/sim/invariants/privacy.js';
 
 const schema = defineSchema({
   name: 'accounts',

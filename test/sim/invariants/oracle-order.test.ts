@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { VoteOrderChecker } from '../../../src/sim/invariants/order.js';
+import { VoteOrderChecker } from '../../../src/sim/invariants/equivocation.js';
 import { FACTS } from './oracle-fixture.js';
 
 type Step = readonly [from: number, said: 'prepare' | 'commit' | 'timeout', view: number, index?: number];

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { EquivocationChecker } from '../../../src/sim/invariants/statements.js';
+import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 
 const bytes = (fill: number, length = 32): Uint8Array => new Uint8Array(length).fill(fill);
 const vote = (signature: number, changes: object = {}): Message =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Dataset, defineSchema } from '../../../src/data/index.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { MessageSizeChecker } from '../../../src/sim/invariants/weights.js';
+import { MessageSizeChecker } from '../../../src/sim/invariants/amplification.js';
 
 const schema = defineSchema({
   name: 'accounts',

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { InvariantChecker } from '../../../src/sim/invariants/oracle.js';
+import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
 import {
   agreed,
   BOOKS,

@@ -5,7 +5,7 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
-import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';

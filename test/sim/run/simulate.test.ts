@@ -5,7 +5,7 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
-import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { SimulateOptions } from '../../../src/sim/run/simulate.js';

@@ -7,7 +7,7 @@ import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { stepOf } from '../../../src/report/html/phases.js';
 import { counted, grouped, groupedText, percent } from '../../../src/report/text/amount.js';
-import type { Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { runNaive } from '../../../src/sim/baseline/naive.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
 import { Simulation } from '../../../src/sim/hosts/simulation.js';

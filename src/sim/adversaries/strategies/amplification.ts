@@ -1,0 +1,289 @@
+/**
+ * Strategies that send something once, in the hope that honest banks forward it or answer it with many times
+ * as many bytes.
+ */
+
+import { deal } from '../../../crypto/slices/slices.js';
+import { dispersalShape } from '../../../protocol/dispersal/slice-check.js';
+import {
+  claimsDigest,
+  dispersalContext,
+  maxFragment,
+  slicesStatement,
+} from '../../../protocol/dispersal/slice-header.js';
+import { payloadLimit } from '../../../protocol/dispersal/slice-payload.js';
+import { verifyViewProofs } from '../../../protocol/proposal/opening.js';
+import { commitmentIn } from '../../../protocol/proposal/reading.js';
+import { compareSlots } from '../../../protocol/signing/slot.js';
+import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
+import type { Message, MessageOf, MessageType } from '../../../protocol/wire/messages.js';
+import {
+  commonSketchRequestStatement,
+  fetchStatement,
+  inclusionRequestStatement,
+  releaseRequestStatement,
+  sketchStatement,
+  wantStatement,
+} from '../../../protocol/wire/requests.js';
+import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
+import { otherBanks, rewriteMessages } from '../toolkit/attack-steps.js';
+import { type DealtFragment, dealFrom, replaceDealing } from '../toolkit/dealing.js';
+import { decodeDraft, ownData, trackDrafts } from '../toolkit/drafts.js';
+
+/** The number of requests of each type that `beggar` sends to each bank at a time. */
+const BEGGAR_REQUESTS = 40;
+
+/** Sends many small requests that each draw a large response. */
+export const beggar = defineAdversary({
+  name: 'beggar',
+  description:
+    'requests the draft, the slices, the seal and the history forty times from every bank; otherwise honest',
+  attack: (outgoing, context) => {
+    const { bank, received, memory } = context;
+    const { epoch } = bank.chain;
+    const decided =
+      received?.type === 'certificate' || received?.type === 'release' || received?.type === 'compact-seal'
+        ? received.certificate
+        : null;
+    const sealed = received?.type === 'seal' || received?.type === 'compact-seal';
+    const value =
+      decided?.phase === 'commit'
+        ? decided.value
+        : received?.type === 'seal'
+          ? received.seal.commit.value
+          : null;
+    const name = `begged/${epoch}/${sealed}`;
+    if (!value || memory.has(name)) return outgoing;
+    memory.set(name, true);
+    return [...outgoing, ...beggarRequests(value, context)];
+  },
+});
+
+function beggarRequests(value: Uint8Array, context: AttackContext): AdversarialSend[] {
+  const { bank, encode, sign } = context;
+  const { epoch } = bank.chain;
+  const draft = { epoch, value };
+  const seal = { epoch, value: null };
+  const messages: Message[] = [
+    { type: 'want', ...draft, signature: sign(wantStatement(draft)) },
+    { type: 'want', ...seal, signature: sign(wantStatement(seal)) },
+    { type: 'release-request', ...draft, signature: sign(releaseRequestStatement(draft)) },
+    { type: 'history-request', epoch: 0, incarnation: new Uint8Array(16) },
+  ];
+  const requests = messages.map((message) => encode(message));
+  return otherBanks(context).flatMap((to) =>
+    requests.flatMap((bytes) => Array.from({ length: BEGGAR_REQUESTS }, () => ({ to, bytes }))),
+  );
+}
+
+/** The number of times that `certificate-echo` sends each certificate. */
+const CERTIFICATE_COPIES = 100;
+
+/**
+ * Tests for amplification: a bank that answered each copy by broadcasting its vote would send n times as much
+ * as the attacker.
+ */
+export const certificateEcho = defineAdversary({
+  name: 'certificate-echo',
+  description: 'sends every certificate a hundred times, to provoke as many responses',
+  attack: (outgoing) =>
+    outgoing.flatMap((send) =>
+      messageTypeOf(send.bytes) === 'certificate'
+        ? Array.from({ length: CERTIFICATE_COPIES }, () => send)
+        : [send],
+    ),
+});
+
+/**
+ * The number of versions that a made-up dispersal claims to open, which permits a payload of a few hundred
+ * kilobytes.
+ */
+const JUNK_CLAIMS = 4096;
+/** The maximum size of the payload of a made-up dispersal. */
+const JUNK_BYTES = 300_000;
+
+/**
+ * Makes up an invalid dispersal that no draft requires. Its dealer can prove that it is invalid, and so
+ * controls the size of the evidence.
+ */
+export const heavyProof = defineAdversary({
+  name: 'heavy-proof',
+  description: 'makes up a large dispersal of junk, and sends the evidence against itself to one bank',
+  attack: (outgoing, context) => {
+    const { bank, manifest, index, memory, encode, sign, decode } = context;
+    const { epoch } = bank.chain;
+    const sends = outgoing.map(({ to, bytes }) => ({ to, message: decode(bytes) }));
+    const first = sends.find(({ message }) => message.type === 'commitment');
+    if (first?.message.type !== 'commitment' || memory.get('proven') === epoch) return outgoing;
+    memory.set('proven', epoch);
+    const { commitment } = first.message;
+    const key = new Uint8Array(32);
+    const items = Array.from({ length: JUNK_CLAIMS }, (_, i) => new Uint8Array(24).fill(i & 255));
+    const place = { epoch, slot: { view: 0, index: 0 }, dealer: index, draft: key };
+    const claimed = { ...place, claims: claimsDigest(key, items) };
+    const binding = dispersalContext(manifest, claimed, commitment.dataRoot);
+    const payload = new Uint8Array(Math.min(JUNK_BYTES, payloadLimit(manifest, JUNK_CLAIMS)));
+    const shape = dispersalShape(manifest);
+    const junk = deal({ ...shape, payload, context: binding, entropy: key });
+    const header = { ...claimed, dispersal: junk.header, statistics: null };
+    const slices = { header, signature: sign(slicesStatement(header)) };
+    const opened = junk.slices.slice(0, shape.k);
+    const evidence = { accused: index, slices, commitment, claims: { key, items }, opened } as const;
+    const bytes = encode({ type: 'evidence', evidence: { kind: 'bad-slices', ...evidence } });
+    return [...outgoing, { to: first.to, bytes }];
+  },
+});
+
+/** The size of the fragments that `heavy-slices` signs instead of the true ones. */
+const LONG_FRAGMENT_BYTES = 1 << 18;
+
+/**
+ * Tests that the evidence of a bad slice stays small, although the dealer's signature covers a large
+ * fragment.
+ */
+export const heavySlices = defineAdversary({
+  name: 'heavy-slices',
+  description: 'signs slices with large, wrong fragments, to make the evidence against it large',
+  attack: replaceDealing((read, context) => {
+    const { header, fragments: parcels } = dealFrom(ownData(context), read, context);
+    const fragment = new Uint8Array(Math.min(LONG_FRAGMENT_BYTES, maxFragment(context.manifest.size)));
+    return (receiver) => {
+      const { slice, share } = parcels[receiver]!;
+      return { header, parcel: { slice: slice && { ...slice, fragment }, share } };
+    };
+  }),
+});
+
+/** The number of sketch symbols that a strategy sends where only a few are needed. */
+const EXCESS_SYMBOLS = 1 << 12;
+
+/**
+ * Pads an inclusion request. Refusals, the next draft and forwarded drafts all carry it, so each of its bytes
+ * is sent about 4n times.
+ */
+export const paddedInclusionRequest = defineAdversary({
+  name: 'padded-inclusion-request',
+  description:
+    'withholds its commitment, then sends an inclusion request with thousands of unnecessary sketch symbols',
+  attack: (outgoing, context) => {
+    const drafts = trackDrafts(outgoing, context);
+    return rewriteMessages(outgoing, context, (message) => {
+      if (message.type === 'commitment') return null;
+      if (message.type !== 'inclusion-request') return message;
+      const { epoch, slot } = message;
+      const draft = [...drafts.values()].find(
+        ({ header }) => header.epoch === epoch && compareSlots(header.slot, slot) === 0,
+      );
+      const read = draft && decodeDraft(context, draft);
+      if (!read) return message;
+      const { sketch } = ownData(context).keyed(read.newView.sketchKey);
+      const padded = { ...message, symbols: sketch.symbols(0, EXCESS_SYMBOLS) };
+      return { ...padded, signature: context.sign(inclusionRequestStatement(padded)) };
+    });
+  },
+});
+
+/** Tests for amplification by a leader, which answers with as many symbols of its own as it received. */
+export const longSketch = defineAdversary({
+  name: 'long-sketch',
+  description: 'sends thousands of sketch symbols with its commitment, the last of them invalid',
+  attack: (outgoing, context) => {
+    const { received, manifest, suite, bank } = context;
+    if (received?.type !== 'new-view') return outgoing;
+    const place = { manifest, suite, chain: bank.chain };
+    const opened = verifyViewProofs(place, received.view, received.proof, received.saltProof);
+    return rewriteMessages(outgoing, context, (message) => {
+      if (message.type !== 'commitment' || !opened) return message;
+      const symbols = ownData(context).keyed(opened.sketchKey).sketch.symbols(0, EXCESS_SYMBOLS);
+      symbols.fill(7, symbols.length - 20);
+      const part = { ...message.sketch, symbols };
+      const sketch = { ...part, signature: context.sign(sketchStatement(part)) };
+      return { ...message, sketch };
+    });
+  },
+});
+
+/** The types of message that `straggler` withholds, because either would get it included. */
+const INCLUSION_MESSAGES: ReadonlySet<MessageType> = new Set(['commitment', 'inclusion-request']);
+/** The number of requests of each type that `straggler` sends to each bank. */
+const STRAGGLER_REQUESTS = 12;
+
+/**
+ * Abuses the right of an excluded bank to fetch the common records, since the requests cost almost nothing.
+ */
+export const straggler = defineAdversary({
+  name: 'straggler',
+  description: 'stays out of every draft, then repeatedly requests all common records from each input',
+  attack: (outgoing, context) => {
+    const { received, memory, manifest, bank, decode } = context;
+    const drafts = trackDrafts(outgoing, context);
+    const kept = outgoing.filter(({ bytes }) => !INCLUSION_MESSAGES.has(decode(bytes).type));
+    const decided =
+      received?.type === 'certificate' || received?.type === 'release' ? received.certificate : null;
+    const draft = [...drafts.values()].at(-1);
+    if (decided?.phase !== 'commit' || !draft || memory.get('strayed') === bank.chain.epoch) return kept;
+    memory.set('strayed', bank.chain.epoch);
+    const requests = stragglerRequests(decided.value, draft, context);
+    // The other banks may receive the commit certificate slightly later than this one.
+    const after = manifest.parameters.delta;
+    return [
+      ...kept,
+      ...otherBanks(context).flatMap((to) =>
+        requests.flatMap((bytes) => Array.from({ length: STRAGGLER_REQUESTS }, () => ({ to, bytes, after }))),
+      ),
+    ];
+  },
+});
+
+function stragglerRequests(
+  value: Uint8Array,
+  draft: MessageOf<'draft'>['draft'],
+  context: AttackContext,
+): AdversarialSend['bytes'][] {
+  const { manifest, bank, encode, sign } = context;
+  const { epoch } = bank.chain;
+  const read = decodeDraft(context, draft);
+  if (!read) return []; // the last draft seen belongs to the previous epoch
+  const { key, entries: held } = ownData(context).keyed(read.newView.sketchKey);
+  const compare = { epoch, value, from: 0, count: 4 * manifest.parameters.maxDifferences };
+  const ids = held.slice(0, 4096).map(({ keyDigest }) => key.keyId(keyDigest));
+  const fetch = { epoch, value, ids };
+  return [
+    encode({
+      type: 'common-sketch-request',
+      ...compare,
+      signature: sign(commonSketchRequestStatement(compare)),
+    }),
+    encode({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) }),
+  ];
+}
+
+/** The maximum size of the junk payload, such that the evidence would still fit into a seal. */
+const MAX_JUNK_BYTES = 3_900_000;
+
+/**
+ * Deals the largest junk payload that its receivers accept for the versions that it has to open. The evidence
+ * is equally large.
+ */
+export const evidenceBomb = defineAdversary({
+  name: 'evidence-bomb',
+  description:
+    'deals the largest junk payload that its receivers accept, to make the evidence against it as large as possible',
+  attack: replaceDealing((read, context) => {
+    const { manifest, index } = context;
+    const own = ownData(context);
+    const dealt = dealFrom(own, read, context);
+    if (!dealt.header.dispersal)
+      return (receiver) => ({ header: dealt.header, parcel: dealt.fragments[receiver]! });
+    const place = dispersalContext(manifest, dealt.header, commitmentIn(read, index).dataRoot);
+    const payload = new Uint8Array(
+      Math.min(MAX_JUNK_BYTES, payloadLimit(manifest, dealt.claims.items.length)),
+    );
+    const entropy = own.entropy('payload', place);
+    const junk = deal({ ...dispersalShape(manifest), payload, context: place, entropy });
+    return (receiver): DealtFragment => ({
+      header: { ...dealt.header, dispersal: junk.header },
+      parcel: { slice: junk.slices[receiver]!, share: dealt.fragments[receiver]!.share },
+    });
+  }),
+});

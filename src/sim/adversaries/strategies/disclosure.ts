@@ -1,0 +1,338 @@
+/**
+ * Strategies that try to make honest banks disclose records or sketches, or to use up their disclosure rate
+ * limit.
+ */
+
+import { compareBytes, concatBytes, toHex } from '../../../crypto/encoding/bytes.js';
+import { Dataset, type Entry } from '../../../data/records/dataset.js';
+import { Sketch } from '../../../data/sketch/sketch.js';
+import { SketchItems } from '../../../data/sketch/sketch-items.js';
+import { SketchKey } from '../../../data/sketch/sketch-key.js';
+import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-symbols.js';
+import { Random } from '../../../protocol/local/random.js';
+import { commitmentStatement, type SignedCommitment } from '../../../protocol/proposal/commitment.js';
+import type { DraftProposal } from '../../../protocol/proposal/draft.js';
+import { verifyViewProofs } from '../../../protocol/proposal/opening.js';
+import type { MessageOf } from '../../../protocol/wire/messages.js';
+import {
+  fetchStatement,
+  inclusionRequestStatement,
+  sketchRequestStatement,
+} from '../../../protocol/wire/requests.js';
+import type { InclusionRequest } from '../../../protocol/wire/view-messages.js';
+import { falsifyRecord } from '../../datasets/falsify.js';
+import { symbolCounts } from '../../invariants/sketches.js';
+import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
+import { honestBanks, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
+import { decodeDraft, ownData, trackDrafts } from '../toolkit/drafts.js';
+import { forgeDrafts, type SeenVersions, withHoldings } from '../toolkit/forged-leader.js';
+
+/** Claims keys whose ids the sketches revealed, so that they appear disputed and their records are opened. */
+export const claimant = defineAdversary({
+  name: 'claimant',
+  description:
+    'as leader, lists made-up versions of rare keys for the Byzantine banks, which attest the table',
+  attack: forgeDrafts((draft, seen, context) => {
+    const { accomplices, random, manifest } = context;
+    const { inputs } = draft.header;
+    return withHoldings(draft, seen, context, ({ column }, held) => {
+      if (column.filter((version) => version > 0).length > 2 * manifest.faults) return null;
+      return held.map((digest, i) => digest ?? (accomplices.includes(inputs[i]!) ? random.bytes(16) : null));
+    });
+  }),
+});
+
+/** Returns the honest bank that `two-new-views` attacks, a different one in each epoch. */
+function victimOf(context: AttackContext): number {
+  const honest = honestBanks(context);
+  return honest[context.bank.chain.epoch % honest.length]!;
+}
+
+/** Lists the victim's own versions in the Byzantine banks' columns, so that its keys seem to be settled. */
+const copyVictimVersions = forgeDrafts((draft, seen, context) => {
+  const { inputs } = draft.header;
+  const victim = victimOf(context);
+  const place = inputs.indexOf(victim);
+  return withHoldings(draft, seen, context, ({ id }, held) => {
+    if (place < 0 || !seen.get(victim)?.has(toHex(id))) return null;
+    return held.map((digest, i) => (context.accomplices.includes(inputs[i]!) ? held[place]! : digest));
+  });
+}, victimOf);
+
+/**
+ * Starts a view first for the victim and then for the others, so the leader knows the victim's key ids before
+ * any other bank has received anything from it. No honest bank sees a contradiction. Only the holder
+ * threshold keeps the victim from disclosing its records.
+ */
+export const twoNewViews = defineAdversary({
+  name: 'two-new-views',
+  description:
+    "as leader, starts the view for one bank before the others, claims that bank's records and presents it as non-attesting",
+  attack: (outgoing, context) => {
+    const { memory, received, input, decode } = context;
+    const victim = victimOf(context);
+    const isHeldBack = ({ to, bytes }: AdversarialSend) => to !== victim && decode(bytes).type === 'new-view';
+    const sent = copyVictimVersions(outgoing, context);
+    if (sent.some(isHeldBack)) memory.set('opens', sent.filter(isHeldBack));
+    const rest = sent.filter((send) => !isHeldBack(send));
+    if (received?.type !== 'commitment' || input.type !== 'message' || input.from !== victim) return rest;
+    const opens = (memory.get('opens') as AdversarialSend[] | undefined) ?? [];
+    memory.delete('opens');
+    return [...rest, ...opens];
+  },
+});
+
+/**
+ * Lists the keys of other banks in its own dataset, as a bank can that knows their account or trade numbers. It then follows the
+ * protocol, so nothing tells it from an honest bank with wrong values.
+ */
+export const keyLister = defineAdversary({
+  name: 'key-lister',
+  description: 'adds a record with made-up values for every key that another bank holds and it lacks',
+  records: (dataset, { datasets = [], index }) => {
+    const lacking = new Map<string, Entry>();
+    for (const { entries } of datasets)
+      for (const entry of entries)
+        if (!dataset.get(entry.keyDigest)) lacking.set(toHex(entry.keyDigest), entry);
+    if (lacking.size === 0) return dataset;
+    const { schema, entries } = dataset;
+    // The same values in every epoch, so that they cost OPRF evaluations only once.
+    const madeUp = [...lacking].map(([key, { values }]) =>
+      falsifyRecord(schema, values, new Random(`${index}/${key}`)),
+    );
+    return Dataset.fromRecords(schema, [...entries.map(({ values }) => values), ...madeUp]);
+  },
+});
+
+/**
+ * Tries to leave agreed keys undecided: a disputed key stays closed once its holders reach their rate limit.
+ */
+export const keySplitter = defineAdversary({
+  name: 'key-splitter',
+  description:
+    'as leader, lists the holders of one record with different versions, so that a settled key appears disputed',
+  attack: forgeDrafts((draft, seen, context) =>
+    withHoldings(draft, seen, context, ({ classification: standing }, held) => {
+      if (standing.class !== 'settled' || !standing.winner) return null;
+      // Keep the first 12 bytes, so that any disclosed prefix of the digest is still correct.
+      return held.map((digest) => digest && concatBytes(digest.subarray(0, 12), context.random.bytes(4)));
+    }),
+  ),
+});
+
+/** The maximum number of keys that `late-claimant` claims in addition to its own. */
+const MAX_LATE_CLAIMS = 64;
+
+/**
+ * Returns a copy of an inclusion request that also claims a version of each key that at most f inputs hold.
+ */
+function addFalseClaims(request: InclusionRequest, context: AttackContext): InclusionRequest | null {
+  const { memory, random, manifest, sign } = context;
+  const name = `late/${request.epoch}/${request.slot.view}/${request.slot.index}`;
+  const made = memory.get(name) as InclusionRequest | undefined;
+  if (made) return made;
+  const draft = [...trackDrafts([], context).values()].find(
+    ({ header: { epoch, slot } }) =>
+      epoch === request.epoch && slot.view === request.slot.view && slot.index === request.slot.index,
+  );
+  const read = draft && decodeDraft(context, draft);
+  if (!read) return null;
+  const { key, entries: held, digest } = ownData(context).keyed(read.newView.sketchKey);
+  const own = held.map(({ keyDigest, digest }) => key.item(keyDigest, digest));
+  const ids = new Set(own.map((item) => toHex(item.subarray(0, 8))));
+  const claimed = read.table.rows
+    .filter(({ id, column }) => !ids.has(toHex(id)) && column.filter((v) => v > 0).length <= manifest.faults)
+    .slice(0, MAX_LATE_CLAIMS)
+    .map(({ id }) => concatBytes(id, random.bytes(16)));
+  const items = own.concat(claimed);
+  // A bank signs one commitment in an epoch, so its record count leaves room for all later claims.
+  const known = memory.get(`late/${request.epoch}`) as SignedCommitment | undefined;
+  const unsigned = { ...request.commitment, records: own.length + MAX_LATE_CLAIMS };
+  const commitment = known ?? { ...unsigned, signature: sign(commitmentStatement(unsigned)) };
+  memory.set(`late/${request.epoch}`, commitment);
+  const { length } = decodeSymbols(request.symbols, MAX_SKETCH_SYMBOLS, null);
+  const claim = {
+    ...request,
+    commitment,
+    records: digest.of(new Map(claimed.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)]))).digest,
+    rows: [...request.rows, ...claimed].sort(compareBytes),
+    symbols: new Sketch(SketchItems.fromItems(key, items)).symbols(0, length),
+  };
+  const signed = { ...claim, signature: sign(inclusionRequestStatement(claim)) };
+  memory.set(name, signed);
+  return signed;
+}
+
+/**
+ * Makes false claims like `claimant`, but without leading: a bank that is included late has already seen the
+ * conflict table.
+ */
+export const lateClaimant = defineAdversary({
+  name: 'late-claimant',
+  description:
+    'withholds its commitment until it has seen a draft, then requests inclusion with made-up versions of rare keys',
+  attack: (outgoing, context) => {
+    trackDrafts(outgoing, context);
+    return rewriteMessages(outgoing, context, (message) => {
+      if (message.type === 'commitment') return null;
+      if (message.type !== 'inclusion-request') return message;
+      const request = addFalseClaims(message, context);
+      return request ? { type: 'inclusion-request', ...request } : message;
+    });
+  },
+});
+
+/**
+ * Returns a copy of a draft that lists one honest bank's version in the Byzantine banks' columns too, so that
+ * it seems to have more holders. Returns null if the leader has seen no suitable version.
+ */
+export function copyHonestVersion(
+  draft: DraftProposal,
+  seen: SeenVersions,
+  context: AttackContext,
+): DraftProposal | null {
+  const { accomplices, random, index } = context;
+  const read = decodeDraft(context, draft)!;
+  const { inputs } = draft.header;
+  for (const victim of random.shuffle(inputs.filter((bank) => !accomplices.includes(bank)))) {
+    const place = inputs.indexOf(victim);
+    for (const [id, version] of random.shuffle([...(seen.get(victim) ?? [])])) {
+      const row = read.rows.get(id);
+      const stolen = row?.column[place];
+      if (!row || !stolen) continue;
+      return withHoldings(draft, seen, context, (each, held) => {
+        if (toHex(each.id) !== id) return null;
+        return held.map((digest, i) => {
+          // The leader changes its own column only under keys that it holds.
+          const lies = accomplices.includes(inputs[i]!) && (inputs[i] !== index || row.column[i]! > 0);
+          return lies || row.column[i] === stolen ? version : digest;
+        });
+      });
+    }
+  }
+  return null;
+}
+
+/**
+ * Inflates the number of holders of a rare version, so that its key appears disputed and the version is
+ * opened.
+ */
+export const copycat = defineAdversary({
+  name: 'copycat',
+  description:
+    "as leader, lists an honest bank's version for the Byzantine banks too, to force it to be opened",
+  attack: forgeDrafts(copyHonestVersion),
+});
+
+/** The fractions of its records that `feigned-lack` may deny holding. It picks one in each epoch. */
+const DENIED_SHARES = [1, 0.5];
+
+/** Pretends to lack records so that it is entitled to request them. */
+export const feignedLack = defineAdversary({
+  name: 'feigned-lack',
+  description:
+    'commits to none or half of its records, then requests every record in the conflict table from every bank',
+  records: (dataset, { random }) => {
+    const denied = random.pick(DENIED_SHARES);
+    const kept = dataset.entries.filter(() => !random.chance(denied));
+    return Dataset.fromRecords(
+      dataset.schema,
+      kept.map(({ values }) => values),
+    );
+  },
+  attack: (outgoing, context) => {
+    const { bank, received, sign, memory } = context;
+    const drafts = trackDrafts(outgoing, context);
+    const decided =
+      received?.type === 'certificate' || received?.type === 'release' ? received.certificate : null;
+    if (decided?.phase !== 'commit' || memory.has('asked')) return outgoing;
+    memory.set('asked', true);
+    const { epoch } = bank.chain;
+    const { value } = decided;
+    const requests = [...drafts.values()].flatMap((draft) => {
+      const ids = decodeDraft(context, draft)?.table.rows.map(({ id }) => id) ?? [];
+      const fetch = { epoch, value, ids };
+      return toOthers({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) }, context);
+    });
+    return [...outgoing, ...requests];
+  },
+});
+
+/**
+ * The sketches that `greedy-leader` may present: its own, an empty one, one of as many random records, or one
+ * of far more.
+ */
+const SKETCH_KINDS = ['own', 'none', 'foreign', 'inflated'] as const;
+/** The number of records in an inflated sketch, in addition to four for each true record. */
+const INVENTED_RECORDS = 4000;
+
+/** The number of requests to each bank in a view, which is one more than a bank answers. */
+const SYMBOL_REQUESTS = 4;
+
+/** The number of requests made to one bank in a view, and the symbols received from it and sent to it. */
+interface SymbolProgress {
+  part: number;
+  given: number;
+  shown: number;
+}
+
+/** Returns the sketch that the leader presents in a view, or null before its new-view message. */
+function sketchToShow(view: number, context: AttackContext): Sketch | null {
+  const { memory, random, manifest, suite, bank, dataset } = context;
+  const name = `greedy/${bank.chain.epoch}/${view}`;
+  const made = memory.get(name) as Sketch | undefined;
+  const open = memory.get(`${name}/open`) as MessageOf<'new-view'> | undefined;
+  if (made || !open) return made ?? null;
+  const kind = random.pick(SKETCH_KINDS);
+  const opened = verifyViewProofs({ manifest, suite, chain: bank.chain }, view, open.proof, open.saltProof);
+  if (!opened) return null;
+  const count = { own: 0, none: 0, foreign: dataset.size, inflated: 4 * dataset.size + INVENTED_RECORDS }[
+    kind
+  ];
+  const items = Array.from({ length: count }, () => random.bytes(24));
+  const distinct = [...new Map(items.map((item) => [toHex(item), item])).values()];
+  const sketch =
+    kind === 'own'
+      ? ownData(context).keyed(opened.sketchKey).sketch
+      : new Sketch(SketchItems.fromItems(new SketchKey(opened.sketchKey), distinct));
+  memory.set(name, sketch);
+  return sketch;
+}
+
+/** Returns the next sketch request to the bank whose symbols have just arrived. */
+function nextSymbolRequest(context: AttackContext): AdversarialSend[] {
+  const { input, received, memory, encode, sign } = context;
+  if (input.type !== 'message' || (received?.type !== 'commitment' && received?.type !== 'sketch')) return [];
+  const { epoch, view, symbols: given } = received.type === 'commitment' ? received.sketch : received;
+  const name = `greedy/${epoch}/${view}/${input.from}`;
+  const before = (memory.get(name) as SymbolProgress | undefined) ?? { part: 0, given: 0, shown: 0 };
+  const sketch = sketchToShow(view, context);
+  const length = symbolCounts(given, before.part === 0)?.length;
+  if (!sketch || length === undefined || before.part >= SYMBOL_REQUESTS) return [];
+  const now = { part: before.part + 1, given: before.given + length, shown: before.given + length };
+  memory.set(name, now);
+  const symbols = sketch.symbols(before.shown, now.shown - before.shown);
+  const asked = { epoch, view, part: now.part, symbols };
+  const message = {
+    type: 'sketch-request',
+    ...asked,
+    signature: sign(sketchRequestStatement(asked)),
+  } as const;
+  return [{ to: input.from, bytes: encode(message) }];
+}
+
+/** Tries to learn each bank's whole sketch, however little it really differs from the leader's. */
+export const greedyLeader = defineAdversary({
+  name: 'greedy-leader',
+  description:
+    'as leader, keeps requesting sketch symbols from every bank, and presents a false sketch as its own',
+  attack: (outgoing, context) => {
+    const kept = outgoing.filter(({ bytes }) => {
+      const message = context.decode(bytes);
+      if (message.type === 'new-view')
+        context.memory.set(`greedy/${message.epoch}/${message.view}/open`, message);
+      return message.type !== 'sketch-request';
+    });
+    return [...kept, ...nextSymbolRequest(context)];
+  },
+});

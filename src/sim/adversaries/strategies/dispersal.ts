@@ -1,0 +1,116 @@
+/**
+ * Strategies of dealers that withhold slices or send bad ones.
+ */
+
+import { MerkleTree } from '../../../crypto/merkle/merkle.js';
+import { dealingBinding, fragmentLeaf, type Slice } from '../../../crypto/slices/dealing.js';
+import type { Manifest } from '../../../protocol/config/manifest.js';
+import type { DealtSlices } from '../../../protocol/dispersal/avid-dealer.js';
+import { OwnData } from '../../../protocol/dispersal/own-data.js';
+import { dispersalShape } from '../../../protocol/dispersal/slice-check.js';
+import { type AvidFragment, dispersalContext } from '../../../protocol/dispersal/slice-header.js';
+import type { SignedCommitment } from '../../../protocol/proposal/commitment.js';
+import { commitmentIn } from '../../../protocol/proposal/reading.js';
+import type { MessageType } from '../../../protocol/wire/messages.js';
+import { type AttackContext, defineAdversary } from '../adversary.js';
+import { flipBit, honestBanks, otherScalar } from '../toolkit/attack-steps.js';
+import { dealFrom, replaceDealing } from '../toolkit/dealing.js';
+import { ownData, ownDataPlace } from '../toolkit/drafts.js';
+
+const WITHHELD: ReadonlySet<MessageType> = new Set(['slices', 'release']);
+
+export const withholdSlices = defineAdversary({
+  name: 'withhold-slices',
+  description: 'deals no slices and releases none of those it received; otherwise honest',
+  attack: (outgoing, { decode }) => outgoing.filter(({ bytes }) => !WITHHELD.has(decode(bytes).type)),
+});
+
+/**
+ * Commits to fragments that do not form a codeword. This is undetectable until reconstruction, and then
+ * evident to all banks.
+ */
+export const corruptSlices = defineAdversary({
+  name: 'corrupt-slices',
+  description: 'deals slices that every bank accepts, but that are inconsistent when they are reconstructed',
+  attack: replaceDealing((read, context) => {
+    const dealt = dealFrom(ownData(context), read, context);
+    const { header, fragments: parcels } = corruptFragment(
+      dealt,
+      context.manifest,
+      commitmentIn(read, context.index),
+    );
+    return (receiver) => ({ header, parcel: parcels[receiver]! });
+  }),
+});
+
+/** Corrupts one fragment and rebuilds the Merkle tree, so that every slice still has a valid proof. */
+function corruptFragment(
+  dealt: DealtSlices,
+  manifest: Manifest,
+  { dataRoot }: SignedCommitment,
+): Pick<DealtSlices, 'header' | 'fragments'> {
+  const { dispersal: dealing } = dealt.header;
+  if (!dealing) return dealt;
+  const context = dispersalContext(manifest, dealt.header, dataRoot);
+  const binding = dealingBinding(context, dispersalShape(manifest), dealing.length);
+  const fragments = dealt.fragments.map(({ slice }, i) =>
+    i === 0 ? flipBit(slice!.fragment) : slice!.fragment,
+  );
+  const tree = new MerkleTree(fragments.map((fragment, i) => fragmentLeaf(binding, i, fragment)));
+  return {
+    header: { ...dealt.header, dispersal: { ...dealing, fragmentRoot: tree.root } },
+    fragments: dealt.fragments.map(({ slice, share }, i) => ({
+      slice: { ...slice!, fragment: fragments[i]!, proof: tree.proof(i) },
+      share,
+    })),
+  };
+}
+
+/** The bank's data with different randomness, which yields a second valid dispersal of the same records. */
+class OtherEntropy extends OwnData {
+  override entropy(...place: Parameters<OwnData['entropy']>): Uint8Array {
+    return flipBit(super.entropy(...place));
+  }
+}
+
+/** Makes two valid dispersals in one slot. No quorum may treat them as the same one. */
+export const splitSlices = defineAdversary({
+  name: 'split-slices',
+  description:
+    'deals twice under one draft, and sends each half of the banks slices of a different dispersal',
+  attack: replaceDealing((read, context) => {
+    const { dataset, secrets } = context;
+    const other = new OtherEntropy(dataset, secrets.vault, ownDataPlace(context));
+    const deals = [ownData(context), other].map((own) => dealFrom(own, read, context));
+    const halves = drawHonestHalf(context);
+    return (receiver) => {
+      const { header, fragments: parcels } = deals[halves.has(receiver) ? 1 : 0]!;
+      return { header, parcel: parcels[receiver]! };
+    };
+  }),
+});
+
+/** Draws half of the honest banks, and at least one. */
+function drawHonestHalf(context: AttackContext): ReadonlySet<number> {
+  const honest = honestBanks(context);
+  return new Set(context.random.shuffle(honest).slice(0, Math.max(1, honest.length >> 1)));
+}
+
+/** Signs wrong shares, which every receiver can detect with the commitments in the header. */
+export const badShares = defineAdversary({
+  name: 'bad-shares',
+  description: 'sends signed but wrong shares to half of the banks',
+  attack: replaceDealing((read, context) => {
+    const { header, fragments: parcels } = dealFrom(ownData(context), read, context);
+    const victims = drawHonestHalf(context);
+    return (receiver) => {
+      const parcel = parcels[receiver]!;
+      return { header, parcel: victims.has(receiver) ? wrongShares(parcel) : parcel };
+    };
+  }),
+});
+
+function wrongShares({ slice, share }: AvidFragment): AvidFragment {
+  const wrong = (of: Slice): Slice => ({ ...of, share: otherScalar(of.share) });
+  return { slice: slice && wrong(slice), share: share?.map(otherScalar) ?? null };
+}

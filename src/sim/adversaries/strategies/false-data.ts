@@ -1,0 +1,101 @@
+/**
+ * Strategies that commit to false records, or misreport the records that they hold.
+ */
+
+import { concatBytes, utf8 } from '../../../crypto/encoding/bytes.js';
+import { Dataset, type Entry } from '../../../data/records/dataset.js';
+import { Random } from '../../../protocol/local/random.js';
+import { sketchStatement } from '../../../protocol/wire/requests.js';
+import { falsifyRecord, misstateField } from '../../datasets/falsify.js';
+import { defineAdversary, type RecordsContext } from '../adversary.js';
+import { rewriteMessages } from '../toolkit/attack-steps.js';
+
+/** The fraction of its records that `falsify` and `collude` alter. */
+const FALSIFIED_SHARE = 0.05;
+
+export const falsify = defineAdversary({
+  name: 'falsify',
+  description: 'alters 5% of its records, then follows the protocol',
+  records: (dataset, { random }) =>
+    Dataset.fromRecords(
+      dataset.schema,
+      dataset.entries.map(({ values }) =>
+        random.next() < FALSIFIED_SHARE ? falsifyRecord(dataset.schema, values, random) : values,
+      ),
+    ),
+});
+
+export const collude = defineAdversary({
+  name: 'collude',
+  description: 'all colluding banks make the same changes to the same 5% of the records',
+  records: (dataset, { sharedRandom: common }: RecordsContext) => {
+    const seed = common.fork('lie').bytes(32);
+    return Dataset.fromRecords(
+      dataset.schema,
+      dataset.entries.map(({ values, keyDigest }) => {
+        const choice = new Random(concatBytes(seed, keyDigest));
+        return choice.next() < FALSIFIED_SHARE ? falsifyRecord(dataset.schema, values, choice) : values;
+      }),
+    );
+  },
+});
+
+export const garbageSketch = defineAdversary({
+  name: 'garbage-sketch',
+  description: 'sends random bytes instead of the symbols of its sketch',
+  attack: (outgoing, context) =>
+    rewriteMessages(outgoing, context, (message) => {
+      const part =
+        message.type === 'commitment' ? message.sketch : message.type === 'sketch' ? message : null;
+      if (!part) return message;
+      const unsigned = { ...part, symbols: context.random.bytes(part.symbols.length) };
+      const sketch = { ...unsigned, signature: context.sign(sketchStatement(unsigned)) };
+      return message.type === 'commitment' ? { ...message, sketch } : { ...sketch, type: 'sketch' };
+    }),
+});
+
+/**
+ * The fraction of its records for which `false-attestation` claims a different version than it committed to.
+ */
+const MISCLAIMED_SHARE = 0.25;
+
+/**
+ * Claims versions in its sketch and its column that differ from those under its data root. Both versions are
+ * false, so the true version has the same number of holders either way.
+ */
+export const falseAttestation = defineAdversary({
+  name: 'false-attestation',
+  description:
+    'for a quarter of its records, commits to one version and claims another in its sketch and its votes',
+  records: (dataset, { random }) => {
+    const falsified = (): Entry[] => {
+      const rows = dataset.entries.map(({ values }) => falsifyRecord(dataset.schema, values, random));
+      return [...Dataset.fromRecords(dataset.schema, rows).entries];
+    };
+    const committed = falsified();
+    const claimed = falsified();
+    const entries = dataset.entries.map((entry, i) =>
+      random.next() < MISCLAIMED_SHARE ? { ...committed[i]!, digest: claimed[i]!.digest } : entry,
+    );
+    return Dataset.unchecked(dataset.schema, entries);
+  },
+});
+
+/**
+ * Changes every record, so that every key enters the conflict table. Together with an honest bank's error, or
+ * with accomplices that make the same change, this can turn a settled key into a disputed one that has to be
+ * opened. All accomplices make the same change on half of the keys.
+ */
+export const disputeStorm = defineAdversary({
+  name: 'dispute-storm',
+  description:
+    'commits to a false version of every record, half of them shared with its accomplices, to force records to be opened',
+  records: (dataset, { random, sharedRandom: common }) => {
+    const seed = common.fork('storm').bytes(32);
+    const rows = dataset.entries.map(({ values, keyDigest }) => {
+      const shared = new Random(concatBytes(seed, keyDigest, utf8('version')));
+      return misstateField(dataset.schema, values, shared.chance(0.5) ? shared : random);
+    });
+    return Dataset.fromRecords(dataset.schema, rows);
+  },
+});

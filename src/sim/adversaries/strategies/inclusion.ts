@@ -1,0 +1,215 @@
+/**
+ * Strategies that try to exclude honest banks from the inputs, or to stall the steps that include them.
+ */
+
+import { recordsIn } from '../../../protocol/proposal/amendment.js';
+import { maxRequestSymbols } from '../../../protocol/proposal/amendment-size.js';
+import { lastSlotIndex } from '../../../protocol/signing/slot.js';
+import type { MessageOf, MessageType } from '../../../protocol/wire/messages.js';
+import { inclusionRequestStatement } from '../../../protocol/wire/requests.js';
+import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
+import { honestBanks, isLeader, remember } from '../toolkit/attack-steps.js';
+import { decodeDraft, ownData, signDraft } from '../toolkit/drafts.js';
+
+/** The types of message that a leader sends. */
+const LEADER_MESSAGES: ReadonlySet<MessageType> = new Set([
+  'new-view',
+  'sketch-request',
+  'draft',
+  'proposal',
+  'certificate',
+]);
+
+/** The choices that `censor` draws once for the whole run. */
+interface Censorship {
+  readonly victims: ReadonlySet<number>;
+  /**
+   * Whether the leader also withholds its messages from the victims, so that they learn of its draft only
+   * from others.
+   */
+  readonly mute: boolean;
+  /** Whether the leader ignores inclusion requests and refusals. */
+  readonly stubborn: boolean;
+}
+
+function censorshipOf(context: AttackContext): Censorship {
+  const { random, manifest } = context;
+  return remember(context, 'censorship', () => ({
+    victims: new Set(random.shuffle(honestBanks(context)).slice(0, 1 + random.int(manifest.faults))),
+    mute: random.chance(0.7),
+    stubborn: random.chance(0.5),
+  }));
+}
+
+/**
+ * Proposes a partial draft without some honest banks. The rules for partial drafts must get these banks
+ * included anyway.
+ */
+export const censor = defineAdversary({
+  name: 'censor',
+  description:
+    'as leader, excludes up to f honest banks from its drafts, withholds its messages from them and ignores objections',
+  accepts: (context) => {
+    const { input, received } = context;
+    if (input.type !== 'message' || !received) return true;
+    const { victims, stubborn } = censorshipOf(context);
+    if (received.type === 'commitment' || received.type === 'sketch') return !victims.has(input.from);
+    return !(stubborn && (received.type === 'refusal' || received.type === 'inclusion-request'));
+  },
+  attack: (outgoing, context) => {
+    const { victims, mute } = censorshipOf(context);
+    return outgoing.filter(({ to, bytes }) => {
+      return !mute || !victims.has(to) || !LEADER_MESSAGES.has(context.decode(bytes).type);
+    });
+  },
+});
+
+/** The maximum delays of `late-inclusion`, in Δ. They reach to about the time that the other banks wait. */
+const MAX_LATENESS = { 'inclusion-request': 2, acknowledgement: 4 };
+
+/** Returns the one honest bank to which a strategy sends certain messages. It is drawn once. */
+const confidantOf = (context: AttackContext): number =>
+  remember(context, 'confidant', () => context.random.pick(honestBanks(context)));
+
+/**
+ * Uses up the timeouts for partial drafts: it gets itself excluded, then sends its inclusion request and its
+ * acknowledgement to only one bank.
+ */
+export const lateInclusion = defineAdversary({
+  name: 'late-inclusion',
+  description:
+    'withholds its commitment to force a partial draft, then sends its inclusion request and acknowledgement late, to one bank',
+  attack: (outgoing, context) => {
+    const { manifest, random } = context;
+    const { delta } = manifest.parameters;
+    const confidant = confidantOf(context);
+    return outgoing.flatMap((send) => {
+      const { type } = context.decode(send.bytes);
+      if (type === 'commitment') return [];
+      if (type !== 'inclusion-request' && type !== 'acknowledgement') return [send];
+      if (send.to !== confidant) return [];
+      return [{ ...send, after: random.int(MAX_LATENESS[type] * delta) }];
+    });
+  },
+});
+
+/**
+ * Uses up the time that a leader waits for all attestations, and forces the others to vouch for its column
+ * and to query it.
+ */
+export const reticent = defineAdversary({
+  name: 'reticent',
+  description:
+    'commits and deals its slices but attests no draft, then tells only one bank, late, which slices it holds',
+  attack: (outgoing, context) => {
+    const { manifest, random } = context;
+    const confidant = confidantOf(context);
+    return outgoing.flatMap((send) => {
+      const message = context.decode(send.bytes);
+      if (message.type === 'vote') return message.electorate === null ? [send] : [];
+      if (message.type !== 'acknowledgement') return [send];
+      if (send.to !== confidant) return [];
+      return [{ ...send, after: random.int(2 * manifest.parameters.delta) }];
+    });
+  },
+});
+
+/** The maximum delay of a draft of `two-faced`, in Δ. It is longer than any bank waits for another. */
+const MAX_DRAFT_DELAY = 5;
+
+/**
+ * The bank that `two-faced` treats differently, and whether it is excluded from drafts. Both are drawn once.
+ */
+interface TwoFacedPlan {
+  readonly victim: number;
+  readonly isExcluded: boolean;
+}
+
+function twoFacedPlanOf(context: AttackContext): TwoFacedPlan {
+  const { random } = context;
+  return remember(context, 'two-faced', () => ({
+    victim: random.pick(honestBanks(context)),
+    isExcluded: random.chance(0.7),
+  }));
+}
+
+/**
+ * Returns the same draft in the view's last slot. A bank that has seen it can no longer vote in the earlier
+ * slots.
+ */
+function inLastSlot(message: MessageOf<'draft'>, context: AttackContext): MessageOf<'draft'> | null {
+  const { draft, inclusionRequests: amendments } = message;
+  const index = lastSlotIndex(context.manifest.faults);
+  if (draft.header.slot.index >= index) return null;
+  const header = { ...draft.header, slot: { ...draft.header.slot, index } };
+  return { ...signDraft({ ...draft, header }, context), inclusionRequests: amendments };
+}
+
+/**
+ * Returns an inclusion request by the leader against its own draft. A bank that alone acted on it would
+ * refuse a draft that the others accept.
+ */
+function ownInclusionRequest(
+  { draft }: MessageOf<'draft'>,
+  context: AttackContext,
+): MessageOf<'inclusion-request'> | null {
+  const { index, bank, sign } = context;
+  const place = draft.header.inputs.indexOf(index);
+  const read = decodeDraft(context, draft);
+  if (place < 0 || !read) return null;
+  const { slot } = draft.header;
+  const own = ownData(context);
+  const { sketch } = own.keyed(read.newView.sketchKey);
+  // The draft already covers all of the leader's records, so the minimum number of symbols is enough.
+  const symbols = sketch.symbols(0, maxRequestSymbols(0));
+  const request = {
+    epoch: bank.chain.epoch,
+    slot,
+    commitment: draft.commitments[place]!,
+    ...recordsIn(own, read),
+    symbols,
+  };
+  return { type: 'inclusion-request', ...request, signature: sign(inclusionRequestStatement(request)) };
+}
+
+/** Sends a draft to the victim either before or after the other banks, possibly with extra messages. */
+function deliverDraft(
+  send: AdversarialSend,
+  message: MessageOf<'draft'>,
+  context: AttackContext,
+): AdversarialSend[] {
+  const { random, manifest, encode } = context;
+  const { victim } = twoFacedPlanOf(context);
+  const { view, index } = message.draft.header.slot;
+  const victimFirst = remember(context, `first/${view}.${index}`, () => random.chance(0.5));
+  const first = (send.to === victim) === victimFirst;
+  const sends = [{ ...send, after: first ? 0 : random.int(MAX_DRAFT_DELAY * manifest.parameters.delta) }];
+  if (send.to !== victim) return sends;
+  const asides = [
+    random.chance(0.5) && inLastSlot(message, context),
+    random.chance(0.5) && ownInclusionRequest(message, context),
+  ];
+  return [...asides.flatMap((each) => (each ? [{ to: victim, bytes: encode(each) }] : [])), ...sends];
+}
+
+/**
+ * Tries to exclude an honest bank through the order and timing of messages alone. Every message is correctly
+ * signed, and no bank sees a contradiction.
+ */
+export const twoFaced = defineAdversary({
+  name: 'two-faced',
+  description:
+    'as leader, sends its drafts to one honest bank much earlier or later than to the others, with extra slots and inclusion requests',
+  accepts: (context) => {
+    const { input, received } = context;
+    const { victim, isExcluded } = twoFacedPlanOf(context);
+    const isSketch = received?.type === 'commitment' || received?.type === 'sketch';
+    return !(isExcluded && input.type === 'message' && input.from === victim && isSketch);
+  },
+  attack: (outgoing, context) =>
+    outgoing.flatMap((send) => {
+      const message = context.decode(send.bytes);
+      if (message.type === 'draft') return deliverDraft(send, message, context);
+      return message.type === 'forward' && isLeader(context, message.newView.view) ? [] : [send];
+    }),
+});

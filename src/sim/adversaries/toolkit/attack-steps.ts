@@ -1,0 +1,67 @@
+/**
+ * The basic steps of an attack: choosing banks, remembering choices, and altering messages.
+ */
+
+import { leaderOf } from '../../../protocol/config/chain.js';
+import type { Effects } from '../../../protocol/wire/effects.js';
+import type { Message } from '../../../protocol/wire/messages.js';
+import type { AdversarialSend, AttackContext } from '../adversary.js';
+
+/** Returns the indices of the honest banks. */
+export const honestBanks = ({ manifest, accomplices }: AttackContext): number[] =>
+  [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
+
+/** Returns the indices of all banks except the attacker's own. */
+export const otherBanks = ({ manifest, index }: AttackContext): number[] =>
+  [...manifest.banks.keys()].filter((bank) => bank !== index);
+
+/** Returns whether the attacker's bank leads a view of its current epoch. */
+export const isLeader = ({ bank, index }: AttackContext, view: number): boolean =>
+  leaderOf(bank.chain, view) === index;
+
+/** Returns the value that the attack's memory holds under a key, and creates it on first use. */
+export function remember<T>({ memory }: Pick<AttackContext, 'memory'>, key: string, create: () => T): T {
+  if (!memory.has(key)) memory.set(key, create());
+  return memory.get(key) as T;
+}
+
+/** Addresses a message to all other banks. */
+export function toOthers(message: Message, context: AttackContext): AdversarialSend[] {
+  const bytes = context.encode(message);
+  return otherBanks(context).map((to) => ({ to, bytes }));
+}
+
+/** Passes each outgoing message through `rewrite`, which returns the same message, another one, or null to drop it. */
+export function rewriteMessages(
+  outgoing: readonly AdversarialSend[],
+  { decode, encode }: AttackContext,
+  rewrite: (message: Message, to: number) => Message | null,
+): AdversarialSend[] {
+  return outgoing.flatMap((send) => {
+    const message = decode(send.bytes);
+    const rewritten = rewrite(message, send.to);
+    if (!rewritten) return [];
+    return [rewritten === message ? send : { ...send, bytes: encode(rewritten) }];
+  });
+}
+
+/** The effects of a core that does nothing. */
+export const NO_CORE_EFFECTS: Effects = { persist: [], send: [], timers: [], output: [] };
+
+/** Joins the effects of two steps of a core. */
+export const concatEffects = (first: Effects, second: Effects): Effects => ({
+  persist: [...first.persist, ...second.persist],
+  send: [...first.send, ...second.send],
+  timers: [...first.timers, ...second.timers],
+  output: [...first.output, ...second.output],
+});
+
+/** Returns a copy of the bytes with one bit flipped. */
+export const flipBit = (bytes: Uint8Array): Uint8Array => {
+  const copy = bytes.slice();
+  copy[0]! ^= 1;
+  return copy;
+};
+
+/** Returns a valid scalar that differs from the given one. */
+export const otherScalar = (scalar: bigint): bigint => (scalar === 0n ? 1n : scalar - 1n);

@@ -1,0 +1,89 @@
+/**
+ * Lets an attack replace the slices that its bank deals.
+ */
+
+import { toHex } from '../../../crypto/encoding/bytes.js';
+import { type DealtSlices, dealSlices } from '../../../protocol/dispersal/avid-dealer.js';
+import type { OwnData } from '../../../protocol/dispersal/own-data.js';
+import {
+  type AvidFragment,
+  digestAvidFragment,
+  envelopeStatement,
+  slicesRoot,
+  slicesStatement,
+} from '../../../protocol/dispersal/slice-header.js';
+import { headerOf } from '../../../protocol/dispersal/slice-store.js';
+import { verifySignedStatement } from '../../../protocol/evidence/signed-statement.js';
+import type { DraftProposal } from '../../../protocol/proposal/draft.js';
+import { claimsOf, commitmentIn, type DecodedDraft } from '../../../protocol/proposal/reading.js';
+import { ownNamedRows } from '../../../protocol/statistics/rows.js';
+import type { MessageOf } from '../../../protocol/wire/messages.js';
+import type { Adversary, AttackContext } from '../adversary.js';
+import { decodeDraft, trackDrafts } from './drafts.js';
+
+/** The fragment that one receiver is sent, and the header that comes with it. */
+export type DealtFragment = Pick<DealtSlices, 'header'> & { readonly parcel: AvidFragment };
+
+/** Finds the draft under which the core dealt these slices, by checking their signature. */
+function findDealtDraft(
+  { slot, dispersal: dealing }: MessageOf<'slices'>,
+  drafts: Iterable<DraftProposal>,
+  context: AttackContext,
+): DecodedDraft | null {
+  const { manifest, suite, index } = context;
+  for (const draft of drafts) {
+    if (draft.header.slot.view !== slot.view || draft.header.slot.index !== slot.index) continue;
+    const read = decodeDraft(context, draft);
+    if (!read) continue;
+    const statement = slicesStatement(headerOf(read, index, dealing));
+    if (verifySignedStatement(manifest, suite, index, { statement, signature: dealing.signature }))
+      return read;
+  }
+  return null;
+}
+
+/** Deals slices under a draft as the core does, but from the given data. */
+export function dealFrom(own: OwnData, read: DecodedDraft, { manifest, index }: AttackContext): DealtSlices {
+  return dealSlices({
+    manifest,
+    own,
+    commitment: commitmentIn(read, index),
+    draft: read.digest,
+    slot: read.draft.header.slot,
+    key: read.newView.sketchKey,
+    namedRows: ownNamedRows(manifest, own, read, index),
+    ids: claimsOf(read, index).items.map((item) => item.subarray(0, 8)),
+  });
+}
+
+/**
+ * Creates an attack that replaces the slices that a bank deals. `redeal` chooses each receiver's fragment,
+ * and the attack signs it correctly. The core's own signed header is suppressed, because a second header
+ * would be evidence of equivocation.
+ */
+export function replaceDealing(
+  redeal: (read: DecodedDraft, context: AttackContext) => (receiver: number) => DealtFragment,
+): NonNullable<Adversary['attack']> {
+  return (outgoing, context) => {
+    const { index, sign, encode } = context;
+    const drafts = trackDrafts(outgoing, context);
+    const deals = new Map<string, ReturnType<typeof redeal>>();
+    return outgoing.flatMap((send) => {
+      const message = context.decode(send.bytes);
+      if (message.type === 'signed-statement' && message.bank === index) return [];
+      if (message.type !== 'slices') return [send];
+      const { epoch, slot } = message;
+      const read = findDealtDraft(message, drafts.values(), context);
+      if (!read) return [send];
+      const name = toHex(read.digest);
+      if (!deals.has(name)) deals.set(name, redeal(read, context));
+      const { header, parcel } = deals.get(name)!(send.to);
+      const { dispersal: dealing, statistics } = header;
+      const place = { epoch, slot, root: slicesRoot(header) };
+      const signed = envelopeStatement(place, send.to, digestAvidFragment(parcel));
+      const part = { dispersal: dealing, statistics, signature: sign(slicesStatement(header)) };
+      const envelope = { ...parcel, signature: sign(signed) };
+      return [{ ...send, bytes: encode({ type: 'slices', epoch, slot, dispersal: part, envelope }) }];
+    });
+  };
+}

@@ -1,0 +1,150 @@
+/**
+ * Functions with which an attack reads, alters and signs draft proposals.
+ */
+
+import { toHex } from '../../../crypto/encoding/bytes.js';
+import { decode } from '../../../crypto/encoding/encoding.js';
+import { isAbridged } from '../../../data/conflict/abridged.js';
+import {
+  buildConflictTable,
+  type ConflictRow,
+  type ConflictTable,
+  conflictTableCodec,
+  encodeConflictTable,
+  type Holdings,
+  type TableRule,
+} from '../../../data/conflict/conflict.js';
+import { firstBits } from '../../../data/conflict/withheld-digests.js';
+import type { EpochContext } from '../../../protocol/context.js';
+import { OwnData, type OwnDataScope, ownDataScope } from '../../../protocol/dispersal/own-data.js';
+import type { Random } from '../../../protocol/local/random.js';
+import {
+  type DraftProposal,
+  draftDigest,
+  draftSalt,
+  proposalStatement,
+  tableDigest,
+  tableRule,
+} from '../../../protocol/proposal/draft.js';
+import { verifyDraftProofs } from '../../../protocol/proposal/opening.js';
+import { type DecodedDraft, decodeDraft as decodeVerifiedDraft } from '../../../protocol/proposal/reading.js';
+import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
+import type { MessageOf } from '../../../protocol/wire/messages.js';
+import type { AdversarialSend, AttackContext } from '../adversary.js';
+import { remember } from './attack-steps.js';
+
+/** Decodes a draft with the VRF proofs that it contains. Returns null if it is malformed. */
+export function decodeDraft(
+  { manifest, suite, bank }: AttackContext,
+  draft: DraftProposal,
+): DecodedDraft | null {
+  // Decoding needs only this part of the epoch's context. The rest is private to the bank's core.
+  const context = { manifest, suite, chain: bank.chain } as EpochContext;
+  const opened = verifyDraftProofs(context, draft);
+  return opened && decodeVerifiedDraft(context, wholeDraft(draft, { bank }), opened);
+}
+
+/** Returns the bank's records in the form in which its core uses them in this epoch. */
+export function ownData(context: AttackContext): OwnData {
+  return new OwnData(context.dataset, context.secrets.vault, ownDataPlace(context));
+}
+
+/** Returns the scope (bank and epoch) in which the core currently uses its records. */
+export const ownDataPlace = ({ manifest, index, bank }: AttackContext): OwnDataScope =>
+  ownDataScope(manifest, index, bank.chain.epoch);
+
+/** Records the drafts received and sent in this step, and returns all drafts seen so far by digest (hex). */
+export function trackDrafts(
+  outgoing: readonly AdversarialSend[],
+  context: AttackContext,
+): ReadonlyMap<string, DraftProposal> {
+  const { received, decode } = context;
+  const seen = remember(context, 'drafts', () => new Map<string, DraftProposal>());
+  const sent = outgoing.flatMap(({ bytes }) => (messageTypeOf(bytes) === 'draft' ? [decode(bytes)] : []));
+  for (const message of received ? [received, ...sent] : sent) {
+    const shown = message.type === 'forward' ? message.draft.draft : null;
+    const draft = message.type === 'draft' ? message.draft : shown;
+    if (draft) seen.set(toHex(draftDigest(draft.header)), draft);
+  }
+  return seen;
+}
+
+/**
+ * Returns a signed copy of a draft whose conflict table omits one row or has one wrong entry. If the table is
+ * empty, the common root is falsified instead.
+ */
+export function falsifyDraft(
+  { draft, inclusionRequests: amendments }: MessageOf<'draft'>,
+  context: AttackContext,
+): MessageOf<'draft'> {
+  const { manifest, random, bank } = context;
+  const rule = tableRule(manifest, bank.chain, draft.header);
+  const { inputs } = draft.header;
+  const codec = conflictTableCodec(inputs.length, rule, Number.MAX_SAFE_INTEGER);
+  const truth = decode(codec, draft.table);
+  const lie =
+    truth.rows.length === 0
+      ? withFalseCommonRoot(draft, random)
+      : withTable(draft, falseTable(truth, rule, random), rule);
+  return { ...signDraft(lie, context), inclusionRequests: amendments };
+}
+
+/** Signs a draft as its leader, without any inclusion requests. */
+export function signDraft(draft: DraftProposal, { sign }: AttackContext): MessageOf<'draft'> {
+  const { epoch, slot } = draft.header;
+  const signature = sign(proposalStatement(epoch, slot, draftDigest(draft.header)));
+  return { type: 'draft', draft, inclusionRequests: [], signature };
+}
+
+function withFalseCommonRoot(draft: DraftProposal, random: Random): DraftProposal {
+  return { ...draft, header: { ...draft.header, commonRoot: random.bytes(32) } };
+}
+
+/** Returns a copy of a draft with another conflict table and the matching header. */
+export function withTable(draft: DraftProposal, table: ConflictTable, rule: TableRule): DraftProposal {
+  const encoded = encodeConflictTable(table, rule);
+  return {
+    ...draft,
+    table: encoded,
+    header: { ...draft.header, table: tableDigest(draftSalt(draft.saltProof), encoded) },
+  };
+}
+
+function falseTable({ inputs, rows }: ConflictTable, rule: TableRule, random: Random): ConflictTable {
+  const victim = random.pick(rows);
+  const others = rows.filter((row) => row !== victim);
+  const changed = random.chance(0.5) ? [] : [[victim.id, falseHoldings(victim, random)] as const];
+  const kept = others.map((row) => [row.id, holdingsOf(row, random)] as const);
+  return buildConflictTable(inputs, [...kept, ...changed], rule);
+}
+
+/**
+ * Returns the version that a row lists for each input. A hidden digest is made up, apart from its disclosed
+ * prefix, since the rebuilt table hides it again.
+ */
+export function holdingsOf(row: ConflictRow, random: Random): (Uint8Array | null)[] {
+  const madeUp = (v: number): Uint8Array => {
+    const digest = random.bytes(16);
+    const { bits = 0, values: of = [] } = row.prefixes ?? {};
+    for (const [i, byte] of firstBits(digest, bits).entries()) digest[i]! ^= byte ^ of[v]![i]!;
+    return digest;
+  };
+  const digests = row.digests.map((digest, v) => digest ?? madeUp(v));
+  return row.column.map((version) => (version === 0 ? null : digests[version - 1]!));
+}
+
+/**
+ * Returns a row's holdings with one random input inverted: a holder is listed as lacking the record, or the
+ * reverse.
+ */
+function falseHoldings(row: ConflictRow, random: Random): Holdings {
+  const holdings = holdingsOf(row, random);
+  const at = random.int(holdings.length);
+  const held = holdings.find((digest) => digest !== null)!;
+  holdings[at] = holdings[at] === null ? held : null;
+  return holdings;
+}
+
+/** Returns the full draft for one with an abridged table, if the bank's core has it. */
+export const wholeDraft = (draft: DraftProposal, { bank }: Pick<AttackContext, 'bank'>): DraftProposal =>
+  (isAbridged(draft.table) && bank.draft(draftDigest(draft.header))) || draft;

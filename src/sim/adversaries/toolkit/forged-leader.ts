@@ -1,0 +1,261 @@
+/**
+ * Lets a Byzantine leader run a view on a forged draft. Its core knows only the genuine draft, so the attack
+ * collects the votes and builds the certificates itself.
+ */
+
+import { joinBytes, toHex } from '../../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../../crypto/encoding/error.js';
+import { buildConflictTable, type ConflictRow, checkColumn } from '../../../data/conflict/conflict.js';
+import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
+import { type Ballot, ballotStatement } from '../../../protocol/consensus/certificate.js';
+import { type Tally, VoteCollector } from '../../../protocol/consensus/votes.js';
+import {
+  AttestationTally,
+  attestationBallot,
+  type EpochVote,
+  verifyAttestations,
+} from '../../../protocol/proposal/attestations.js';
+import { rowsWithHiddenVersion } from '../../../protocol/proposal/column.js';
+import {
+  type DraftHeader,
+  type DraftProposal,
+  draftDigest,
+  proposalStatement,
+  tableRule,
+} from '../../../protocol/proposal/draft.js';
+import type { NonAttester } from '../../../protocol/proposal/silent-input.js';
+import { agreedValue } from '../../../protocol/proposal/value.js';
+import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
+import { hashSymbols } from '../../../protocol/wire/requests.js';
+import type { SketchPart } from '../../../protocol/wire/view-messages.js';
+import type { AdversarialSend, Adversary, AttackContext } from '../adversary.js';
+import { remember, toOthers } from './attack-steps.js';
+import { decodeDraft, holdingsOf, ownData, signDraft, withTable } from './drafts.js';
+
+/** The state of the vote on a forged draft. The leader's core does not know about it. */
+export interface ForgedBallot {
+  readonly view: number;
+  readonly header: DraftHeader;
+  tally: Tally<EpochVote>;
+}
+
+/** Signs an attestation of a draft without checking the bank's column and without holding any slices. */
+export function blindAttestation(
+  { header }: { readonly header: DraftHeader },
+  { manifest, sign }: AttackContext,
+): MessageOf<'vote'> {
+  const ballot = attestationBallot(manifest, header, []);
+  return { type: 'vote', ...ballot, holdings: [], signature: sign(ballotStatement(ballot, manifest.size)) };
+}
+
+/**
+ * Counts a vote on a forged draft, and returns the leader's next message, if any.
+ * @param nonAttesting returns what an input signed earlier. If given, the leader proceeds without the inputs
+ * that have not attested.
+ */
+export function countForgedVote(
+  forged: ForgedBallot,
+  from: number,
+  vote: MessageOf<'vote'>,
+  context: AttackContext,
+  nonAttesting: ((bank: number) => NonAttester) | null = null,
+): Message | null {
+  const { manifest, suite, sign } = context;
+  const { header, tally } = forged;
+  tally.add(from, vote);
+  const certificate = tally.certify();
+  const open = (ballot: Omit<Ballot, 'electorate'>): void => {
+    const own = { ...ballot, electorate: null };
+    forged.tally = new VoteCollector(manifest, suite, ballot);
+    const signature = sign(ballotStatement(own, manifest.size));
+    forged.tally.add(context.index, { ...own, holdings: null, signature });
+  };
+  if (certificate) {
+    const { epoch, slot, value } = certificate;
+    open({ phase: 'commit', epoch, slot, value });
+    return { type: 'certificate', certificate };
+  }
+  const attestations = tally instanceof AttestationTally ? tally.bundle([], nonAttesting) : null;
+  const attested = attestations && verifyAttestations(manifest, suite, header, attestations);
+  if (!attested) return null;
+  const { epoch } = header;
+  const slot = { ...header.slot, index: header.slot.index + 1 };
+  const value = agreedValue(draftDigest(header), attested.agreed);
+  open({ phase: 'prepare', epoch, slot, value });
+  const signature = sign(proposalStatement(epoch, slot, value));
+  return { type: 'proposal', slot, header, attestations, signature };
+}
+
+/**
+ * The versions that a leader has learnt from the sketches of a view: by bank, and then by the key id (hex) on
+ * which that bank differs from the leader.
+ */
+export type SeenVersions = ReadonlyMap<number, ReadonlyMap<string, Uint8Array>>;
+
+/** Turns the core's draft into a forged one, or returns null to leave it unchanged. */
+export type DraftForgery = (
+  draft: DraftProposal,
+  seen: SeenVersions,
+  context: AttackContext,
+) => DraftProposal | null;
+
+/** Returns whether a message of the leader's core refers to its own draft of this view, which a forged one has replaced. */
+export function isAboutCoreDraft(message: Message, view: number): boolean {
+  switch (message.type) {
+    case 'draft':
+      return message.draft.header.slot.view === view;
+    case 'forward':
+      return message.newView.view === view;
+    case 'certificate':
+      return message.certificate.slot.view === view;
+    case 'slices':
+    case 'proposal':
+    case 'proposal-notice':
+      return message.slot.view === view;
+    default:
+      return false;
+  }
+}
+
+/**
+ * Decodes each bank's differences from the first symbols of its sketch. A sketch that cannot be decoded
+ * yields none.
+ */
+function decodeSeenVersions(
+  draft: DraftProposal,
+  sketches: ReadonlyMap<number, SketchPart>,
+  context: AttackContext,
+): SeenVersions {
+  const { sketch } = ownData(context).keyed(decodeDraft(context, draft)!.newView.sketchKey);
+  const seen = new Map<number, ReadonlyMap<string, Uint8Array>>();
+  for (const [bank, { symbols }] of sketches) {
+    const decoder = new SketchDecoder(sketch);
+    unlessRefused(() => decoder.add(symbols));
+    const items = decoder.complete ? decoder.remoteOnly : [];
+    seen.set(bank, new Map(items.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)])));
+  }
+  return seen;
+}
+
+/** Presents a bank as not having attested a draft, using the signature that came with its sketch. */
+function presentAsNonAttesting(
+  bank: number,
+  { records, symbols, signature }: SketchPart,
+  draft: DraftProposal,
+  seen: SeenVersions,
+  context: AttackContext,
+): NonAttester {
+  const { table, newView: opened } = decodeDraft(context, draft)!;
+  const own = ownData(context).keyed(opened.sketchKey);
+  const versions = [...rowsWithHiddenVersion(table.rows, draft.header.inputs.indexOf(bank))].flatMap(
+    ({ id }) => seen.get(bank)?.get(toHex(id)) ?? own.find(toHex(id))?.version ?? [],
+  );
+  return { bank, records: records!, symbols: hashSymbols(symbols), signature, versions: joinBytes(versions) };
+}
+
+/** Replaces the first draft of the leader's core with a forged one, and collects the votes on it. */
+function leadWithForgery(
+  forge: DraftForgery,
+  victim: number | undefined,
+  outgoing: readonly AdversarialSend[],
+  context: AttackContext,
+): AdversarialSend[] {
+  const { memory, received, input, index, manifest, suite, decode, encode } = context;
+  const sketches = remember(context, 'sketches', () => new Map<number, SketchPart>());
+  if (received?.type === 'commitment' && input.type === 'message') sketches.set(input.from, received.sketch);
+  const messages = outgoing.map((send) => ({ send, message: decode(send.bytes) }));
+  const drafted = messages.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0];
+  let forged = memory.get('forged') as ForgedBallot | undefined;
+  if (forged?.header.epoch !== context.bank.chain.epoch) forged = undefined;
+  const forgery: AdversarialSend[] = [];
+  const isNew = drafted && forged?.view !== drafted.header.slot.view;
+  const seen = isNew ? decodeSeenVersions(drafted, sketches, context) : null;
+  const draft = drafted && seen && forge(drafted, seen, context);
+  if (draft) {
+    const { header } = draft;
+    const sketch = victim !== undefined && header.inputs.includes(victim) && sketches.get(victim);
+    memory.set('silent', sketch ? presentAsNonAttesting(victim, sketch, draft, seen, context) : undefined);
+    forged = { view: header.slot.view, header, tally: new AttestationTally(manifest, suite, header) };
+    memory.set('forged', forged);
+    forged.tally.add(index, blindAttestation(draft, context));
+    forgery.push(...toOthers(signDraft(draft, context), context));
+  }
+  if (!forged) return [...outgoing];
+  if (received?.type === 'vote' && input.type === 'message' && received.slot.view === forged.view) {
+    const silent = memory.get('silent') as NonAttester | undefined;
+    const missing = forged.tally instanceof AttestationTally ? forged.tally.missing : [];
+    const isLast = missing.every((bank) => bank === victim || bank === input.from);
+    const answer = countForgedVote(
+      forged,
+      input.from,
+      received,
+      context,
+      silent && isLast ? () => silent : null,
+    );
+    if (answer) forgery.push(...toOthers(answer, context));
+  }
+  const { view } = forged;
+  const kept = messages.flatMap(({ send, message }) => {
+    if (isAboutCoreDraft(message, view)) return [];
+    return message.type === 'timeout' ? [{ ...send, bytes: encode({ ...message, proposal: null }) }] : [send];
+  });
+  // The victim receives only certificates, so it learns of the draft too late to object.
+  const delivered = forgery.filter(({ to, bytes }) => to !== victim || decode(bytes).type === 'certificate');
+  return [...kept, ...delivered];
+}
+
+/**
+ * Creates an attack in which a Byzantine leader forges the conflict table, and its accomplices attest
+ * whatever the table says about them.
+ * @param victimOf chooses a bank that does not receive the forged draft and is presented as non-attesting
+ */
+export const forgeDrafts =
+  (forge: DraftForgery, victimOf?: (context: AttackContext) => number): NonNullable<Adversary['attack']> =>
+  (outgoing, context) => {
+    const { received, input, index, accomplices } = context;
+    const sent = leadWithForgery(forge, victimOf?.(context), outgoing, context);
+    const draft = received?.type === 'draft' ? received.draft : null;
+    const place = draft?.header.inputs.indexOf(index) ?? -1;
+    if (!draft || place < 0 || input.type !== 'message' || !accomplices.includes(input.from)) return sent;
+    const read = decodeDraft(context, draft);
+    if (!read) return sent;
+    // The core attests a correct column by itself, and a second vote would be evidence of equivocation.
+    const own = ownData(context).keyed(read.newView.sketchKey);
+    if (!checkColumn(read.table, place, (id) => own.find(toHex(id))?.version ?? null)) return sent;
+    return [...sent, { to: input.from, bytes: context.encode(blindAttestation(draft, context)) }];
+  };
+
+/**
+ * Returns a copy of a draft with different holdings in some rows of its conflict table, or null if nothing
+ * changes.
+ * @param change takes the version that each input holds in a row, and returns the versions to list instead,
+ * or null to keep the row
+ */
+export function withHoldings(
+  draft: DraftProposal,
+  seen: SeenVersions,
+  context: AttackContext,
+  change: (row: ConflictRow, held: readonly (Uint8Array | null)[]) => readonly (Uint8Array | null)[] | null,
+): DraftProposal | null {
+  const { manifest, bank, random } = context;
+  const read = decodeDraft(context, draft)!;
+  const { inputs } = draft.header;
+  const own = ownData(context).keyed(read.newView.sketchKey);
+  let isChanged = false;
+  const holdings = read.table.rows.map((row) => {
+    const id = toHex(row.id);
+    // The leader makes up the versions that it has not seen. Nobody can tell where the table hides the
+    // digest.
+    const madeUp = holdingsOf(row, random);
+    const held = inputs.map((input, i) => {
+      if (row.column[i] === 0) return null;
+      return seen.get(input)?.get(id) ?? own.find(id)?.version ?? madeUp[i]!;
+    });
+    const changed = change(row, held);
+    isChanged ||= changed !== null;
+    return [row.id, changed ?? held] as const;
+  });
+  if (!isChanged) return null;
+  const rule = tableRule(manifest, bank.chain, draft.header);
+  return withTable(draft, buildConflictTable(inputs.length, holdings, rule), rule);
+}

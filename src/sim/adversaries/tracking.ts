@@ -1,0 +1,68 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { resolveAdversary } from './adversaries.js';
+import type { AdversarialSend, Adversary } from './adversary.js';
+import { combineAdversaries, type Trigger, withTrigger } from './combine.js';
+
+/**
+ * Combines built-in strategies into one adversary. The name of each is added to `acted` when it first takes effect.
+ *
+ * @throws `ADVERSARY_UNKNOWN`
+ */
+export function createTrackedAdversary(
+  { strategies, trigger }: { readonly strategies: readonly string[]; readonly trigger: Trigger },
+  acted: Set<string>,
+): Adversary {
+  const named = strategies.map((name) =>
+    trackDeviations(withTrigger(resolveAdversary(name), trigger), () => acted.add(name)),
+  );
+  return named.length === 1 ? named[0]! : combineAdversaries(named);
+}
+
+/** Wraps a strategy so that `note` is called whenever it departs from honest behaviour. */
+function trackDeviations(
+  { records, core, accepts: hears, attack, oprf: tags, ...rest }: Adversary,
+  onDeviation: () => void,
+): Adversary {
+  const reportIf = <T>(hasDeviated: boolean, result: T): T => {
+    if (hasDeviated) onDeviation();
+    return result;
+  };
+  return {
+    ...rest,
+    ...(records && {
+      records: (dataset, context) => {
+        const altered = records(dataset, context);
+        return reportIf(altered !== dataset, altered);
+      },
+    }),
+    ...(tags && {
+      oprf: (outgoing, context) => {
+        const sent = tags(outgoing, {
+          ...context,
+          later: (deltas, action) => reportIf(true, context.later(deltas, action)),
+          forgeElement: (digest, witness) => reportIf(true, context.forgeElement(digest, witness)),
+        });
+        return reportIf(!areSame(sent, outgoing), sent);
+      },
+    }),
+    ...(core && { core: (context) => reportIf(true, core(context)) }),
+    ...(hears && {
+      accepts: (context) => {
+        const isAccepted = hears(context);
+        return reportIf(!isAccepted, isAccepted);
+      },
+    }),
+    ...(attack && {
+      attack: (outgoing, context) => {
+        const sent = attack(outgoing, context);
+        return reportIf(!areSame(sent, outgoing), sent);
+      },
+    }),
+  };
+}
+
+const areSame = (sent: readonly AdversarialSend[], outgoing: readonly AdversarialSend[]): boolean =>
+  sent.length === outgoing.length && sent.every((send, i) => isSame(send, outgoing[i]!));
+
+const isSame = (a: AdversarialSend, b: AdversarialSend): boolean =>
+  a === b || (a.to === b.to && !a.after && equalBytes(a.bytes, b.bytes));

@@ -1,0 +1,188 @@
+import { encode } from '../../crypto/encoding/encoding.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
+import { evidenceCodec } from '../../protocol/evidence/evidence.js';
+import { slotKey } from '../../protocol/signing/slot.js';
+import { epochOf, type Message, type MessageOf, type MessageType } from '../../protocol/wire/messages.js';
+import type { InclusionRequest } from '../../protocol/wire/view-messages.js';
+import type { Alarm, CheckerFacts } from './facts.js';
+import { ITEM_BYTES, symbolCounts } from './sketches.js';
+
+/**
+ * The message types that banks send on request, each with the number of times that it is also sent
+ * unrequested to one bank in an epoch.
+ */
+const UNSOLICITED_RESPONSES: Partial<Record<MessageType, number>> = { seal: 1, release: 1, 'draft-copy': 0 };
+/** The number of responses that a bank may receive immediately. */
+const BURST = 2;
+/** The wait for one more response, in Δ. Each further wait is twice as long. */
+const FIRST_REFILL_DELTAS = 4;
+/**
+ * The number of allowances for one epoch's data: one while the epoch runs, and a fresh one when the next has
+ * begun.
+ */
+const LIMITER_RESETS = 2;
+/**
+ * The number of times that one bank may forward a draft to another: for its slices before attesting, again
+ * before acknowledging, and for its list.
+ */
+const MAX_FORWARDS = 3;
+
+/**
+ * Checks the rate limit on large responses. A seal, a release of slices or a draft may go to one bank twice
+ * immediately, and then once more after each doubling of the waiting time. The check applies only if nothing
+ * crashed, because a restarted bank has forgotten what it sent.
+ */
+export class ResponseRateChecker {
+  readonly #responses = new Map<string, { readonly since: number; count: number; isReported: boolean }>();
+  readonly #forwards = new Map<string, number>();
+
+  constructor(
+    private readonly facts: CheckerFacts,
+    private readonly alarm: Alarm,
+  ) {}
+
+  /** Checks a message that an honest bank sends. */
+  onMessage(from: number, to: number, message: Message): void {
+    const { ids, timely, clock } = this.facts;
+    if (message.type === 'forward' && timely) this.#onForward(from, to, message);
+    const unasked = UNSOLICITED_RESPONSES[message.type];
+    if (unasked === undefined || !timely || !clock) return;
+    if (message.type !== 'seal' && message.type !== 'release' && message.type !== 'draft-copy') return;
+    const now = clock.now();
+    const what = `${message.type} of epoch ${epochOf(message)}`;
+    const name = `${from}/${to}/${what}/${slotOfCopy(message)}`;
+    const given = this.#responses.get(name) ?? { since: now, count: 0, isReported: false };
+    this.#responses.set(name, given);
+    given.count++;
+    const turns = (now - given.since) / (FIRST_REFILL_DELTAS * clock.deltaMs);
+    const limit = unasked + LIMITER_RESETS * (BURST + 1 + Math.floor(Math.log2(1 + turns)));
+    if (given.count <= limit || given.isReported) return;
+    given.isReported = true;
+    this.alarm(
+      'bytes',
+      `${ids[from]} gave ${ids[to]} ${given.count} times the ${what}, where ${limit} suffice`,
+    );
+  }
+
+  #onForward(from: number, to: number, { draft: { draft } }: MessageOf<'forward'>): void {
+    const { ids } = this.facts;
+    const what = `${ids[from]} shows ${ids[to]} the draft ${draft.header.epoch}/${slotKey(draft.header.slot)}`;
+    this.#forwards.set(what, (this.#forwards.get(what) ?? 0) + 1);
+    if (this.#forwards.get(what) === MAX_FORWARDS + 1)
+      this.alarm('bytes', `${what} more than ${MAX_FORWARDS} times`);
+  }
+}
+
+/**
+ * Returns the slot of a draft copy, since an epoch can have several drafts. Returns an empty string for other
+ * messages.
+ */
+function slotOfCopy(message: Message): string {
+  if (message.type !== 'draft-copy') return '';
+  const { view, index } = message.contents.draft.header.slot;
+  return `${view}.${index}`;
+}
+
+/** The maximum size of a sketch symbol. */
+const MAX_SYMBOL_BYTES = 33;
+/** The symbols allowed for each differing key. */
+const SYMBOLS_PER_KEY = 4;
+/** The symbols allowed in addition to those for the differing keys. */
+const EXTRA_SYMBOLS = 128;
+/** The bytes allowed for the signatures, names and numbers in a message. */
+const OVERHEAD_BYTES = 1000;
+/** The bytes allowed for one signed Groth16 proof with its 42 public signals. */
+const PROOF_CLAIM_BYTES = 1600;
+
+/**
+ * Checks that the size of each honest message in an epoch is bounded by the number of records. A Byzantine
+ * bank can sign or request something arbitrarily large, and honest banks must not amplify it by passing it
+ * on.
+ */
+export class MessageSizeChecker {
+  /** The size of the largest committed dataset. */
+  readonly #records: number;
+  /** The number of raw records sent, by sender and receiver. */
+  readonly #recordsSent = new Map<string, number>();
+
+  constructor(
+    private readonly facts: CheckerFacts,
+    datasets: readonly Dataset[],
+    private readonly alarm: Alarm,
+  ) {
+    this.#records = Math.max(0, ...datasets.map(({ size }) => size));
+  }
+
+  /** Checks a message that an honest bank sends. */
+  onMessage(from: number, to: number, message: Message): void {
+    switch (message.type) {
+      case 'evidence':
+        this.#expect(
+          from,
+          'a proof of fault',
+          encode(evidenceCodec, message.evidence).length,
+          message.evidence.kind === 'false-proof' ? PROOF_CLAIM_BYTES : this.#maxEvidenceBytes(),
+        );
+        break;
+      case 'refusal':
+        for (const request of message.inclusionRequests) this.#onInclusionRequest(from, request);
+        break;
+      case 'draft':
+        for (const request of message.inclusionRequests) this.#onInclusionRequest(from, request);
+        break;
+      case 'forward':
+        for (const request of message.draft.inclusionRequests) this.#onInclusionRequest(from, request);
+        break;
+      case 'sketch-request':
+        this.#onSymbols(from, message);
+        break;
+      case 'common-sketch':
+        this.#expect(from, 'the common records', message.symbols.length, ITEM_BYTES * this.#records);
+        break;
+      case 'records':
+        this.#onRecords(from, to, message);
+        break;
+    }
+  }
+
+  /**
+   * Returns the size limit for evidence: the signed parts, the shares of each field's statistics, and a
+   * Merkle proof.
+   */
+  #maxEvidenceBytes(): number {
+    const { faults, schema } = this.facts;
+    return OVERHEAD_BYTES + 96 * schema.fields.length + 64 * (faults + 1);
+  }
+
+  #onInclusionRequest(from: number, { rows, symbols }: InclusionRequest): void {
+    const limit =
+      MAX_SYMBOL_BYTES * (SYMBOLS_PER_KEY * 2 * this.#records + EXTRA_SYMBOLS) +
+      2 * ITEM_BYTES * this.#records;
+    this.#expect(from, 'an amendment', ITEM_BYTES * rows.length + symbols.length, limit);
+  }
+
+  /**
+   * Checks a leader's first sketch request, which must not contain more symbols than an honest bank sends
+   * with its commitment.
+   */
+  #onSymbols(from: number, { part, symbols }: MessageOf<'sketch-request'>): void {
+    const count = symbolCounts(symbols, part === 1)?.length ?? 0;
+    if (part === 1)
+      this.#expect(from, 'its first request', count, Math.max(FIRST_SYMBOLS, this.#records / 4), 'symbols');
+  }
+
+  /** Checks that each record goes to a bank only a few times, which allows for retransmissions. */
+  #onRecords(from: number, to: number, { records }: MessageOf<'records'>): void {
+    const { timely, ids } = this.facts;
+    const name = `${from}/${to}`;
+    const given = (this.#recordsSent.get(name) ?? 0) + records.length;
+    this.#recordsSent.set(name, given);
+    if (timely) this.#expect(from, `what it gives ${ids[to]}`, given, 4 * this.#records, 'records');
+  }
+
+  #expect(from: number, what: string, got: number, limit: number, unit = 'bytes'): void {
+    if (got > limit)
+      this.alarm('bytes', `${this.facts.ids[from]} sends ${what} in ${got} ${unit}, where ${limit} suffice`);
+  }
+}

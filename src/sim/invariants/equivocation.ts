@@ -1,0 +1,140 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Slot } from '../../protocol/signing/slot.js';
+import { epochOf, type Message, type MessageOf } from '../../protocol/wire/messages.js';
+import type { Alarm, CheckerFacts } from './facts.js';
+
+/**
+ * A signature that a bank sent. `place` names the statement, which an honest bank signs in only one version.
+ */
+interface SentSignature {
+  readonly epoch: number;
+  readonly place: string;
+  readonly signature: Uint8Array;
+}
+
+/**
+ * Checks that no honest bank equivocates: it sends only one version of each statement that may be signed
+ * once, across all receivers, epochs and restarts. The protocol's own evidence requires one bank to receive
+ * both versions, whereas this checker sees every message.
+ */
+export class EquivocationChecker {
+  readonly #signatures = new Map<string, Uint8Array>();
+  readonly #order: VoteOrderChecker;
+
+  constructor(
+    private readonly facts: Pick<CheckerFacts, 'ids'>,
+    private readonly alarm: Alarm,
+  ) {
+    this.#order = new VoteOrderChecker(facts, alarm);
+  }
+
+  /** Checks a message that an honest bank sends. */
+  onMessage(from: number, message: Message): void {
+    this.#order.onMessage(from, message);
+    for (const { place, signature: word } of signaturesIn(message)) {
+      const name = `${from}/${place}`;
+      const earlier = this.#signatures.get(name);
+      if (!earlier) this.#signatures.set(name, word);
+      else if (!equalBytes(earlier, word))
+        this.alarm('integrity', `honest ${this.facts.ids[from]} contradicts itself: ${place}`);
+    }
+  }
+}
+
+/**
+ * Returns the sender's own signatures in a message. Signatures are deterministic, so a different signature
+ * means a different statement.
+ */
+export function signaturesIn(message: Message): SentSignature[] {
+  const signed = (epoch: number, kind: string, where: string, signature: Uint8Array): SentSignature => ({
+    epoch,
+    place: `${kind} ${epoch}${where && `/${where}`}`,
+    signature,
+  });
+  switch (message.type) {
+    case 'commitment': {
+      const { sketch, commitment } = message;
+      return [
+        signed(commitment.epoch, 'commitment', '', commitment.signature),
+        signed(sketch.epoch, 'sketch', `${sketch.view}.${sketch.part}`, sketch.signature),
+      ];
+    }
+    case 'sketch':
+      return [signed(message.epoch, 'sketch', `${message.view}.${message.part}`, message.signature)];
+    case 'new-view':
+    case 'timeout':
+      return [signed(message.epoch, message.type, `${message.view}`, message.signature)];
+    case 'vote':
+      return [signed(message.epoch, message.phase, slotName(message.slot), message.signature)];
+    case 'result':
+      return [signed(message.epoch, 'result', '', message.signature)];
+    case 'slices':
+      return [signed(message.epoch, 'slices', slotName(message.slot), message.dispersal.signature)];
+    case 'acknowledgement':
+    case 'inclusion-request':
+      return [signed(message.epoch, message.type, slotName(message.slot), message.signature)];
+    case 'draft':
+      return [signed(epochOf(message), 'proposal', slotName(message.draft.header.slot), message.signature)];
+    case 'reproposal':
+    case 'proposal':
+      return [signed(epochOf(message), 'proposal', slotName(message.slot), message.signature)];
+    default:
+      return [];
+  }
+}
+
+const slotName = ({ view, index }: Slot): string => `${view}.${index}`;
+
+/** The votes and timeouts of one bank in one epoch, which limit what it may still sign. */
+interface VotingHistory {
+  readonly voted: Set<string>;
+  highest: Slot | null;
+  /** The highest view in which the bank timed out, or −1. */
+  timedOutView: number;
+}
+
+/**
+ * Checks the voting rules on which agreement rests. An honest bank casts a prepare vote only in a slot above
+ * all its earlier votes, casts a commit vote only in a slot that is not below them, and never votes in a view
+ * in which it timed out. A bank can break these rules long before two values are decided, so they are checked
+ * directly. A retransmitted vote is ignored.
+ */
+export class VoteOrderChecker {
+  readonly #histories = new Map<string, VotingHistory>();
+
+  constructor(
+    private readonly facts: Pick<CheckerFacts, 'ids'>,
+    private readonly alarm: Alarm,
+  ) {}
+
+  /** Checks a message that an honest bank sends. */
+  onMessage(from: number, message: Message): void {
+    if (message.type === 'timeout') {
+      const history = this.#historyOf(from, message.epoch);
+      history.timedOutView = Math.max(history.timedOutView, message.view);
+    }
+    if (message.type === 'vote') this.#onVote(from, message);
+  }
+
+  #onVote(from: number, { phase, epoch, slot }: MessageOf<'vote'>): void {
+    const history = this.#historyOf(from, epoch);
+    const place = `${phase} ${epoch}/${slotName(slot)}`;
+    if (history.voted.has(place)) return;
+    history.voted.add(place);
+    const bank = `honest ${this.facts.ids[from]}`;
+    if (slot.view <= history.timedOutView)
+      this.alarm('agreement', `${bank} votes in a view that it gave up on: ${place}`);
+    const { highest } = history;
+    const above = highest ? slot.view - highest.view || slot.index - highest.index : 1;
+    if (above < 0 || (above === 0 && phase === 'prepare'))
+      this.alarm('agreement', `${bank} votes after ${slotName(highest!)}: ${place}`);
+    if (above > 0) history.highest = slot;
+  }
+
+  #historyOf(bank: number, epoch: number): VotingHistory {
+    const key = `${bank}/${epoch}`;
+    const history = this.#histories.get(key) ?? { voted: new Set(), highest: null, timedOutView: -1 };
+    this.#histories.set(key, history);
+    return history;
+  }
+}

@@ -1,0 +1,421 @@
+/**
+ * The invariant checker, which tests a simulated run against the protocol's guarantees.
+ *
+ * `InvariantChecker` receives every message and output of a run. It checks agreement, integrity and
+ * termination itself, and delegates to one checker in this folder for each other guarantee. The checkers are
+ * written from the documented guarantees, and work from the banks' true datasets and the messages on the
+ * wire.
+ */
+
+import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Dealing } from '../../crypto/slices/dealing.js';
+import type { Outcome } from '../../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { Seal } from '../../protocol/seal/seal.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import { epochOf, isEpochMessage, type Message } from '../../protocol/wire/messages.js';
+import { AccountabilityChecker, EvidenceChecker } from './accountability.js';
+import { MessageSizeChecker, ResponseRateChecker } from './amplification.js';
+import { checkBreaks } from './breaks.js';
+import { DisclosureChecker } from './disclosure.js';
+import { checkCheckpoint, checkDebts, debtsInEpoch } from './disclosure-debt.js';
+import { EquivocationChecker } from './equivocation.js';
+import { type CheckerFacts, nameKey } from './facts.js';
+import { type EpochFacts, GroundTruth } from './ground-truth.js';
+import { checkInputs, checkVersions, findOutliers, SlotChecker } from './inclusion.js';
+import { ScheduleChecker } from './leader-schedule.js';
+import { PrivacyChecker } from './privacy.js';
+import { RecoveryChecker } from './recovery.js';
+import { checkRows, DistinctRows } from './result.js';
+import { SketchChecker } from './sketches.js';
+import { checkProofs, checkStatistics } from './statistics.js';
+import { TimingChecker } from './timing.js';
+
+/** The state of an ended epoch that is needed to check late messages about it. */
+interface EndedEpoch {
+  readonly epoch: number;
+  /** The honest banks that saw its inputs agreed. */
+  readonly agreed: Set<number>;
+  readonly disclosures: DisclosureChecker;
+  readonly checkRecords: () => void;
+}
+
+/** The limit on reported violations. A broken run can violate a guarantee once for every record. */
+const MAX_VIOLATIONS = 100;
+
+/**
+ * The most bytes that a bank may buffer from one sender before it can verify them: four times the longest
+ * slices message among four banks.
+ */
+const MAX_BUFFERED_BYTES = 2 ** 25;
+
+/**
+ * Checks the guarantees of a simulated run against the ground truth, which only a simulator has. It is
+ * written from the guarantees and calls none of the protocol's own predicates, so a bug in those cannot hide
+ * itself.
+ *
+ * Agreement and integrity are checked at every event, and the other guarantees at the end of each epoch.
+ */
+export class InvariantChecker {
+  /** The violations found so far, each in the form `guarantee: epoch N: description`. */
+  readonly violations: string[] = [];
+  readonly #honest: ReadonlySet<number>;
+  readonly #alarm = (guarantee: string, what: string): void => this.#violated(guarantee, what);
+  #epoch = 0;
+  #datasets: readonly Dataset[] = [];
+  #values = new Map<number, string>();
+  #sealed = new Map<number, { readonly root: string; readonly outcome: Outcome | null }>();
+  #requests = new Map<number, ReconcileRequest>();
+  #inputs: readonly number[] | null = null;
+  /** The first seal that an honest bank accepted in each epoch. */
+  readonly #seals = new Map<number, Seal>();
+  #views = 0;
+  #disclosures: DisclosureChecker;
+  /** The previous epoch, whose records may still be sent to banks that are behind. */
+  #previous: EndedEpoch | null = null;
+  #ended: EndedEpoch | null = null;
+  #slots: SlotChecker;
+  #symbols: SketchChecker;
+  /** The honest banks that differ too much from the others to be promised inclusion. */
+  #outliers: ReadonlySet<number> = new Set();
+  #timing: TimingChecker;
+  #sizes: MessageSizeChecker;
+  readonly #equivocations: EquivocationChecker;
+  readonly #recoveries: RecoveryChecker;
+  readonly #schedule: ScheduleChecker;
+  /** The agreed value and the result root (hex) that an honest bank first reported in each epoch. */
+  readonly #decided = new Map<number, { value?: string; root?: string }>();
+  /** The banks that are down in this epoch. */
+  #absent: ReadonlySet<number> = new Set();
+  readonly #accountability: AccountabilityChecker;
+  readonly #evidence: EvidenceChecker;
+  readonly #responses: ResponseRateChecker;
+  readonly #privacy: PrivacyChecker | undefined;
+
+  /** Creates a checker from facts that no bank knows, such as which banks are honest. */
+  constructor(private readonly facts: CheckerFacts) {
+    this.#honest = new Set(facts.honest);
+    this.#disclosures = new DisclosureChecker(facts, [], this.#alarm);
+    this.#slots = new SlotChecker(facts, this.#alarm);
+    this.#symbols = new SketchChecker(facts, this.#alarm);
+    this.#timing = new TimingChecker(facts, this.#alarm);
+    this.#sizes = new MessageSizeChecker(facts, [], this.#alarm);
+    this.#equivocations = new EquivocationChecker(facts, this.#alarm);
+    this.#recoveries = new RecoveryChecker(facts, this.#alarm);
+    this.#schedule = new ScheduleChecker(facts, this.#alarm);
+    this.#accountability = new AccountabilityChecker(facts, this.#alarm);
+    this.#evidence = new EvidenceChecker(facts, this.#alarm);
+    this.#responses = new ResponseRateChecker(facts, this.#alarm);
+    this.#privacy = facts.privacy && new PrivacyChecker(facts, facts.privacy, this.#alarm);
+  }
+
+  /**
+   * Starts checking a new epoch. Earlier violations are kept.
+   * @param datasets the dataset that each bank commits to, including any falsifications by Byzantine banks
+   * @param absent honest banks that are down in this epoch and need not finish it
+   */
+  beginEpoch(epoch: number, datasets: readonly Dataset[], absent: ReadonlySet<number> = new Set()): void {
+    this.#absent = absent;
+    this.#privacy?.beginEpoch(epoch, datasets);
+    this.#previous = this.#ended;
+    this.#ended = null;
+    this.#epoch = epoch;
+    this.#datasets = datasets;
+    this.#values = new Map();
+    this.#sealed = new Map();
+    this.#requests = new Map();
+    this.#inputs = null;
+    this.#views = 0;
+    this.#disclosures = new DisclosureChecker(this.facts, datasets, this.#alarm);
+    this.#slots = new SlotChecker(this.facts, this.#alarm);
+    this.#symbols = new SketchChecker(this.facts, this.#alarm);
+    this.#outliers = findOutliers(this.facts, datasets);
+    this.#timing = new TimingChecker(this.facts, this.#alarm, this.#outliers.size);
+    this.#sizes = new MessageSizeChecker(this.facts, datasets, this.#alarm);
+  }
+
+  /** Records that an honest bank has lost all its stored data. */
+  onStorageLoss(bank: number): void {
+    this.#recoveries.onStorageLoss(bank, this.#epoch);
+  }
+
+  /** Records that an honest bank has restarted. */
+  onRestart(bank: number): void {
+    this.#recoveries.onRestart(bank);
+  }
+
+  /**
+   * Returns whether a bank need not finish the epoch, because it is down or has lost its write-ahead log and
+   * counts towards f.
+   */
+  isExcused(bank: number): boolean {
+    return this.#absent.has(bank) || this.#recoveries.isExcused(bank, this.#epoch);
+  }
+
+  /** Checks an output of a bank's core. Outputs of Byzantine banks are ignored. */
+  onOutput(bank: number, output: Output): void {
+    if (!this.#honest.has(bank)) return;
+    this.#recoveries.onOutput(bank, output);
+    this.#onAccusation(bank, output);
+    if (output.type === 'skipped') checkCheckpoint(this.facts, this.#seals, bank, output.chain, this.#alarm);
+    if (output.type === 'sealed') this.#schedule.onSealed(bank, output.seal);
+    if (output.type === 'sealed' && !this.#seals.has(output.epoch))
+      this.#seals.set(output.epoch, output.seal);
+    if ('epoch' in output && output.epoch !== this.#epoch) {
+      this.#onEarlierEpoch(bank, output);
+      return;
+    }
+    if (output.type === 'view') {
+      this.#views = Math.max(this.#views, output.view + 1);
+      this.#timing.onView(bank, output.view);
+    }
+    if (output.type === 'agreed') this.#onAgreed(bank, output);
+    if (output.type === 'reconcile') this.#requests.set(bank, output.request);
+    if (output.type === 'sealed') this.#onSealed(bank, output);
+    if (output.type === 'sealed')
+      checkProofs(this.facts, this.#datasets, this.#requests.get(bank), output, this.#alarm);
+    if (output.type === 'disclosed' && output.to === null)
+      this.#disclosures.onOpened(bank, output.keyDigest, this.#values.has(bank));
+  }
+
+  /** Checks a message at the moment it is sent. Only messages of honest banks can cause violations. */
+  onMessage(from: number, to: number, message: Message): void {
+    this.#privacy?.onMessage(from, to, message);
+    if (isEpochMessage(message) && epochOf(message) === this.#epoch) {
+      this.#symbols.onMessage(from, to, message);
+      this.#timing.onMessage(from, to, message);
+    }
+    if (!this.#honest.has(from)) return;
+    this.#responses.onMessage(from, to, message);
+    this.#sizes.onMessage(from, to, message);
+    this.#equivocations.onMessage(from, message);
+    this.#accountability.onMessage(from, message);
+    this.#recoveries.onMessage(from, message);
+    if (!isEpochMessage(message)) return;
+    const before = this.#previous;
+    const epoch = epochOf(message);
+    if (before && epoch === before.epoch)
+      before.disclosures.onMessage(from, to, message, before.agreed.has(from));
+    if (epoch !== this.#epoch) return;
+    this.#disclosures.onMessage(from, to, message, this.#values.has(from));
+    this.#slots.onMessage(from, message);
+  }
+
+  /**
+   * Records the public header of a dispersal that a bank has decoded, so that the checker can open the slices
+   * on the wire.
+   */
+  onDealing(dealing: Dealing): void {
+    this.#privacy?.onDealing(dealing);
+  }
+
+  /** Checks how many unverified bytes an honest bank buffers from the bank `of`. */
+  onBuffered(bank: number, of: number, bytes: number): void {
+    if (bytes > MAX_BUFFERED_BYTES)
+      this.#violated('memory', `${this.#name(bank)} keeps ${bytes} bytes that ${this.#name(of)} sent early`);
+  }
+
+  /** Runs the end-of-epoch checks. */
+  endEpoch(): void {
+    this.#checkTermination();
+    this.#slots.check(this.#outliers.size);
+    this.#accountability.check();
+    this.#evidence.check();
+    this.#privacy?.check();
+    const disclosures = this.#disclosures;
+    const seal = this.#seals.get(this.#epoch);
+    const epoch = this.#inputs && {
+      datasets: this.#datasets,
+      inputs: this.#inputs,
+      requests: this.#requests,
+      owed: debtsInEpoch(this.facts, this.#seals, this.#epoch),
+    };
+    if (seal) {
+      checkDebts(this.facts, seal, (bank) => this.isExcused(bank), this.#alarm);
+      // With fewer than f + 3 summands, a curious bank and f Byzantine ones can subtract their own figures
+      // and learn those of one bank.
+      const summed = seal.agreed.summed.length;
+      if (summed > 0 && summed < this.facts.faults + 3)
+        this.#alarm('confidentiality', `totals over ${summed} banks tell what one of them has`);
+    }
+    const truth = epoch && new GroundTruth(this.facts, epoch);
+    if (epoch && truth) {
+      if (this.facts.timely) checkInputs(this.facts, epoch.inputs, this.#outliers, this.#alarm);
+      this.#checkResults(epoch, truth);
+    }
+    disclosures.check(epoch, truth);
+    this.#previous?.checkRecords();
+    this.#ended = {
+      epoch: this.#epoch,
+      agreed: new Set(this.#values.keys()),
+      disclosures,
+      checkRecords: () => disclosures.checkRecords(epoch, truth),
+    };
+  }
+
+  #onAccusation(bank: number, output: Output): void {
+    if (output.type === 'evidence') {
+      this.#accountability.onAccused(output.evidence.accused);
+      this.#evidence.onEvidence(bank, output.evidence.accused);
+    }
+    if (output.type === 'evidence' && this.#honest.has(output.evidence.accused))
+      this.#violated(
+        'integrity',
+        `${this.#name(bank)} accuses honest ${this.#name(output.evidence.accused)}`,
+      );
+    if (output.type === 'suspected' && this.#honest.has(output.bank))
+      this.#violated('integrity', `${this.#name(bank)} suspects honest ${this.#name(output.bank)}`);
+  }
+
+  /** Checks an output about an ended epoch, from a bank that was down or is behind. */
+  #onEarlierEpoch(bank: number, output: Output): void {
+    const before = this.#previous;
+    if (output.type === 'agreed') {
+      if (output.epoch === before?.epoch) before.agreed.add(bank);
+      this.#checkDecided(bank, output.epoch, 'value', output.value);
+    }
+    if (output.type === 'sealed') {
+      this.#checkDecided(bank, output.epoch, 'root', output.seal.root);
+      this.#checkDecided(bank, output.epoch, 'value', output.seal.commit.value);
+    }
+    if (output.type === 'disclosed' && output.to === null && output.epoch === before?.epoch)
+      before.disclosures.onOpened(bank, output.keyDigest, before.agreed.has(bank));
+  }
+
+  /** Checks that a bank that learns a decision late learns the same one as the others. */
+  #checkDecided(bank: number, epoch: number, what: 'value' | 'root', bytes: Uint8Array): void {
+    if (this.#noteDecided(epoch, what, bytes) !== toHex(bytes))
+      this.#violated('agreement', `${this.#name(bank)} learnt of another ${what} of epoch ${epoch}`);
+  }
+
+  /** Records a decision unless one is known, and returns the first one (hex). */
+  #noteDecided(epoch: number, what: 'value' | 'root', bytes: Uint8Array): string {
+    const known = this.#decided.get(epoch) ?? {};
+    this.#decided.set(epoch, known);
+    known[what] ??= toHex(bytes);
+    return known[what];
+  }
+
+  #onAgreed(bank: number, { value, slot }: Extract<Output, { type: 'agreed' }>): void {
+    for (const [other, earlier] of this.#values)
+      if (earlier !== toHex(value)) {
+        this.#violated(
+          'agreement',
+          `${this.#name(bank)} and ${this.#name(other)} agreed on different inputs`,
+        );
+        break;
+      }
+    this.#values.set(bank, toHex(value));
+    this.#noteDecided(this.#epoch, 'value', value);
+    this.#slots.onSlot(slot);
+    if (!this.isExcused(bank)) this.#timing.onAgreed(bank);
+  }
+
+  #onSealed(bank: number, { seal, outcome, inputs }: Extract<Output, { type: 'sealed' }>): void {
+    const root = toHex(seal.root);
+    for (const [other, earlier] of this.#sealed)
+      if (earlier.root !== root) {
+        this.#violated('agreement', `${this.#name(bank)} and ${this.#name(other)} sealed different results`);
+        break;
+      }
+    this.#checkSigners(bank, seal);
+    this.#noteDecided(this.#epoch, 'root', seal.root);
+    this.#sealed.set(bank, { root, outcome });
+    if (!this.isExcused(bank)) this.#timing.onSealed(bank);
+    this.#inputs ??= inputs;
+  }
+
+  /**
+   * Checks that a seal has enough signers for any two quorums, and any two sets among the 3f + 1 executors,
+   * to share an honest bank.
+   */
+  #checkSigners(bank: number, { executors, commit }: Seal): void {
+    const { faults, ids } = this.facts;
+    if (executors.length < 2 * faults + 1)
+      this.#violated(
+        'integrity',
+        `${this.#name(bank)} took a seal that ${executors.length} executors signed`,
+      );
+    if (2 * commit.signers.length <= ids.length + faults)
+      this.#violated('integrity', `${this.#name(bank)} took a decision of ${commit.signers.length} banks`);
+  }
+
+  #checkTermination(): void {
+    const names = (banks: readonly number[]): string => banks.map((b) => this.#name(b)).join(', ');
+    // If the honest banks that are not outliers form no quorum, the epoch need not terminate.
+    const { honest, ids, faults } = this.facts;
+    if (this.#outliers.size > 0 && 2 * (honest.length - this.#outliers.size) <= ids.length + faults) return;
+    const open = honest.filter((bank) => !this.#sealed.has(bank) && !this.isExcused(bank));
+    if (open.length > 0) this.#violated('termination', `${names(open)} did not seal`);
+    if (!this.facts.timely) return;
+    const behind = [...this.#sealed.keys()].filter(
+      (bank) => !this.#sealed.get(bank)!.outcome && !this.#outliers.has(bank),
+    );
+    if (behind.length > 0) this.#violated('termination', `${names(behind)} sealed without the result`);
+    // Each Byzantine bank and each outlier may waste one view before another bank leads.
+    const bound = ids.length - honest.length + this.#outliers.size + 1;
+    if (this.#views > bound) this.#violated('termination', `${this.#views} views, where ${bound} suffice`);
+  }
+
+  /**
+   * Recomputes the required decisions from the raw inputs, and compares each honest bank's result with them.
+   */
+  #checkResults(epoch: EpochFacts, truth: GroundTruth): void {
+    const { inputs, requests } = epoch;
+    for (const fault of truth.faults) this.#violated('result', fault);
+    for (const [key, { class: keyClass, held, winner }] of truth.keys) {
+      const voices = held.filter(
+        (own, i) => this.#honest.has(inputs[i]!) && (this.facts.schema.absence === 'vote' || own !== null),
+      );
+      const support = voices.filter((own) => own === winner).length;
+      if (keyClass === 'settled' && 2 * support <= voices.length)
+        this.#violated('result', `${nameKey(key)} settled without most of its honest holders`);
+    }
+    const distinct = new DistinctRows();
+    for (const [bank, { outcome }] of this.#sealed) {
+      const request = requests.get(bank);
+      const whole = request && checkVersions(this.facts, truth, bank, request, this.#alarm);
+      if (request)
+        for (const fault of checkStatistics(this.facts, this.#datasets, request))
+          this.#violated('result', `${this.#name(bank)} ${fault}`);
+      if (!outcome || this.facts.decides === 'host') continue;
+      const rows = distinct.canonical(outcome.rows);
+      const judge = () => checkRows(this.facts, truth.keys, inputs, rows, whole === true);
+      for (const fault of distinct.checkOnce(rows, whole === true, judge))
+        this.#violated('result', `${this.#name(bank)} ${fault}`);
+      for (const fault of request ? checkBreaks(this.facts, truth, request, { ...outcome, rows }) : [])
+        this.#violated('breaks', `${this.#name(bank)} ${fault}`);
+    }
+    if (!this.facts.decides || this.facts.decides === 'schema') this.#checkSameDecisions(truth);
+  }
+
+  /**
+   * Checks that all honest banks decide disputed keys identically. Equal result roots alone would not prove
+   * this.
+   */
+  #checkSameDecisions({ keys }: GroundTruth): void {
+    let first: { readonly bank: number; readonly rows: string } | null = null;
+    for (const [bank, { outcome }] of this.#sealed) {
+      if (!outcome) continue;
+      const disputed = outcome.rows.flatMap(({ keyDigest, values }) => {
+        const key = toHex(keyDigest);
+        const text = values.map((value) => `${typeof value} ${value}`);
+        return keys.get(key)?.class === 'disputed' ? [[key, ...text].join('\0')] : [];
+      });
+      const rows = disputed.sort().join('\n');
+      first ??= { bank, rows };
+      if (first.rows !== rows)
+        this.#violated('result', `${this.#name(bank)} and ${this.#name(first.bank)} decided differently`);
+    }
+  }
+
+  #name(bank: number): string {
+    return this.facts.ids[bank] ?? `#${bank}`;
+  }
+
+  #violated(guarantee: string, what: string): void {
+    if (this.violations.length < MAX_VIOLATIONS)
+      this.violations.push(`${guarantee}: epoch ${this.#epoch}: ${what}`);
+  }
+}

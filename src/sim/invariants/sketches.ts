@@ -1,0 +1,125 @@
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { estimateDifferences } from '../../data/sketch/sketch-estimate.js';
+import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../data/sketch/sketch-symbols.js';
+import type { Message } from '../../protocol/wire/messages.js';
+import type { Alarm, CheckerFacts } from './facts.js';
+
+/** The further symbols that a bank may send for each estimated difference: 3, with two margins of a quarter. */
+const SYMBOLS_PER_DIFFERENCE = 5;
+/** The further symbols that a bank may send in addition: 64, with the same margins. */
+const EXTRA_SYMBOLS = 100;
+/** The symbols that one reply may contain for each symbol that the leader has sent. */
+const SYMBOLS_PER_LEADER_SYMBOL = 16;
+/** The symbols that one reply may contain however few the leader has sent. */
+const MIN_PART_LIMIT = 1 << 12;
+/** The further symbols that a bank may send beyond one for each of its records. */
+const SYMBOLS_BEYOND_RECORDS = 128;
+/** The size of an item in the plain list that a bank sends when that is shorter than more symbols. */
+export const ITEM_BYTES = 24;
+/** The limit on the alternative sketches that are tracked for a leader that sends conflicting parts. */
+const MAX_READINGS = 64;
+
+/** The symbols exchanged between a leader and one bank in a view. */
+interface SymbolExchange {
+  /** The item counts of the symbols that the bank has sent. */
+  counts: number[];
+  /** The number of symbols that the bank sent with its commitment. */
+  first: number;
+  /**
+   * The item counts of the leader's symbols after each request. There are several alternatives if it sent
+   * conflicting parts.
+   */
+  readings: { readonly parts: number; readonly counts: readonly number[] }[];
+}
+
+/**
+ * Checks how many sketch symbols an honest bank reveals to a leader in one epoch. The limit is a multiple of
+ * the differences that the leader's own symbols indicate, and a multiple of the symbols that the leader has
+ * sent. The check uses only the item counts on the wire, and nothing that the bank computed.
+ */
+export class SketchChecker {
+  readonly #exchanges = new Map<string, SymbolExchange>();
+
+  constructor(
+    private readonly facts: CheckerFacts,
+    private readonly alarm: Alarm,
+  ) {}
+
+  /** Checks a message that any bank sends. */
+  onMessage(from: number, to: number, message: Message): void {
+    if (message.type === 'sketch-request') this.#onRequest(from, to, message);
+    if (!this.facts.honest.includes(from)) return;
+    if (message.type === 'commitment') {
+      const exchange = this.#between(to, from, message.sketch.view);
+      if (exchange.first > 0) return; // resent after a restart
+      exchange.counts = [...(symbolCounts(message.sketch.symbols, true) ?? [])];
+      exchange.first = exchange.counts.length;
+    }
+    if (message.type === 'sketch') this.#onPart(from, to, message);
+  }
+
+  #onRequest(
+    from: number,
+    to: number,
+    { view, part, symbols }: Extract<Message, { type: 'sketch-request' }>,
+  ): void {
+    const exchange = this.#between(from, to, view);
+    const counts = symbolCounts(symbols, part === 1);
+    if (!counts || exchange.readings.length >= MAX_READINGS) return;
+    const before = part === 1 ? [{ parts: 0, counts: [] }] : exchange.readings;
+    exchange.readings.push(
+      ...before
+        .filter(({ parts }) => parts === part - 1)
+        .map((reading) => ({ parts: part, counts: [...reading.counts, ...counts] })),
+    );
+  }
+
+  #onPart(from: number, to: number, { view, part, symbols }: Extract<Message, { type: 'sketch' }>): void {
+    const exchange = this.#between(to, from, view);
+    const records = exchange.counts[0] ?? 0;
+    const isList = symbols.length === ITEM_BYTES * records;
+    const given = isList ? [] : (symbolCounts(symbols, false) ?? []);
+    const readings = exchange.readings.filter(({ parts }) => parts <= part);
+    const differences = readings.map(({ counts }) =>
+      estimateDifferences(counts.map((count, i) => count - (exchange.counts[i] ?? 0))),
+    );
+    const most = Math.max(0, ...differences);
+    const shown = Math.max(0, ...readings.map(({ counts }) => counts.length));
+    exchange.counts.push(...given);
+    const further = isList ? records : exchange.counts.length - exchange.first;
+    const who = `${this.facts.ids[from]} shows ${this.facts.ids[to]}`;
+    if (further > SYMBOLS_PER_DIFFERENCE * most + EXTRA_SYMBOLS)
+      this.alarm(
+        'confidentiality',
+        `${who} ${further} further symbols, where they seem to differ in ${most}`,
+      );
+    if (given.length > Math.max(MIN_PART_LIMIT, SYMBOLS_PER_LEADER_SYMBOL * shown))
+      this.alarm('confidentiality', `${who} ${given.length} symbols at once, for ${shown} that it was shown`);
+    if (further > records + SYMBOLS_BEYOND_RECORDS)
+      this.alarm('bytes', `${who} ${further} further symbols of ${records} records`);
+  }
+
+  #between(leader: number, bank: number, view: number): SymbolExchange {
+    const name = `${leader}/${bank}/${view}`;
+    const exchange = this.#exchanges.get(name) ?? { counts: [], first: 0, readings: [] };
+    this.#exchanges.set(name, exchange);
+    return exchange;
+  }
+}
+
+/** An upper bound on the number of items in one symbol of any sketch. */
+const MAX_SYMBOL_COUNT = 2 ** 30;
+
+/**
+ * Returns the item count of each encoded sketch symbol, or null if the bytes are malformed.
+ * @param first whether the symbols start at symbol 0, which contains every item
+ */
+export function symbolCounts(symbols: Uint8Array, first: boolean): readonly number[] | null {
+  try {
+    const { counts, length } = decodeSymbols(symbols, MAX_SKETCH_SYMBOLS, first ? null : MAX_SYMBOL_COUNT);
+    return [...counts.subarray(0, length)];
+  } catch (error) {
+    if (isConcordatError(error)) return null;
+    throw error;
+  }
+}

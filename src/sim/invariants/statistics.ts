@@ -1,0 +1,119 @@
+import type { ReconcileRequest } from '../../data/outcome/request.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { statisticsFields } from '../../data/records/statistics.js';
+import type { Field } from '../../data/schema/field.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import type { Alarm, CheckerFacts } from './facts.js';
+
+/**
+ * Checks the opened statistics in a request against the honest banks' datasets, and returns a description of
+ * each error.
+ */
+export function checkStatistics(
+  { ids, honest, schema }: CheckerFacts,
+  datasets: readonly Dataset[],
+  { statistics }: ReconcileRequest,
+): string[] {
+  if (!statistics) return [];
+  const { banks, totals, each } = statistics;
+  const indices = banks.map((id) => ids.indexOf(id));
+  const own = indices.map((bank) => (honest.includes(bank) ? figuresOf(schema, datasets[bank]!) : null));
+  const faults = (each ?? []).flatMap((figures, i) =>
+    own[i]?.some((figure, f) => figure !== figures[f]) ? [`was given false statistics of ${banks[i]}`] : [],
+  );
+  const whole = own.flatMap((figures) => figures ?? []).length === totals.length * banks.length;
+  const sums = totals.map((_, f) => own.reduce((sum, figures) => sum + (figures?.[f] ?? 0n), 0n));
+  if (whole && sums.some((sum, f) => sum !== totals[f]))
+    faults.push('was given false totals of honest banks');
+  return faults;
+}
+
+/** A cache of each dataset's figures, since all banks are given the same statistics. */
+const figures = new WeakMap<Dataset, readonly bigint[]>();
+
+function figuresOf(schema: Schema, dataset: Dataset): readonly bigint[] {
+  const known = figures.get(dataset) ?? computeFigures(schema, dataset);
+  figures.set(dataset, known);
+  return known;
+}
+
+/**
+ * Computes the count, sum and sum of squares of every numeric column outside the key. Values with a magnitude
+ * of 2^96 or more are skipped.
+ */
+function computeFigures(schema: Schema, { entries }: Dataset): bigint[] {
+  return schema.fields.flatMap(({ type }, f) => {
+    if ((type !== 'integer' && type !== 'decimal') || schema.keyIndexes.includes(f)) return [];
+    const column = entries.flatMap(({ values }) => {
+      const value = values[f];
+      return typeof value === 'bigint' && value < 1n << 96n && value > -(1n << 96n) ? [value] : [];
+    });
+    const sum = (numbers: readonly bigint[]) => numbers.reduce((total, number) => total + number, 0n);
+    return [BigInt(column.length), sum(column), sum(column.map((value) => value * value))];
+  });
+}
+
+/**
+ * Checks the promises of proven statistics against the datasets, without using the prover's code.
+ *
+ * It subtracts from the totals the honest banks' datasets and, for each Byzantine bank, the common records
+ * and the versions that the conflict table names. The remainder must be achievable by the Byzantine banks'
+ * other rows within the schema's bounds, so it must be zero if there are no such rows. In addition, no honest
+ * bank may be reported as unproven while Δ holds.
+ */
+export function checkProofs(
+  { provenRows, schema, ids, honest, timely }: CheckerFacts,
+  datasets: readonly Dataset[],
+  request: ReconcileRequest | undefined,
+  { proofs = [], inputs, outcome }: Extract<Output, { type: 'sealed' }>,
+  alarm: Alarm,
+): void {
+  if (provenRows === undefined || !request || !outcome) return;
+  const { statistics } = outcome;
+  const { rows } = request.table;
+  const isDue = inputs.every((_, place) => rows.filter(({ column }) => column[place]).length <= provenRows);
+  if (!isDue && statistics) alarm('proofs', 'totals, though nobody was to prove');
+  for (const bank of inputs.filter((each) => honest.includes(each))) {
+    const state = proofs.find((each) => each.bank === bank)?.state ?? 'not told of';
+    const isExcused = state === 'unopened-rows' || (state === 'unproven' && !timely);
+    if (isDue && state !== 'proven' && !isExcused) alarm('proofs', `honest ${ids[bank]} is ${state}`);
+  }
+  if (!statistics) return;
+  let free = 0n;
+  const known = statistics.banks.flatMap((id) => {
+    const bank = ids.indexOf(id);
+    if (honest.includes(bank)) return datasets[bank]!.entries;
+    const named = rows.flatMap((row) => {
+      const version = row.column[inputs.indexOf(bank)];
+      if (!version) return [];
+      if (!row.digests[version - 1]) free++;
+      return request.versions.get(row)?.[version - 1] ?? [];
+    });
+    return [...request.common, ...named];
+  });
+  for (const [i, field] of statisticsFields(schema).entries()) {
+    const numbers = known.flatMap(
+      ({ values }) => (values[schema.fields.indexOf(field)] as bigint | null) ?? [],
+    );
+    const left = (power: number) =>
+      numbers.reduce((rest, x) => rest - x ** BigInt(power), statistics.totals[3 * i + power]!);
+    if (!isFeasible(field, free, left(0), left(1), left(2)))
+      alarm('proofs', `the totals of ${field.name} are not those of the books`);
+  }
+}
+
+/**
+ * Checks necessary conditions for `rows` rows to have this count, sum and sum of squares: the field's bounds,
+ * the Cauchy–Schwarz inequality, and Σ (x − min)(max − x) ≥ 0.
+ */
+function isFeasible(
+  { optional, min = -(2n ** 63n), max = 2n ** 63n }: Field,
+  rows: bigint,
+  count: bigint,
+  sum: bigint,
+  squares: bigint,
+): boolean {
+  if (count > rows || count < (optional ? 0n : rows) || sum < count * min || sum > count * max) return false;
+  return squares >= 0n && sum * sum <= count * squares && squares <= (min + max) * sum - count * min * max;
+}

@@ -1,0 +1,173 @@
+import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { unlessRefused } from '../../../src/crypto/encoding/error.js';
+import type { Ristretto } from '../../../src/crypto/oprf/ristretto.js';
+import { witnessOf } from '../../../src/crypto/oprf/voprf.js';
+import { isAbridged } from '../../../src/data/conflict/abridged.js';
+import type { ConflictTable } from '../../../src/data/conflict/conflict-row.js';
+import { OPRF_ELEMENT_LENGTH, oprfEntry } from '../../../src/data/oprf/wire-record.js';
+import type { Entry } from '../../../src/data/records/dataset.js';
+import { keyDigest, recordDigest } from '../../../src/data/records/record.js';
+import { Sketch } from '../../../src/data/sketch/sketch.js';
+import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
+import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
+import { type ChainState, genesisChain } from '../../../src/protocol/config/chain.js';
+import type { EpochContext } from '../../../src/protocol/context.js';
+import type { Consortium } from '../../../src/protocol/local/consortium.js';
+import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
+import { type VerifiedNewView, verifyViewProofs } from '../../../src/protocol/proposal/opening.js';
+import { decodeDraft } from '../../../src/protocol/proposal/reading.js';
+import type { Suite } from '../../../src/protocol/signing/suite.js';
+import { keyOfShares } from '../../../src/sim/invariants/oprf.js';
+import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+
+/** An epoch with all that was sent in it. */
+export interface Overheard {
+  readonly consortium: Consortium;
+  readonly suite: Suite;
+  /** The state of the chain before the epoch; the genesis if left out. */
+  readonly chain?: ChainState;
+  readonly record: EpochRecord;
+  readonly sent: readonly { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[];
+}
+
+/** Who guesses, with what. */
+export interface Guesser {
+  /** The banks whose books and shares it has. */
+  readonly banks: readonly number[];
+  /** The banks whose messages it reads; its own, when left out. */
+  readonly reads?: readonly number[];
+  /** Witnesses that it has bought, by digest (hex). */
+  readonly bought?: ReadonlyMap<string, Uint8Array>;
+  /** The banks whose shares it has, if not just its own. */
+  readonly shares?: readonly number[];
+}
+
+/** What a candidate would go by on the wire; null where that cannot be said. */
+export type Naming = (candidate: Entry) => Entry | null;
+
+/**
+ * Tests candidates against all that a party has seen, with as much hashing as it likes: by their plain digests, by every witness that
+ * it holds, was given or has bought, and by the key that its shares make if they are taken for enough. It is the same search whether
+ * the profile is shared or private.
+ *
+ * It reads tables, and sketches as far as they decode by themselves or against the party's own records. It draws no conclusion from a guess that fails.
+ */
+export class GuessSearch {
+  /** By the key that shares make. */
+  readonly #namings = new Map<bigint, Naming>();
+
+  /** @param candidates plain: all that a record may be */
+  constructor(
+    private readonly candidates: readonly Entry[],
+    private readonly group: Ristretto,
+  ) {}
+
+  /** Plain digests (hex) of the records that it was given in clear, and of those that it finds by guessing. */
+  recover(epoch: Overheard, guesser: Guesser): { clear: Set<string>; found: Set<string> } {
+    const { consortium, record } = epoch;
+    const { schema } = consortium.manifest;
+    const { banks, reads = banks, shares = banks, bought } = guesser;
+    const given = reads
+      .flatMap((bank) => [...(record.requests[bank]?.versions.values() ?? [])].flat())
+      .filter((entry) => entry !== null);
+    const known = new Map(bought);
+    for (const { bytes, values, oprfElements: witnesses } of [
+      ...given,
+      ...banks.flatMap((bank) => record.datasets[bank]!.entries),
+    ]) {
+      if (!witnesses) continue;
+      known.set(toHex(keyDigest(schema, values)), witnesses.subarray(0, OPRF_ELEMENT_LENGTH));
+      known.set(toHex(recordDigest(schema, bytes)), witnesses.subarray(OPRF_ELEMENT_LENGTH));
+    }
+    const namings = [...this.offline(consortium, shares), namingBy((digest) => known.get(toHex(digest)))];
+    const found = new Set<string>();
+    for (const { key, items } of itemsSeen(epoch, reads)) {
+      const ids = new Set([...items].map((item) => item.slice(0, 16)));
+      for (const naming of namings) {
+        // Under a key whose id is nowhere, no other record can be found either.
+        const unseen = new Set<string>();
+        for (const candidate of this.candidates) {
+          const named = unseen.has(toHex(candidate.keyDigest)) ? null : naming(candidate);
+          if (!named) continue;
+          const item = toHex(key.item(named.keyDigest, named.digest));
+          if (items.has(item)) found.add(toHex(candidate.digest));
+          if (!ids.has(item.slice(0, 16))) unseen.add(toHex(candidate.keyDigest));
+        }
+      }
+    }
+    return { clear: new Set(given.map(({ bytes }) => toHex(recordDigest(schema, bytes)))), found };
+  }
+
+  /** What needs nobody's help: plain digests, and tags under what these banks' shares make, which is 1 for none. */
+  offline({ shares }: Consortium, holders: readonly number[]): Naming[] {
+    const plain: Naming = (candidate) => candidate;
+    if (!shares) return [plain];
+    const key = holders.length === 0 ? 1n : keyOfShares(shares, holders);
+    if (!this.#namings.has(key)) {
+      const made = new Map<string, Uint8Array>();
+      const witness = (digest: Uint8Array, name = toHex(digest)) =>
+        made.get(name) ?? made.set(name, witnessOf(this.group, key, digest)).get(name);
+      this.#namings.set(key, namingBy(witness));
+    }
+    return [plain, this.#namings.get(key)!];
+  }
+}
+
+const namingBy =
+  (witness: (digest: Uint8Array) => Uint8Array | undefined): Naming =>
+  (candidate) => {
+    const [ofKey, ofRecord] = [witness(candidate.keyDigest), witness(candidate.digest)];
+    return ofKey && ofRecord ? oprfEntry(candidate, concatBytes(ofKey, ofRecord)) : null;
+  };
+
+/** For each view its key, and the ids with version digests (hex) in what these banks sent and got. */
+function itemsSeen(epoch: Overheard, banks: readonly number[]) {
+  const { consortium, suite, record, sent } = epoch;
+  const { manifest } = consortium;
+  // Reading a draft takes no more of the context than this.
+  const context = { manifest, suite, chain: epoch.chain ?? genesisChain(manifest) } as EpochContext;
+  const read = createMessageReader(manifest.size);
+  const views = new Map<number, { opened: VerifiedNewView; key: SketchKey; items: Set<string> }>();
+  const note = (view: number, table: ConflictTable | undefined): void => {
+    for (const { id, digests } of table?.rows ?? [])
+      for (const digest of digests) if (digest) views.get(view)?.items.add(toHex(id) + toHex(digest));
+  };
+  /** By view and sender, the decoders of a sketch: against no records, and against those of its receiver. */
+  const decoders = new Map<string, SketchDecoder[]>();
+  for (const { from, to, bytes } of sent.filter(
+    ({ from, to }) => banks.includes(from) || banks.includes(to),
+  )) {
+    const message = read(bytes);
+    if (message?.type === 'new-view' && !views.has(message.view)) {
+      const opened = verifyViewProofs(context, message.view, message.proof, message.saltProof);
+      if (opened) views.set(message.view, { opened, key: new SketchKey(opened.sketchKey), items: new Set() });
+    }
+    const part =
+      message?.type === 'commitment' ? message.sketch : message?.type === 'sketch' ? message : null;
+    if (part?.epoch === record.epoch && views.has(part.view)) {
+      const { key, items } = views.get(part.view)!;
+      const name = `${part.view}/${from}`;
+      if (part.part === 0) {
+        const known = banks.includes(to) ? [[], record.datasets[to]!.entries] : [[]];
+        decoders.set(
+          name,
+          known.map((own) => new SketchDecoder(new Sketch(SketchItems.fromRecords(key, own)))),
+        );
+      }
+      for (const decoder of decoders.get(name) ?? []) {
+        if (!decoder.complete) unlessRefused(() => decoder.add(part.symbols));
+        for (const item of decoder.remoteOnly) items.add(toHex(item));
+      }
+    }
+    if (message?.type === 'draft' && !isAbridged(message.draft.table)) {
+      const { view } = message.draft.header.slot;
+      const opened = views.get(view)?.opened;
+      if (opened) note(view, decodeDraft(context, message.draft, opened)?.table);
+    }
+  }
+  // The agreed table travels abridged: this is what each bank restored of it.
+  for (const bank of banks)
+    note(record.sealed[bank]?.seal.header.slot.view ?? -1, record.requests[bank]?.table);
+  return views.values();
+}
