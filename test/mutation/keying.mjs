@@ -79,7 +79,7 @@ export async function keyAttacks() {
     commitments: sharing().commitments,
     ...more,
   });
-  const old = (more) => ({ consortiumId: filled(1), faults: 1, banks: four, guessing: terms(), ...more });
+  const old = (more) => ({ consortiumId: filled(1), faults: 1, banks: four, oprf: terms(), ...more });
   const holders = once(() =>
     four.map((bank, i) => ({ ...bank, share: sharing().receive(i, bank.oneTime), oneTime: filled(i + 21) })),
   );
@@ -243,20 +243,20 @@ export async function keyAttacks() {
     'too few holders': () =>
       refused('OPRF_KEY_PLAN_INVALID', () => planned([...holders().slice(0, 2), all[2], all[3]], old())),
     'a bank leaves with its share': succeeding(
-      () => ({ guessing: changedAt(1) }),
+      () => ({ oprf: changedAt(1) }),
       () => ({ banks: all }),
     ),
     'a key that every bank knew': succeeding(
-      () => ({ guessing: changedAt(1) }),
+      () => ({ oprf: changedAt(1) }),
       () => ({ faults: 0 }),
     ),
-    'open again': succeeding(() => ({ guessing: undefined })),
+    'open again': succeeding(() => ({ oprf: undefined })),
     'an earlier version': succeeding(
-      () => ({ guessing: changedAt(0) }),
-      () => ({ guessing: terms({ version: 2 }) }),
+      () => ({ oprf: changedAt(0) }),
+      () => ({ oprf: terms({ version: 2 }) }),
     ),
-    'the old key as a new one': succeeding(() => ({ guessing: changedAt(1, { version: 2 }) })),
-    'a new key as the old one': succeeding(() => ({ guessing: changedAt(0) })),
+    'the old key as a new one': succeeding(() => ({ oprf: changedAt(1, { version: 2 }) })),
+    'a new key as the old one': succeeding(() => ({ oprf: changedAt(0) })),
     'new keys and the stolen share': succeeding(() => ({ banks: four.with(0, { ...all[4], id: 'a' }) })),
     'terms of a lower threshold': () =>
       [terms().commitments.slice(0, 2), terms().commitments.with(2, filled(0))].flatMap((commitments) =>
@@ -297,13 +297,13 @@ export async function keyAttacks() {
       const made = generation.combine(
         four.map((bank, i) => (i === 0 ? deal(generation) : generation.deal(i, bank, bank.secrets))),
       );
-      own.receive({ banks: four, guessing: made }, made);
+      own.receive({ banks: four, oprf: made }, made);
       return unless(readdirSync(folder).length === 1, 'the one-time secret is still there');
     }),
     // The liar hands in its signature of one successor only when all have dealt for another.
     'a thief after an abandoned attempt': onDisk(({ folder, own }) => {
       const filesAfter = (guessing) => {
-        own.offer(old({ guessing }), true);
+        own.offer(old({ oprf: guessing }), true);
         eraseShare(folder, terms(), 'a', changedAt(1));
         return readdirSync(folder).length;
       };
@@ -315,7 +315,7 @@ export async function keyAttacks() {
     'a thief after two abandoned steps': onDisk(({ folder, own }) => {
       writeShare(folder, changedAt(2), 'a', filled(1), four[0].secrets, terms());
       writeShare(folder, changedAt(0), 'a', filled(1), four[0].secrets, changedAt(2));
-      own.offer(old({ guessing: changedAt(0) }), true);
+      own.offer(old({ oprf: changedAt(0) }), true);
       eraseShare(folder, terms(), 'a', changedAt(1));
       return unless(readdirSync(folder).length === 0, 'a share of no manifest stays for ever');
     }),

@@ -37,7 +37,7 @@ export async function overrideAttacks() {
   const codec = messageCodec(4);
   const pen = (bank) => (digest) => suite.identity.sign(secrets[bank].identity, digest);
   const sign = (bank, statement) => pen(bank)(statementDigest(manifest.consortiumId, statement));
-  const mark = ({ edition }) => overrideSetId(manifest.consortiumId, edition);
+  const mark = ({ version: edition }) => overrideSetId(manifest.consortiumId, edition);
   const after = (last, change, signers = [0, 1]) =>
     signers.reduce(
       (register, bank) => signOverrideSet(manifest, last, register, bank, pen(bank)),

@@ -101,7 +101,7 @@ export async function taggedWorlds(changes = {}) {
     const body = {
       ...open.body,
       parameters: { ...open.body.parameters, ...parameters },
-      guessing: { version: 1, budget: 9, allowance: 0, period: 86_400, commitments },
+      oprf: { version: 1, budget: 9, allowance: 0, period: 86_400, commitments },
     };
     const manifest = Manifest.assemble(
       body,

@@ -322,7 +322,7 @@ function writeApproval(
       file,
       `${id} has approved already; if it did not do so in this folder, all begin again in a new one`,
     );
-  const withoutShare = flags.lostShare || rotation.keyVersion !== predecessor?.guessing.version;
+  const withoutShare = flags.lostShare || rotation.keyVersion !== predecessor?.oprf.version;
   const offer = predecessor && {
     keyOffer: new ShareFolder(flags.shares, id, secrets).offer(predecessor, withoutShare),
   };
@@ -395,7 +395,7 @@ function tell(
   const paint = paintFor(process.stdout, process.env);
   const { inForce, banks, keyVersion: version } = rotation;
   const predecessor = dkgPredecessorOf(inForce);
-  const guessing = predecessor ? { ...predecessor.guessing, version, predecessor } : undefined;
+  const guessing = predecessor ? { ...predecessor.oprf, version, predecessor } : undefined;
   const facts = {
     'New keys': bank && `of ${bank}`,
     ...Object.fromEntries(profileFacts({ banks, faults: inForce.faults, oprf: guessing })),

@@ -44,7 +44,7 @@ export class ShareFolder {
     const { folder, bank: id, secrets } = this;
     const own = { id, identity: secrets.use('identity', (key) => identity.publicKey(key)) };
     const holds = predecessor && !withoutShare && formerIndex(predecessor, own) >= 0;
-    if (holds && !existsSync(shareFile(folder, predecessor.guessing, id)))
+    if (holds && !existsSync(shareFile(folder, predecessor.oprf, id)))
       inputError(
         folder,
         `it has no share of ${id} under the manifest in force: name the folder with --shares, or say --lost-share`,
@@ -52,7 +52,7 @@ export class ShareFolder {
     const share = holds ? readShare(folder, predecessor, id, secrets) : null;
     const oneTime = randomBytes(32);
     this.#forget();
-    writeSecret(this.#oneTime, oneTime, secrets, predecessor?.guessing);
+    writeSecret(this.#oneTime, oneTime, secrets, predecessor?.oprf);
     return createDkgOffer(id, { oneTime, share }, predecessor, secrets, identity);
   }
 
@@ -76,7 +76,7 @@ export class ShareFolder {
     const index = body.banks.findIndex(({ id }) => id === bank);
     const receive = () => sharing.receive(index, this.#readOneTime());
     if (!existsSync(shareFile(folder, body.oprf!, bank)))
-      writeShare(folder, body.oprf!, bank, receive(), secrets, predecessor?.guessing);
+      writeShare(folder, body.oprf!, bank, receive(), secrets, predecessor?.oprf);
     const share = readShare(folder, body, bank, secrets);
     // Where a command is repeated, the secret that is there may be that of a later generation.
     if (unlessRefused(receive)) this.#forget();

@@ -55,7 +55,7 @@ export function profileFacts(terms: Shareholders & Pick<ManifestProposal, 'oprf'
   const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor } = guessing;
   const fate = !predecessor
     ? ''
-    : version === predecessor.guessing.version
+    : version === predecessor.oprf.version
       ? ', shared anew: all tags stay'
       : `, a new one (${newKeyReason(predecessor, terms) ?? 'on demand'}): every book is tagged again`;
   return [

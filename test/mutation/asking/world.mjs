@@ -49,7 +49,7 @@ function createManifest({
     parameters,
     dryRun: true,
     banks: ordered(banks),
-    guessing,
+    oprf: guessing,
   };
   const secrets = ordered(open.secrets);
   const signatures = secrets.map((each) => suite.identity.sign(each.identity, manifestDigest(body)));

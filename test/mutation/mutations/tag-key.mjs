@@ -339,7 +339,7 @@ export const tagKey = [
     breaks: 'a refresh ends a theft',
     attack: 'a thief after an abandoned attempt',
     file: 'node/setup/share-folder.ts',
-    find: 'oneTime, secrets, predecessor?.guessing',
+    find: 'oneTime, secrets, predecessor?.oprf',
     replace: 'oneTime, secrets',
   },
   {

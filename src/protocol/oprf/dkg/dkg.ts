@@ -113,11 +113,11 @@ export class Dkg {
         ),
     );
     const fault =
-      (predecessor && oprfTermsFault(predecessor.guessing, predecessor.faults)) ??
+      (predecessor && oprfTermsFault(predecessor.oprf, predecessor.faults)) ??
       shareholdersFault(plan) ??
       keyVersionFault(predecessor ?? undefined, plan, version);
     if (fault) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, fault);
-    const kept = predecessor?.guessing.version === version ? predecessor : null;
+    const kept = predecessor?.oprf.version === version ? predecessor : null;
     this.#resharedFrom = kept;
     this.keepsKey = kept !== null;
     this.dealers = banks.flatMap((bank, i) =>
@@ -245,7 +245,7 @@ export class Dkg {
   #isBoundTo(dealer: number, constant: Uint8Array): boolean {
     const [bank, kept] = [this.plan.banks[dealer]!, this.#resharedFrom];
     if (!kept) return equalBytes(commitToPart(bank.id, constant), this.#offers[dealer]!.partCommitment);
-    return equalBytes(constant, publicShare(this.#group, kept.guessing.commitments, formerIndex(kept, bank)));
+    return equalBytes(constant, publicShare(this.#group, kept.oprf.commitments, formerIndex(kept, bank)));
   }
 
   #readDealing(dealer: number, dealing: Uint8Array): DkgDealing | DkgDealingFault {

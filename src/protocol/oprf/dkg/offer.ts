@@ -24,7 +24,7 @@ export interface DkgPredecessor extends Shareholders {
   /** Its id, 32 bytes. */
   readonly consortiumId: Uint8Array;
   /** Its key. */
-  readonly guessing: OprfTerms;
+  readonly oprf: OprfTerms;
 }
 
 /** Names and identity keys of banks. */
@@ -40,7 +40,7 @@ export const predecessorCodec = nullable(
     consortiumId: fixed(32, 'predecessor'),
     faults: u16,
     banks: shareholdersCodec,
-    guessing: oprfTermsCodec,
+    oprf: oprfTermsCodec,
   }),
 );
 
@@ -48,10 +48,8 @@ export const predecessorCodec = nullable(
 export function dkgPredecessorOf(
   manifest: Shareholders & { readonly consortiumId: Uint8Array; readonly oprf: OprfTerms | null },
 ): DkgPredecessor | null {
-  const { consortiumId, faults, banks, oprf: guessing } = manifest;
-  return (
-    guessing && { consortiumId, faults, banks: banks.map(({ id, identity }) => ({ id, identity })), guessing }
-  );
+  const { consortiumId, faults, banks, oprf } = manifest;
+  return oprf && { consortiumId, faults, banks: banks.map(({ id, identity }) => ({ id, identity })), oprf };
 }
 
 /** What one bank brings to one generation. */
