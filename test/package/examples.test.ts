@@ -55,7 +55,7 @@ describe('the examples', () => {
       'XS0000000003 87.000',
     ]);
     expect(printed).toContain('XS0000000002: price by prudent, from Paris');
-    expect(printed).toContain('agreement: true, violations: 0');
+    expect(printed).toContain('agreement: true');
   });
 
   it('hostile: two liars and a mute change nothing, and the one who contradicts itself is proven faulty', () => {

@@ -1,4 +1,5 @@
-// The second half of `npm run build`: bundles the playground into dist/playground/index.html, which needs no other file.
+// The second half of `npm run build`. Bundles the playground into dist/playground/index.html, which needs no other file, and the
+// parts of Chart.js that report pages embed into dist/report/html/chart-library.js.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -12,13 +13,12 @@ import { importTypeScript } from '../import-typescript.mjs';
 const ROOT = resolve(import.meta.dirname, '../..');
 const { BODY } = await importTypeScript(join(ROOT, 'tools/playground/page/markup.ts'));
 const MAX_COMPRESSED_BYTES = 1_500_000;
-/** Folders of the packages that are in the page. */
-const packages = new Set();
 
-async function bundle(name) {
+/** Bundles an entry point for browsers. Returns its code, and the folders of the packages in it. */
+async function bundle(entry) {
   const { outputFiles, metafile } = await build({
     absWorkingDir: ROOT,
-    entryPoints: [`tools/playground/page/${name}`],
+    entryPoints: [entry],
     bundle: true,
     minify: true,
     platform: 'browser',
@@ -28,26 +28,40 @@ async function bundle(name) {
     write: false,
     logLevel: 'error',
   });
-  for (const input of Object.keys(Object.values(metafile.outputs)[0].inputs)) {
-    const folder = /^[^(]*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0];
-    if (folder) packages.add(resolve(ROOT, folder));
-  }
+  const packages = Object.keys(Object.values(metafile.outputs)[0].inputs)
+    .flatMap((input) => /^[^(]*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? [])
+    .map((folder) => resolve(ROOT, folder));
   const [{ text }] = outputFiles;
-  assert(!/<\/?script|<\/style/i.test(text), `${name} cannot stand inside a page`);
-  return text;
+  assert(!/<\/?script|<\/style/i.test(text), `${entry} cannot stand inside a page`);
+  return { text, packages: [...new Set(packages)] };
 }
 
 function licenceOf(folder) {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
-  const text = `${name} ${version}\n\n${file ? readFileSync(join(folder, file), 'utf8') : license}`;
-  return `<pre>${text
-    .split(/\r?\n/)
-    .map((line) => html`${line}`.markup)
-    .join('\n')}</pre>`;
+  return `${name} ${version}\n\n${file ? readFileSync(join(folder, file), 'utf8') : license}`.replaceAll(
+    '\r',
+    '',
+  );
 }
 
-const [main, worker, sheet] = await Promise.all(['main.js', 'worker.js', 'style.css'].map(bundle));
+const preformatted = (text) =>
+  `<pre>${text
+    .split('\n')
+    .map((line) => html`${line}`.markup)
+    .join('\n')}</pre>`;
+
+const charts = await bundle('tools/report/chart-library.js');
+writeFileSync(
+  join(ROOT, 'dist/report/html/chart-library.js'),
+  `/*\n${charts.packages.map(licenceOf).join('\n')}*/\n${charts.text}`,
+);
+
+const parts = await Promise.all(
+  ['main.js', 'worker.js', 'style.css'].map((name) => bundle(`tools/playground/page/${name}`)),
+);
+const [main, worker, sheet] = parts.map(({ text }) => text);
+const packages = new Set(parts.flatMap((part) => part.packages));
 assert(
   ![...packages].some((folder) => folder.includes('libsodium')),
   'the playground must not include libsodium',
@@ -65,7 +79,7 @@ const page = `<!doctype html>
 <style>${style}</style>
 </head>
 <body>${BODY.markup}
-<footer><details><summary>Software in this page, and its licences</summary>${[ROOT, ...[...packages].sort()].map(licenceOf).join('')}</details></footer>
+<footer><details><summary>Software in this page, and its licences</summary>${[ROOT, ...[...packages].sort()].map(licenceOf).map(preformatted).join('')}</details></footer>
 <script type="text/plain" id="simulator">${worker}</script>
 <script>${main}</script>
 </body>

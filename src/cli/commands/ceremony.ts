@@ -7,7 +7,7 @@ import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js'
 import { readSetupFile } from '../../node/setup/bank-files.js';
 import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
-import { label } from '../../report/text/summary.js';
+import { label } from '../../report/terminal/table.js';
 import {
   type CeremonyStatus,
   contribute,

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
+import { label } from '../../report/terminal/table.js';
 import { isSound } from '../../report/text/findings.js';
-import { label } from '../../report/text/summary.js';
 import { FAULTS } from '../../sim/comparison/faults.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { commandLine, names, wholeNumber } from '../options.js';

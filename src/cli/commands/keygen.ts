@@ -22,7 +22,7 @@ import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
 import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
 import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
-import { label } from '../../report/text/summary.js';
+import { label } from '../../report/terminal/table.js';
 import { usageError } from '../../system/errors.js';
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { expectName, maxKdfCostOption, newKeystore, openKeystore, showMnemonic } from '../keystore.js';

@@ -13,6 +13,7 @@ import { pageDetails, reportPage } from '../../report/html/report-html.js';
 import type { ReconcileOutcome } from '../../report/model/dry-run-report.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { printable } from '../../report/terminal/printable.js';
+import { label } from '../../report/terminal/table.js';
 import { counted } from '../../report/text/amount.js';
 import { breakLines } from '../../report/text/break-lines.js';
 import { detailsJson, differencesOf } from '../../report/text/differences.js';
@@ -20,7 +21,7 @@ import { noticeLines, parseWarningsFor, parseWarningsOf } from '../../report/tex
 import type { Findings } from '../../report/text/findings.js';
 import { isSound } from '../../report/text/findings.js';
 import { expectKnownBanks } from '../../report/text/known-banks.js';
-import { label, summarise } from '../../report/text/summary.js';
+import { summarise } from '../../report/text/summary.js';
 import {
   applySelection,
   type BankTables,

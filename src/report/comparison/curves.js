@@ -57,7 +57,7 @@ function curves({ banks, series, isLinear, isBytes }) {
     options: {
       animation: false,
       maintainAspectRatio: false,
-      plugins: { legend: { display: false }, tooltip: { callbacks: { label } } },
+      plugins: { tooltip: { callbacks: { label } } },
       scales: {
         x: {
           ...axis(count),

@@ -5,7 +5,6 @@ const { Chart } = window;
 
 Object.assign(Chart.defaults, { animation: false, maintainAspectRatio: false, normalized: true });
 Object.assign(Chart.defaults.font, { family: 'system-ui, -apple-system, "Segoe UI", sans-serif', size: 12 });
-Chart.defaults.plugins.legend.display = false;
 
 const colour = (name) => getComputedStyle(root).getPropertyValue(`--${name}`).trim();
 /** A colour of the style sheet, which are all of the form #rrggbb, with this opacity. */

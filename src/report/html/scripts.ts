@@ -1,36 +1,27 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-/** The text of one `<script>` element of the page, and the source that a Content-Security-Policy allows it by. */
+/** One `<script>` element of a page. */
 export interface PageScript {
   readonly kind: 'classic' | 'module';
   readonly text: string;
-  /** `'sha256-…'`, with the quotes. */
+  /** The source expression that allows it in a Content-Security-Policy: `'sha256-…'`, with the quotes. */
   readonly source: string;
 }
 
-/** Chart.js and what draws and sorts with it, in the order in which the page runs them. */
-export function pageScripts(drawing?: URL): readonly PageScript[] {
+/** The build's bundle of Chart.js. The path leads there from both `src` and `dist`. */
+const CHART_LIBRARY = new URL('../../../dist/report/html/chart-library.js', import.meta.url);
+
+/** Returns the scripts of a page in the order in which they run: Chart.js, the script that draws, and the one that sorts tables. */
+export function pageScripts(drawing = new URL('./charts.js', import.meta.url)): readonly PageScript[] {
   return [
-    inline('classic', chartLibrary()),
-    inline('module', drawing ? readFileSync(drawing, 'utf8') : own('charts.js')),
-    inline('module', own('sortable-tables.js')),
+    inline('classic', readFileSync(CHART_LIBRARY, 'utf8')),
+    inline('module', readFileSync(drawing, 'utf8')),
+    inline('module', readFileSync(new URL('./sortable-tables.js', import.meta.url), 'utf8')),
   ];
 }
 
-/** The build of Chart.js for a `<script>` element lies beside the one that `require` finds; it is not exported itself. */
-function chartLibrary(): string {
-  const entry = createRequire(import.meta.url).resolve('chart.js');
-  return readFileSync(join(entry, '..', 'chart.umd.min.js'), 'utf8');
-}
-
-const own = (name: string): string =>
-  readFileSync(fileURLToPath(new URL(`./${name}`, import.meta.url)), 'utf8');
-
-/** The source of a policy for `text`: the base64 of its SHA-256, as CSP level 3 has it. */
+/** Returns the hash source that allows an inline script or style with this text, as in CSP Level 3. */
 export const hashSource = (text: string): string =>
   `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 
@@ -40,14 +31,14 @@ function inline(kind: PageScript['kind'], code: string): PageScript {
 }
 
 /**
- * Code that may stand inside a `<script>` element: what would end the element, or begin a comment in it, is written
- * with a backslash that strings and regular expressions ignore. Source maps are left out: they would be fetched.
+ * Escapes code for a `<script>` element. A `<` that would end the element or open a comment becomes `\x3c`, which means the same in
+ * strings and regular expressions. Source map comments are removed, because a browser would fetch the map.
  */
 export function scriptText(code: string): string {
   return code.replace(/^\/\/# sourceMappingURL=.*$/gm, '').replace(/<(?=\/script|!--|script)/gi, '\\x3c');
 }
 
-/** A value as JSON that may stand inside a `<script>` element: no text in it can end the element. */
+/** Serialises a value as JSON for a `<script>` element, so that no string in it can end the element. */
 export function scriptJson(value: unknown): string {
   return JSON.stringify(value).replace(
     /[<>&\u2028\u2029]/g,

@@ -1,27 +1,36 @@
+// Lays out text for a terminal: tables, labelled facts and bars. All widths are terminal columns, so East Asian wide characters
+// count as two and combining marks as none.
+import stringWidth from 'string-width';
 import type { Paint } from './paint.js';
 import { printable } from './printable.js';
 
-/** A column of a {@link drawTable}. */
+/** The width of a summary, in columns. */
+export const PAGE_WIDTH = 80;
+/** The columns that precede the text of a labelled fact. */
+export const LABEL_WIDTH = 14;
+/** The columns that a shrinking table column keeps at least. */
+const MIN_WIDTH = 6;
+
+/** A column of a table. */
 export interface Column {
   readonly title: string;
   readonly align: 'left' | 'right';
-  /** Whether it gives way when the table is wider than it may be; at most one column should. */
+  /** True if this column is narrowed when the table is too wide. Only the first such column is. */
   readonly shrinks?: boolean;
 }
 
-/** A cell: its text, and the colour it is painted in. */
+/** A cell of a table: its text, and optionally a function that colours it. */
 export interface Cell {
   readonly text: string;
   readonly paint?: (text: string) => string;
 }
 
-/** Columns that a shrinking column keeps at least. */
-const MIN_WIDTH = 6;
+/** Returns the number of terminal columns that a text takes. */
+export const widthOf = (text: string): number => stringWidth(text);
 
 /**
- * A table in box-drawing characters, as lines of at most `width` columns as far as its shrinking column allows, whose
- * text is broken between words; a word that does not fit ends in `…`. Widths count code points: characters that a
- * terminal draws two columns wide put their row out of line.
+ * Draws a table with box-drawing characters. The shrinking column is narrowed to fit the table into `width` as far as possible. Its
+ * text wraps between words, and a word that is too long ends in `…`.
  */
 export function drawTable(
   columns: readonly Column[],
@@ -59,7 +68,7 @@ export function drawTable(
   ];
 }
 
-/** A row as one or more, so that the text of the shrinking column fits; below the first the other cells are empty. */
+/** Splits a row into as many lines as its shrinking column needs. The other cells are filled only in the first line. */
 function brokenRow(row: readonly string[], shrinking: number, widths: readonly number[]): string[][] {
   if (shrinking < 0) return [[...row]];
   return wrapped(row[shrinking] ?? '', widths[shrinking]!).map((part, i) =>
@@ -67,12 +76,7 @@ function brokenRow(row: readonly string[], shrinking: number, widths: readonly n
   );
 }
 
-/** Code points of a text. */
-export function widthOf(text: string): number {
-  return [...text].length;
-}
-
-/** Text in lines of at most `width` columns, broken at spaces; a longer word stays whole. */
+/** Wraps a text at spaces into lines of at most `width` columns. A longer word stays whole. */
 export function wrapped(text: string, width: number): string[] {
   const lines: string[] = [];
   let line = '';
@@ -85,16 +89,36 @@ export function wrapped(text: string, width: number): string[] {
   return [...lines, line];
 }
 
+/** Cuts a text to at most `width` columns. A text that was cut ends in `…`. */
+export function truncated(text: string, width: number): string {
+  if (widthOf(text) <= width) return text;
+  let kept = '';
+  for (const character of text) {
+    if (widthOf(kept + character) >= width) break;
+    kept += character;
+  }
+  return `${kept}…`;
+}
+
 function padded(text: string, width: number, align: 'left' | 'right'): string {
-  const points = [...text];
-  if (points.length > width) return `${points.slice(0, width - 1).join('')}…`;
-  const space = ' '.repeat(width - points.length);
-  return align === 'left' ? text + space : space + text;
+  const shown = truncated(text, width);
+  const space = ' '.repeat(Math.max(0, width - widthOf(shown)));
+  return align === 'left' ? shown + space : space + shown;
 }
 
 /**
- * A bar of `width` characters in parts proportional to `values`, each drawn with its own character; every value above
- * zero gets at least one, so that a rare thing stays visible.
+ * Returns the lines of a labelled fact: the name in bold, then the text, wrapped to the page. A hex string that is longer than a line
+ * is split. Other words are not, because half of a path is useless.
+ */
+export function label(name: string, text: string, paint: Paint): string[] {
+  const broken = printable(text).replace(/\b[0-9a-f]{67,}\b/g, (hex) => hex.replaceAll(/.{66}(?=.)/g, '$& '));
+  const lines = wrapped(broken, PAGE_WIDTH - LABEL_WIDTH);
+  return lines.map((line, i) => `  ${paint.bold((i === 0 ? name : '').padEnd(LABEL_WIDTH - 2))}${line}`);
+}
+
+/**
+ * Returns the segments of a bar of `width` columns, proportional to `values` and each drawn with its own character. Every value above
+ * zero gets at least one column, so that rare cases stay visible.
  */
 export function stackedBar(
   values: readonly number[],

@@ -1,9 +1,9 @@
 import { URGENCY } from '../breaks-csv.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import type { Paint } from '../terminal/paint.js';
+import { label } from '../terminal/table.js';
 import { ADVICE_ONLY, patternInWords } from './advice.js';
 import { counted, grouped } from './amount.js';
-import { label } from './summary.js';
 
 /** What is in breaks.csv, why keys stayed open, and to whom it is told. */
 export const breakLines = (outcome: OutcomeDetails, paint: Paint): string[] => [

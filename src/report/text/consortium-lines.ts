@@ -7,9 +7,9 @@ import type { ManifestProposal } from '../../protocol/config/proposal.js';
 import { newKeyReason, type Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { DEFAULT_BUDGET_PERIOD, oprfThreshold } from '../../protocol/oprf/terms.js';
 import type { Paint } from '../terminal/paint.js';
+import { label } from '../terminal/table.js';
 import { grouped } from './amount.js';
 import { proofKeyFacts } from './proof-words.js';
-import { label } from './summary.js';
 import { toleranceInWords } from './verdict.js';
 
 /** What a person has to know of a consortium before the bank joins it. */

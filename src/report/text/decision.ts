@@ -3,9 +3,9 @@ import type { VerifiedDecision } from '../../replication/decisions/document.js';
 import type { DecisionGuarantee } from '../../replication/decisions/rules.js';
 import type { DecisionTerms } from '../../replication/decisions/terms.js';
 import type { Paint } from '../terminal/paint.js';
+import { label } from '../terminal/table.js';
 import { counted } from './amount.js';
 import { DRY_RUN_FACT } from './seal.js';
-import { label } from './summary.js';
 
 export function decisionFacts(
   { size, faults }: Manifest,

@@ -6,9 +6,9 @@ import { evidenceName } from '../../protocol/evidence/evidence.js';
 import { partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
 import type { VerifiedSeal } from '../../protocol/seal/seal.js';
 import type { Paint } from '../terminal/paint.js';
+import { label } from '../terminal/table.js';
 import { counted, grouped } from './amount.js';
 import { PROOF_TRUST_ASSUMPTIONS, proofKeyFacts } from './proof-words.js';
-import { label } from './summary.js';
 import { evidenceInWords, toleranceInWords } from './verdict.js';
 
 const REHEARSAL =

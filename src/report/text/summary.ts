@@ -1,7 +1,16 @@
 import type { BankReport, KeyCounts, Report } from '../model/report.js';
 import type { Paint } from '../terminal/paint.js';
-import { clipped, printable } from '../terminal/printable.js';
-import { type Cell, drawTable, stackedBar, widthOf, wrapped } from '../terminal/table.js';
+import { printable } from '../terminal/printable.js';
+import {
+  type Cell,
+  drawTable,
+  LABEL_WIDTH,
+  label,
+  PAGE_WIDTH,
+  stackedBar,
+  truncated,
+  widthOf,
+} from '../terminal/table.js';
 import { byteSize, comparedWith, counted, duration, grouped, groupedText, percent, ratio } from './amount.js';
 import {
   bankInWords,
@@ -30,8 +39,6 @@ import {
   toleranceInWords,
 } from './verdict.js';
 
-/** Columns of the page. */
-const WIDTH = 80;
 /** Most banks that are listed one by one; of more, those that agreed are counted. */
 const MAX_LISTED = 20;
 
@@ -92,9 +99,9 @@ function headline(report: Report, title: string, paint: Paint, findings: Finding
   const excess = excessInWords(report);
   const { tone, mark, text } = verdictOf(report, findings);
   const colour = { good: paint.green, odd: paint.yellow, bad: paint.red }[tone];
-  const shown = clipped(printable(title), MAX_TITLE);
+  const shown = truncated(printable(title), MAX_TITLE);
   const verdict = `${mark} ${text}`;
-  const isOneLine = widthOf(shown) + widthOf(verdict) + 5 <= WIDTH;
+  const isOneLine = widthOf(shown) + widthOf(verdict) + 5 <= PAGE_WIDTH;
   return [
     ...(isOneLine
       ? [`  ${paint.bold(shown)}   ${colour(verdict)}`]
@@ -127,7 +134,7 @@ function bankTable(report: Report, { skippedOf = new Map(), differences }: Findi
   ] as const;
   const rest = report.perBank.length - rows.length;
   return [
-    ...(rows.length > 0 ? drawTable(columns, rows, WIDTH - 2, paint).map((line) => `  ${line}`) : []),
+    ...(rows.length > 0 ? drawTable(columns, rows, PAGE_WIDTH - 2, paint).map((line) => `  ${line}`) : []),
     ...(rest > 0 ? [paint.dim(`  and ${counted(rest, 'other bank')}`)] : []),
   ];
 }
@@ -146,7 +153,7 @@ function bankRow(
     skippedInWords(skipped),
   ];
   return [
-    { text: clipped(bank.id, MAX_NAME) },
+    { text: truncated(printable(bank.id), MAX_NAME) },
     { text: `${STATE_MARK[bank.state]} ${STATE_WORD[bank.state]}`, paint: colour },
     { text: byteSize(bank.bytesSent) },
     { text: byteSize(bank.bytesReceived) },
@@ -172,7 +179,7 @@ function stepTable({ messages, bytes }: Report, paint: Paint): string[] {
     { title: 'bytes', align: 'right' },
     { title: '', align: 'left', shrinks: true },
   ] as const;
-  return rows.length > 0 ? drawTable(columns, rows, WIDTH - 2, paint).map((line) => `  ${line}`) : [];
+  return rows.length > 0 ? drawTable(columns, rows, PAGE_WIDTH - 2, paint).map((line) => `  ${line}`) : [];
 }
 
 function keyLines(keys: KeyCounts, paint: Paint): string[] {
@@ -180,7 +187,7 @@ function keyLines(keys: KeyCounts, paint: Paint): string[] {
   // Naive broadcast classes none.
   if (parts.every((count) => count === 0)) return label('Keys', grouped(keys.total), paint);
   const colours = [paint.green, paint.blue, paint.yellow, paint.red];
-  const bars = stackedBar(parts, ['█', '▓', '▒', '░'], WIDTH - 14);
+  const bars = stackedBar(parts, ['█', '▓', '▒', '░'], PAGE_WIDTH - 14);
   const legend = ['█ unanimous', '▓ settled', '▒ disputed', '░ unvouched'].map(
     (name, i) => `${colours[i]!(name)} ${grouped(parts[i]!)}`,
   );
@@ -195,21 +202,6 @@ function keyLines(keys: KeyCounts, paint: Paint): string[] {
         )
       : []),
   ];
-}
-
-/** Columns that names of facts take. */
-const LABEL_WIDTH = 14;
-
-const TEXT_WIDTH = WIDTH - LABEL_WIDTH;
-
-/**
- * A fact of the page: its name, then its text, which is broken between words where it would leave the page. Hex that is
- * longer than a line is broken within; a path never is, since half of it is of no use.
- */
-export function label(name: string, text: string, paint: Paint): string[] {
-  const broken = printable(text).replace(/\b[0-9a-f]{67,}\b/g, (hex) => hex.replaceAll(/.{66}(?=.)/g, '$& '));
-  const lines = wrapped(broken, TEXT_WIDTH);
-  return lines.map((line, i) => `  ${paint.bold((i === 0 ? name : '').padEnd(LABEL_WIDTH - 2))}${line}`);
 }
 
 /** Compares the traffic with the baselines. A run without agreement achieved nothing, so it is not compared. */

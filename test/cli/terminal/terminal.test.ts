@@ -6,7 +6,7 @@ import { REPEATABLE, STATEMENT_TYPES } from '../../../src/protocol/signing/state
 import { exitCodeOf, failureLine } from '../../../src/report/terminal/failure.js';
 import { paintFor } from '../../../src/report/terminal/paint.js';
 import { printable } from '../../../src/report/terminal/printable.js';
-import { drawTable, stackedBar, widthOf } from '../../../src/report/terminal/table.js';
+import { drawTable, label, stackedBar, widthOf } from '../../../src/report/terminal/table.js';
 import {
   byteSize,
   comparedWith,
@@ -17,7 +17,7 @@ import {
   percent,
   ratio,
 } from '../../../src/report/text/amount.js';
-import { label, summarise } from '../../../src/report/text/summary.js';
+import { summarise } from '../../../src/report/text/summary.js';
 import { evidenceInWords } from '../../../src/report/text/verdict.js';
 import { inputError, usageError } from '../../../src/system/errors.js';
 import { sampleBank, sampleReport } from '../../report/html/sample-report.js';
@@ -236,6 +236,18 @@ describe('a table', () => {
       '│ a    │     1 │         │',
       '│ bb   │ 1,000 │ x       │',
       '└──────┴───────┴─────────┘',
+    ]);
+  });
+
+  it('aligns wide, half-width and combining characters, and cuts between them', () => {
+    const rows = [
+      [{ text: '三菱ＵＦＪ' }, { text: '1' }, { text: 'みずほ銀行東京営業部' }],
+      [{ text: 'ｱｲｳ' }, { text: '2' }, { text: 'e\u0301' }],
+    ];
+    expect(drawTable(columns, rows, 30, plain).slice(3)).toEqual([
+      '│ 三菱ＵＦＪ │ 1 │ みずほ銀… │',
+      '│ ｱｲｳ        │ 2 │ e\u0301         │',
+      '└────────────┴───┴───────────┘',
     ]);
   });
 

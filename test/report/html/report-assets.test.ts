@@ -6,7 +6,8 @@ import { STYLE } from '../../../src/report/html/style.js';
 describe('the scripts', () => {
   it('are the licensed build of the chart library, and code that compiles', () => {
     const [library, ...own] = pageScripts();
-    expect(library!.text).toContain('Released under the MIT License');
+    expect(library!.text).toMatch(/chart\.js 4[^*]*MIT License/);
+    expect(library!.text).toMatch(/@kurkle\/color 0[^*]*MIT License/);
     expect(runInNewContext(`${library!.text}; typeof Chart`, {})).toBe('function');
     for (const { text } of own) expect(() => new Function(text.replace('export {};', ''))).not.toThrow();
   });
