@@ -16,39 +16,48 @@ import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { expectTime, oprfProtocolError, oprfTermsOf, periodEndAt } from './oprf.js';
 import type { OprfTerms } from './terms.js';
 
-/** What a server begins with. */
+/** The record of granted evaluations with which an OPRF server starts. */
 export type OprfCountsSource =
-  /** What it last persisted, under this manifest or an earlier one. Counts of an earlier key begin anew. */
+  /**
+   * The counts that it last persisted, under this manifest or an earlier one. Counts of an earlier OPRF key
+   * are reset.
+   */
   | Uint8Array
-  /** It has never served under this key. Said wrongly, this grants all allowances again. */
+  /** The server has never served under this key. Claiming that wrongly grants every allowance again. */
   | 'new'
-  /** Its counts are gone: it grants no allowance under this key, and nothing in the current period and the next. */
+  /**
+   * The counts are lost. The server grants no allowance under this key, and nothing in the current period and
+   * the next.
+   */
   | 'lost';
 
-/** Batches of each bank that are answered again without charge. */
-export const REMEMBERED_BATCHES = 16;
-/** More than any manifest allows. */
+/** The number of each bank's most recent batches that are answered again free of charge. */
+const REMEMBERED_BATCHES = 16;
+/** A count that exceeds any allowance that a manifest can grant. */
 const WHOLE_ALLOWANCE = 2 ** 32;
 
-/** A batch, of whose elements the first `paid` were charged. */
+/** A batch whose first `paid` elements have been charged. */
 export interface ChargedBatch {
   readonly batch: Uint8Array;
   paid: number;
-  /** The highest of the requests for it. */
+  /** The highest sequence number among the requests for this batch. */
   sequence: number;
 }
 
-/** What one bank was granted under one key. */
-export interface BudgetAccount {
+/** The evaluations that one bank has been granted under one OPRF key. */
+interface BudgetAccount {
   readonly name: string;
-  /** Of this period's budget. */
+  /** The evaluations charged to this period's budget. */
   used: number;
-  /** Of the allowance. */
+  /** The evaluations charged to the allowance. */
   drawn: number;
   total: number;
-  /** The highest sequence number of a purchase that is forgotten: a request up to it may have been charged. */
+  /**
+   * The highest sequence number of a batch that is no longer remembered. A request up to this number may be a
+   * replay.
+   */
   floor: number;
-  /** The oldest first. */
+  /** The remembered batches, oldest first. */
   readonly recent: ChargedBatch[];
 }
 
@@ -58,9 +67,9 @@ interface PersistedCounts {
   readonly consortiumId: Uint8Array;
   /** The time of the next renewal, in seconds since 1970. It never decreases, whatever the clock or a later manifest says. */
   periodEnd: number;
-  /** Whether counts under this key were lost. No allowance is granted then. */
+  /** True if counts under this key were ever lost. No allowance is granted then. */
   readonly wereLost: boolean;
-  /** Whether the loss is so recent that nothing is granted before the next renewal. */
+  /** True if the loss is so recent that nothing is granted before the next renewal. */
   isClosed: boolean;
   readonly accounts: BudgetAccount[];
 }
@@ -84,7 +93,7 @@ const countsCodec = struct<PersistedCounts>({
   accounts: list(accountCodec, MAX_BANKS),
 });
 
-/** Null for the counts of an earlier key. */
+/** Decodes persisted counts. Returns null if they belong to an earlier OPRF key. */
 function restore(bytes: Uint8Array, terms: OprfTerms): PersistedCounts | null {
   const body = bytes.subarray(32);
   const isIntact = equalBytes(bytes.subarray(0, 32), hash('tag-counts', body));
@@ -94,20 +103,23 @@ function restore(bytes: Uint8Array, terms: OprfTerms): PersistedCounts | null {
   if (saved.version < terms.version) return null;
   return oprfProtocolError(
     'OPRF_COUNTS_UNUSABLE',
-    `the counts are of another key, of version ${saved.version}`,
+    `the counts belong to another key, of version ${saved.version}`,
   );
 }
 
-/** A server's book of what it has granted. It goes by the key and by banks' names, so that no succession refills it. */
+/**
+ * An OPRF server's record of the evaluations that it has granted. It is tied to the OPRF key and the banks'
+ * names, so that a reconfiguration does not refill any budget.
+ */
 export class BudgetCounts {
-  /** By the banks' indices. */
+  /** The account of each bank, by index. */
   readonly accounts: readonly Readonly<BudgetAccount>[];
   readonly #terms: OprfTerms;
   readonly #saved: PersistedCounts;
 
   constructor(manifest: Manifest, source: OprfCountsSource, now: number) {
     if (!(source instanceof Uint8Array) && source !== 'new' && source !== 'lost')
-      oprfProtocolError('OPRF_MISUSED', "counts are bytes, 'new' or 'lost'");
+      oprfProtocolError('OPRF_MISUSED', "counts must be bytes, 'new' or 'lost'");
     this.#terms = oprfTermsOf(manifest);
     const { consortiumId } = manifest;
     const before = source instanceof Uint8Array ? restore(source, this.#terms) : null;
@@ -125,10 +137,12 @@ export class BudgetCounts {
           recent: [],
         },
     );
-    // Counts of a later manifest name banks that this one lacks. Dropped, they would come back with a whole allowance.
+    // Keep the accounts of banks that this manifest lacks. Otherwise such a bank would return with a full
+    // allowance.
     const absent = before?.accounts.filter(({ name }) => manifest.indexOf(name) < 0) ?? [];
-    // Elements can be chosen so that the same ones give other witnesses at other places or under another threshold, so nothing
-    // is repeated for free under another manifest. And a stolen key must not use up the numbers of the key that replaces it.
+    // Nothing is repeated free of charge under another manifest, because the same blinded elements can yield
+    // other OPRF elements under other indices or another threshold. Resetting the floor also keeps a stolen
+    // key from using up its successor's sequence numbers.
     if (before && !equalBytes(before.consortiumId, consortiumId))
       for (const account of accounts) {
         account.floor = 0;
@@ -136,7 +150,7 @@ export class BudgetCounts {
       }
     this.accounts = accounts;
     const { version, commitments, period } = this.#terms;
-    // The lost counts may be of the next period already, if the clock has been set back since.
+    // The lost counts may already have been those of the next period, if the clock has been set back since.
     const firstEnd = periodEndAt(this.#terms, now) + (isLost ? period : 0);
     this.#saved = {
       version,
@@ -155,7 +169,10 @@ export class BudgetCounts {
     return this.#saved.periodEnd;
   }
 
-  /** Renews all budgets if the period has ended: once, however many periods have passed. An earlier time changes nothing. */
+  /**
+   * Renews all budgets if the period has ended, only once however many periods have passed. An earlier time
+   * changes nothing.
+   */
   advance(now: number): void {
     if (expectTime(now) < 1000 * this.#saved.periodEnd) return;
     this.#saved.periodEnd = periodEndAt(this.#terms, now);
@@ -163,18 +180,21 @@ export class BudgetCounts {
     for (const account of this.#saved.accounts) account.used = 0;
   }
 
-  /** Evaluations that a bank may still have in this period. */
+  /** Returns the number of evaluations that a bank can still get in this period. */
   left(bank: number): number {
     if (this.#saved.isClosed) return 0;
     return this.#budgetLeft(bank) + Math.max(0, this.#terms.allowance - this.accounts[bank]!.drawn);
   }
 
-  /** The purchase of a batch, if it is remembered. */
+  /** Looks up a batch among a bank's remembered batches. */
   find(bank: number, batch: Uint8Array): ChargedBatch | undefined {
     return this.accounts[bank]!.recent.find((charged) => equalBytes(charged.batch, batch));
   }
 
-  /** Charges for `count` more elements of a batch, at most what is {@link left}: to the budget first, which lapses. */
+  /**
+   * Charges `count` more elements of a batch, which must not exceed {@link left}. The budget is charged
+   * first, because it lapses.
+   */
   charge(bank: number, batch: Uint8Array, sequence: number, count: number): ChargedBatch {
     const account = this.#saved.accounts[bank]!;
     const ofBudget = Math.min(count, this.#budgetLeft(bank));
@@ -192,7 +212,7 @@ export class BudgetCounts {
     return charged;
   }
 
-  /** A checksum, and all that is counted. */
+  /** Returns the counts for storage, preceded by a checksum. */
   encode(): Uint8Array {
     const body = encode(countsCodec, this.#saved);
     return joinBytes([hash('tag-counts', body), body]);

@@ -19,58 +19,75 @@ import { MAX_JOBS } from './server.js';
 import type { OprfTerms } from './terms.js';
 import { oprfTranscriptCodec } from './transcript.js';
 
-/** What a {@link OprfClient} runs with. */
+/** The options of an {@link OprfClient}. */
 export interface OprfClientOptions extends OprfParty {
-  /** Inputs in a request, from 1 to {@link OPRF_BATCH_SIZE}, which is the default. */
+  /** The number of inputs in a request, from 1 to {@link OPRF_BATCH_SIZE}, which is the default. */
   readonly batchSize?: number;
 }
 
-/** How far a client is. Servers are named by their indices, and by what they did with the first batch that lacks tags. */
+/**
+ * The progress of an OPRF client. Servers are given by index, and `silent` and `short` refer to the first
+ * unfinished batch.
+ */
 export interface OprfClientStatus {
-  /** `exhausted`: so many servers grant no more in this period that no quorum is left. At least one of them is honest. */
+  /**
+   * The overall state. `exhausted` means that too few servers have budget left in this period; at least one
+   * refusal is honest.
+   */
   readonly state: 'done' | 'asking' | 'exhausted';
-  /** Inputs that were asked for and have no tag yet. */
+  /** The number of requested inputs that have no OPRF output yet. */
   readonly lacking: number;
-  /** Servers that owe a reply since before a tick: a suspicion, not evidence. */
+  /**
+   * The servers whose reply has been outstanding since before the last tick. This is a suspicion, not
+   * evidence.
+   */
   readonly silent: readonly number[];
-  /** Servers that say that the budget is used up. */
+  /** The servers that report that the budget is used up. */
   readonly short: readonly number[];
-  /** The time in milliseconds since 1970 at which enough of those say that they renew it; null if there are none. */
+  /**
+   * The time, in milliseconds since 1970, by which enough of the `short` servers say they will renew. Null if
+   * there are none.
+   */
   readonly renewsAt: number | null;
   /** Servers against which there is evidence. */
   readonly faulty: readonly number[];
 }
 
-/** Batches from the first that lacks tags to the last that is begun. Servers remember more, so all are free after a crash. */
+/**
+ * The maximum number of batches in flight. Servers remember more than this, so all can be repeated free of
+ * charge after a crash.
+ */
 const WINDOW = 4;
 
-/** A server's evaluation, and the message in which it signed it. */
+/** A server's evaluation, with the signed message that contained it. */
 interface SignedShare {
   readonly share: ShareEvaluation;
   readonly message: Uint8Array;
 }
 
-/** One batch of a client, from its blinding to its last tag. */
+/** The state of one batch, from blinding until all its outputs are delivered. */
 class PendingBatch {
-  /** Inputs. */
+  /** The number of inputs. */
   readonly count: number;
-  /** Elements. */
+  /** The number of blinded elements, including the check element. */
   readonly cost: number;
-  /** Once it is blinded: its elements, and their id in hexadecimal. */
+  /** The blinded elements and their batch id in hex. Null until the batch is blinded. */
   request: { readonly blinded: Uint8Array; readonly id: string } | null = null;
-  /** Inputs whose tags the host has: the first ones. */
+  /** The number of leading inputs whose outputs the host has received. */
   delivered = 0;
-  /** Whether a job for it runs. */
+  /** True while a job for this batch is running. */
   isWorking = true;
-  /** Whether a tick has come since it was blinded. */
+  /** True once a tick has passed since the batch was blinded. */
   isOverdue = false;
   /** Each server's longest answer. */
   readonly answers = new Map<number, SignedShare>();
-  /** Servers that have said that the budget covers no more of it, with the time of their renewal in milliseconds. */
+  /**
+   * The servers whose budget covers no more of this batch, each with the time of its renewal in milliseconds.
+   */
   readonly short = new Map<number, number>();
-  /** Servers that were asked since the last tick. */
+  /** The servers that have been asked since the last tick. */
   readonly asked = new Set<number>();
-  /** Its sequence number at each server. */
+  /** The batch's sequence number at each server. */
   readonly sequences = new Map<number, number>();
 
   constructor(
@@ -85,12 +102,14 @@ class PendingBatch {
     return this.delivered === this.count;
   }
 
-  /** Elements that a server has evaluated. */
+  /** Returns the number of elements that a server has evaluated. */
   covered(server: number): number {
     return (this.answers.get(server)?.share.evaluated.length ?? 0) / ELEMENT_LENGTH;
   }
 
-  /** The `threshold` longest answers, if each has at least so many elements. */
+  /**
+   * Returns the `threshold` longest answers if each covers at least `elements` elements, and null otherwise.
+   */
   quorum(threshold: number, elements: number): SignedShare[] | null {
     const servers = [...this.answers.keys()].filter((server) => this.covered(server) >= elements);
     if (servers.length < threshold) return null;
@@ -99,28 +118,34 @@ class PendingBatch {
   }
 }
 
-/** Requests that are signed anew at one server's word between two ticks. */
+/** The maximum number of requests that one server's refusals can have signed again between two ticks. */
 const MAX_CORRECTIONS = 2 * MAX_JOBS;
 
-/** What a client has from one server's own mouth. It governs what is sent to that server only, so a lie harms no other. */
+/**
+ * The client's state for one server, based on that server's replies. It affects only that server, so a lie
+ * harms no other.
+ */
 class ServerState {
-  /** Whether there is evidence against it. */
+  /** True if there is evidence against the server. */
   isFaulty = false;
-  /** Elements of each request that it has not replied to, by the batch's id. */
+  /** The number of elements in each unanswered request, by batch id. */
   readonly awaited = new Map<string, number>();
-  /** The period that it wants in requests, where that is not the client's. */
+  /** The period that the server wants in requests, if it differs from the client's. */
   wantedPeriodEnd: number | null = null;
   #reported = { periodEnd: -1, left: 0 };
   #sequence = 0;
   #corrections = 0;
 
-  /** The sequence number of a new request. */
+  /** Returns the sequence number for a new request. */
   nextSequence(): number {
     this.#sequence = Math.min(this.#sequence + 1, Number.MAX_SAFE_INTEGER);
     return this.#sequence;
   }
 
-  /** Replies overtake each other; within a period what is left only falls. */
+  /**
+   * Records the budget that a reply reports. Replies can be reordered, so within a period the lowest figure
+   * is the latest.
+   */
   onReply({ periodEnd, left }: OprfAnswer | OprfRefusal): void {
     if (
       periodEnd > this.#reported.periodEnd ||
@@ -129,13 +154,19 @@ class ServerState {
       this.#reported = { periodEnd, left };
   }
 
-  /** Whether it has room for one more request, and says that so many elements are covered beside all that are under way. */
+  /**
+   * Returns whether the server has room for another request, and budget for `elements` in addition to those
+   * in flight.
+   */
   covers(elements: number): boolean {
     const due = [...this.awaited.values()].reduce((sum, each) => sum + each, elements);
     return this.awaited.size < MAX_JOBS && due <= this.#reported.left;
   }
 
-  /** Takes over the period or the sequence number of a refusal for either, and says whether to ask again at once. */
+  /**
+   * Adopts the period or the sequence number from a `period` or `stale` refusal. Returns whether to ask again
+   * at once.
+   */
   correct({ reason, periodEnd, sequence }: OprfRefusal): boolean {
     if (reason === 'period') this.wantedPeriodEnd = periodEnd;
     else if (reason === 'stale') this.#sequence = Math.max(this.#sequence, sequence);
@@ -143,7 +174,7 @@ class ServerState {
     return this.#corrections++ < MAX_CORRECTIONS;
   }
 
-  /** Takes what is under way for lost, but for the batches of these ids. */
+  /** Gives up on the unanswered requests, except those whose batch id is in `open`. */
   tick(open: ReadonlySet<string | undefined>): void {
     this.#corrections = 0;
     for (const id of this.awaited.keys()) if (!open.has(id)) this.awaited.delete(id);
@@ -151,19 +182,22 @@ class ServerState {
 }
 
 /**
- * Gets tags from any 2f + 1 servers, which learn how many and nothing else. A state machine without IO or clock. The budget goes
- * to inputs in the order in which they were asked for. It keeps nothing durable: the same inputs give the same requests, which
- * servers answer again without charge.
+ * The client of the threshold OPRF. It obtains OPRF outputs from any 2f + 1 servers, which learn only the
+ * number of inputs.
  *
- * Not guaranteed: that it leaves the state `asking` where an honest server grants no more and others are silent. The host decides
- * how long to wait.
+ * It is a state machine without IO or a clock. The budget is spent on inputs in the order in which they were
+ * requested. Nothing is persisted, because the same inputs give the same requests, which servers answer again
+ * free of charge.
+ *
+ * The client can stay in the state `asking` forever if an honest server has no budget left and others are
+ * silent. The host decides how long to wait.
  */
 export class OprfClient {
   readonly #party: OprfParty;
   readonly #terms: OprfTerms;
   readonly #batchSize: number;
   readonly #servers: ServerState[];
-  readonly #jobs = new Map<number, { order: PendingBatch; type: OprfJob['type']; quorum: SignedShare[] }>();
+  readonly #jobs = new Map<number, { pending: PendingBatch; type: OprfJob['type']; quorum: SignedShare[] }>();
   #queue: { inputs: Uint8Array; readonly wantsTranscript: boolean }[] = [];
   #batches: PendingBatch[] = [];
   readonly #effects: OprfEffect[] = [];
@@ -172,7 +206,7 @@ export class OprfClient {
   #nextJob = 0;
 
   /**
-   * A client that has asked for nothing yet.
+   * Creates an idle client.
    * @throws {@link OprfProtocolError} `OPRF_MISUSED`
    */
   constructor(options: OprfClientOptions) {
@@ -187,32 +221,33 @@ export class OprfClient {
     this.#servers = party.manifest.banks.map(() => new ServerState());
   }
 
-  /** How far it is. */
+  /** The client's current progress. */
   get status(): OprfClientStatus {
     const [first] = this.#batches;
-    const those = (test: (view: ServerState, server: number) => unknown) =>
-      this.#servers.flatMap((view, server) => (test(view, server) ? [server] : []));
+    const serversWhere = (test: (state: ServerState, server: number) => unknown) =>
+      this.#servers.flatMap((state, server) => (test(state, server) ? [server] : []));
     const queued = this.#queue.reduce((sum, { inputs }) => sum + inputs.length / ELEMENT_LENGTH, 0);
     const isExhausted =
       first &&
-      !this.#batches.some((order) => order.isWorking) &&
+      !this.#batches.some((pending) => pending.isWorking) &&
       this.#isOutOfReach(first, first.delivered + 1);
     return {
       state: !first ? 'done' : isExhausted ? 'exhausted' : 'asking',
-      lacking: this.#batches.reduce((sum, order) => sum + order.count - order.delivered, queued),
-      silent: those(
-        (view, server) => first?.isOverdue && !first.short.has(server) && view.awaited.has(first.request!.id),
+      lacking: this.#batches.reduce((sum, pending) => sum + pending.count - pending.delivered, queued),
+      silent: serversWhere(
+        (state, server) =>
+          first?.isOverdue && !first.short.has(server) && state.awaited.has(first.request!.id),
       ),
-      short: those((_, server) => first?.short.has(server)),
+      short: serversWhere((_, server) => first?.short.has(server)),
       renewsAt: first ? this.#renewalFor(first) : null,
-      faulty: those((view) => view.isFaulty),
+      faulty: serversWhere((state) => state.isFaulty),
     };
   }
 
   /**
-   * Asks for tags, after all that were asked for before. No batch spans two calls.
-   * @param inputs digests of 32 bytes in a row, which are copied
-   * @throws {@link OprfProtocolError} `OPRF_MISUSED` for another length
+   * Requests the OPRF outputs of these inputs, after all earlier requests. A batch never spans two calls.
+   * @param inputs concatenated digests of 32 bytes each; they are copied
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if the length is not a multiple of 32
    */
   request(inputs: Uint8Array): OprfEffect[] {
     if (expectAnyBytes(inputs, 'inputs').length % ELEMENT_LENGTH !== 0)
@@ -221,7 +256,10 @@ export class OprfClient {
     return this.#advance();
   }
 
-  /** Asks for the tag of one digest of 32 bytes, with a transcript that convinces others. It costs one evaluation. */
+  /**
+   * Requests the output for one 32-byte digest, with a transcript that proves it to others. This costs one
+   * evaluation.
+   */
   requestTranscript(input: Uint8Array): OprfEffect[] {
     this.#queue.push({
       inputs: copyBytes(expectBytes(input, ELEMENT_LENGTH, 'input')),
@@ -230,7 +268,7 @@ export class OprfClient {
     return this.#advance();
   }
 
-  /** Gives up all that lacks tags. Jobs that still run may be finished, and come to nothing. */
+  /** Abandons all unfinished requests. Running jobs may still be passed to `finish`, but deliver nothing. */
   cancel(): OprfEffect[] {
     this.#queue = [];
     this.#batches = [];
@@ -238,124 +276,140 @@ export class OprfClient {
   }
 
   /**
-   * Reports the time on the bank's own clock, in milliseconds since 1970. After a renewal the next `tick` asks for the rest.
-   * @throws {@link OprfProtocolError} `OPRF_MISUSED` for a number that is no time
+   * Sets the time, in milliseconds since 1970 on the bank's own clock. After a renewal, the next `tick`
+   * requests the rest.
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if `now` is not a valid time
    */
   advance(now: number): void {
     const periodEnd = periodEndAt(this.#terms, now);
-    if (periodEnd !== this.#periodEnd) for (const view of this.#servers) view.wantedPeriodEnd = null;
+    if (periodEnd !== this.#periodEnd) for (const state of this.#servers) state.wantedPeriodEnd = null;
     this.#now = now;
     this.#periodEnd = periodEnd;
     for (const { short } of this.#batches)
       for (const [server, renewsAt] of short) if (renewsAt <= now) short.delete(server);
   }
 
-  /** No tag has come for longer than an answer should take: asks again, without charge, and uses answers that cover a part. */
+  /**
+   * Retries after a timeout: repeats the unanswered requests, free of charge, and uses answers that cover
+   * only part of a batch.
+   */
   tick(): OprfEffect[] {
-    const open = new Set(this.#batches.map((order) => order.request?.id));
-    for (const view of this.#servers) view.tick(open);
-    for (const order of this.#batches) {
-      order.isOverdue = order.request !== null;
-      order.asked.clear();
+    const open = new Set(this.#batches.map((pending) => pending.request?.id));
+    for (const state of this.#servers) state.tick(open);
+    for (const pending of this.#batches) {
+      pending.isOverdue = pending.request !== null;
+      pending.asked.clear();
     }
     return this.#advance();
   }
 
-  /** Takes any bytes from the bank of this index. A reply that is no longer needed is not examined. */
+  /**
+   * Handles untrusted bytes from the bank with index `from`. A reply that is no longer needed is not
+   * examined.
+   */
   receive(from: number, message: Uint8Array): OprfEffect[] {
     const { manifest, identity, bank } = this.#party;
     const body = openOprfMessage(manifest, identity, message);
     if (!body) return [{ type: 'dropped', from, reason: 'unsigned' }];
     if (body.type === 'request' || body.server !== from || body.client !== bank)
       return [{ type: 'dropped', from, reason: 'misdirected' }];
-    const [view, id] = [this.#servers[from]!, toHex(body.batch)];
-    // One reply to a request: ever longer answers would each cost a job.
-    if (!view.awaited.delete(id)) return [];
-    view.onReply(body);
-    for (const order of this.#batches) {
-      if (order.request?.id !== id) continue;
-      if (body.type === 'answer') this.#takeAnswer(order, body, copyBytes(message));
-      else this.#takeRefusal(order, body);
+    const state = this.#servers[from]!;
+    const id = toHex(body.batch);
+    // Only one reply per request counts. Otherwise a server could send ever longer answers, each of which
+    // costs a job.
+    if (!state.awaited.delete(id)) return [];
+    state.onReply(body);
+    for (const pending of this.#batches) {
+      if (pending.request?.id !== id) continue;
+      if (body.type === 'answer') this.#takeAnswer(pending, body, copyBytes(message));
+      else this.#takeRefusal(pending, body);
     }
     return this.#advance();
   }
 
   /**
-   * Takes the result of a job, which is trusted.
-   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if no such job is waited for
+   * Handles the result of a job. The result is trusted.
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if no such job is running
    */
   finish(id: number, result: OprfJobResult): OprfEffect[] {
     const job = this.#jobs.get(id);
     if (job?.type !== result.type)
-      return oprfProtocolError('OPRF_MISUSED', `the client waits for no such job as ${id}`);
+      return oprfProtocolError('OPRF_MISUSED', `the client has no running job ${id} of this type`);
     this.#jobs.delete(id);
-    const { order, quorum } = job;
-    order.isWorking = false;
+    const { pending, quorum } = job;
+    pending.isWorking = false;
     if (result.type === 'blind')
-      order.request = { blinded: result.blinded, id: toHex(batchId(result.blinded)) };
+      pending.request = { blinded: result.blinded, id: toHex(batchId(result.blinded)) };
     if (result.type === 'combine') {
       for (const signed of quorum)
-        if (result.culprits.includes(signed.share.holder)) this.#accuse(order, signed);
-      if (result.culprits.length === 0 && this.#batches.includes(order)) this.#deliver(order, quorum, result);
+        if (result.culprits.includes(signed.share.holder)) this.#accuse(pending, signed);
+      if (result.culprits.length === 0 && this.#batches.includes(pending))
+        this.#deliver(pending, quorum, result);
     }
     return this.#advance();
   }
 
   #takeAnswer(
-    order: PendingBatch,
+    pending: PendingBatch,
     { server, periodEnd, left, evaluated, proof }: OprfAnswer,
     message: Uint8Array,
   ): void {
     const signed = { share: { holder: server, evaluated, proof }, message };
     const count = evaluated.length / ELEMENT_LENGTH;
-    const fits = Number.isInteger(count) && count > 0 && count <= order.cost;
-    if (!fits || proof.length !== PROOF_LENGTH) this.#accuse(order, signed);
-    else if (count > order.covered(server)) order.answers.set(server, signed);
-    if (count < order.cost && left === 0) this.#noteShort(order, server, periodEnd);
+    const fits = Number.isInteger(count) && count > 0 && count <= pending.cost;
+    if (!fits || proof.length !== PROOF_LENGTH) this.#accuse(pending, signed);
+    else if (count > pending.covered(server)) pending.answers.set(server, signed);
+    if (count < pending.cost && left === 0) this.#noteShort(pending, server, periodEnd);
   }
 
-  #takeRefusal(order: PendingBatch, refusal: OprfRefusal): void {
+  #takeRefusal(pending: PendingBatch, refusal: OprfRefusal): void {
     const { server, reason, periodEnd, left } = refusal;
     this.#effects.push({ type: 'refused', server, reason, left });
-    if (reason === 'budget') this.#noteShort(order, server, periodEnd);
-    if (reason === 'stale') order.sequences.delete(server);
-    if (this.#servers[server]!.correct(refusal)) order.asked.delete(server);
+    if (reason === 'budget') this.#noteShort(pending, server, periodEnd);
+    if (reason === 'stale') pending.sequences.delete(server);
+    if (this.#servers[server]!.correct(refusal)) pending.asked.delete(server);
   }
 
-  /** A server whose clock is behind is about to renew, so it does not count as short. No honest wait exceeds two periods. */
-  #noteShort(order: PendingBatch, server: number, periodEnd: number): void {
+  /**
+   * Marks a server as out of budget, unless its renewal is already due. An honest renewal is at most two
+   * periods further away.
+   */
+  #noteShort(pending: PendingBatch, server: number, periodEnd: number): void {
     const renewsAt = 1000 * Math.min(periodEnd, this.#periodEnd + 2 * this.#terms.period);
-    if (renewsAt > this.#now) order.short.set(server, renewsAt);
+    if (renewsAt > this.#now) pending.short.set(server, renewsAt);
   }
 
-  /** The renewal that gives a batch its quorum back, or the first one if the quorum lacks only silent servers. */
-  #renewalFor(order: PendingBatch): number | null {
-    const times = [...order.short].flatMap(([server, time]) =>
-      this.#canServe(order, server, order.delivered + 1) ? [] : [time],
+  /**
+   * Returns the time of the renewal that restores a batch's quorum, or of the first renewal if only silent
+   * servers are missing.
+   */
+  #renewalFor(pending: PendingBatch): number | null {
+    const times = [...pending.short].flatMap(([server, time]) =>
+      this.#canServe(pending, server, pending.delivered + 1) ? [] : [time],
     );
-    const able = this.#servers.filter((_, server) => this.#canServe(order, server, order.delivered + 1));
+    const able = this.#servers.filter((_, server) => this.#canServe(pending, server, pending.delivered + 1));
     const missing = Math.max(1, this.#terms.commitments.length - able.length);
     return times.sort((a, b) => a - b)[missing - 1] ?? null;
   }
 
-  #accuse(order: PendingBatch, { share: { holder: server }, message }: SignedShare): void {
-    const view = this.#servers[server]!;
+  #accuse(pending: PendingBatch, { share: { holder: server }, message }: SignedShare): void {
+    const state = this.#servers[server]!;
     for (const each of this.#batches) each.answers.delete(server);
-    if (view.isFaulty) return;
-    view.isFaulty = true;
-    view.awaited.clear();
-    const evidence = encode(oprfEvidenceCodec, { blinded: order.request!.blinded, answer: message });
+    if (state.isFaulty) return;
+    state.isFaulty = true;
+    state.awaited.clear();
+    const evidence = encode(oprfEvidenceCodec, { blinded: pending.request!.blinded, answer: message });
     this.#effects.push({ type: 'evidence', server, evidence });
   }
 
   #deliver(
-    order: PendingBatch,
+    pending: PendingBatch,
     quorum: SignedShare[],
     { elements, outputs }: { elements: Uint8Array; outputs: Uint8Array },
   ): void {
-    const fresh = (row: Uint8Array) => row.slice(ELEMENT_LENGTH * order.delivered, outputs.length);
-    const inputs = fresh(order.batch.inputs);
-    const isPartial = outputs.length < order.batch.inputs.length;
+    const fresh = (row: Uint8Array) => row.slice(ELEMENT_LENGTH * pending.delivered, outputs.length);
+    const inputs = fresh(pending.batch.inputs);
+    const isPartial = outputs.length < pending.batch.inputs.length;
     this.#effects.push({
       type: 'outputs',
       inputs,
@@ -363,24 +417,24 @@ export class OprfClient {
       outputs: fresh(outputs),
       isPartial,
     });
-    order.delivered = outputs.length / ELEMENT_LENGTH;
-    if (!order.wantsTranscript) return;
+    pending.delivered = outputs.length / ELEMENT_LENGTH;
+    if (!pending.wantsTranscript) return;
     const { commitments } = this.#terms;
     const transcript = encode(oprfTranscriptCodec, {
-      ...order.batch,
+      ...pending.batch,
       commitments,
       shares: quorum.map(({ share }) => share),
     });
     this.#effects.push({ type: 'transcript', input: inputs, transcript });
   }
 
-  /** Does all that can be done now, and hands over the effects. */
+  /** Takes every step that is possible now, and returns the accumulated effects. */
   #advance(): OprfEffect[] {
     while (this.#batches[0]?.isDone) this.#batches.shift();
     while (this.#batches.length < WINDOW && this.#queue.length > 0) this.#beginBatch();
-    for (const order of this.#batches) if (!order.isDone && !order.isWorking) this.#combine(order);
-    for (const [server, view] of this.#servers.entries())
-      if (!view.isFaulty) this.#sendRequests(server, view);
+    for (const pending of this.#batches) if (!pending.isDone && !pending.isWorking) this.#combine(pending);
+    for (const [server, state] of this.#servers.entries())
+      if (!state.isFaulty) this.#sendRequests(server, state);
     return this.#effects.splice(0);
   }
 
@@ -389,75 +443,82 @@ export class OprfClient {
     const inputs = next.inputs.slice(0, ELEMENT_LENGTH * this.#batchSize);
     next.inputs = next.inputs.subarray(inputs.length);
     if (next.inputs.length === 0) this.#queue.shift();
-    // A seed for each batch, since a transcript lays its own open; and apart, lest it show that the input was once tagged.
+    // Each batch has its own seed, because a transcript reveals it. The flag keeps a transcript from showing
+    // that the same input was requested before.
     const context = [this.#terms.commitments[0]!, Uint8Array.of(Number(next.wantsTranscript)), inputs];
     const seed = this.#party.secrets.use('vault', (vault) => keyedHash('tag-blinds', vault, ...context));
-    const order = new PendingBatch({ inputs, seed }, next.wantsTranscript);
-    this.#batches.push(order);
-    if (!order.wantsTranscript) this.#effects.push({ type: 'begun', inputs });
-    this.#startJob(order, { type: 'blind', batch: order.batch }, []);
+    const pending = new PendingBatch({ inputs, seed }, next.wantsTranscript);
+    this.#batches.push(pending);
+    if (!pending.wantsTranscript) this.#effects.push({ type: 'begun', inputs });
+    this.#startJob(pending, { type: 'blind', batch: pending.batch }, []);
   }
 
-  /** Parts of a batch take every server's proof, so they wait until whole answers cannot come, or are late. */
-  #combine(order: PendingBatch): void {
+  /**
+   * Starts combining a quorum's answers. Partial answers need every proof verified, so they are used only as
+   * a last resort.
+   */
+  #combine(pending: PendingBatch): void {
     const { commitments } = this.#terms;
-    const takesPart = order.isOverdue || this.#isOutOfReach(order, order.cost);
-    const quorum = order.quorum(commitments.length, takesPart ? order.delivered + 1 : order.cost);
+    const acceptsPartial = pending.isOverdue || this.#isOutOfReach(pending, pending.cost);
+    const quorum = pending.quorum(commitments.length, acceptsPartial ? pending.delivered + 1 : pending.cost);
     if (!quorum) return;
     const shares = quorum.map(({ share }) => share);
     this.#startJob(
-      order,
-      { type: 'combine', batch: order.batch, blinded: order.request!.blinded, commitments, shares },
+      pending,
+      { type: 'combine', batch: pending.batch, blinded: pending.request!.blinded, commitments, shares },
       quorum,
     );
   }
 
-  /** Whether no quorum is left that may evaluate so many elements of a batch in this period. */
-  #isOutOfReach(order: PendingBatch, elements: number): boolean {
-    const able = this.#servers.filter((_, server) => this.#canServe(order, server, elements));
+  /**
+   * Returns whether too few servers remain that could evaluate this many elements of a batch in this period.
+   */
+  #isOutOfReach(pending: PendingBatch, elements: number): boolean {
+    const able = this.#servers.filter((_, server) => this.#canServe(pending, server, elements));
     return able.length < this.#terms.commitments.length;
   }
 
-  #canServe(order: PendingBatch, server: number, elements: number): boolean {
+  #canServe(pending: PendingBatch, server: number, elements: number): boolean {
     return (
-      !this.#servers[server]!.isFaulty && (order.covered(server) >= elements || !order.short.has(server))
+      !this.#servers[server]!.isFaulty && (pending.covered(server) >= elements || !pending.short.has(server))
     );
   }
 
-  #startJob(order: PendingBatch, job: OprfJob, quorum: SignedShare[]): void {
+  #startJob(pending: PendingBatch, job: OprfJob, quorum: SignedShare[]): void {
     const id = this.#nextJob++;
-    order.isWorking = true;
-    this.#jobs.set(id, { order, type: job.type, quorum });
+    pending.isWorking = true;
+    this.#jobs.set(id, { pending, type: job.type, quorum });
     this.#effects.push({ type: 'job', id, job });
   }
 
   /**
-   * A batch goes out beside earlier ones only if the budget covers them all. Else servers that get them in different orders would
-   * spend the last of it on different inputs, and none of those would have a quorum.
+   * Sends a server the requests that are due. A batch is sent while earlier ones are in flight only if the
+   * budget covers them all. Otherwise servers that receive them in different orders would spend their last
+   * budget on different inputs, and none would get a quorum.
    */
-  #sendRequests(server: number, view: ServerState): void {
+  #sendRequests(server: number, state: ServerState): void {
     let isFirst = true;
-    for (const order of this.#batches) {
-      if (order.isDone || order.covered(server) === order.cost) continue;
-      if (!order.request) return;
-      const { id, blinded } = order.request;
-      const mayGo =
-        view.awaited.has(id) || (isFirst ? view.awaited.size < MAX_JOBS : view.covers(order.cost));
-      if (mayGo && !order.asked.has(server)) {
-        const sequence = order.sequences.get(server) ?? view.nextSequence();
-        order.sequences.set(server, sequence);
-        order.asked.add(server);
-        view.awaited.set(id, order.cost);
-        const heading = {
+    for (const pending of this.#batches) {
+      if (pending.isDone || pending.covered(server) === pending.cost) continue;
+      if (!pending.request) return;
+      const { id, blinded } = pending.request;
+      const maySend =
+        state.awaited.has(id) || (isFirst ? state.awaited.size < MAX_JOBS : state.covers(pending.cost));
+      if (maySend && !pending.asked.has(server)) {
+        const sequence = pending.sequences.get(server) ?? state.nextSequence();
+        pending.sequences.set(server, sequence);
+        pending.asked.add(server);
+        state.awaited.set(id, pending.cost);
+        const header = {
           client: this.#party.bank,
           server,
-          periodEnd: view.wantedPeriodEnd ?? this.#periodEnd,
+          periodEnd: state.wantedPeriodEnd ?? this.#periodEnd,
           version: this.#terms.version,
         };
-        const bytes = signOprfMessage(this.#party, { type: 'request', ...heading, sequence, blinded });
+        const bytes = signOprfMessage(this.#party, { type: 'request', ...header, sequence, blinded });
         this.#effects.push({ type: 'send', to: server, bytes });
       }
-      if (!view.awaited.has(id)) return;
+      if (!state.awaited.has(id)) return;
       isFirst = false;
     }
   }

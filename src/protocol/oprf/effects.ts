@@ -1,3 +1,8 @@
+/**
+ * The interface between the OPRF state machines and their host: effects to carry out, and jobs of group
+ * arithmetic to run.
+ */
+
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { blindEvaluate, type Evaluation } from '../../crypto/oprf/proof.js';
@@ -6,46 +11,73 @@ import { type Batch, blind, combine, type ShareEvaluation } from '../../crypto/o
 import { tagOf } from '../../crypto/oprf/voprf.js';
 import type { OprfRefusalReason } from './messages.js';
 
-/** What a server or a client of tags wants of its host, or tells it. The host takes them in order. */
+/**
+ * An action that an OPRF client or server asks of its host, or an event that it reports. The host handles
+ * them in order.
+ */
 export type OprfEffect =
-  /** Replaces the server's counts. They must be durable before any later effect of the server is carried out. */
+  /**
+   * Store these counts in place of the previous ones. They must be durable before any later effect is carried
+   * out.
+   */
   | { readonly type: 'persist'; readonly counts: Uint8Array }
-  /** To be given to `runOprfJob`, and its result to `finish` of the same machine. Jobs may end in any order. */
+  /**
+   * Run this job with `runOprfJob`, and pass the result to `finish` of the same state machine. Jobs may end
+   * in any order.
+   */
   | { readonly type: 'job'; readonly id: number; readonly job: OprfJob }
-  /** For the bank of this index, which may be the sender itself. It may be lost, repeated or overtaken. */
+  /**
+   * Send these bytes to a bank, which may be the sender itself. The message may be lost, duplicated or
+   * reordered.
+   */
   | { readonly type: 'send'; readonly to: number; readonly bytes: Uint8Array }
-  /** These inputs are about to be paid for as one batch: after a crash, asking for just these is free. */
+  /**
+   * These inputs are about to be charged as one batch. After a crash, requesting exactly these again is free.
+   */
   | { readonly type: 'begun'; readonly inputs: Uint8Array }
-  /** Checked against the public key; 32 bytes each, in three rows of one length. */
+  /**
+   * Results that were verified against the public key: three arrays of equal length, with 32 bytes for each
+   * input.
+   */
   | {
       readonly type: 'outputs';
       readonly inputs: Uint8Array;
       readonly elements: Uint8Array;
       readonly outputs: Uint8Array;
-      /** Their batch still lacks some. That is no reason to wait longer: a liar can lengthen its answer one by one. */
+      /**
+       * True if the batch is still incomplete. Do not extend a timeout for it: a Byzantine server can add one
+       * element at a time.
+       */
       readonly isPartial: boolean;
     }
-  /** What `requestTranscript` asked for, as `verifyOprfTranscript` takes it. */
+  /** The result of `requestTranscript`, in the form that `verifyOprfTranscript` takes. */
   | { readonly type: 'transcript'; readonly input: Uint8Array; readonly transcript: Uint8Array }
-  /** A proof of fault, as `verifyOprfEvidence` takes it. The server is not asked again. */
+  /** A proof of fault, in the form that `verifyOprfEvidence` takes. The server is not asked again. */
   | { readonly type: 'evidence'; readonly server: number; readonly evidence: Uint8Array }
-  /** What a server says, true or not: why it refuses, and the evaluations that are left. */
+  /**
+   * A server refused a request. The reason and the number of evaluations left are its own unverified claims.
+   */
   | {
       readonly type: 'refused';
       readonly server: number;
       readonly reason: OprfRefusalReason;
       readonly left: number;
     }
-  /** Bytes that are no message signed under this manifest, or not one of this sender for this receiver. */
+  /**
+   * A message was dropped, because it is not signed under this manifest or names another sender or receiver.
+   */
   | { readonly type: 'dropped'; readonly from: number; readonly reason: 'unsigned' | 'misdirected' };
 
-/** Arithmetic for {@link runOprfJob}: plain data that can be cloned to a thread, but not transferred. Every job holds secrets. */
+/**
+ * A piece of work for {@link runOprfJob}. It is plain data that may be cloned to a thread, but not
+ * transferred. Every job has secrets.
+ */
 export type OprfJob =
-  /** A client's, before it asks. */
+  /** A client blinds a batch of inputs. */
   | { readonly type: 'blind'; readonly batch: Batch }
-  /** A server's. */
+  /** A server evaluates blinded elements under its key share. */
   | { readonly type: 'evaluate'; readonly share: Uint8Array; readonly blinded: Uint8Array }
-  /** A client's, with the answers of a quorum. */
+  /** A client combines and unblinds the answers of a quorum. */
   | {
       readonly type: 'combine';
       readonly batch: Batch;
@@ -54,13 +86,16 @@ export type OprfJob =
       readonly shares: readonly ShareEvaluation[];
     };
 
-/** What a {@link OprfJob} of the same type comes to. */
+/** The result of the {@link OprfJob} with the same `type`. */
 export type OprfJobResult =
-  /** The elements of a request. */
+  /** The blinded elements for a request. */
   | { readonly type: 'blind'; readonly blinded: Uint8Array }
-  /** Null if an element is none, or the identity. */
+  /** The evaluation, or null if an element is invalid or the identity. */
   | { readonly type: 'evaluate'; readonly evaluation: Evaluation | null }
-  /** Witnesses and tags, 32 bytes each; or none, and servers whose proofs fail. */
+  /**
+   * The OPRF elements and outputs, 32 bytes each. If some proofs fail, these are empty and `culprits` names
+   * the servers.
+   */
   | {
       readonly type: 'combine';
       readonly elements: Uint8Array;
@@ -68,7 +103,10 @@ export type OprfJobResult =
       readonly culprits: readonly number[];
     };
 
-/** Does a job. Pure, and the same on every backend; nothing that a peer sends makes it throw. */
+/**
+ * Runs a job. The function is pure and gives the same result on every backend. No message from a peer can
+ * make it throw.
+ */
 export function runOprfJob(group: Ristretto, job: OprfJob): OprfJobResult {
   switch (job.type) {
     case 'blind':
@@ -78,13 +116,19 @@ export function runOprfJob(group: Ristretto, job: OprfJob): OprfJobResult {
       return { type: 'evaluate', evaluation: unlessRefused(() => blindEvaluate(group, share, job.blinded)) };
     }
     case 'combine': {
-      const { witnesses, culprits } = combine(group, job.commitments, job.batch, job.blinded, job.shares);
+      const { witnesses: elements, culprits } = combine(
+        group,
+        job.commitments,
+        job.batch,
+        job.blinded,
+        job.shares,
+      );
       const inputs = unpack(job.batch.inputs, 'inputs');
-      const tags =
+      const outputs =
         culprits.length > 0
           ? []
-          : unpack(witnesses, 'witnesses').map((witness, i) => tagOf(inputs[i]!, witness));
-      return { type: 'combine', elements: witnesses, outputs: joinBytes(tags), culprits };
+          : unpack(elements, 'elements').map((element, i) => tagOf(inputs[i]!, element));
+      return { type: 'combine', elements, outputs: joinBytes(outputs), culprits };
     }
   }
 }

@@ -9,26 +9,32 @@ import type { Manifest } from '../config/manifest.js';
 import { batchId, elementsCodec, MAX_OPRF_MESSAGE, openOprfMessage } from './messages.js';
 import { oprfProtocolError, oprfTermsOf } from './oprf.js';
 
-/** What a server of tags is proven to have done. */
+/** A proven fault of an OPRF server. */
 export interface OprfFault {
-  /** Index of the faulty bank. */
+  /** The index of the faulty bank. */
   readonly server: number;
-  /** Index of the bank that it says it answered. */
+  /** The index of the bank to which the answer is addressed. */
   readonly client: number;
-  /** It signed an answer without a whole proof, or with one that does not hold for its evaluation. */
+  /**
+   * The kind of fault: the signed answer lacks a complete DLEQ proof, or its proof does not match its
+   * evaluation.
+   */
   readonly fault: 'no-proof' | 'wrong-evaluation';
 }
 
-/** Blinded elements, which say nothing of their inputs, and the signed answer to them. */
+/**
+ * The encoding of evidence: the blinded elements, which reveal nothing about the inputs, and the signed
+ * answer to them.
+ */
 export const oprfEvidenceCodec = struct<{ blinded: Uint8Array; answer: Uint8Array }>({
   blinded: elementsCodec,
   answer: bytes(MAX_OPRF_MESSAGE, 'answer'),
 });
 
 /**
- * Checks evidence against a server of tags, offline. Silence and refusals are never evidence.
- * @param manifest under which the answer was signed
- * @param group the backend; all give the same verdict
+ * Verifies evidence against an OPRF server, offline. Silence and refusals are never evidence.
+ * @param manifest the manifest under which the answer was signed
+ * @param group the ristretto255 backend; all give the same verdict
  * @throws {@link OprfProtocolError} `OPRF_NOT_PROVEN`, or an encoding error
  */
 export function verifyOprfEvidence(
@@ -41,7 +47,7 @@ export function verifyOprfEvidence(
   if (body?.type !== 'answer')
     return oprfProtocolError('OPRF_NOT_PROVEN', 'no server signed this as an answer under this manifest');
   if (!equalBytes(body.batch, batchId(blinded)))
-    oprfProtocolError('OPRF_NOT_PROVEN', 'the answer is to other elements');
+    oprfProtocolError('OPRF_NOT_PROVEN', 'the answer is for other elements');
   const { server, client, proof } = body;
   if (holdsForShare(group, oprfTermsOf(manifest).commitments, blinded, { ...body, holder: server }))
     oprfProtocolError('OPRF_NOT_PROVEN', 'the answer is right');

@@ -1,3 +1,5 @@
+/** The signed messages between OPRF clients and servers. */
+
 import {
   bytes,
   type Codec,
@@ -20,74 +22,79 @@ import type { Manifest } from '../config/manifest.js';
 import type { IdentityScheme } from '../signing/suite.js';
 import type { OprfParty } from './oprf.js';
 
-/** Inputs in one request at most; with their check they are 512 elements, 16 KiB. */
+/** The maximum number of inputs in one request. With the check element that makes 512 elements, or 16 KiB. */
 export const OPRF_BATCH_SIZE = 511;
 
-/** Evaluations that a server charges for so many inputs, asked for together: one each, and a check for each batch of several. */
+/**
+ * Returns the evaluations that a server charges for inputs that are requested together: one each, plus one
+ * per batch of several.
+ */
 export const oprfCost = (inputs: number, batchSize: number = OPRF_BATCH_SIZE): number =>
   Math.floor(inputs / batchSize) * blindedCount(batchSize) + blindedCount(inputs % batchSize);
 
 /**
- * Why a server evaluates nothing: nothing is left of the `budget`; the request is for another `key`; it names another `period`
- * than the server's; its sequence number is `stale`; the server is `busy` with this client; an element is `malformed`.
+ * The reasons why a server refuses a request: the `budget` is used up, the request is for another `key` or
+ * another `period`, its sequence number is `stale`, the server is `busy` with this client, or an element is
+ * `malformed`.
  */
 export const OPRF_REFUSALS = ['budget', 'key', 'period', 'stale', 'busy', 'malformed'] as const;
 
 /** One of {@link OPRF_REFUSALS}. */
 export type OprfRefusalReason = (typeof OPRF_REFUSALS)[number];
 
-/** The parties of a message, the version of the key, and the budget period. */
+/** The fields of every message: the two banks, the budget period and the version of the OPRF key. */
 interface MessageHeader {
   readonly client: number;
   readonly server: number;
   /**
-   * The end of a period, in seconds since 1970: in a reply the server's current one, in a request the only one in which it may be
-   * charged. A request that is replayed later therefore costs its sender nothing.
+   * The end of a budget period, in seconds since 1970. A reply has the server's current period. A request has
+   * the only period in which it may be charged, so that a later replay costs its sender nothing.
    */
   readonly periodEnd: number;
   readonly version: number;
 }
 
-/** Blinded elements for one server. */
+/** A request to one server to evaluate blinded elements. */
 export interface OprfRequest extends MessageHeader {
-  /** From 1, rising with each batch for this server. */
+  /** A number that starts at 1 and grows with each batch for this server. */
   readonly sequence: number;
   readonly blinded: Uint8Array;
 }
 
 interface Reply extends MessageHeader {
-  /** {@link batchId} of the request's elements. */
+  /** The {@link batchId} of the request's elements. */
   readonly batch: Uint8Array;
-  /** Evaluations that the server would still grant the client in this period. */
+  /** The number of evaluations that the server would still grant the client in this period. */
   readonly left: number;
 }
 
-/** The evaluation of all elements, or of as many of the first as the budget covers. */
+/** A reply with the evaluation of all elements, or of as many leading ones as the budget covers. */
 export interface OprfAnswer extends Reply, Evaluation {}
 
-/** No evaluation. */
+/** A reply without an evaluation. */
 export interface OprfRefusal extends Reply {
   readonly reason: OprfRefusalReason;
-  /** The highest sequence number that the server has taken from the client. */
+  /** The highest sequence number that the server has accepted from the client. */
   readonly sequence: number;
 }
 
-/** What is signed. */
+/** The signed part of a message. */
 export type OprfMessageBody =
   | ({ readonly type: 'request' } & OprfRequest)
   | ({ readonly type: 'answer' } & OprfAnswer)
   | ({ readonly type: 'refusal' } & OprfRefusal);
 
-/** The elements of a batch, not checked. */
+/** The encoding of a batch's elements. It does not validate them. */
 export const elementsCodec = bytes(ELEMENT_LENGTH * blindedCount(OPRF_BATCH_SIZE), 'elements');
-/** Bytes of a message at most. */
+/** The maximum length of an OPRF message in bytes. */
 export const MAX_OPRF_MESSAGE: number = ELEMENT_LENGTH * blindedCount(OPRF_BATCH_SIZE) + 256;
 
 const headerFields = { client: u16, server: u16, periodEnd: varint, version: u32 };
 const replyFields = { ...headerFields, batch: fixed(32, 'batch'), left: varint };
 const bodyCodec: Codec<OprfMessageBody> = union({
   request: struct<OprfRequest>({ ...headerFields, sequence: varint, blinded: elementsCodec }),
-  // An answer without a proof decodes, so that its signature can be held against the server.
+  // An answer with a missing or short proof still decodes, so that its signature is evidence against the
+  // server.
   answer: struct<OprfAnswer>({
     ...replyFields,
     evaluated: elementsCodec,
@@ -96,22 +103,27 @@ const bodyCodec: Codec<OprfMessageBody> = union({
   refusal: struct<OprfRefusal>({ ...replyFields, reason: oneOf(OPRF_REFUSALS), sequence: varint }),
 });
 
-/** A message on the wire. */
+/** The wire encoding of a signed message. */
 export const oprfMessageCodec = struct<{ body: OprfMessageBody; signature: Uint8Array }>({
   body: bodyCodec,
   signature: fixed(64, 'signature'),
 });
 
-/** Whether a message is for a bank's `OprfServer`; all others are for its `OprfClient`. It checks nothing. */
+/**
+ * Returns whether a message is for a bank's `OprfServer` rather than its `OprfClient`. It does not validate
+ * the message.
+ */
 export const isOprfRequest = (message: Uint8Array): boolean => message[0] === 0;
 
-/** What names blinded elements, in every period and under every manifest. */
+/**
+ * Returns the id of a batch of blinded elements, which is the same in every period and under every manifest.
+ */
 export const batchId = (blinded: Uint8Array): Uint8Array => hash('tag-message', blinded);
 
 const digestOf = (manifest: Manifest, body: OprfMessageBody): Uint8Array =>
   hash('tag-message', manifest.consortiumId, encode(bodyCodec, body));
 
-/** The bytes of a message. */
+/** Signs and encodes a message. */
 export function signOprfMessage(
   { manifest, secrets, identity }: Pick<OprfParty, 'manifest' | 'secrets' | 'identity'>,
   body: OprfMessageBody,
@@ -120,7 +132,9 @@ export function signOprfMessage(
   return encode(oprfMessageCodec, { body, signature });
 }
 
-/** What a message says, if it is one and its speaker signed it under this manifest; else null. */
+/**
+ * Decodes a message and verifies its sender's signature under this manifest. Returns null if either fails.
+ */
 export function openOprfMessage(
   manifest: Manifest,
   identity: IdentityScheme,

@@ -1,52 +1,75 @@
+/**
+ * The threshold oblivious pseudo-random function (OPRF) of the `private` profile. Banks compare OPRF outputs
+ * in place of hashes of their records, so testing a guess of a record needs 2f + 1 servers and is charged to
+ * a budget.
+ *
+ * The function is that of RFC 9497 (ristretto255-SHA512, verifiable mode), evaluated under a Shamir-shared
+ * key as in 2HashTDH (Jarecki, Kiayias, Krawczyk and Xu, "TOPPSS", ACNS 2017). It departs from these in
+ * adding blinds instead of multiplying, and in verifying a batch with one check element, so that the servers'
+ * DLEQ proofs are needed only if that fails. The budgets are our own construction.
+ *
+ * Every bank runs an `OprfClient` and an `OprfServer`, and `dkg/` generates the key. This file has what
+ * client and server share. The hash domains in this folder begin with `tag-`, which is part of the format.
+ */
+
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../config/manifest.js';
 import type { IdentityScheme } from '../signing/suite.js';
 import type { OprfTerms } from './terms.js';
 
-/** Why a server or a client of tags cannot run, or a document of theirs proves nothing. */
+/** The error of an OPRF client or server, or of the verification of its evidence or transcripts. */
 export interface OprfProtocolError {
-  /** Options or arguments that do not fit; counts that are damaged or of another key; evidence or a transcript that fails. */
+  /**
+   * The cause: invalid options or arguments, counts that are damaged or of another key, or invalid evidence
+   * or transcript.
+   */
   readonly code: 'OPRF_MISUSED' | 'OPRF_COUNTS_UNUSABLE' | 'OPRF_NOT_PROVEN';
-  /** For people. */
+  /** An explanation for human readers. */
   readonly reason: string;
 }
 
-/** Throws a {@link OprfProtocolError}. */
+/** Throws an {@link OprfProtocolError}. */
 export function oprfProtocolError(code: OprfProtocolError['code'], reason: string): never {
-  throw new ConcordatError<OprfProtocolError>({ code, reason }, `tags: ${reason}`);
+  throw new ConcordatError<OprfProtocolError>({ code, reason }, `OPRF: ${reason}`);
 }
 
-/** A bank as it asks for tags or serves them, under one manifest. */
+/** A bank in the role of an OPRF client or server, under one manifest. */
 export interface OprfParty {
-  /** Under the `private` profile. */
+  /** The manifest, which must have the `private` profile. */
   readonly manifest: Manifest;
-  /** The bank's index in it. */
+  /** The bank's index in the manifest. */
   readonly bank: number;
-  /** Its identity key signs; a client derives its blinds from the vault. */
+  /** The bank's secrets. The identity key signs messages, and a client derives its blinds from the vault. */
   readonly secrets: BankSecrets;
-  /** Signs and verifies, as a suite's. */
+  /** The signature scheme, such as a suite's `identity`. */
   readonly identity: IdentityScheme;
   /** The time on the bank's own clock, in milliseconds since 1970. */
   readonly now: number;
 }
 
-/** The terms of a manifest that has them. */
+/**
+ * Returns a manifest's OPRF terms.
+ * @throws `OPRF_MISUSED` under the `shared` profile
+ */
 export const oprfTermsOf = (manifest: Manifest): OprfTerms =>
   manifest.oprf ?? oprfProtocolError('OPRF_MISUSED', 'the manifest has the shared profile');
 
-/** Returns a time in milliseconds since 1970, after checking that it is one. */
+/** Returns `now` after checking that it is a valid time in milliseconds since 1970. */
 export const expectTime = (now: number): number =>
-  Number.isSafeInteger(now) && now >= 0 ? now : oprfProtocolError('OPRF_MISUSED', `${now} is no time`);
+  Number.isSafeInteger(now) && now >= 0
+    ? now
+    : oprfProtocolError('OPRF_MISUSED', `${now} is not a valid time`);
 
 /**
- * The end of the budget period that contains `now` (milliseconds), in seconds since 1970. It also serves as the period's name.
- * Periods are aligned to 1970, so that all servers renew at about the same moment: with the default, at midnight UTC.
+ * Returns the end of the budget period that contains `now` (milliseconds), in seconds since 1970. The end
+ * also identifies the period. Periods are aligned to 1970, so that all servers renew at about the same
+ * moment: by default at midnight UTC.
  */
 export const periodEndAt = ({ period }: Pick<OprfTerms, 'period'>, now: number): number =>
   (Math.floor(expectTime(now) / (1000 * period)) + 1) * period;
 
-/** The terms of a party that fits its manifest. */
+/** Checks a party's index and time, and returns the OPRF terms of its manifest. */
 export function checkParty({ manifest, bank, now }: OprfParty): OprfTerms {
   if (!manifest.banks[bank]) oprfProtocolError('OPRF_MISUSED', `the manifest has no bank ${bank}`);
   expectTime(now);

@@ -15,43 +15,45 @@ import {
 import { checkParty, type OprfParty, oprfProtocolError } from './oprf.js';
 import type { OprfTerms } from './terms.js';
 
-/** What a {@link OprfServer} runs with. */
+/** The options of an {@link OprfServer}. */
 export interface OprfServerOptions extends OprfParty {
-  /** The bank's share of the key, 32 bytes little-endian; it is copied. */
+  /** The bank's share of the OPRF key, 32 bytes little-endian. It is copied. */
   readonly share: Uint8Array;
-  /** What it has granted so far. */
+  /** The record of the evaluations that the server has granted so far. */
   readonly counts: OprfCountsSource;
 }
 
-/** What a server has granted one bank, in evaluations, and how often it has not. */
+/** The evaluations that a server has granted one bank, and the requests that it did not charge. */
 export interface OprfUsage {
   /** The bank's name. */
   readonly bank: string;
-  /** Of this period's budget. */
+  /** The evaluations charged to this period's budget. */
   readonly used: number;
-  /** Of the allowance; all of it where counts were lost. */
+  /** The evaluations charged to the allowance. If counts were lost, this is the whole allowance. */
   readonly drawn: number;
-  /** What it may still have in this period, of both. */
+  /** The evaluations that the bank can still get in this period, from budget and allowance together. */
   readonly left: number;
-  /** Under this key, as far as the counts go back. */
+  /** All evaluations under this OPRF key, as far back as the counts go. */
   readonly total: number;
-  /** Requests that were repeated without charge, since the server started. */
+  /** The number of requests that were repeated free of charge since the server started. */
   readonly repeated: number;
-  /** Requests that were refused, since the server started. */
+  /** The number of requests that were refused since the server started. */
   readonly refused: number;
 }
 
-/** Jobs for one client at a time. */
+/** The maximum number of jobs that a server runs for one client at a time. */
 export const MAX_JOBS = 8;
 
 /**
- * Evaluates blinded elements under a bank's share, for each bank as many as the manifest grants. A state machine without IO or
- * clock. Every element is charged before it is evaluated; of a batch that the budget does not cover, the first are.
+ * The server of the threshold OPRF. It evaluates blinded elements under one bank's key share, within each
+ * client's budget.
  *
- * Budgets are renewed by the time that the host reports, never by seals: banks that all lack tags can seal nothing.
+ * It is a state machine without IO or a clock. Every element is charged before it is evaluated. If the budget
+ * covers only part of a batch, the leading elements are evaluated. Budgets renew by the host's clock and
+ * never by seals, because banks that all lack OPRF outputs could not seal anything.
  *
- * Not guaranteed: any bound, if the host starts it from older counts than the last, runs two with one share, or has a clock that
- * an attacker can set forward.
+ * The budgets bound nothing if the host restores outdated counts, runs two servers with one share, or has a
+ * clock that an attacker can set forward.
  */
 export class OprfServer {
   readonly #party: OprfParty;
@@ -59,14 +61,15 @@ export class OprfServer {
   readonly #share: Uint8Array;
   readonly #counts: BudgetCounts;
   readonly #requests: { repeated: number; refused: number }[];
-  readonly #jobs = new Map<number, { readonly client: number; readonly purchase: ChargedBatch }>();
-  /** As long as a purchase is remembered, so that a repetition costs a signature and no multiplication. */
+  readonly #jobs = new Map<number, { readonly client: number; readonly charged: ChargedBatch }>();
+  /** The evaluations of the remembered batches, so that a repeated request costs only a signature. */
   readonly #evaluations = new WeakMap<ChargedBatch, Evaluation | null>();
   #nextJob = 0;
 
   /**
-   * A server in the period of `now`, or in that of its counts if that is later.
-   * @throws {@link OprfProtocolError}, also for a share that does not fit the manifest: its answers would be evidence against the bank
+   * Creates a server in the period of `now`, or in that of its counts if that is later.
+   * @throws {@link OprfProtocolError}, also for a share that does not match the manifest, whose answers would
+   * be evidence against the bank
    */
   constructor(options: OprfServerOptions) {
     const { share, counts, ...party } = options;
@@ -75,23 +78,23 @@ export class OprfServer {
     const group = nobleRistretto;
     const expected = publicShare(group, this.#terms.commitments, party.bank);
     if (!equalBytes(group.multiplyBase(decodeScalar(share)), expected))
-      oprfProtocolError('OPRF_MISUSED', "the share is not this bank's under this manifest");
+      oprfProtocolError('OPRF_MISUSED', "the share is not this bank's share under this manifest");
     this.#share = copyBytes(share);
     this.#counts = new BudgetCounts(party.manifest, counts, party.now);
     this.#requests = party.manifest.banks.map(() => ({ repeated: 0, refused: 0 }));
   }
 
-  /** The time at which it next renews all budgets, in milliseconds since 1970. */
+  /** The time at which the server next renews all budgets, in milliseconds since 1970. */
   get renewsAt(): number {
     return 1000 * this.#counts.periodEnd;
   }
 
-  /** The counts as a `persist` effect has them: below 1 kB a bank. */
+  /** Returns the encoded counts, as in a `persist` effect. They take less than 1 kB per bank. */
   counts(): Uint8Array {
     return this.#counts.encode();
   }
 
-  /** For each bank, in the manifest's order. */
+  /** Returns the usage of each bank, in manifest order. */
   usage(): OprfUsage[] {
     return this.#counts.accounts.map(({ name, used, drawn, total }, i) => ({
       bank: name,
@@ -104,15 +107,15 @@ export class OprfServer {
   }
 
   /**
-   * Reports the time on the bank's own clock, in milliseconds since 1970; the host does so before each `receive`. A renewal needs
-   * no write of its own: it becomes durable with the first charge.
-   * @throws {@link OprfProtocolError} `OPRF_MISUSED` for a number that is no time
+   * Sets the time, in milliseconds since 1970 on the bank's own clock. The host calls this before each
+   * `receive`. A renewal needs no write of its own, because it becomes durable with the first charge.
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if `now` is not a valid time
    */
   advance(now: number): void {
     this.#counts.advance(now);
   }
 
-  /** Takes any bytes from the bank of this index. */
+  /** Handles untrusted bytes from the bank with index `from`. */
   receive(from: number, message: Uint8Array): OprfEffect[] {
     const { manifest, identity, bank } = this.#party;
     const body = openOprfMessage(manifest, identity, message);
@@ -123,19 +126,19 @@ export class OprfServer {
   }
 
   /**
-   * Takes the result of a job, which is trusted.
-   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if no such job is waited for
+   * Handles the result of a job. The result is trusted.
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if no such job is running
    */
   finish(id: number, result: OprfJobResult): OprfEffect[] {
     const job = this.#jobs.get(id);
     if (!job || result.type !== 'evaluate')
-      return oprfProtocolError('OPRF_MISUSED', `the server waits for no such job as ${id}`);
+      return oprfProtocolError('OPRF_MISUSED', `the server has no running job ${id} of this type`);
     this.#jobs.delete(id);
-    this.#evaluations.set(job.purchase, result.evaluation);
-    return this.#answer(job.client, job.purchase);
+    this.#evaluations.set(job.charged, result.evaluation);
+    return this.#answer(job.client, job.charged);
   }
 
-  /** Overwrites the share, also in jobs that were not cloned. The server must not be used again. */
+  /** Overwrites the key share, also in jobs that were not cloned. The server must not be used afterwards. */
   erase(): void {
     eraseBytes(this.#share);
   }
@@ -157,14 +160,14 @@ export class OprfServer {
       this.#requests[client]!.repeated++;
       this.#counts.charge(client, batch, sequence, 0);
     }
-    if (running.some((job) => job.purchase === known)) return [];
+    if (running.some((job) => job.charged === known)) return [];
     if (known && due === 0 && this.#evaluations.has(known)) return this.#answer(client, known);
     if (running.length >= MAX_JOBS) return refuse('busy');
 
-    const purchase = this.#counts.charge(client, batch, sequence, due);
+    const charged = this.#counts.charge(client, batch, sequence, due);
     const id = this.#nextJob++;
-    this.#jobs.set(id, { client, purchase });
-    const paidFor = copyBytes(blinded.subarray(0, ELEMENT_LENGTH * purchase.paid));
+    this.#jobs.set(id, { client, charged });
+    const paidFor = copyBytes(blinded.subarray(0, ELEMENT_LENGTH * charged.paid));
     const job = { type: 'evaluate', share: this.#share, blinded: paidFor } as const;
     return [this.#persist(), { type: 'job', id, job }];
   }
@@ -173,17 +176,17 @@ export class OprfServer {
     return { type: 'persist', counts: this.counts() };
   }
 
-  #answer(client: number, purchase: ChargedBatch): OprfEffect[] {
-    const evaluation = this.#evaluations.get(purchase);
-    if (!evaluation) return this.#refuse(client, purchase.batch, 'malformed');
-    const body = { type: 'answer', ...this.#replyHeader(client, purchase.batch), ...evaluation } as const;
+  #answer(client: number, charged: ChargedBatch): OprfEffect[] {
+    const evaluation = this.#evaluations.get(charged);
+    if (!evaluation) return this.#refuse(client, charged.batch, 'malformed');
+    const body = { type: 'answer', ...this.#replyHeader(client, charged.batch), ...evaluation } as const;
     return [{ type: 'send', to: client, bytes: signOprfMessage(this.#party, body) }];
   }
 
   #refuse(client: number, batch: Uint8Array, reason: OprfRefusalReason): OprfEffect[] {
     this.#requests[client]!.refused++;
     const { floor, recent } = this.#counts.accounts[client]!;
-    const sequence = Math.max(floor, ...recent.map((purchase) => purchase.sequence));
+    const sequence = Math.max(floor, ...recent.map((charged) => charged.sequence));
     const body = { type: 'refusal', ...this.#replyHeader(client, batch), reason, sequence } as const;
     return [{ type: 'send', to: client, bytes: signOprfMessage(this.#party, body) }];
   }

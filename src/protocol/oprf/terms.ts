@@ -4,45 +4,55 @@ import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 /** The default renewal period of OPRF budgets, in seconds: one day. */
 export const DEFAULT_BUDGET_PERIOD = 86_400;
 
-/** How many evaluations a server grants each bank. A record takes two, a changed one takes one. */
+/**
+ * The number of evaluations that each OPRF server grants each bank. A new record takes two, and a changed one
+ * takes one.
+ */
 export interface OprfLimits {
-  /** In one period, not saved up; 1 to 2^32 − 1. */
+  /** The evaluations per period, from 1 to 2^32 − 1. Unused ones lapse. */
   readonly budget: number;
-  /** More, once for each key, for the first tagging of a book, and drawn on until it is used; 0 to 2^32 − 1. */
+  /**
+   * Extra evaluations, granted once per OPRF key to cover the initial dataset, from 0 to 2^32 − 1. They do
+   * not lapse.
+   */
   readonly allowance: number;
-  /** Seconds after which a server renews the budget, by its own clock; 1 to 2^32 − 1. One day when left out. */
+  /**
+   * The seconds after which a server renews the budget by its own clock, from 1 to 2^32 − 1. The default is
+   * one day.
+   */
   readonly period?: number | undefined;
 }
 
 /** The OPRF terms of a manifest with the `private` profile. */
 export interface OprfTerms extends OprfLimits {
-  /** Of the key, from 1. It stays when the key is shared anew, and so do all tags. */
+  /** The version of the OPRF key, from 1. Resharing keeps the version and all OPRF outputs. */
   readonly version: number;
-  /** Seconds after which a server renews the budget, by its own clock; 1 to 2^32 − 1. */
+  /** The seconds after which a server renews the budget by its own clock, from 1 to 2^32 − 1. */
   readonly period: number;
   /**
-   * Feldman's commitments to the sharing: 2f + 1 elements of ristretto255, 32 bytes each, the public key first. The bank of
-   * index i has the value at i + 1.
+   * The Feldman VSS commitments to the key's polynomial: 2f + 1 ristretto255 elements of 32 bytes, starting
+   * with the public key. The bank with index i holds the polynomial's value at i + 1.
    */
   readonly commitments: readonly Uint8Array[];
 }
 
-/** t = 2f + 1 shares make a tag. */
+/** Returns the number of key shares that an OPRF evaluation needs: t = 2f + 1. */
 export const oprfThreshold = (faults: number): number => 2 * faults + 1;
 
 /**
- * The most guesses that f of n banks test with so many evaluations granted to each by each server: ⌊f(n − f)B/(t − f)⌋. They
- * have f shares themselves, and need t − f of the n − f others for each guess.
+ * Returns the maximum number of guesses that f Byzantine banks of n can test if each server grants each of
+ * them B evaluations: ⌊f(n − f)B/(t − f)⌋. They hold f shares themselves, and each guess needs t − f of the
+ * other n − f.
  */
 export const guessBound = (banks: number, faults: number, evaluations: number): number =>
   Math.floor((faults * (banks - faults) * evaluations) / (oprfThreshold(faults) - faults));
 
-/** Commitments to a polynomial; not checked to be elements. */
+/** The encoding of the commitments to a polynomial. It does not validate them as group elements. */
 export const commitmentsCodec = list(fixed(32, 'commitment'), 256, 'commitments') as Codec<
   readonly Uint8Array[]
 >;
 
-/** The terms in a manifest. */
+/** The encoding of the OPRF terms in a manifest. */
 export const oprfTermsCodec = struct<OprfTerms>({
   version: u32,
   budget: u32,
@@ -51,7 +61,7 @@ export const oprfTermsCodec = struct<OprfTerms>({
   commitments: commitmentsCodec,
 });
 
-/** Why no manifest takes these numbers, or null. */
+/** Returns why the version, budget, allowance or period is out of range, or null. */
 export function oprfNumbersFault(terms: Omit<OprfTerms, 'commitments'>): string | null {
   for (const [name, least] of [
     ['version', 1],
@@ -60,17 +70,20 @@ export function oprfNumbersFault(terms: Omit<OprfTerms, 'commitments'>): string 
     ['period', 1],
   ] as const)
     if (!Number.isInteger(terms[name]) || terms[name] < least || terms[name] >= 2 ** 32)
-      return `the ${name} of guessing is ${terms[name]}, not from ${least} to 2^32 − 1`;
+      return `the OPRF ${name} is ${terms[name]}, but must be from ${least} to 2^32 − 1`;
   return null;
 }
 
-/** Why no manifest that bears so many faults takes these terms, or null. */
+/**
+ * Returns why these OPRF terms are invalid for a manifest that tolerates `faults` Byzantine banks, or null.
+ */
 export function oprfTermsFault(terms: OprfTerms | undefined, faults: number): string | null {
   if (!terms) return null;
   if (terms.commitments.length !== oprfThreshold(faults))
-    return `the key of tags has ${terms.commitments.length} commitments, not 2f + 1`;
-  // Neutral, the first would be the key 0, and the last a lower threshold.
+    return `the OPRF key has ${terms.commitments.length} commitments, not 2f + 1`;
+  // The identity is rejected too: as the first commitment it would make the key 0, and as the last it would
+  // lower the threshold.
   if (!terms.commitments.every((each) => nobleRistretto.isElement(each)))
-    return 'a commitment of the key of tags is no element, or the neutral one';
+    return 'a commitment to the OPRF key is not a group element, or is the identity';
   return oprfNumbersFault(terms);
 }

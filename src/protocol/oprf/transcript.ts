@@ -9,17 +9,20 @@ import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { oprfProtocolError, oprfTermsOf } from './oprf.js';
 import { commitmentsCodec } from './terms.js';
 
-/** An input with what the key of a manifest makes of it. */
+/** An input with its proven OPRF result under the key of a manifest. */
 export interface ProvenOprfOutput {
-  /** The digest, 32 bytes. The caller compares it with the one that it means. */
+  /** The input digest, 32 bytes. The caller must compare it with the one that it expects. */
   readonly input: Uint8Array;
-  /** 32 bytes. */
+  /** The unblinded OPRF element, 32 bytes. */
   readonly oprfElement: Uint8Array;
-  /** 32 bytes. */
+  /** The OPRF output, 32 bytes. */
   readonly oprfOutput: Uint8Array;
 }
 
-/** A batch of one input, laid open. It has no check element, which would prove nothing once its seed is known. */
+/**
+ * The encoding of a transcript: a batch of one input with its seed revealed, and a quorum's evaluations with
+ * their proofs. It has no check element, which would prove nothing once the seed is known.
+ */
 export const oprfTranscriptCodec = struct<
   Batch & { commitments: readonly Uint8Array[]; shares: ShareEvaluation[] }
 >({
@@ -38,8 +41,9 @@ export const oprfTranscriptCodec = struct<
 });
 
 /**
- * Checks offline that a tag is that of an input under the manifest's key, however many banks lie. A transcript names its own
- * sharing, so it holds under every manifest with that key, before and after a refresh. It does not prove who took part.
+ * Verifies offline that a transcript proves the OPRF output of an input under the manifest's key, however
+ * many banks are Byzantine. A transcript includes its own VSS commitments, so it is valid under every
+ * manifest with that key, before and after a refresh. It does not prove which banks took part.
  * @throws {@link OprfProtocolError} `OPRF_NOT_PROVEN`, or an encoding error
  */
 export function verifyOprfTranscript(manifest: Manifest, transcript: Uint8Array): ProvenOprfOutput {

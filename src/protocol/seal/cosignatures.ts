@@ -1,3 +1,8 @@
+/**
+ * Post-quantum co-signatures: executors sign a sealed epoch once more with a post-quantum scheme, in a
+ * separate document.
+ */
+
 import * as v from 'valibot';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -15,72 +20,77 @@ import { agreedValue } from '../proposal/value.js';
 import { statementDigest } from '../signing/statement.js';
 import { executorsOf, resultStatement, type Seal } from './seal.js';
 
-/** Why co-signatures were refused. */
+/** The reasons to refuse co-signatures. */
 export type CosignatureError =
-  /** The document is none, or of another seal, scheme or founding. */
+  /** The document is malformed, or belongs to another seal, scheme or genesis manifest. */
   | { readonly code: 'COSIGNATURES_MISMATCH'; readonly reason: string }
-  /** It has a signature in this name that is not that of an executor. */
+  /** The signature under this name is not a valid signature of an executor. */
   | { readonly code: 'COSIGNATURE_INVALID'; readonly bank: string }
-  /** Only `got` count, of the f + 1 that are `wanted`. */
+  /** Only `got` signatures count, and `wanted` (f + 1) are required. */
   | { readonly code: 'COSIGNATURES_TOO_FEW'; readonly got: number; readonly wanted: number };
 
-/** What is co-signed. */
+/** A seal with the context that its co-signatures cover. */
 export interface CosignedSeal {
   /** The manifest of the seal's epoch. */
   readonly manifest: Manifest;
   /** The seal. */
   readonly seal: Seal;
-  /** Id of the consortium's first manifest, 32 bytes. */
+  /** The id of the consortium's first manifest, 32 bytes. */
   readonly genesisId: Uint8Array;
 }
 
-/** What checked co-signatures say. */
+/** The result of verifying co-signatures. */
 export interface VerifiedCosignatures {
-  /** In which they are. */
+  /** The signature scheme. */
   readonly scheme: PostQuantumName;
-  /** Names of the executors whose signatures hold under keys of the trusted manifest. */
+  /** The names of the executors whose signatures are valid under keys of the trusted manifest. */
   readonly signers: readonly string[];
-  /** f + 1. */
+  /** The number of signatures that is required, f + 1. */
   readonly wanted: number;
 }
 
 const FORMAT = 'concordat-cosignatures';
 
 /**
- * Binds manifest, epoch, result root, totals and the agreed value, under which the header stands with its link to the epoch before.
- * Not signers and evidence, in which honest banks' seals differ. The value is computed anew, so that no certificate is believed.
+ * Returns the digest that executors co-sign. It binds the manifest, epoch, result root, totals and agreed value, and through the
+ * value the link to the previous epoch. It omits signers and evidence, in which the seals of honest banks can differ. The value is
+ * recomputed, so that nothing depends on a classical certificate.
  */
-export function cosignedDigest({ manifest, seal, genesisId: founding }: CosignedSeal): Uint8Array {
+export function cosignedDigest({ manifest, seal, genesisId }: CosignedSeal): Uint8Array {
   const claim = { ...seal, value: agreedValue(draftDigest(seal.header), seal.agreed) };
   return hash(
     'cosignature',
-    founding,
+    genesisId,
     statementDigest(manifest.consortiumId, resultStatement(seal.header.epoch, claim)),
   );
 }
 
-/** The JSON document of co-signatures, which are given by the index of their bank. */
+/** Returns the JSON document for co-signatures, which are given by bank index. */
 export const cosignaturesDocument = (
-  { manifest, seal, genesisId: founding }: CosignedSeal,
+  { manifest, seal, genesisId }: CosignedSeal,
   signatures: ReadonlyMap<number, Uint8Array>,
 ): object => ({
   format: FORMAT,
   version: 1,
   scheme: schemeOf(manifest.banks),
-  founding: toHex(founding),
+  // This member's name is part of the file format.
+  founding: toHex(genesisId),
   epoch: seal.header.epoch,
   signatures: [...signatures]
     .sort(([a], [b]) => a - b)
     .map(([bank, signature]) => ({ bank: manifest.banks[bank]!.id, signature: toHex(signature) })),
 });
 
-/** The signatures of a document, however few, each verified. @throws {@link CosignatureError} */
+/**
+ * Reads a document and verifies each signature in it, without requiring a minimum number.
+ * @throws {@link CosignatureError}
+ */
 export function readCosignatures(
   manifest: Manifest,
   seal: Seal,
   document: unknown,
   scheme: PostQuantumScheme,
-): { founding: Uint8Array; signatures: Map<number, Uint8Array> } {
+): { genesisId: Uint8Array; signatures: Map<number, Uint8Array> } {
   const signed = v.strictObject({
     bank: v.pipe(v.string(), v.maxLength(64)),
     signature: hex(POST_QUANTUM_SIZES[scheme.name].signature),
@@ -94,9 +104,9 @@ export function readCosignatures(
   });
   const parsed = v.safeParse(shape, document, { abortEarly: true });
   if (!parsed.success)
-    mismatch(`"${v.getDotPath(parsed.issues[0])?.slice(0, 40) ?? 'format'}" is not what this seal needs`);
-  const { founding } = parsed.output;
-  const digest = cosignedDigest({ manifest, seal, genesisId: founding });
+    mismatch(`"${v.getDotPath(parsed.issues[0])?.slice(0, 40) ?? 'format'}" does not match this seal`);
+  const genesisId = parsed.output.founding;
+  const digest = cosignedDigest({ manifest, seal, genesisId });
   const executors = executorsOf(seal.header, manifest.executors);
   const signatures = new Map<number, Uint8Array>();
   for (const { bank, signature } of parsed.output.signatures) {
@@ -104,19 +114,24 @@ export function readCosignatures(
     if (signatures.has(index)) mismatch(`${bank} is named twice`);
     const key = executors.includes(index) && manifest.banks[index]?.postQuantum?.key;
     if (!key || !scheme.verify(key, digest, signature))
-      refuse({ code: 'COSIGNATURE_INVALID', bank }, `that of ${bank} is not an executor's on this seal`);
+      refuse(
+        { code: 'COSIGNATURE_INVALID', bank },
+        `the signature of ${bank} is not a valid executor's signature on this seal`,
+      );
     signatures.set(index, signature);
   }
-  return { founding, signatures };
+  return { genesisId, signatures };
 }
 
 /**
- * Checks that f + 1 executors, so an honest one, co-signed a seal. That rests on the scheme, SHA-256 and the trusted manifest, and on no
- * curve. It comes on top of `checkSeal`, and says nothing of the seal's list of signers or its evidence.
+ * Verifies that f + 1 executors, and so at least one honest bank, co-signed a seal. This relies only on the
+ * post-quantum scheme, SHA-256 and the trusted manifest, and on no elliptic curve. It complements
+ * `checkSeal`, and says nothing about the seal's signers or evidence.
  *
- * @param document parsed JSON, of any shape
- * @param genesis the first manifest, where it is that which you trust and `manifest` came by successions. Those have classical
- * signatures only, so only keys that the founding has count, and its f does too.
+ * @param document parsed JSON of any shape
+ * @param genesis the first manifest, if that is the one you trust and `manifest` follows from it by
+ * reconfigurations. These have only classical signatures, so only keys that are in `genesis` count, and the
+ * larger f of the two manifests applies.
  * @throws {@link CosignatureError}, `CROSS_SIGNATURE_INVALID`
  */
 export function checkCosignatures(
@@ -128,17 +143,19 @@ export function checkCosignatures(
 ): VerifiedCosignatures {
   checkCrossSignatures(manifest.banks, scheme);
   const read = readCosignatures(manifest, seal, document, scheme);
-  if (genesis && !equalBytes(genesis.consortiumId, read.founding)) mismatch('they are of another founding');
+  if (genesis && !equalBytes(genesis.consortiumId, read.genesisId))
+    mismatch('they belong to another genesis manifest');
   const trusted = genesis ?? manifest;
   const signers = [...read.signatures.keys()]
     .map((bank) => manifest.banks[bank]!)
     .filter((bank) => trusted.banks.some((known) => isSameKey(known.postQuantum, bank.postQuantum)))
     .map(({ id }) => id);
-  const [got, wanted] = [signers.length, Math.max(trusted.faults, manifest.faults) + 1];
+  const got = signers.length;
+  const wanted = Math.max(trusted.faults, manifest.faults) + 1;
   if (got < wanted)
     refuse(
       { code: 'COSIGNATURES_TOO_FEW', got, wanted },
-      `${got} by keys of the trusted manifest, and ${wanted} are wanted`,
+      `${got} are by keys of the trusted manifest, but ${wanted} are needed`,
     );
   return { scheme: scheme.name, signers, wanted };
 }

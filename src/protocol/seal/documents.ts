@@ -1,3 +1,9 @@
+/**
+ * The JSON files of manifests and seals. Their member names are part of the file format, so some differ from
+ * the names in the code: `rehearsal` is a dry run, `guessing` the OPRF terms, and `edition` the version of an
+ * override set.
+ */
+
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -12,15 +18,17 @@ import { agreedValue } from '../proposal/value.js';
 import type { Suite } from '../signing/suite.js';
 import { type Seal, type SealError, sealCodec } from './seal.js';
 
-/** Why the document of a manifest, seal or decision was refused before anything in it was verified. */
+/**
+ * The reasons to refuse the JSON document of a manifest, seal or decision, apart from a failed verification.
+ */
 export type DocumentError =
-  /** It is no such document, for the reason given. */
+  /** The JSON is not a document of this kind, for the given reason. */
   | {
       readonly code: 'DOCUMENT_MALFORMED';
       readonly document: 'manifest' | 'seal' | 'decision';
       readonly reason: string;
     }
-  /** A member says something else than the canonical bytes do. */
+  /** A member of the summary disagrees with the canonical bytes. */
   | {
       readonly code: 'DOCUMENT_SUMMARY_MISMATCH';
       readonly document: 'manifest' | 'seal' | 'decision';
@@ -28,87 +36,98 @@ export type DocumentError =
     };
 
 /**
- * A manifest as JSON. `canonical` is the manifest: the hexadecimal of its signed bytes and signatures. Everything else
- * is a summary for people; {@link readManifest} refuses a document whose summary says something else than its bytes.
+ * A manifest as JSON. `canonical` is the manifest itself, and every other member is a summary for human
+ * readers. {@link readManifest} refuses a document whose summary disagrees with its bytes.
  */
 export interface ManifestDocument {
-  /** Says what the document is. */
+  /** The kind of document. */
   readonly format: 'concordat-manifest';
-  /** Of the format. */
+  /** The version of the format. */
   readonly version: 1;
-  /** Name of the consortium. */
+  /** The name of the consortium. */
   readonly name: string;
-  /** Digest of the manifest, 64 hexadecimal digits: what every signature of the consortium names. */
+  /**
+   * The digest of the manifest, as 64 hexadecimal digits. Every signature in the consortium is bound to it.
+   */
   readonly consortiumId: string;
-  /** f, the Byzantine banks that it bears. */
+  /** The number f of Byzantine banks that the consortium tolerates. */
   readonly faults: number;
-  /** q = ⌈(n + f + 1)/2⌉. */
+  /** The quorum size, q = ⌈(n + f + 1)/2⌉. */
   readonly quorum: number;
   /** The privacy profile. */
   readonly profile: Profile;
-  /** Name, version and digest (64 hexadecimal digits) of the schema. */
+  /** The name, version and digest (64 hexadecimal digits) of the schema. */
   readonly schema: { readonly name: string; readonly version: number; readonly digest: string };
-  /** The range of keys that its seals are about; left out for a whole table. */
+  /** The range of keys that the seals cover. Omitted for a whole table. */
   readonly partition?: Partition;
-  /** What all banks run with, by the names of `ProtocolParameters`. */
+  /** The protocol parameters, under the names that `ProtocolParameters` uses. */
   readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
-  /** Whether one process made all keys: a seal under it proves nothing to others. */
+  /** True for a dry run, in which one process made all keys. Its seals prove nothing to others. */
   readonly rehearsal: boolean;
-  /** On what keys proofs of statistics rest; left out where none are required. */
+  /** The keys on which proofs of statistics rely. Omitted if no proofs are required. */
   readonly proofs?: ProofTermsSummary;
-  /** `version`, `budget`, `allowance`, `period` and the hexadecimal `publicKey` of tags; left out under the `shared` profile. */
+  /**
+   * The OPRF terms: `version`, `budget`, `allowance`, `period` and the hexadecimal `publicKey`. Omitted under
+   * the `shared` profile.
+   */
   readonly guessing?: Readonly<Record<string, number | string>>;
-  /** The scheme in which executors co-sign seals; left out where they do not. The keys are in `canonical`. */
+  /** The post-quantum scheme with which executors co-sign seals, if they do. The keys are in `canonical`. */
   readonly postQuantum?: string;
-  /** Names of the roles for replicated operations, and of the banks that have each; left out where there are none. */
+  /** The names of the banks that have each role for replicated operations. Omitted if there are no roles. */
   readonly roles?: Readonly<Record<string, readonly string[]>>;
-  /** In the order of the manifest: names and public keys, hexadecimal; the proofs of possession are in `canonical`. */
+  /**
+   * The banks' names and hexadecimal public keys, in manifest order. The proofs of possession are in
+   * `canonical`.
+   */
   readonly banks: readonly Readonly<Record<'id' | 'bls' | 'identity' | 'vrf' | 'x25519', string>>[];
-  /** The manifest itself: body and signatures in strict encoding, hexadecimal. */
+  /** The canonical encoding of the manifest's body and signatures, in hexadecimal. */
   readonly canonical: string;
 }
 
-/** A seal as JSON, in the same manner: `canonical` is the seal, the rest a summary that must fit it. */
+/**
+ * A seal as JSON. `canonical` is the seal itself, and every other member is a summary that must agree with
+ * it.
+ */
 export interface SealDocument {
-  /** Says what the document is. */
+  /** The kind of document. */
   readonly format: 'concordat-seal';
-  /** Of the format. */
+  /** The version of the format. */
   readonly version: 1;
-  /** Digest of the manifest that it belongs to, 64 hexadecimal digits. */
+  /** The digest of the seal's manifest, as 64 hexadecimal digits. */
   readonly consortiumId: string;
   /** The epoch's number, from 0. */
   readonly epoch: number;
-  /** The agreed value, 64 hexadecimal digits. */
+  /** The agreed value, as 64 hexadecimal digits. */
   readonly value: string;
-  /** Merkle root of the result, 64 hexadecimal digits. */
+  /** The Merkle root of the result, as 64 hexadecimal digits. */
   readonly resultRoot: string;
-  /** How many keys fell into which class, by the names of `Totals`. */
+  /** The number of keys in each class, under the names that `Totals` uses. */
   readonly totals: Readonly<Record<string, number>>;
-  /** Names of the banks whose data is in the result. */
+  /** The names of the banks whose data is in the result. */
   readonly inputs: readonly string[];
-  /** Names of the banks in the commit certificate: at least a quorum. */
+  /** The names of the banks in the commit certificate, at least a quorum. */
   readonly signers: readonly string[];
-  /** Names of the banks that signed the result: at least 2f + 1. */
+  /** The names of the banks that signed the result, at least 2f + 1. */
   readonly executors: readonly string[];
-  /** Whom the proofs in it accuse, and of what; {@link evidenceName} has the kinds. */
+  /** The accused bank and the kind of fault (see {@link evidenceName}) for each proof in the seal. */
   readonly evidence: readonly { readonly accused: string; readonly kind: string }[];
-  /** The overrides that hold in this epoch; left out where no register does. */
+  /** The override set that applies in this epoch. Omitted if there is none. */
   readonly overrides?: {
-    /** The number of the register's edition. */
+    /** The version of the override set. */
     readonly edition: number;
-    /** Numbers of the overrides that stand. */
+    /** The numbers of the active overrides. */
     readonly standing: readonly number[];
-    /** Names of the banks that signed the edition. */
+    /** The names of the banks that signed this version. */
     readonly signers: readonly string[];
   };
-  /** The seal itself in strict encoding, hexadecimal. */
+  /** The canonical encoding of the seal, in hexadecimal. */
   readonly canonical: string;
 }
 
-/** The JSON document of a manifest. */
+/** Returns the JSON document of a manifest. */
 export function manifestDocument(manifest: Manifest): ManifestDocument {
   const postQuantum = schemeOf(manifest.banks);
-  const { oprf: guessing } = manifest;
+  const { oprf } = manifest;
   return {
     format: 'concordat-manifest',
     version: 1,
@@ -126,13 +145,13 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
     parameters: { ...manifest.parameters },
     rehearsal: manifest.dryRun,
     ...(manifest.proofs && { proofs: proofTermsSummary(manifest.proofs) }),
-    ...(guessing && {
+    ...(oprf && {
       guessing: {
-        version: guessing.version,
-        budget: guessing.budget,
-        allowance: guessing.allowance,
-        period: guessing.period,
-        publicKey: toHex(guessing.commitments[0]!),
+        version: oprf.version,
+        budget: oprf.budget,
+        allowance: oprf.allowance,
+        period: oprf.period,
+        publicKey: toHex(oprf.commitments[0]!),
       },
     }),
     ...(postQuantum && { postQuantum }),
@@ -154,8 +173,8 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
 
 /**
  * Reads and verifies a manifest document.
- * @param document parsed JSON, of any shape
- * @throws {@link DocumentError}, an encoding error, or as {@link Manifest.assemble}
+ * @param document parsed JSON of any shape
+ * @throws {@link DocumentError}, an encoding error, or the errors of {@link Manifest.assemble}
  */
 export function readManifest(document: unknown, suite: Suite): Manifest {
   const canonical = canonicalBytes('manifest', document);
@@ -164,7 +183,7 @@ export function readManifest(document: unknown, suite: Suite): Manifest {
   return manifest;
 }
 
-/** The JSON document of a seal. */
+/** Returns the JSON document of a seal. */
 export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
   const names = (banks: readonly number[]): string[] =>
     banks.map((bank) => manifest.banks[bank]?.id ?? `#${bank}`);
@@ -196,8 +215,8 @@ export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
 }
 
 /**
- * Reads a seal document. Checks its form only: {@link checkSeal} verifies it.
- * @param document parsed JSON, of any shape
+ * Reads a seal document and checks only its form. Use {@link checkSeal} to verify the seal.
+ * @param document parsed JSON of any shape
  * @throws {@link DocumentError}, `SEAL_WRONG_CONSORTIUM`, or an encoding error
  */
 export function readSeal(document: unknown, manifest: Manifest): Seal {
@@ -206,7 +225,10 @@ export function readSeal(document: unknown, manifest: Manifest): Seal {
   return seal;
 }
 
-/** The form of a seal depends on how many banks there are: one of another consortium is told by its first bytes. */
+/**
+ * Decodes a seal. The encoding depends on the number of banks, so the consortium id at its start is checked
+ * first.
+ */
 function decodeSeal(canonical: Uint8Array, manifest: Manifest): Seal {
   if (canonical.length >= 32 && !equalBytes(canonical.subarray(0, 32), manifest.consortiumId))
     throw new ConcordatError<SealError>(
@@ -216,10 +238,13 @@ function decodeSeal(canonical: Uint8Array, manifest: Manifest): Seal {
   return decode(sealCodec(manifest.size), canonical);
 }
 
-/** 32 MiB of hexadecimal: far above any manifest or seal, far below what hurts. */
+/**
+ * The maximum length of `canonical`: 32 MiB, far more than any manifest or seal needs, and still cheap to
+ * decode.
+ */
 const MAX_CANONICAL = 1 << 25;
 
-/** The bytes that a document stands for, after a look at its format and version. */
+/** Checks a document's format and version, and returns its canonical bytes. */
 export function canonicalBytes(document: 'manifest' | 'seal' | 'decision', json: unknown): Uint8Array {
   const malformed = (reason: string): never => {
     throw new ConcordatError<DocumentError>(
@@ -227,7 +252,7 @@ export function canonicalBytes(document: 'manifest' | 'seal' | 'decision', json:
       `this is not a ${document}: ${reason}`,
     );
   };
-  if (typeof json === 'string') return malformed('it is text, not what JSON.parse makes of it');
+  if (typeof json === 'string') return malformed('it is a string; pass the result of JSON.parse');
   if (typeof json !== 'object' || json === null) return malformed('not a JSON object');
   const { format, version, canonical } = json as Record<string, unknown>;
   if (format !== `concordat-${document}`) {
@@ -240,7 +265,10 @@ export function canonicalBytes(document: 'manifest' | 'seal' | 'decision', json:
   return fromHex(canonical, 'canonical');
 }
 
-/** People read the summary: one that does not fit the verified bytes, or says more than they do, would deceive them. */
+/**
+ * Checks that a document's summary is exactly the expected one. People read the summary, so a wrong or extra
+ * member would mislead.
+ */
 export function expectSummary(
   document: 'manifest' | 'seal' | 'decision',
   json: unknown,
@@ -260,7 +288,10 @@ export function expectSummary(
       );
 }
 
-/** Whether JSON has this value, whatever the order of its fields. Goes no deeper than `expected` does. */
+/**
+ * Returns whether a JSON value equals `expected`, ignoring the order of members. It recurses no deeper than
+ * `expected` is nested.
+ */
 export function matchesJson(json: unknown, expected: unknown): boolean {
   if (typeof expected !== 'object' || expected === null) return json === expected;
   if (typeof json !== 'object' || json === null || Array.isArray(json) !== Array.isArray(expected))

@@ -1,3 +1,8 @@
+/**
+ * A large table can be reconciled as several partitions of its keys. A "seal over seals" combines their seals
+ * into one document.
+ */
+
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
@@ -14,69 +19,75 @@ import {
 } from './documents.js';
 import { checkSeal, type VerifiedSeal } from './seal.js';
 
-/** Why seals are not those of one whole table. */
+/** The reasons why a list of seals does not cover one whole table. */
 export type PartitionsError =
-  /** It is no seal over seals, it says something else than its seals do, or the manifest is of no partition. */
+  /** The document is malformed or disagrees with its seals, or the manifest is not that of a partition. */
   | { readonly code: 'PARTITIONS_MALFORMED' }
-  /** There is not one seal a partition. */
+  /** The number of seals is not the number of partitions. */
   | { readonly code: 'PARTITIONS_INCOMPLETE'; readonly expected: number; readonly got: number }
-  /** In this place stands another partition, or one of another division or consortium. */
+  /** The manifest at this index belongs to another partition, partitioning or consortium. */
   | { readonly code: 'PARTITION_FOREIGN'; readonly partition: number }
-  /** Its seal is of another epoch than that of partition 0. */
+  /** This partition's seal is of another epoch than that of partition 0. */
   | { readonly code: 'PARTITION_EPOCH'; readonly partition: number; readonly epoch: number };
 
-/** The seal over seals, as JSON. It has no signature of its own: anybody can make it of the seals. */
+/** A seal over seals as JSON. It has no signature of its own, so anybody can build it from the seals. */
 export interface PartitionsDocument {
-  /** Says what the document is. */
+  /** The kind of document. */
   readonly format: 'concordat-partitions';
-  /** Of the format. */
+  /** The version of the format. */
   readonly version: 1;
   /** The epoch of every seal. */
   readonly epoch: number;
-  /** Commits to manifest, epoch, value and result of every partition, not to who signed; 64 hexadecimal digits. */
+  /**
+   * A hash (64 hexadecimal digits) of the manifest, epoch, value and result of every partition. It does not
+   * cover the signers.
+   */
   readonly root: string;
   /** The sums over all partitions. */
   readonly totals: Totals;
-  /** In the order of their indexes. */
+  /** The documents of each partition, by index. */
   readonly partitions: readonly {
     /** The partition's manifest. */
     readonly manifest: ManifestDocument;
-    /** Its seal. */
+    /** The partition's seal. */
     readonly seal: SealDocument;
   }[];
 }
 
-/** What a checked seal over seals says. */
+/** The contents of a verified seal over seals. */
 export interface VerifiedPartitions extends Pick<PartitionsDocument, 'epoch' | 'root' | 'totals'> {
-  /** Whether the manifests are those of a rehearsal, which proves nothing to others. */
+  /** True if the manifests are those of a dry run, which proves nothing to others. */
   readonly dryRun: boolean;
-  /** Names of the banks whose data is in every partition. They may be fewer than a quorum. */
+  /** The names of the banks whose data is in every partition. They may be fewer than a quorum. */
   readonly inputs: readonly string[];
-  /** What each seal says, by the index of its partition. */
+  /** The verified seal of each partition, by index. */
   readonly seals: readonly VerifiedSeal[];
 }
 
 /**
- * What the banks sign for each partition, given the manifest of one: the same but for the index.
+ * Derives the manifest bodies of all partitions from the manifest of one. They differ only in the partition
+ * index.
  * @throws `PARTITIONS_MALFORMED` for the manifest of a whole table
  */
 export function partitionBodies({ body }: Manifest): ManifestBody[] {
-  if (!body.schema.partition) refuse({ code: 'PARTITIONS_MALFORMED' }, 'the manifest is of no partition');
+  if (!body.schema.partition)
+    refuse({ code: 'PARTITIONS_MALFORMED' }, 'the manifest is not that of a partition');
   return allPartitions(body.schema).map((schema) => ({ ...body, schema }));
 }
 
-/** Checks manifests and seals, parsed JSON of any shape, as {@link checkPartitions} does. */
+/** Verifies a list of manifests and seals (parsed JSON of any shape) as {@link checkPartitions} does. */
 export function checkPartitionSeals(trusted: Manifest, parts: unknown, suite: Suite): VerifiedPartitions {
   const ids = partitionBodies(trusted).map(manifestDigest);
   if (!Array.isArray(parts)) refuse({ code: 'PARTITIONS_MALFORMED' }, 'there is no list of partitions');
-  const [expected, got] = [ids.length, parts.length];
+  const expected = ids.length;
+  const got = parts.length;
   if (got !== expected)
     refuse({ code: 'PARTITIONS_INCOMPLETE', expected, got }, `${got} seals for ${expected} partitions`);
   const seals = ids.map((id, partition) => {
     const part = parts[partition];
     const manifest = inPartition(partition, () => readManifest(part?.manifest, suite));
     if (!equalBytes(manifest.consortiumId, id))
-      refuse({ code: 'PARTITION_FOREIGN', partition }, `another manifest stands for partition ${partition}`);
+      refuse({ code: 'PARTITION_FOREIGN', partition }, `partition ${partition} has the wrong manifest`);
     if (Object.keys(part).length !== 2)
       refuse({ code: 'PARTITIONS_MALFORMED' }, `partition ${partition} is not just a manifest and a seal`);
     return inPartition(partition, () => checkSeal(manifest, readSeal(part.seal, manifest), suite));
@@ -101,7 +112,7 @@ export function checkPartitionSeals(trusted: Manifest, parts: unknown, suite: Su
   };
 }
 
-/** The document but for its partitions. */
+/** Returns the members of a seal over seals other than `partitions`. */
 export const partitionsSummary = ({
   epoch,
   root,
@@ -115,12 +126,14 @@ export const partitionsSummary = ({
 });
 
 /**
- * Checks a seal over seals, offline: every partition has one valid seal, all of one epoch, so that every key is under exactly
- * one. Not guaranteed: that the same banks are inputs of all, or that a bank read all from one state of its book.
+ * Verifies a seal over seals offline. Every partition must have one valid seal, all of the same epoch, so
+ * that every key is covered exactly once. It does not show that the same banks are inputs of all partitions,
+ * or that a bank read all of them from one state of its dataset.
  *
- * @param trusted the manifest of any one partition, from which the others follow
+ * @param trusted the manifest of any one partition, from which the others are derived
  * @param document parsed JSON of any shape
- * @throws {@link PartitionsError}; what a manifest or a seal is refused for, with its index as `partition`
+ * @throws {@link PartitionsError}, or the error of an invalid manifest or seal with its index added as
+ * `partition`
  */
 export function checkPartitions(trusted: Manifest, document: unknown, suite: Suite): VerifiedPartitions {
   if ((document as PartitionsDocument | null)?.format !== 'concordat-partitions')
@@ -128,7 +141,7 @@ export function checkPartitions(trusted: Manifest, document: unknown, suite: Sui
   const { partitions, ...summary } = document as Record<string, unknown>;
   const verified = checkPartitionSeals(trusted, partitions, suite);
   if (!matchesJson(summary, partitionsSummary(verified)))
-    refuse({ code: 'PARTITIONS_MALFORMED' }, 'it says something else than its seals do');
+    refuse({ code: 'PARTITIONS_MALFORMED' }, 'the summary disagrees with the seals');
   return verified;
 }
 

@@ -1,3 +1,12 @@
+/**
+ * The seal is the public record of an epoch: the commit certificate of its inputs, and the executors'
+ * aggregate BLS signature on its result. Anyone with the manifest can verify it offline. Its format is our
+ * own.
+ *
+ * This file defines and verifies seals. The rest of the folder chains them, stores them as JSON, combines
+ * partitions, adds post-quantum co-signatures, and proves single rows under a seal (`receipts/`).
+ */
+
 import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, fixed, list, struct, varint } from '../../crypto/encoding/encoding.js';
@@ -19,20 +28,20 @@ import {
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
-/** Why a seal was refused. */
+/** The reasons to refuse a seal. */
 export type SealError =
-  /** It names another manifest. */
+  /** The seal belongs to another manifest. */
   | { readonly code: 'SEAL_WRONG_CONSORTIUM' }
   /** The draft's header contradicts the manifest or itself. */
   | { readonly code: 'SEAL_HEADER_INVALID'; readonly reason: string }
-  /** The commit certificate is not one of the value that the seal states. */
+  /** The commit certificate is invalid, or is not for the value that the seal states. */
   | { readonly code: 'SEAL_COMMIT_INVALID' }
-  /** Too few executors, banks that are none, or not their signature. */
+  /** The result has too few signers, signers that are not executors, or an invalid signature. */
   | { readonly code: 'SEAL_RESULT_INVALID'; readonly reason: string }
-  /** The accusation at `index` does not hold. */
+  /** The evidence at `index` is invalid, or exceeds what a seal may carry. */
   | { readonly code: 'SEAL_EVIDENCE_INVALID'; readonly index: number };
 
-/** How many keys fell into which class, as it travels. */
+/** The wire encoding of the number of keys in each class. */
 export const keyCountsCodec: Codec<Totals> = struct<Totals>({
   unanimous: varint,
   settled: varint,
@@ -41,46 +50,52 @@ export const keyCountsCodec: Codec<Totals> = struct<Totals>({
   unresolved: varint,
 });
 
-/** What executors sign: the root of the result computed from the agreed value, its totals, and what did not open. */
+/**
+ * The result as executors sign it: the agreed value, and the Merkle root and key counts of the result
+ * computed from it.
+ */
 export interface ResultClaim {
   readonly value: Uint8Array;
   readonly root: Uint8Array;
   readonly totals: Totals;
-  /** For each input, how many versions it claimed that were to be opened and never were. */
+  /** The number of versions, for each input, that it should have opened and that were never opened. */
   readonly unopened: readonly number[];
 }
 
-/** Strict encoding of {@link ResultClaim.unopened}. */
 export const unopenedCodec = list(varint, MAX_BANKS, 'unopened') as Codec<readonly number[]>;
 
 /** The outcome of an epoch, in a form that anyone who has the manifest can check offline. */
 export interface Seal {
-  /** Names the manifest it belongs to, 32 bytes. */
+  /** The id of the seal's manifest, 32 bytes. */
   readonly consortiumId: Uint8Array;
-  /** From which, with `agreed`, the agreed value is recomputed. */
+  /** The header of the decided draft. The agreed value is recomputed from it and from `agreed`. */
   readonly header: DraftHeader;
-  /** What of the dealt slices was agreed. */
+  /** The dispersals that were agreed, and the dealers whose statistics are summed. */
   readonly agreed: AgreedSlices;
-  /** Proof that a quorum decided the value. */
+  /** The certificate that a quorum decided the value. */
   readonly commit: QuorumCertificate;
-  /** Result root and totals. */
+  /** The Merkle root of the result, 32 bytes. */
   readonly root: Uint8Array;
-  /** How many keys fell into which class; under the executors' signature, as the root is. */
+  /** The number of keys in each class. The executors' signature covers it. */
   readonly totals: Totals;
   /**
-   * For each input, in the order of the header, how many versions it claimed that were to be opened and never were; under
-   * the executors' signature. Its disclosure rate limit in the next epochs is lowered by them.
+   * The number of versions that each input, in header order, should have opened and that were never opened.
+   * The executors' signature covers it, and it lowers that bank's disclosure rate limit in the following
+   * epochs.
    */
   readonly unopened: readonly number[];
-  /** The 2f + 1 or more executors whose votes are in `signature`, ascending bank indices. */
+  /** The indices of the 2f + 1 or more executors whose votes are in `signature`, ascending. */
   readonly executors: readonly number[];
-  /** Aggregate BLS signature of the executors over the result claim, 96 bytes. */
+  /** The executors' aggregate BLS signature over the result, 96 bytes. */
   readonly signature: Uint8Array;
-  /** Proofs of fault known to the collector. Not signed: each proves itself. */
+  /**
+   * The proofs of fault that the collector knew. No signature covers them, because each can be verified by
+   * itself.
+   */
   readonly evidence: readonly Evidence[];
 }
 
-/** Strict encoding of a seal in a consortium of `banks` banks. */
+/** Returns the canonical encoding of a seal in a consortium of `banks` banks. */
 export function sealCodec(banks: number): Codec<Seal> {
   return struct<Seal>({
     consortiumId: fixed(32, 'consortium id'),
@@ -97,8 +112,7 @@ export function sealCodec(banks: number): Codec<Seal> {
 }
 
 /**
- * The statement of a result vote. Its place is the epoch and the agreed value stands first in its body; there is one
- * agreed value an epoch, so an executor signs one result an epoch.
+ * Returns the statement of a vote for a result. It has no slot, so an executor may sign only one per epoch.
  */
 export function resultStatement(epoch: number, claim: ResultClaim): Statement {
   const { value, root, totals, unopened } = claim;
@@ -107,8 +121,8 @@ export function resultStatement(epoch: number, claim: ResultClaim): Statement {
 }
 
 /**
- * The banks that sign the result: the first `count` of the epoch's schedule, inputs before banks that were left out,
- * since only whoever was an input is sure to be able to compute it.
+ * Returns the banks that sign the result: the first `count` of the epoch's schedule. Inputs come before
+ * excluded banks, because only an input is sure to be able to compute the result.
  */
 export function executorsOf(header: Pick<DraftHeader, 'schedule' | 'inputs'>, count: number): number[] {
   const inputs = new Set(header.inputs);
@@ -119,52 +133,60 @@ export function executorsOf(header: Pick<DraftHeader, 'schedule' | 'inputs'>, co
   return ordered.slice(0, count);
 }
 
-/** What a checked seal says. */
+/** The contents of a verified seal. */
 export interface VerifiedSeal {
-  /** Whether its manifest is that of a rehearsal: whoever ran it can make any seal, so that this one proves nothing. */
+  /**
+   * True if the manifest is that of a dry run. Whoever ran it can make any seal, so the seal proves nothing
+   * to others.
+   */
   readonly dryRun: boolean;
   /** The epoch's number, from 0. */
   readonly epoch: number;
   /** The agreed value, 32 bytes. */
   readonly value: Uint8Array;
-  /** Merkle root of the result that the executors signed, 32 bytes. */
+  /** The Merkle root of the result that the executors signed, 32 bytes. */
   readonly resultRoot: Uint8Array;
-  /** How many keys of the union fell into which class, as the executors signed it. */
+  /** The number of keys in each class, over the union of all inputs. */
   readonly totals: Totals;
-  /** Link to the epoch before, 32 bytes; of epoch 0 the consortium's id. */
+  /** The link to the previous epoch, 32 bytes. In epoch 0 it is the consortium's id. */
   readonly parent: Uint8Array;
-  /** What the next epoch's `parent` must be. */
+  /** The value that the next epoch's `parent` must have. */
   readonly next: Uint8Array;
-  /** Names of the banks whose data is in the result. */
+  /** The names of the banks whose data is in the result. */
   readonly inputs: readonly string[];
-  /** Names of the inputs whose slices were opened to decide disputed keys, or dealt to sum statistics. */
+  /**
+   * The names of the inputs whose slices were agreed, either to decide disputed keys or to sum statistics.
+   */
   readonly dealers: readonly string[];
-  /** Names of the banks that voted to decide the inputs. */
+  /** The names of the banks in the commit certificate. */
   readonly signers: readonly string[];
-  /** Names of the executors that signed the result. */
+  /** The names of the executors that signed the result. */
   readonly executors: readonly string[];
-  /** Inputs that claimed versions which were to be opened and never were: no proof of a fault. */
+  /** The inputs with versions that should have been opened and never were. This is not proof of a fault. */
   readonly unopened: readonly UnopenedVersions[];
-  /** The edition of overrides under which the result was computed; left out where there was none. */
+  /** The override set under which the result was computed. Omitted if there was none. */
   readonly overrides?: {
-    /** Its number. */
+    /** The version of the override set. */
     readonly version: number;
-    /** Numbers of the overrides that stand. */
+    /** The numbers of the active overrides. */
     readonly standing: readonly number[];
-    /** Names of the banks that signed it. */
+    /** The names of the banks that signed this version. */
     readonly signers: readonly string[];
   };
-  /** Each proven fault. */
+  /** The verified proofs of fault. */
   readonly evidence: readonly Evidence[];
 }
 
 /**
- * Checks a seal against its manifest, offline.
+ * Verifies a seal against its manifest, offline. A valid seal guarantees that:
+ * - a quorum of the manifest's banks decided these inputs;
+ * - 2f + 1 of the 3f + 1 executors signed this result root, so no other root can be sealed;
+ * - at least one honest bank computed the root, because an honest executor signs only what it computed or
+ * what f + 1 others signed;
+ * - all evidence in it is valid.
  *
- * Guarantees: a quorum of the manifest's banks decided these inputs; 2f + 1 of the 3f + 1 executors signed this result
- * root, so that there is no other, and at least one honest bank computed it from the inputs (an honest executor signs
- * only what it computed, or what f + 1 others signed); every accusation in it holds. Does not say that the epochs before it were sealed: compare
- * `parent` with the `next` of the seal before.
+ * It does not show that earlier epochs were sealed. For that, compare `parent` with the `next` of the
+ * previous seal.
  *
  * @throws {@link SealError}
  */
@@ -178,14 +200,17 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
   if (header.inputs.length < manifest.quorum)
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'inputs' }, 'fewer inputs than a quorum');
   if (header.overrides && !isCertified(manifest, suite, header.overrides))
-    refuse({ code: 'SEAL_HEADER_INVALID', reason: 'overrides' }, 'overrides that too few banks signed');
+    refuse({ code: 'SEAL_HEADER_INVALID', reason: 'overrides' }, 'too few banks signed the overrides');
   const { agreed } = seal;
   const dealers = agreed.holdings.map(({ dealer }) => dealer);
   if (!areHoldings(agreed.holdings, header.inputs) || agreed.summed.some((bank) => !dealers.includes(bank)))
-    refuse({ code: 'SEAL_HEADER_INVALID', reason: 'dealers' }, 'slices of banks that are no inputs');
+    refuse(
+      { code: 'SEAL_HEADER_INVALID', reason: 'dealers' },
+      'it lists slices of banks that are not inputs',
+    );
   const { summed } = agreed;
   if (summed.length > 0 && summed.length < minSummedDealers(manifest))
-    refuse({ code: 'SEAL_HEADER_INVALID', reason: 'summed' }, 'totals over fewer banks than may be added up');
+    refuse({ code: 'SEAL_HEADER_INVALID', reason: 'summed' }, 'the totals are over too few banks');
   const value = agreedValue(draftDigest(header), agreed);
   if (commit.phase !== 'commit' || commit.epoch !== header.epoch || !equalBytes(commit.value, value))
     refuse({ code: 'SEAL_COMMIT_INVALID' }, 'the commit certificate is for something else');
@@ -202,7 +227,7 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
     try {
       verifyEvidence(manifest, evidence, suite);
     } catch {
-      refuse({ code: 'SEAL_EVIDENCE_INVALID', index }, `piece of evidence ${index} does not hold`);
+      refuse({ code: 'SEAL_EVIDENCE_INVALID', index }, `piece of evidence ${index} is invalid`);
     }
   });
   const names = (banks: readonly number[]): string[] => banks.map((bank) => manifest.banks[bank]!.id);
@@ -225,8 +250,8 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
         signers: names(header.overrides.signatures.map(({ bank }) => bank)),
       },
     }),
-    unopened: names(header.inputs).flatMap((bank, place) => {
-      const keys = seal.unopened[place]!;
+    unopened: names(header.inputs).flatMap((bank, column) => {
+      const keys = seal.unopened[column]!;
       return keys > 0 ? [{ bank, keys }] : [];
     }),
     evidence: seal.evidence,
@@ -240,12 +265,15 @@ function checkResult(manifest: Manifest, seal: Seal, value: Uint8Array, suite: S
     seal.executors.length < manifest.sealQuorum ||
     seal.executors.some((bank) => !eligible.has(bank))
   )
-    refuse({ code: 'SEAL_RESULT_INVALID', reason: 'executors' }, 'too few executors, or banks that are none');
+    refuse(
+      { code: 'SEAL_RESULT_INVALID', reason: 'executors' },
+      'too few executors signed, or a signer is not an executor',
+    );
   const { root, totals, unopened } = seal;
   if (unopened.length !== seal.header.inputs.length)
     refuse(
       { code: 'SEAL_RESULT_INVALID', reason: 'unopened' },
-      'not one number an input of what did not open',
+      'the counts of unopened versions do not match the inputs',
     );
   const claim = { value, root, totals, unopened };
   const digest = statementDigest(manifest.consortiumId, resultStatement(seal.header.epoch, claim));

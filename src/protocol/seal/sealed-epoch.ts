@@ -8,40 +8,42 @@ import { leaderOutputOf } from '../proposal/opening.js';
 import type { Suite } from '../signing/suite.js';
 import { checkSeal, type Seal, sealCodec } from './seal.js';
 
-/** Why a sealed epoch was not taken as the next one of a chain. A seal that does not hold throws `SealError`. */
+/** The error for a sealed epoch that does not extend a chain. An invalid seal throws `SealError` instead. */
 export type SealedEpochError = {
   readonly code: 'SEALED_EPOCH_INVALID';
   /** The epoch that was to be added. */
   readonly epoch: number;
-  /** What does not follow from the chain before. */
+  /** The part of the seal that does not follow from the chain. `opening` is the leader's VRF proof. */
   readonly reason: 'epoch' | 'parent' | 'schedule' | 'opening';
 };
 
 /**
- * A sealed epoch with all that the chain goes on with: whoever has the chain up to an epoch computes the chain after it
- * from this alone, and need not believe whom it has it from.
+ * Everything needed to extend a chain by one epoch. It can be verified, so its source need not be trusted.
  */
 export interface SealedEpoch {
   /** The epoch's seal. */
   readonly seal: Seal;
 }
 
-/** Strict encoding of a sealed epoch in a consortium of `banks` banks. */
+/** Returns the canonical encoding of a sealed epoch in a consortium of `banks` banks. */
 export function sealedEpochCodec(banks: number): Codec<SealedEpoch> {
   return struct<SealedEpoch>({ seal: sealCodec(banks) });
 }
 
-/** What the place of an epoch in the chain is checked with. */
+/** The state against which a sealed epoch is verified. */
 export interface ChainContext {
   /** The manifest in force. */
   readonly manifest: Manifest;
-  /** The cryptography to check with. */
+  /** The cryptographic suite to verify with. */
   readonly suite: Suite;
-  /** The chain before that epoch. */
+  /** The chain state before that epoch. */
   readonly chain: ChainState;
 }
 
-/** What in a seal says that it is of another place than this chain's next; null when nothing does. The rest is unchecked. */
+/**
+ * Returns the field that shows that a seal is not of this chain's next epoch, or null. It verifies nothing
+ * else.
+ */
 export function chainMismatch(chain: ChainState, { header }: Seal): 'epoch' | 'parent' | 'schedule' | null {
   if (header.epoch !== chain.epoch) return 'epoch';
   if (!equalBytes(header.parent, chain.parent)) return 'parent';
@@ -52,8 +54,9 @@ export function chainMismatch(chain: ChainState, { header }: Seal): 'epoch' | 'p
 }
 
 /**
- * The chain after a sealed epoch, from what a quorum agreed on.
- * @param leaderOutput VRF output (64 bytes) of the Open that the agreed draft was made under
+ * Returns the chain state after a sealed epoch, without verifying the seal.
+ * @param leaderOutput the VRF output (64 bytes) in the new-view message under which the decided draft was
+ * made
  */
 export function chainAfter(chain: ChainState, { seal }: SealedEpoch, leaderOutput: Uint8Array): ChainState {
   const { view } = seal.header.slot;
@@ -64,13 +67,13 @@ export function chainAfter(chain: ChainState, { seal }: SealedEpoch, leaderOutpu
 }
 
 /**
- * Checks a sealed epoch that anybody may have sent, and returns the chain after it.
+ * Verifies a sealed epoch from any source, and returns the chain state after it.
  *
- * Guarantees: a quorum decided and 2f + 1 executors sealed exactly this epoch of exactly this chain, so that every honest
- * bank that seals it goes on with the chain that is returned. Costs the pairings of two aggregate signatures, those of
- * the evidence in the seal, and a VRF verification.
+ * It guarantees that a quorum decided, and 2f + 1 executors sealed, exactly this epoch of this chain. Every
+ * honest bank therefore continues with the returned state. The cost is two aggregate signatures, one VRF
+ * proof and the evidence in the seal.
  *
- * @throws {@link SealedEpochError}, or `SealError`
+ * @throws {@link SealedEpochError} or `SealError`
  */
 export function extendChain(context: ChainContext, sealed: SealedEpoch): ChainState {
   const { manifest, suite, chain } = context;
@@ -78,7 +81,7 @@ export function extendChain(context: ChainContext, sealed: SealedEpoch): ChainSt
   const refuse = (reason: SealedEpochError['reason']): never => {
     throw new ConcordatError<SealedEpochError>(
       { code: 'SEALED_EPOCH_INVALID', epoch: chain.epoch, reason },
-      `epoch ${chain.epoch} was not taken over: its ${reason} does not fit`,
+      `epoch ${chain.epoch} does not extend the chain: its ${reason} does not match`,
     );
   };
   const mismatch = chainMismatch(chain, seal);
@@ -90,7 +93,8 @@ export function extendChain(context: ChainContext, sealed: SealedEpoch): ChainSt
 }
 
 /**
- * The seal with which a page of a bank's own history begins, if it is that of this epoch; else null. It is not verified again.
+ * Returns the first seal in a page of this bank's own history if it is of this epoch, and null otherwise. It
+ * is not verified again.
  * @throws `EncodingError`
  */
 export function sealAtHead(page: readonly Uint8Array[] | null, epoch: number, banks: number): Seal | null {

@@ -11,14 +11,14 @@ import {
 import { checkSeal, type VerifiedSeal } from './seal.js';
 
 /**
- * Checks a seal document against a manifest document, offline: the manifest's keys and signatures, the certificates in
- * the seal, and every accusation in it. What a verified seal does and does not say: {@link checkSeal}.
- * These are the classical signatures alone: post-quantum ones are for `checkCosignatures` of `concordat/protocol`.
+ * Verifies a seal document against a manifest document, offline: the manifest's keys and signatures, the
+ * certificates in the seal, and all its evidence. {@link checkSeal} lists what a valid seal guarantees. Only
+ * classical signatures are verified; for post-quantum ones use `checkCosignatures` of `concordat/protocol`.
  *
- * @param manifest parsed JSON of any shape, e.g. of `manifest.json`
- * @param seal parsed JSON of any shape, e.g. of `seal.json`
- * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for documents that are none, `MANIFEST_…`,
- * `BLS_…` for a manifest that does not hold, `SEAL_…` for a seal that does not
+ * @param manifest parsed JSON of any shape, such as that of `manifest.json`
+ * @param seal parsed JSON of any shape, such as that of `seal.json`
+ * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, `MANIFEST_…`
+ * or `BLS_…` for an invalid manifest, and `SEAL_…` for an invalid seal
  * @example
  * ```ts
  * import { Dataset, defineSchema, reconcile, verifySeal } from 'concordat';
@@ -34,8 +34,8 @@ import { checkSeal, type VerifiedSeal } from './seal.js';
  * const datasets = { north: dataset, south: dataset, east: dataset, west: dataset };
  * const { manifest, seal } = await reconcile({ schema, datasets });
  *
- * const { epoch, signers, rehearsal } = await verifySeal(manifest, seal);
- * console.log(epoch, signers.length >= manifest.quorum, rehearsal); // 0 true true
+ * const { epoch, signers, dryRun } = await verifySeal(manifest, seal);
+ * console.log(epoch, signers.length >= manifest.quorum, dryRun); // 0 true true
  * ```
  */
 export async function verifySeal(manifest: unknown, seal: unknown): Promise<VerifiedSeal> {
@@ -45,11 +45,11 @@ export async function verifySeal(manifest: unknown, seal: unknown): Promise<Veri
 }
 
 /**
- * The seal over the seals of all partitions of a table, after checking them. It does not ask whose they are:
- * {@link verifyPartitions} does.
+ * Verifies the seals of all partitions of a table, and combines them into a seal over seals. It trusts the
+ * first manifest; use {@link verifyPartitions} to verify the result against a manifest that you trust.
  *
- * @param parts the documents of each partition, in the order of their indexes
- * @throws as {@link verifyPartitions} does
+ * @param parts the documents of each partition, by index
+ * @throws the errors of {@link verifyPartitions}
  */
 export async function sealOverSeals(
   parts: readonly Readonly<Record<'manifest' | 'seal', unknown>>[],
@@ -61,12 +61,12 @@ export async function sealOverSeals(
 }
 
 /**
- * Checks a seal over seals offline: complete, disjoint, of one epoch, and every seal valid. `checkPartitions` of
- * `concordat/protocol` says what that does not guarantee.
+ * Verifies a seal over seals offline: the partitions are complete and disjoint, and their seals are valid and
+ * of one epoch. `checkPartitions` of `concordat/protocol` lists what this does not guarantee.
  *
- * @param manifest parsed JSON: the manifest of any one partition, from a source that you trust
+ * @param manifest the parsed JSON manifest of any one partition, from a source that you trust
  * @param document parsed JSON of any shape
- * @throws `PARTITIONS_…`, `PARTITION_…`, or as {@link verifySeal} does
+ * @throws `PARTITIONS_…`, `PARTITION_…`, or the errors of {@link verifySeal}
  */
 export async function verifyPartitions(manifest: unknown, document: unknown): Promise<VerifiedPartitions> {
   const suite = defaultSuite(await loadBls());
