@@ -74,9 +74,14 @@ export {
   type SimulatedVoter,
   simulateDecision,
 } from './decisions/simulate-decision.js';
-export type { CrashPoint, Outage } from './hosts/crash-point.js';
-export { Simulation, type SimulationOptions } from './hosts/simulation.js';
-export type { OprfCrashPoint, SimulatedOprfOptions } from './hosts/tag-options.js';
+export type { CrashPoint } from './hosts/host.js';
+export { Simulation } from './hosts/simulation.js';
+export type {
+  OprfCrashPoint,
+  Outage,
+  SimulatedOprfOptions,
+  SimulationOptions,
+} from './hosts/simulation-options.js';
 export type { CheckerFacts, PrivacyFacts } from './invariants/facts.js';
 export { InvariantChecker } from './invariants/invariant-checker.js';
 export {

@@ -2,6 +2,7 @@ import type { Random } from '../../protocol/local/random.js';
 import type { DecisionVoter } from '../../replication/decisions/terms.js';
 import type { DecisionContext, DecisionMessage, DecisionVote } from '../../replication/decisions/votes.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
+import { NO_EFFECTS, SILENT_NODE } from '../network/world.js';
 
 /**
  * What a faulty voter does. `silent`: nothing. `change-vote`: approves in round 1 and rejects after. `two-faced`: agrees with every
@@ -19,8 +20,6 @@ export const DECISION_ADVERSARIES = [
 
 /** One of {@link DECISION_ADVERSARIES}. */
 export type DecisionAdversary = (typeof DECISION_ADVERSARIES)[number];
-
-export const IDLE: NodeEffects = { send: [], timers: [] };
 
 /** The liars of a run. They share their keys, and hear at once all that honest banks send to anybody. */
 export class ByzantineVoters {
@@ -44,9 +43,9 @@ export class ByzantineVoters {
       const vote = this.context.decode(bytes).votes.findLast(({ bank }) => bank === to);
       return vote
         ? { send: this.#answer(voter, adversary, vote).map((bytes) => ({ to, bytes })), timers: [] }
-        : IDLE;
+        : NO_EFFECTS;
     };
-    return { start: () => IDLE, timer: () => IDLE, message };
+    return { ...SILENT_NODE, message };
   }
 
   #answer(voter: DecisionVoter, adversary: DecisionAdversary, vote: DecisionVote): Uint8Array[] {

@@ -7,10 +7,10 @@ import {
   DecisionContext,
   type DecisionVote,
 } from '../../replication/decisions/votes.js';
-import { DurableLog } from '../hosts/durable-log.js';
+import { type Crash, Host } from '../hosts/host.js';
 import type { NetworkModel } from '../network/network.js';
-import { type NodeEffects, type SimNode, World } from '../network/world.js';
-import { ByzantineVoters, type DecisionAdversary, IDLE } from './adversaries.js';
+import { NO_EFFECTS, type NodeEffects, World } from '../network/world.js';
+import { ByzantineVoters, type DecisionAdversary } from './adversaries.js';
 import { DecisionChecker } from './checker.js';
 
 /** What a {@link DecisionSimulation} is made of. */
@@ -28,12 +28,10 @@ export interface DecisionSimulationOptions {
 export class DecisionSimulation {
   readonly world: World;
   readonly checker: DecisionChecker;
-  /** Of the honest banks. */
+  /** The state machines of the honest banks, by index. A restart replaces a bank's entry. */
   readonly decisions = new Map<number, Decision>();
-  crashed = 0;
-  torn = 0;
-  readonly #logs: readonly DurableLog[];
-  readonly #byzantine: ByzantineVoters;
+  /** The hosts of the honest banks, by index. */
+  readonly hosts = new Map<number, VoterHost>();
 
   constructor(readonly options: DecisionSimulationOptions) {
     const { voters, question, byzantine, network, random } = options;
@@ -43,16 +41,19 @@ export class DecisionSimulation {
       id: terms.id === 'other' ? 'another' : 'other',
     });
     this.checker = new DecisionChecker(terms, voters.length, new Set(byzantine.keys()));
-    this.#logs = voters.map(() => new DurableLog());
-    this.#byzantine = new ByzantineVoters(
+    const coalition = new ByzantineVoters(
       new DecisionContext(voters[0]!, terms),
       voters.filter(({ bank }) => byzantine.has(bank)),
       random.fork('liars'),
       (vote) => other.sign(voters[vote.bank]!, vote, ''),
     );
-    const nodes = voters.map((voter) =>
-      byzantine.has(voter.bank) ? this.#byzantine.node(voter, byzantine.get(voter.bank)!) : this.#host(voter),
-    );
+    const nodes = voters.map((voter) => {
+      const adversary = byzantine.get(voter.bank);
+      if (adversary) return coalition.node(voter, adversary);
+      const host = new VoterHost(voter, this, coalition);
+      this.hosts.set(voter.bank, host);
+      return host;
+    });
     this.world = new World({ nodes, network, random: random.fork('network'), label: () => 'bulletin' });
   }
 
@@ -65,7 +66,7 @@ export class DecisionSimulation {
   vote(bank: number, attempt: number, choice: DecisionChoice, reason = ''): void {
     if (this.world.isDown(bank) || this.decisions.get(bank)!.result.attempt >= attempt) return;
     this.checker.onOpinion(bank, attempt, choice);
-    this.world.inject(bank, this.#step(bank, { type: 'vote', attempt, choice, reason }));
+    this.world.inject(bank, this.hosts.get(bank)!.step({ type: 'vote', attempt, choice, reason }));
   }
 
   /** Lets so many milliseconds pass. */
@@ -78,57 +79,75 @@ export class DecisionSimulation {
     });
     if (end === 'events') this.checker.violations.add('termination: the banks do not stop talking');
   }
+}
 
-  #host(voter: DecisionVoter): SimNode {
-    const { bank } = voter;
-    const open = (): void => {
-      this.decisions.set(
-        bank,
-        proposeDecision(voter, { ...this.options.question, log: this.#logs[bank]!.recover() }),
-      );
-    };
-    open();
-    return {
-      start: () => IDLE,
-      message: (from, bytes) => this.#step(bank, { type: 'message', from, bytes }),
-      timer: (id) => this.#step(bank, { type: 'timer', id }),
-      restart: () => {
-        open();
-        for (const vote of this.#votesIn(bank, this.#logs[bank]!.entries)) this.checker.onSigned(vote);
-        this.checker.onResult(bank, this.decisions.get(bank)!.result);
-        return this.#step(bank, { type: 'resume' });
-      },
-    };
+/** The simulated host of an honest voter. It crashes at random, and shows the votes that it signs to the checker. */
+export class VoterHost extends Host {
+  #decision!: Decision;
+
+  constructor(
+    private readonly voter: DecisionVoter,
+    private readonly simulation: DecisionSimulation,
+    private readonly coalition: ByzantineVoters,
+  ) {
+    super();
+    this.#open([]);
   }
 
-  #step(bank: number, input: DecisionInput): NodeEffects {
-    const { random, crashes } = this.options;
-    const decision = this.decisions.get(bank)!;
-    const { persist, send, timers, output } = decision.step(input);
-    const fails =
-      crashes &&
-      this.world.now < crashes.untilMs &&
-      persist.length + send.length > 0 &&
-      random.chance(crashes.chance);
-    const down = fails && { downMs: random.int(random.pick([20, 500])) };
-    if (down) this.crashed++;
-    if (down && random.chance(0.5)) {
-      if (this.#logs[bank]!.tear(persist, random.next())) this.torn++;
-      return { ...IDLE, ...down };
-    }
-    this.#logs[bank]!.append(persist);
-    const sent = down ? send.filter(() => random.chance(0.5)) : send;
-    const sentVotes = this.#votesIn(bank, new Set(sent.map(({ bytes }) => bytes)));
-    for (const vote of [...this.#votesIn(bank, persist), ...sentVotes]) this.checker.onSigned(vote);
-    for (const vote of sentVotes) this.#byzantine.observe(vote);
-    for (const each of output) this.checker.onOutput(bank, each);
-    if (output.length > 0) this.checker.onResult(bank, decision.result);
-    return { send: sent, timers, ...down };
+  start(): NodeEffects {
+    return NO_EFFECTS;
   }
 
-  #votesIn(bank: number, messages: Iterable<Uint8Array>): DecisionVote[] {
+  message(from: number, bytes: Uint8Array): NodeEffects {
+    return this.step({ type: 'message', from, bytes });
+  }
+
+  protected onTimer(id: string): NodeEffects {
+    return this.step({ type: 'timer', id });
+  }
+
+  protected onRestart(log: readonly Uint8Array[]): NodeEffects {
+    const { checker } = this.simulation;
+    this.#open(log);
+    for (const vote of this.#ownVotesIn(log)) checker.onSigned(vote);
+    checker.onResult(this.voter.bank, this.#decision.result);
+    return this.step({ type: 'resume' });
+  }
+
+  /** Steps the state machine with one input. A crash while sending loses a random half of the messages. */
+  step(input: DecisionInput): NodeEffects {
+    const { checker, options } = this.simulation;
+    const { persist, send, timers, output } = this.#decision.step(input);
+    const crash = persist.length + send.length > 0 ? this.#drawCrash() : undefined;
+    const surviving = crash?.during === 'send' ? send.filter(() => options.random.chance(0.5)) : send;
+    const sent = this.carryOut({ persist, send: surviving, timers }, crash);
+    if (crash?.during === 'persist') return this.flush();
+    const sentVotes = this.#ownVotesIn(new Set(sent.map(({ bytes }) => bytes)));
+    for (const vote of [...this.#ownVotesIn(persist), ...sentVotes]) checker.onSigned(vote);
+    for (const vote of sentVotes) this.coalition.observe(vote);
+    for (const each of output) checker.onOutput(this.voter.bank, each);
+    if (output.length > 0) checker.onResult(this.voter.bank, this.#decision.result);
+    return this.flush();
+  }
+
+  #open(log: readonly Uint8Array[]): void {
+    this.#decision = proposeDecision(this.voter, { ...this.simulation.options.question, log });
+    this.simulation.decisions.set(this.voter.bank, this.#decision);
+  }
+
+  #drawCrash(): Crash | undefined {
+    const { random, crashes } = this.simulation.options;
+    if (!crashes || this.simulation.world.now >= crashes.untilMs || !random.chance(crashes.chance))
+      return undefined;
+    const downMs = random.int(random.pick([20, 500]));
+    return random.chance(0.5)
+      ? { during: 'persist', share: random.next(), downMs }
+      : { during: 'send', share: 1, downMs };
+  }
+
+  #ownVotesIn(messages: Iterable<Uint8Array>): DecisionVote[] {
     return [...messages]
-      .flatMap((bytes) => this.#byzantine.context.decode(bytes).votes)
-      .filter((vote) => vote.bank === bank);
+      .flatMap((bytes) => this.coalition.context.decode(bytes).votes)
+      .filter((vote) => vote.bank === this.voter.bank);
   }
 }

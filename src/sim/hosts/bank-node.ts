@@ -4,198 +4,167 @@ import type { BankOptions } from '../../protocol/bank-options.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Reconcile } from '../../protocol/local/result-rules.js';
-import type { Effects, Input, Output, TimerRequest } from '../../protocol/wire/effects.js';
+import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proof-messages.js';
 import type { AdversarialSend, Adversary, AttackContext, ByzantineCore } from '../adversaries/adversary.js';
 import { wholeDraft } from '../adversaries/toolkit/drafts.js';
 import { createMessageReader } from '../network/message-reader.js';
-import type { NodeEffects, SimNode } from '../network/world.js';
-import type { CrashPoint } from './crash-point.js';
+import type { NodeEffects } from '../network/world.js';
+import { NO_EFFECTS } from '../network/world.js';
+import { type CrashPoint, Host } from './host.js';
 import { SimulatedStore } from './simulated-store.js';
 
-/** What a simulated host does for its bank and what it reports. */
+/** The options of a {@link BankNode}. */
 export interface BankNodeOptions {
-  /** Makes the bank's core; after a crash from what its host had stored. */
+  /** Creates the bank's core. After a crash it is given the stored state. */
   readonly create: (restart?: Pick<BankOptions, 'log' | 'chain'>) => Bank;
-  /** Where an honest bank crashes, each once. */
+  /** The planned crashes of an honest bank. */
   readonly crashes: readonly CrashPoint[];
+  /** Returns whether crashes are currently enabled. By default they always are. */
+  readonly mayCrash?: () => boolean;
   readonly manifest: Manifest;
-  /** Where the first epoch is in the chain. */
+  /** The chain state at the first epoch. */
   readonly chain: ChainState;
-  /** Sealed epochs that hosts keep for banks that are away, from 2; all when left out. */
+  /** The number of sealed epochs kept for banks that catch up, at least 2. By default all are kept. */
   readonly keepEpochs?: number | undefined;
-  /** The records of the first epoch. */
+  /** The dataset of the first epoch. */
   readonly dataset: Dataset;
   /** Whether the bank takes no part in the first epoch. */
   readonly sitsOut?: boolean;
   readonly adversary: Adversary | null;
-  /** Computes the result when the core asks for it. */
+  /** Computes the result when the core requests it. */
   readonly reconcile: Reconcile;
-  /** Proves or verifies, and says after how many simulated milliseconds the bank hears of it. */
+  /** Creates or verifies proofs, and returns the answer with its simulated duration in milliseconds. */
   readonly prove: (request: ProofRequest) => { readonly answer: ProofAnswer; readonly after: number };
-  /** Everything of an {@link AttackContext} that this node does not know by itself; null for an honest bank. */
+  /** The part of the {@link AttackContext} that the node cannot supply itself. Null for an honest bank. */
   readonly tools: Omit<
     AttackContext,
     'bank' | 'dataset' | 'input' | 'received' | 'step' | 'now' | 'memory' | 'stop'
   > | null;
   readonly now: () => number;
   readonly onOutput: (bank: number, output: Output) => void;
-  /** Is told of a crash, and whether it tore an entry of the log. */
+  /** Called after a crash. `torn` is whether it left a partly written entry in the log. */
   readonly onCrash: (crash: CrashPoint, torn: boolean) => void;
 }
 
-/** The driver of one bank in a simulation: store, adversary and reconcile function between the core and the network. */
-export class BankNode implements SimNode {
-  /** Written to before anything of the same step is sent. */
+/** The simulated host of one bank. It starts the bank's epochs, answers its requests, and applies its adversary if it has one. */
+export class BankNode extends Host {
   readonly #store: SimulatedStore;
-  /** The records of each epoch that this bank is to take part in. */
-  readonly #books = new Map<number, Dataset>();
-  readonly #memory = new Map<string, unknown>();
-  readonly #late = new Map<string, AdversarialSend>();
-  /** Work on proofs that is under way, by the timer at which it is done. */
-  readonly #answers = new Map<string, ProofAnswer>();
+  /** The dataset of each epoch in which the bank is to take part. */
+  readonly #datasets = new Map<number, Dataset>();
+  readonly #attackMemory = new Map<string, unknown>();
   readonly #read: (bytes: Uint8Array) => Message | null;
-  /** What an adversary has put in the place of the bank's core. */
-  readonly #replaced: ByzantineCore | undefined;
-  readonly #crashes = new Map<number, CrashPoint>();
+  /** The adversary's replacement for the bank's core, if any. */
+  readonly #byzantineCore: ByzantineCore | undefined;
   #bank: Bank;
-  /** The last epoch that this bank was told to begin. */
+  /** The last epoch that the bank was told to start. */
   #started: number;
   #dataset: Dataset;
-  #steps = 0;
-  #calm = false;
-  #stopped = false;
+  /** The number of inputs that the adversary has seen. */
+  #attackSteps = 0;
+  #isHalted = false;
 
   constructor(private readonly options: BankNodeOptions) {
-    const { create, tools, adversary, crashes, manifest, chain, dataset } = options;
+    super(options.crashes, options.mayCrash);
+    const { create, tools, adversary, manifest, chain, dataset } = options;
     this.#dataset = dataset;
-    this.#store = new SimulatedStore(manifest, chain, options.keepEpochs);
+    this.#store = new SimulatedStore(this.log, manifest, chain, options.keepEpochs);
     this.#bank = create();
     this.#started = chain.epoch - 1;
-    for (const crash of crashes) this.#crashes.set(crash.step, crash);
-    this.#replaced = (tools && adversary?.core?.({ ...tools, bank: this.#bank, create })) ?? undefined;
-    this.#read = options.tools ? createMessageReader(manifest.size) : () => null;
+    this.#byzantineCore = (tools && adversary?.core?.({ ...tools, bank: this.#bank, create })) ?? undefined;
+    this.#read = tools ? createMessageReader(manifest.size) : () => null;
   }
 
-  /** The bank's core; another one after a crash. */
+  /** The bank's core. A restart replaces it. */
   get bank(): Bank {
     return this.#bank;
   }
 
-  /** Whether nothing crashes for now; what would have crashed meanwhile does not later on. */
-  set crashesDisabled(calm: boolean) {
-    this.#calm = calm;
-  }
-
-  /** Begins the first epoch. */
+  /** Starts the first epoch. */
   start(): NodeEffects {
-    if (this.options.sitsOut) return this.#carryOut([]);
+    if (this.options.sitsOut) return this.#run();
     return this.startEpoch(this.options.chain.epoch, this.options.dataset);
   }
 
-  /** Begins an epoch with these records, at once or when the ones before are over. */
+  /** Starts an epoch with this dataset as soon as the earlier epochs are sealed. */
   startEpoch(epoch: number, dataset: Dataset): NodeEffects {
     this.provideDataset(epoch, dataset);
-    if (!this.#replaced) return this.#carryOut([]);
+    if (!this.#byzantineCore) return this.#run();
     this.#dataset = dataset;
-    return this.#carryOut([{ type: 'start', dataset }]);
+    return this.#run({ type: 'start', dataset });
   }
 
-  /** Has the records of an epoch ready for a bank that is down. */
+  /** Stores the dataset of an epoch without stepping the bank, which may be down. */
   provideDataset(epoch: number, dataset: Dataset): void {
-    this.#books.set(epoch, dataset);
+    this.#datasets.set(epoch, dataset);
   }
 
-  /**
-   * Goes on from what is stored: asks the others what was sealed meanwhile, and starts the epoch that was under way again,
-   * with the records it had.
-   */
-  restart(): NodeEffects {
-    const stored = this.#store.recover();
-    this.#answers.clear();
-    this.#bank = this.options.create(stored);
-    this.#started = stored.chain.epoch - 1;
-    return this.#carryOut([{ type: 'catch-up' }]);
-  }
-
-  /** Asks the others what they have sealed, as a node does that hears of a later epoch at the start barrier. */
+  /** Makes the bank ask the others for their seals, as a real node does when the start barrier shows a later epoch. */
   catchUp(): NodeEffects {
-    return this.#carryOut([{ type: 'catch-up' }]);
+    return this.#run({ type: 'catch-up' });
   }
 
-  /** The answer to whoever asks what was sealed from an epoch on. */
+  /** Returns one page of the encoded sealed epochs, starting at `epoch`. */
   historyPage(epoch: number): readonly Uint8Array[] {
     return this.#store.historyPage(epoch);
   }
 
-  /** Signs that another manifest succeeds this one from an epoch on, if it may: see the output `succession`. */
+  /** Asks the bank to sign that `successor` replaces the manifest from `epoch` on. It replies with a `reconfiguration-signed` output. */
   signReconfiguration(successor: Manifest, epoch: number): NodeEffects {
-    return this.#carryOut([{ type: 'reconfigure', successor, epoch }]);
+    return this.#run({ type: 'reconfigure', successor, epoch });
   }
 
   message(from: number, bytes: Uint8Array): NodeEffects {
-    return this.#carryOut([{ type: 'message', from, bytes }]);
+    return this.#run({ type: 'message', from, bytes });
   }
 
-  timer(id: string): NodeEffects {
-    const answer = this.#answers.get(id);
-    this.#answers.delete(id);
-    if (answer) return this.#carryOut([answer]);
-    const late = this.#late.get(id);
-    if (!late) return this.#carryOut([{ type: 'timer', id }]);
-    this.#late.delete(id);
-    return { send: [late], timers: [] };
+  protected onTimer(id: string): NodeEffects {
+    return this.#run({ type: 'timer', id });
   }
 
-  #carryOut(inputs: Input[]): NodeEffects {
-    if (this.#stopped) return { send: [], timers: [] };
-    const send: AdversarialSend[] = [];
-    const timers: { id: string; after: number | null }[] = [];
-    for (let next = inputs.shift() ?? this.#due(); next; next = inputs.shift() ?? this.#due()) {
-      const context = this.#attackContext(next);
+  /** Catches up with the other banks, and starts the interrupted epoch again with the same dataset. */
+  protected onRestart(log: readonly Uint8Array[]): NodeEffects {
+    const { chain } = this.#store;
+    this.#bank = this.options.create({ log, chain });
+    this.#started = chain.epoch - 1;
+    return this.catchUp();
+  }
+
+  /** Steps the core with the given inputs, then with the host's answers to its outputs, and then starts any epoch that is due. */
+  #run(...inputs: Input[]): NodeEffects {
+    if (this.#isHalted) return NO_EFFECTS;
+    const delayed: AdversarialSend[] = [];
+    for (let input = inputs.shift() ?? this.#dueStart(); input; input = inputs.shift() ?? this.#dueStart()) {
+      const context = this.#attackContext(input);
       if (context && this.options.adversary?.accepts?.(context) === false) continue;
-      const effects = (this.#replaced ?? this.#bank).step(next);
-      const crash = this.#crashes.get(this.#steps);
-      if (crash && !this.#calm) return this.#crash(crash, effects, send);
-      this.#store.save(effects, this.#bank.chain);
-      send.push(...this.#tamper(context, effects));
-      timers.push(...effects.timers, ...effects.output.flatMap((output) => this.#beginProof(output)));
+      const crash = this.countStep();
+      const effects = (this.#byzantineCore ?? this.#bank).step(input);
+      const save = () => this.#store.save(effects, this.#bank.chain);
+      if (crash) return this.#crash(crash, effects, save);
+      const outgoing = this.#tamper(context, effects);
+      this.carryOut({ ...effects, send: outgoing.filter(({ after }) => !after) }, undefined, save);
+      delayed.push(...outgoing.filter(({ after }) => after));
       for (const output of effects.output) inputs.push(...this.#onOutput(output));
     }
-    const prompt: AdversarialSend[] = [];
-    for (const message of send) {
-      if (!message.after) prompt.push(message);
-      else {
-        const id = `late/${this.#steps}.${this.#late.size}.${timers.length}`;
-        this.#late.set(id, message);
-        timers.push({ id, after: message.after });
-      }
-    }
-    return { send: prompt, timers };
+    for (const send of delayed) this.later(send.after!, () => ({ send: [send], timers: [] }));
+    return this.flush();
   }
 
-  #beginProof(output: Output): TimerRequest[] {
-    if (output.type !== 'prove' && output.type !== 'verify') return [];
-    const { answer, after } = this.options.prove(output);
-    this.#answers.set(output.job, answer);
-    return [{ id: output.job, after }];
-  }
-
-  /** The next epoch, if this bank may begin it and its records are there. What replaces a core is told by others. */
-  #due(): Input | null {
-    if (this.#replaced || this.#bank.hasAmnesia) return null;
-    if (this.#started >= Math.max(...this.#books.keys())) return null;
+  /** Returns the input that starts the next epoch, if the bank is ready for it and has its dataset. A replaced core is started directly instead. */
+  #dueStart(): Input | null {
+    if (this.#byzantineCore || this.#bank.hasAmnesia) return null;
+    if (this.#started >= Math.max(...this.#datasets.keys())) return null;
     const { epoch } = this.#bank.next;
-    const dataset = this.#books.get(epoch);
+    const dataset = this.#datasets.get(epoch);
     if (!dataset || epoch <= this.#started) return null;
     this.#started = epoch;
     this.#dataset = dataset;
     return { type: 'start', dataset };
   }
 
-  /** @returns what the host owes the bank for it */
+  /** Reports an output, and returns the inputs with which the host answers it immediately. */
   #onOutput(output: Output): Input[] {
     this.options.onOutput(this.#bank.index, output);
     switch (output.type) {
@@ -203,6 +172,12 @@ export class BankNode implements SimNode {
         return [{ type: 'reconciled', epoch: output.epoch, outcome: this.options.reconcile(output.request) }];
       case 'history-request':
         return [this.#store.answerHistoryRequest(output.request)];
+      case 'prove':
+      case 'verify': {
+        const { answer, after } = this.options.prove(output);
+        this.later(after, () => this.#run(answer), output.job);
+        return [];
+      }
       case 'amnesia':
         this.#started = this.#bank.chain.epoch - 1;
         return [];
@@ -211,26 +186,26 @@ export class BankNode implements SimNode {
     }
   }
 
-  /** The host crashes while it carries out these effects. */
-  #crash(crash: CrashPoint, effects: Effects, earlier: readonly AdversarialSend[]): NodeEffects {
-    this.#crashes.delete(crash.step);
-    const { sent, torn } = this.#store.crash(crash, effects, this.#bank.chain);
-    // The host hears of nothing any more, but what left must be judged by what the core knew.
-    if (sent.length > 0)
-      for (const output of effects.output)
-        if (output.type === 'agreed') this.options.onOutput(this.#bank.index, output);
-    // The end of a recovery is in the log by then, so the restarted bank acts on it without reporting it again.
-    if (crash.during === 'send')
-      for (const output of effects.output)
-        if (output.type === 'recovered') this.options.onOutput(this.#bank.index, output);
-    this.options.onCrash(crash, torn);
-    return { send: [...earlier, ...sent], timers: [], downMs: crash.downMs };
+  /** Crashes while carrying out these effects. */
+  #crash(crash: CrashPoint, effects: Effects, save: () => void): NodeEffects {
+    const tornBefore = this.tornWrites;
+    const sent = this.carryOut(effects, crash, save);
+    if (crash.disk) this.#store.erase(crash.disk);
+    // A real host would lose all outputs, but the checker needs two. It judges the sent messages by whether the core had agreed.
+    // And once the end of a recovery is in the log, the restarted bank acts on it without reporting it again.
+    for (const output of effects.output)
+      if (
+        (output.type === 'agreed' && sent.length > 0) ||
+        (output.type === 'recovered' && crash.during === 'send')
+      )
+        this.options.onOutput(this.#bank.index, output);
+    this.options.onCrash(crash, this.tornWrites > tornBefore);
+    return this.flush();
   }
 
-  /** What the bank's adversary sees at this input; null for an honest bank. */
+  /** Returns the adversary's view of an input, or null for an honest bank. */
   #attackContext(input: Input): AttackContext | null {
     const { adversary, tools, now } = this.options;
-    this.#steps++;
     if (!adversary || !tools) return null;
     const read = this.#read;
     return {
@@ -242,15 +217,16 @@ export class BankNode implements SimNode {
         const message = input.type === 'message' ? read(input.bytes) : null;
         return message?.type === 'draft' ? { ...message, draft: wholeDraft(message.draft, this) } : message;
       },
-      step: this.#steps,
+      step: ++this.#attackSteps,
       now: now(),
-      memory: this.#memory,
+      memory: this.#attackMemory,
       stop: () => {
-        this.#stopped = true;
+        this.#isHalted = true;
       },
     };
   }
 
+  /** Returns the messages to send, after the adversary's attack if it is active. */
   #tamper(context: AttackContext | null, effects: Effects): readonly AdversarialSend[] {
     const { adversary } = this.options;
     if (!adversary?.attack || !context) return effects.send;
@@ -262,7 +238,7 @@ export class BankNode implements SimNode {
   }
 }
 
-/** Strategies work on whole drafts and seals, which every bank takes as well. */
+/** Replaces an abridged draft or a compact seal with the full message. Strategies work on the full forms, which every bank also accepts. */
 function unabridged(send: AdversarialSend, context: AttackContext, effects: Effects): AdversarialSend {
   if (messageTypeOf(send.bytes) === 'compact-seal')
     return { ...(effects.send.find(({ bytes }) => messageTypeOf(bytes) === 'seal') ?? send), to: send.to };

@@ -5,36 +5,35 @@ const LENGTH_BYTES = 4;
 const CHECKSUM_BYTES = 8;
 
 /**
- * The disk of a simulated bank: an append-only log of frames, each a length, a checksum and an entry. Like a real one it
- * can be cut off anywhere in what was being appended when the power failed, and is read up to the first frame that is
- * not whole.
+ * A simulated write-ahead log: a sequence of frames, each with a length, a checksum and an entry. As on a
+ * real disk, a crash can cut off an append at any byte, and recovery reads up to the first incomplete frame.
  */
 export class DurableLog {
-  /** Entries that were appended as a whole: framed only where frames matter. */
+  /** The completely written entries. They are kept unframed, because framing matters only in a crash. */
   #entries: Uint8Array[] = [];
-  /** What the last power failure left of its frames. */
+  /** The bytes that the last interrupted append left on the disk. */
   #tail: Uint8Array = new Uint8Array(0);
 
-  /** Appends entries, all of them durably. */
+  /** Appends entries durably. */
   append(entries: readonly Uint8Array[]): void {
     this.#entries.push(...entries);
   }
 
-  /** Puts other entries in the place of all there are, at one go. */
+  /** Atomically replaces all entries. */
   replace(entries: readonly Uint8Array[]): void {
     this.#entries = [...entries];
     this.#tail = new Uint8Array(0);
   }
 
-  /** Everything that was appended. */
+  /** The completely written entries. */
   get entries(): readonly Uint8Array[] {
     return this.#entries;
   }
 
   /**
-   * The power fails while these entries are appended.
-   * @param share of their bytes that reach the disk, 0 to 1
-   * @returns whether a frame was torn: its first bytes are there and the others are not
+   * Simulates a crash while these entries are being appended.
+   * @param share the fraction of their bytes that reaches the disk, from 0 to 1
+   * @returns whether a frame was only partly written
    */
   tear(entries: readonly Uint8Array[], share: number): boolean {
     const frames = concatBytes(...entries.map(frameOf));
@@ -42,7 +41,7 @@ export class DurableLog {
     return wholeFrames(this.#tail).end < this.#tail.length;
   }
 
-  /** Reads the log as a bank does that starts: what is behind the last whole frame is removed. */
+  /** Reads the log after a restart, and discards everything after the last complete frame. */
   recover(): Uint8Array[] {
     this.#entries.push(...wholeFrames(this.#tail).entries);
     this.#tail = new Uint8Array(0);
@@ -58,7 +57,7 @@ function frameOf(entry: Uint8Array): Uint8Array {
 
 const checksum = (entry: Uint8Array): Uint8Array => hash('simulation', entry).subarray(0, CHECKSUM_BYTES);
 
-/** The entries of all frames before the first that is not whole, and where they end. */
+/** Returns the entries of all frames before the first incomplete one, and the offset at which they end. */
 function wholeFrames(bytes: Uint8Array): { readonly entries: Uint8Array[]; readonly end: number } {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const entries: Uint8Array[] = [];

@@ -11,187 +11,184 @@ import { OprfServer } from '../../protocol/oprf/server.js';
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../adversaries/adversary.js';
 import type { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
-import type { NodeEffects, SimNode } from '../network/world.js';
-import type { OprfCrashPoint } from './tag-options.js';
+import type { NodeEffects } from '../network/world.js';
+import { NO_EFFECTS } from '../network/world.js';
+import { completedBeforeCrash, Host } from './host.js';
+import type { OprfCrashPoint } from './simulation-options.js';
 
-/** What the host of a bank stores of tags. */
+/** The OPRF state that a bank's host persists. */
 export interface OprfStorage {
   readonly cache: OprfElementCache;
   counts: OprfCountsSource;
 }
 
-/** One bank in one round. */
+/** The options of an {@link OprfNode}. */
 export interface OprfNodeOptions {
-  /** At the time of the round, which does not pass while it lasts. */
+  /** The bank's identity and clock. The clock stands still during a round. */
   readonly party: OprfParty;
   readonly share: Uint8Array;
   readonly storage: OprfStorage;
   readonly group: Ristretto;
   readonly batchSize: number;
-  /** The digests that it lacks, joined. */
+  /** The concatenated digests for which the bank lacks OPRF outputs. */
   readonly wanted: Uint8Array;
+  /** The planned crashes. Of several at the same step, the first one applies. */
   readonly crashes: readonly OprfCrashPoint[];
-  /** Milliseconds for which faults may keep a client from getting anything. */
+  /** The time for which crashes and network faults may keep a client from making progress, in milliseconds. */
   readonly disruptionMs: number;
   readonly checker: OprfChecker;
   readonly onEvidence: (server: number, evidence: Uint8Array) => void;
-  /** Delivers what a liar sends under another's name. */
+  /** Delivers a message that a Byzantine bank sends in another bank's name. */
   readonly spoof: (send: Required<OprfSend>) => void;
-  /** Null for an honest bank. */
+  /** The attack of a Byzantine bank. Null for an honest bank. */
   readonly byzantine: {
     readonly attack: OprfAttack | undefined;
     readonly tools: Omit<OprfAttackContext, 'isFirstStep' | 'received' | 'later' | 'cancel'>;
   } | null;
 }
 
-/** In Δ: the quiet after which a client asks again. */
-const TICK = 4;
-/** In Δ: the quiet after which it gives up for this round. */
-const PATIENCE = 24;
+/** The time without progress after which a client repeats its requests, in Δ. */
+const RETRY_DELTAS = 4;
+/** The time without progress, beyond `disruptionMs`, after which a client gives up for this round, in Δ. */
+const GIVE_UP_DELTAS = 24;
 
 /**
- * The host of a bank's server and client of tags for one round. It starts from its disk every time, so that nothing carries a
- * bound but what was persisted. Jobs take no time.
+ * The simulated host of one bank's OPRF server and client for one round. It starts from its storage in every round, so a budget
+ * holds only if it was persisted. Cryptographic jobs take no time.
  */
-export class OprfNode implements SimNode {
-  /** How often it has crashed. */
-  crashes = 0;
+export class OprfNode extends Host<OprfCrashPoint> {
   #server!: OprfServer;
   #client!: OprfClient;
-  /** What is to happen at each timer. */
-  readonly #due = new Map<string, () => NodeEffects>();
-  readonly #timers: NodeEffects['timers'][number][] = [];
   readonly #deltaMs: number;
-  #steps = 0;
-  #quietMs = 0;
+  /** The time since the client last obtained outputs. */
+  #stalledMs = 0;
 
   constructor(private readonly options: OprfNodeOptions) {
+    super(options.crashes.toReversed());
     this.#deltaMs = options.party.manifest.parameters.delta;
   }
 
-  /** What its server says it has charged each bank under this key. */
+  /** The number of evaluations that the server reports having charged to each bank under this key. */
   get charged(): number[] {
     return this.#server.usage().map(({ total }) => total);
   }
 
   start(): NodeEffects {
-    this.#boot();
-    return this.#enter(true);
+    return this.#step(this.#boot(), null, true);
   }
 
-  restart(): NodeEffects {
-    this.#boot();
-    return this.#enter(false);
+  protected onRestart(): NodeEffects {
+    return this.#step(this.#boot());
   }
 
   message(from: number, bytes: Uint8Array, isSpoofed = false): NodeEffects {
-    const { checker: watch, party } = this.options;
-    const heard = oprfBodyOf(bytes);
-    watch.onDeliver(from, party.bank, bytes);
-    if (heard?.type === 'request' && !isSpoofed) watch.onRequest(from, party.bank, heard);
+    const { checker, party } = this.options;
+    const received = oprfBodyOf(bytes);
+    checker.onDeliver(from, party.bank, bytes);
+    if (received?.type === 'request' && !isSpoofed) checker.onRequest(from, party.bank, received);
     const machine = isOprfRequest(bytes) ? this.#server : this.#client;
-    return this.#step(this.#worked(machine, machine.receive(from, bytes)), heard);
+    return this.#step(this.#runJobs(machine, machine.receive(from, bytes)), received);
   }
 
-  timer(id: string): NodeEffects {
-    if (id !== 'tick') return this.#due.get(id)!();
-    this.#quietMs += TICK * this.#deltaMs;
-    const isOver = this.#quietMs > this.options.disruptionMs + PATIENCE * this.#deltaMs;
-    if (isOver || this.#client.status.state !== 'asking') return this.#effects([]);
-    this.#wait();
-    return this.#step(this.#worked(this.#client, this.#client.tick()));
+  /** The OPRF state machines set no timers of their own. */
+  protected onTimer(): NodeEffects {
+    return NO_EFFECTS;
   }
 
-  #boot(): void {
-    const { party, share, storage: disk, batchSize, checker: watch } = this.options;
-    this.#server = new OprfServer({ ...party, share, counts: disk.counts });
+  /** Creates the server and the client from the storage, and returns the requests for the missing outputs. */
+  #boot(): OprfEffect[] {
+    const { party, share, storage, wanted, batchSize, checker } = this.options;
+    this.#server = new OprfServer({ ...party, share, counts: storage.counts });
     this.#client = new OprfClient({ ...party, batchSize });
-    if (disk.counts !== 'lost') return;
-    // Stored at once, as a node does: the time without grants runs from the first start after the loss.
-    disk.counts = this.#server.counts();
-    watch.onStorageLoss(party.bank);
-  }
-
-  /** After a crash the batches are cut as before it, which makes them free. */
-  #enter(begins: boolean): NodeEffects {
-    const { storage: disk, wanted, batchSize } = this.options;
+    if (storage.counts === 'lost') {
+      // A real node also stores this at once, because the time without grants runs from the first start after the loss.
+      storage.counts = this.#server.counts();
+      checker.onStorageLoss(party.bank);
+    }
     const effects: OprfEffect[] = [];
+    // After a crash the batches are the same as before it, so the servers do not charge for them again.
     for (let at = 0; at < wanted.length; at += DIGEST * batchSize) {
       const batch = wanted.subarray(at, at + DIGEST * batchSize);
-      if (!disk.cache.get(batch.subarray(-DIGEST)))
-        effects.push(...this.#worked(this.#client, this.#client.request(batch)));
+      if (!storage.cache.get(batch.subarray(-DIGEST)))
+        effects.push(...this.#runJobs(this.#client, this.#client.request(batch)));
     }
-    this.#wait();
-    return this.#step(effects, null, begins);
+    this.#scheduleRetry();
+    return effects;
   }
 
-  /** The effects, with what comes of each job in its place. */
-  #worked(machine: OprfServer | OprfClient, effects: readonly OprfEffect[]): OprfEffect[] {
+  #scheduleRetry(): void {
+    this.later(RETRY_DELTAS * this.#deltaMs, () => this.#retry(), 'tick');
+  }
+
+  #retry(): NodeEffects {
+    this.#stalledMs += RETRY_DELTAS * this.#deltaMs;
+    const givesUp = this.#stalledMs > this.options.disruptionMs + GIVE_UP_DELTAS * this.#deltaMs;
+    if (givesUp || this.#client.status.state !== 'asking') return NO_EFFECTS;
+    this.#scheduleRetry();
+    return this.#step(this.#runJobs(this.#client, this.#client.tick()));
+  }
+
+  /** Runs each job among the effects, and replaces it with the effects of its result. */
+  #runJobs(machine: OprfServer | OprfClient, effects: readonly OprfEffect[]): OprfEffect[] {
     return effects.flatMap((effect) =>
       effect.type === 'job'
-        ? this.#worked(machine, machine.finish(effect.id, runOprfJob(this.options.group, effect.job)))
+        ? this.#runJobs(machine, machine.finish(effect.id, runOprfJob(this.options.group, effect.job)))
         : [effect],
     );
   }
 
-  #step(effects: readonly OprfEffect[], heard: OprfMessageBody | null = null, begins = false): NodeEffects {
-    const { crashes, byzantine: liar, checker: watch, party } = this.options;
-    this.#steps++;
-    const crash = crashes.find(({ step }) => step === this.#steps);
-    const done = crash ? effects.slice(0, Math.floor(crash.share * (effects.length + 1))) : effects;
-    for (const effect of done) this.#keep(effect);
+  /** Carries out the effects of one step in their order, up to a crash if one is planned. */
+  #step(
+    effects: readonly OprfEffect[],
+    received: OprfMessageBody | null = null,
+    isFirstStep = false,
+  ): NodeEffects {
+    const { byzantine, checker, party } = this.options;
+    const crash = this.countStep();
+    const done = crash ? completedBeforeCrash(effects, crash.share) : effects;
+    for (const effect of done) this.#store(effect);
     const sends = done.filter((effect) => effect.type === 'send');
-    if (liar)
-      return this.#effects(
-        liar.attack?.(sends, { ...liar.tools, ...this.#powers(), received: heard, isFirstStep: begins }) ??
-          sends,
-      );
-    // An answer that was charged and did not leave is one that the network lost: it may be fetched in any period.
-    for (const effect of done[0]?.type === 'persist' ? effects : done)
-      if (effect.type === 'send') watch.onSend(party.bank, effect.bytes);
-    if (crash) this.crashes++;
-    return { ...this.#effects(sends), ...(crash && { downMs: crash.downMs }) };
-  }
-
-  #keep(effect: OprfEffect): void {
-    const { storage: disk, checker: watch, party, byzantine: liar, onEvidence } = this.options;
-    if (effect.type === 'persist') disk.counts = effect.counts;
-    if (effect.type === 'evidence' && !liar) onEvidence(effect.server, effect.evidence);
-    if (effect.type !== 'outputs') return;
-    const [witnesses, tags] = [unpack(effect.elements, 'witnesses'), unpack(effect.outputs, 'tags')];
-    for (const [i, digest] of unpack(effect.inputs, 'inputs').entries()) {
-      watch.onElement(party.bank, digest, witnesses[i]!);
-      disk.cache.add(digest, witnesses[i]!, tags[i]!);
+    if (byzantine) {
+      const context: OprfAttackContext = {
+        ...byzantine.tools,
+        received,
+        isFirstStep,
+        later: (deltas, action) => this.later(deltas * this.#deltaMs, () => this.#route(action())),
+        cancel: () => this.#client.cancel(),
+      };
+      return this.#route(byzantine.attack?.(sends, context) ?? sends);
     }
-    this.#quietMs = 0;
-    this.#wait();
+    // An answer that was charged but not sent counts as lost by the network. The client may fetch it again in any period.
+    for (const effect of done[0]?.type === 'persist' ? effects : done)
+      if (effect.type === 'send') checker.onSend(party.bank, effect.bytes);
+    if (crash) this.goDown(crash.downMs);
+    return this.#route(sends);
   }
 
-  #powers(): Pick<OprfAttackContext, 'later' | 'cancel'> {
-    return {
-      later: (deltas, action) => this.#later(deltas, () => this.#effects(action())),
-      cancel: () => this.#client.cancel(),
-    };
+  /** Keeps the counters, the evidence or the outputs that an effect contains. */
+  #store(effect: OprfEffect): void {
+    const { storage, checker, party, byzantine, onEvidence } = this.options;
+    if (effect.type === 'persist') storage.counts = effect.counts;
+    if (effect.type === 'evidence' && !byzantine) onEvidence(effect.server, effect.evidence);
+    if (effect.type !== 'outputs') return;
+    const elements = unpack(effect.elements, 'elements');
+    const outputs = unpack(effect.outputs, 'outputs');
+    for (const [i, digest] of unpack(effect.inputs, 'inputs').entries()) {
+      checker.onElement(party.bank, digest, elements[i]!);
+      storage.cache.add(digest, elements[i]!, outputs[i]!);
+    }
+    this.#stalledMs = 0;
+    this.#scheduleRetry();
   }
 
-  #effects(sends: readonly OprfSend[]): NodeEffects {
+  /** Sends messages over the network, except for spoofed ones and those between the bank's own client and server. */
+  #route(sends: readonly OprfSend[]): NodeEffects {
     const { party, spoof } = this.options;
-    const send: OprfSend[] = [];
     for (const { to, bytes, as } of sends) {
       if (as !== undefined) spoof({ to, bytes, as });
-      else if (to === party.bank) this.#later(0, () => this.message(to, bytes));
-      else send.push({ to, bytes });
+      else if (to === party.bank) this.later(0, () => this.message(to, bytes));
+      else this.send(to, bytes);
     }
-    return { send, timers: this.#timers.splice(0) };
-  }
-
-  #wait(): void {
-    this.#timers.push({ id: 'tick', after: TICK * this.#deltaMs });
-  }
-
-  #later(deltas: number, action: () => NodeEffects): void {
-    const id = `later/${this.#due.size}`;
-    this.#due.set(id, action);
-    this.#timers.push({ id, after: deltas * this.#deltaMs });
+    return this.flush();
   }
 }

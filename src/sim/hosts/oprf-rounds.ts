@@ -16,13 +16,13 @@ import { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
-import { type NodeEffects, observeNode, type SimNode, World } from '../network/world.js';
+import { type NodeEffects, observeNode, SILENT_NODE, World } from '../network/world.js';
 import { OprfNode, type OprfNodeOptions, type OprfStorage } from './oprf-node.js';
-import type { SimulatedOprfOptions } from './tag-options.js';
+import type { SimulatedOprfOptions } from './simulation-options.js';
 
-/** What {@link OprfRounds} runs with. */
+/** The options of {@link OprfRounds}. */
 export interface OprfRoundsOptions {
-  /** With a key of tags. */
+  /** A consortium with an OPRF key. */
   readonly consortium: Consortium;
   readonly oprf?: SimulatedOprfOptions | undefined;
   readonly adversaries: ReadonlyMap<number, Adversary>;
@@ -31,24 +31,24 @@ export interface OprfRoundsOptions {
   readonly random: Random;
   /** The first epoch. */
   readonly epoch: number;
-  /** Those of the manifest before: banks keep their disks. */
+  /** The rounds under the previous manifest, from which the banks keep their storage. */
   readonly previous: OprfRounds | null;
-  /** Where the oracle's findings go. */
+  /** The list to which violations are appended. */
   readonly violations: string[];
   readonly onTrace: (event: TraceEvent) => void;
 }
 
-/** Messages that liars keep of those they overhear. */
+/** The number of recent honest messages that the Byzantine banks keep. */
 const MAX_INTERCEPTED = 1024;
-/** Events of a round for each pair of banks, at most. */
+/** The limit on events in one round, for each pair of banks. */
 const MAX_EVENTS_PER_PAIR = 200_000;
-/** Periods in a row without a new tag after which an epoch stops waiting. A server that lost its counts grants nothing for two. */
+/**
+ * The number of consecutive periods without a new OPRF output for which an epoch waits. A server that lost
+ * its counters grants nothing for two.
+ */
 const MAX_STALLED_PERIODS = 3;
-/** A bank that is down for the whole round. */
-const idle = (): NodeEffects => ({ send: [], timers: [] });
-const AWAY: SimNode = { start: idle, message: idle, timer: idle };
 
-/** The records of a dataset that have both witnesses, under their tags. */
+/** Returns the records for which the cache has both OPRF elements, as a dataset with OPRF outputs. */
 function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Dataset {
   if (cache.missing(dataset).total === 0) return cache.withOprfOutputs(dataset);
   const covered = dataset.entries.filter(
@@ -59,9 +59,10 @@ function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Data
 }
 
 /**
- * Ahead of each epoch, a round in which all banks buy the tags that they lack, and one more in each following budget
- * period while too many are short. A round has a clock of its own, from 0: what the network's
- * model has of partitions and instability strikes every round, and the epochs as it would without them.
+ * Runs the OPRF protocol before each epoch. In one round all banks request the outputs that they lack, and
+ * further rounds follow in later budget periods while too many banks are still short. Each round has its own
+ * clock that starts at 0, so the network model's partitions and instability affect every round, and affect
+ * the epochs as if there were no rounds.
  */
 export class OprfRounds {
   readonly #group: Ristretto;
@@ -78,42 +79,44 @@ export class OprfRounds {
   #period: { readonly start: number; epochs: number };
 
   constructor(private readonly options: OprfRoundsOptions) {
-    const { consortium, oprf: guessing, adversaries, previous: before, epoch } = options;
+    const { consortium, oprf, adversaries, previous, epoch } = options;
     const { manifest, shares = [] } = consortium;
     this.#epoch = epoch;
-    this.#period = before ? { ...before.#period } : { start: 0, epochs: 0 };
+    this.#period = previous ? { ...previous.#period } : { start: 0, epochs: 0 };
     this.#group = options.suite.ristretto;
-    this.#batchSize = guessing?.batchSize ?? OPRF_BATCH_SIZE;
-    this.#intercepted = before ? [...before.#intercepted] : [];
+    this.#batchSize = oprf?.batchSize ?? OPRF_BATCH_SIZE;
+    this.#intercepted = previous ? [...previous.#intercepted] : [];
     const honest = [...manifest.banks.keys()].filter((bank) => !adversaries.has(bank));
     const facts = { manifest, shares, honest, group: this.#group, batchSize: this.#batchSize };
-    this.#checker = new OprfChecker(facts, this.#alarm, before ? before.#checker : undefined);
+    this.#checker = new OprfChecker(facts, this.#alarm, previous ? previous.#checker : undefined);
     this.#storages = manifest.banks.map(({ id }, bank): OprfStorage => {
       const cache = this.#emptyCache();
-      const place = before?.options.consortium.manifest.banks.findIndex((each) => each.id === id) ?? -1;
-      if (!before || place < 0) return { cache, counts: 'new' };
-      const old = before.#storages[place]!;
-      this.#former[bank] = { share: before.options.consortium.shares![place]!, cache: old.cache };
+      const place = previous?.options.consortium.manifest.banks.findIndex((each) => each.id === id) ?? -1;
+      if (!previous || place < 0) return { cache, counts: 'new' };
+      const old = previous.#storages[place]!;
+      this.#former[bank] = { share: previous.options.consortium.shares![place]!, cache: old.cache };
       return { ...old, ...(!equalBytes(old.cache.publicKey, cache.publicKey) && { cache }) };
     });
   }
 
   /**
-   * Runs rounds, one in each period, until the epoch can begin. Byzantine banks bring whichever records they have tags for.
-   * @param plainDatasets plain, by bank; one that is tagged already stays as it is
-   * @param isAway whether a bank is down throughout
-   * @param maxSittingOut how many honest banks may sit the epoch out
-   * @returns for a bank that is away or sits out, a dataset that it is never given
+   * Runs one round in each budget period until the epoch can start. Byzantine banks take part with the
+   * records for which they have outputs.
+   * @param plainDatasets the dataset of each bank. One that already has OPRF outputs is left unchanged.
+   * @param isAway returns whether a bank is down throughout
+   * @param maxSittingOut the number of honest banks that may sit the epoch out
+   * @returns the datasets with OPRF outputs, and the figures for the report. A bank that is down or sits out
+   * never receives its dataset.
    */
   run(
     epoch: number,
     plainDatasets: readonly Dataset[],
     isAway: (bank: number) => boolean,
     maxSittingOut = 0,
-  ): { datasets: Dataset[]; tags: OprfRecord } {
-    const { adversaries, oprf: guessing } = this.options;
+  ): { datasets: Dataset[]; record: OprfRecord } {
+    const { adversaries, oprf } = this.options;
     this.#epoch = epoch;
-    if (this.#period.epochs >= (guessing?.epochsPerPeriod ?? 1)) this.#nextPeriod();
+    if (this.#period.epochs >= (oprf?.epochsPerPeriod ?? 1)) this.#nextPeriod();
     const lacking = () =>
       plainDatasets.map((dataset, bank) => {
         if (isAway(bank)) return null;
@@ -156,18 +159,19 @@ export class OprfRounds {
     this.#period.epochs++;
     const datasets = plainDatasets.map((dataset, bank) => {
       if (dataset.oprf) return dataset;
-      const [{ cache }, forgedCache] = [this.#storages[bank]!, forged[bank]!];
+      const { cache } = this.#storages[bank]!;
+      const forgedCache = forged[bank]!;
       if (forgedCache.size > 0) forgedCache.load(cache.toBytes());
-      const tagged = recordsWithOprfOutputs(dataset, forgedCache.size > 0 ? forgedCache : cache);
-      if (!adversaries.has(bank)) this.#checker.checkDataset(bank, tagged);
-      return tagged;
+      const withOutputs = recordsWithOprfOutputs(dataset, forgedCache.size > 0 ? forgedCache : cache);
+      if (!adversaries.has(bank)) this.#checker.checkDataset(bank, withOutputs);
+      return withOutputs;
     });
     const got = asked.map((total, bank) => total - count(wanted[bank]));
-    const { guesses, confirmedGuesses: bought, periods } = this.#checker;
+    const { guesses, confirmedGuesses, periods } = this.#checker;
     const proven = new Map(this.#proven);
     return {
       datasets,
-      tags: {
+      record: {
         asked,
         got,
         periodsWaited,
@@ -175,24 +179,26 @@ export class OprfRounds {
         volume,
         crashes,
         guesses,
-        byzantineOutputs: bought,
+        byzantineOutputs: confirmedGuesses,
         proven,
         periods,
       },
     };
   }
 
-  /** An honest bank keeps the witnesses that came with records of others. */
-  learn(bank: number, learnt: readonly LearnedElement[] = []): void {
-    for (const { digest, oprfElement: witness } of learnt) {
-      this.#checker.onElement(bank, digest, witness);
-      this.#storages[bank]!.cache.add(digest, witness);
-    }
+  /** Stores the OPRF elements that an honest bank received with the records of others. */
+  learn(bank: number, elements: readonly LearnedElement[] = []): void {
+    for (const { digest, oprfElement } of elements) this.#storeElement(bank, digest, oprfElement);
   }
 
-  /** A bank loses its disk in the epoch under way. */
+  /** Erases a bank's OPRF elements and budget counters. */
   loseStorage(bank: number): void {
     this.#storages[bank] = { cache: this.#emptyCache(), counts: 'lost' };
+  }
+
+  #storeElement(bank: number, digest: Uint8Array, element: Uint8Array): void {
+    this.#checker.onElement(bank, digest, element);
+    this.#storages[bank]!.cache.add(digest, element);
   }
 
   #nextPeriod(): void {
@@ -200,15 +206,16 @@ export class OprfRounds {
     this.#period = { start: 1000 * periodEndAt({ period }, this.#period.start), epochs: 0 };
   }
 
+  /** Runs one round on a fresh network until no events are left. */
   #exchange(
     plainDatasets: readonly Dataset[],
     wanted: readonly (Uint8Array | null)[],
     forged: readonly OprfElementCache[],
   ) {
-    const { consortium, oprf: guessing, network, suite, random, onTrace } = this.options;
+    const { consortium, oprf, network, suite, random, onTrace } = this.options;
     const { manifest, secrets, shares } = consortium;
     this.#round++;
-    const crashes = (guessing?.crashes ?? []).filter(({ bank }) => !this.options.adversaries.has(bank));
+    const crashes = (oprf?.crashes ?? []).filter(({ bank }) => !this.options.adversaries.has(bank));
     const nodes = wanted.map((digests, bank): OprfNode | null => {
       if (!digests) return null;
       const party = {
@@ -241,7 +248,9 @@ export class OprfRounds {
       });
     });
     const world: World = new World({
-      nodes: nodes.map((node, bank) => observeNode(node ?? AWAY, (effects) => this.#observe(bank, effects))),
+      nodes: nodes.map((node, bank) =>
+        observeNode(node ?? SILENT_NODE, (effects) => this.#observe(bank, effects)),
+      ),
       network,
       random: random.fork(`network/${this.#round}`),
       label: (bytes) => oprfBodyOf(bytes)?.type ?? 'noise',
@@ -279,19 +288,16 @@ export class OprfRounds {
         sharedRandom: random.fork(`accomplices/${epoch}`),
         memory: this.#memory,
         sign: (body) => signOprfMessage(party, body),
-        storeElement: (digest, witness) => {
-          this.#checker.onElement(index, digest, witness);
-          this.#storages[index]!.cache.add(digest, witness);
-        },
-        forgeElement: (digest, witness) => forged.add(digest, witness),
+        storeElement: (digest, element) => this.#storeElement(index, digest, element),
+        forgeElement: (digest, element) => forged.add(digest, element),
       },
     };
   }
 
   #observe(from: number, effects: NodeEffects): NodeEffects {
-    const { oprf: guessing, adversaries } = this.options;
+    const { oprf, adversaries } = this.options;
     for (const { to, bytes } of effects.send) {
-      guessing?.onSend?.(from, to, bytes);
+      oprf?.onSend?.(from, to, bytes);
       if (!adversaries.has(from) && this.#intercepted.push(bytes) > MAX_INTERCEPTED)
         this.#intercepted.shift();
     }

@@ -10,24 +10,24 @@ import {
   outlivesItsEpoch,
   recoveryLog,
 } from '../../protocol/wire/write-ahead-log.js';
-import { type CrashPoint, crashDuring } from './crash-point.js';
-import { DurableLog } from './durable-log.js';
+import type { DurableLog } from './durable-log.js';
+import type { CrashPoint } from './host.js';
 
 /**
- * What the host of a simulated bank stores: the log of the epoch under way, where that epoch is in the chain, and every
- * sealed epoch for banks that were away. As the host for Node.js does, it drops from the log what a later epoch has no use
- * for, and must not need it again.
+ * The storage of a simulated bank: the write-ahead log and the chain state of the current epoch, and the sealed epochs for banks
+ * that catch up. Like a real node, it compacts the log when an epoch ends, so a bank that still needed a dropped entry would fail
+ * here too.
  */
 export class SimulatedStore {
-  #log = new DurableLog();
   readonly #sealed = new Map<number, Uint8Array>();
   #chain: ChainState;
   #checkpoints: readonly ChainState[] = [];
-  /** Seals of earlier epochs are not handed out: they were pruned or skipped. */
+  /** The first epoch whose seal is served. Earlier ones were pruned or skipped. */
   #firstAvailable = 0;
 
-  /** @param initialChain where this bank's first epoch under this manifest is in the chain */
+  /** @param initialChain the chain state at the bank's first epoch under this manifest */
   constructor(
+    private readonly log: DurableLog,
     private readonly manifest: Manifest,
     private readonly initialChain: ChainState,
     private readonly keepEpochs = Infinity,
@@ -35,39 +35,22 @@ export class SimulatedStore {
     this.#chain = initialChain;
   }
 
-  /** Stores what a step asked for, after which the bank's epoch is `chain`. */
+  /** The stored chain state, from which the bank restarts. */
+  get chain(): ChainState {
+    return this.#chain;
+  }
+
+  /** Stores the effects of one step. `chain` is the bank's chain state after that step. */
   save({ persist, output }: Pick<Effects, 'persist' | 'output'>, chain: ChainState): void {
     for (const event of output)
       if (event.type === 'sealed' && !this.#sealed.has(event.epoch))
         this.#sealed.set(event.epoch, encodeSealedEpoch(this.manifest, event));
     for (const event of output) if (event.type === 'skipped') this.#firstAvailable = event.chain.epoch;
     if (chain.epoch > this.#chain.epoch) this.#advance(chain, persist);
-    else this.#log.append(persist);
+    else this.log.append(persist);
   }
 
-  /**
-   * The host crashes while it carries out these effects.
-   * @returns the messages that left, and whether an entry of the log was torn
-   */
-  crash<T>(
-    point: CrashPoint,
-    effects: Pick<Effects, 'persist' | 'output'> & { readonly send: readonly T[] },
-    chain: ChainState,
-  ): { readonly sent: readonly T[]; readonly torn: boolean } {
-    const done = crashDuring(point, effects, {
-      append: () => this.save(effects, chain),
-      tear: (entries, share) => this.#log.tear(entries, share),
-    });
-    if (point.disk) this.#lose(point.disk);
-    return done;
-  }
-
-  /** What a bank restarts from. */
-  recover(): { readonly log: readonly Uint8Array[]; readonly chain: ChainState } {
-    return { log: this.#log.recover(), chain: this.#chain };
-  }
-
-  /** What the bank is given for another that asks what was sealed. */
+  /** Returns the input that answers another bank's request for sealed epochs. */
   answerHistoryRequest(request: HistoryRequest): Input {
     if (request.epoch >= this.#firstAvailable)
       return { type: 'history-response', request, epochs: this.historyPage(request.epoch) };
@@ -78,28 +61,30 @@ export class SimulatedStore {
     };
   }
 
-  /** A page of what was sealed from an epoch on. */
+  /** Returns one page of the encoded sealed epochs, starting at `epoch`. */
   historyPage(epoch: number): Uint8Array[] {
     const known = [];
     for (let next = epoch; this.#sealed.has(next); next++) known.push(this.#sealed.get(next)!);
     return historyPageOf(known);
   }
 
+  /** Erases everything. See {@link CrashPoint.disk} for the two kinds of loss. */
+  erase(disk: NonNullable<CrashPoint['disk']>): void {
+    this.log.replace(disk === 'lost' ? recoveryLog(this.manifest.size) : []);
+    this.#sealed.clear();
+    this.#firstAvailable = 0;
+    this.#checkpoints = [];
+    this.#chain = this.initialChain;
+  }
+
+  /** Moves to a later epoch, and compacts the log to the entries that outlive the earlier ones. */
   #advance(chain: ChainState, persist: readonly Uint8Array[]): void {
     const codec = logEntryCodec(this.manifest.size);
     const floor = encode(codec, { type: 'sealed', epoch: Math.max(0, chain.epoch - 1) });
-    const kept = this.#log.entries.filter((entry) => outlivesItsEpoch(decode(codec, entry) as LogEntry));
-    this.#log.replace([floor, ...kept, ...persist]);
+    const kept = this.log.entries.filter((entry) => outlivesItsEpoch(decode(codec, entry) as LogEntry));
+    this.log.replace([floor, ...kept, ...persist]);
     this.#chain = chain;
     this.#checkpoints = checkpointsAt(chain, this.#checkpoints);
     this.#firstAvailable = Math.max(this.#firstAvailable, chain.epoch - this.keepEpochs);
-  }
-
-  #lose(disk: NonNullable<CrashPoint['disk']>): void {
-    this.#log = new DurableLog();
-    this.#sealed.clear();
-    [this.#firstAvailable, this.#checkpoints] = [0, []];
-    this.#chain = this.initialChain;
-    if (disk === 'lost') this.#log.append(recoveryLog(this.manifest.size));
   }
 }

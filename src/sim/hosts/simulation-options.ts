@@ -5,70 +5,128 @@ import type { ProtocolParameters, VoteRoute } from '../../protocol/config/parame
 import type { BankKeys, Consortium } from '../../protocol/local/consortium.js';
 import type { DryRunProofs } from '../../protocol/local/proof-host.js';
 import type { ResultRules } from '../../protocol/local/result-rules.js';
+import type { OprfLimits } from '../../protocol/oprf/terms.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import type { NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
-import type { CrashPoint, Outage } from './crash-point.js';
-import type { SimulatedOprfOptions } from './tag-options.js';
+import type { CrashPoint } from './host.js';
 
-/** What a {@link Simulation} is made of. */
+/** A period of whole epochs during which an honest bank is down. It then restarts from its stored state. */
+export interface Outage {
+  /** The index of the bank. */
+  readonly bank: number;
+  /** The epoch in which the bank goes down, counted from 0 at the start of the run. */
+  readonly from: number;
+  /** The time within that epoch at which the bank goes down, in milliseconds. It goes down at the end of the epoch at the latest. */
+  readonly afterMs: number;
+  /** The epoch, later than `from`, at whose start the bank is up again. */
+  readonly until: number;
+}
+
+/** A planned crash of an honest bank's host in each round of OPRF requests before an epoch. */
+export interface OprfCrashPoint {
+  /** The index of the bank. */
+  readonly bank: number;
+  /** The input during which the host crashes, counted from 1 in each round. */
+  readonly step: number;
+  /** The fraction, from 0 to 1, of that input's effects that the host completes. */
+  readonly share: number;
+  /** The time until the host restarts, in milliseconds. */
+  readonly downMs: number;
+}
+
+/** The options of a simulation under the private profile. If a consortium is given, its own OPRF limits apply. */
+export interface SimulatedOprfOptions extends OprfLimits {
+  /** The number of inputs in one request. The default is the protocol's maximum. */
+  readonly batchSize?: number;
+  /** The number of epochs that start in one budget period, unless one of them has to wait for a renewal. The default is 1. */
+  readonly epochsPerPeriod?: number;
+  /**
+   * Whether an epoch starts without honest banks that lack OPRF outputs, as among real nodes, provided that they and the faulty
+   * banks number at most f. By default the epoch waits for them, so that every dataset is reconciled.
+   */
+  readonly maySitOut?: boolean;
+  /** The planned crashes. There are none by default. */
+  readonly crashes?: readonly OprfCrashPoint[];
+  /** Called for every OPRF message when it is sent. */
+  readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
+}
+
+/** The options of a {@link Simulation}. */
 export interface SimulationOptions extends ResultRules {
   /** The schema of all records. */
   readonly schema: Schema;
-  /** Every bank's name and records, before any adversary touches them. */
+  /** The name and the dataset of each bank, before any adversary alters it. */
   readonly banks: readonly { readonly id: string; readonly dataset: Dataset }[];
-  /** f, the faults to bear. */
+  /** The number of tolerated faults, f. */
   readonly faults: number;
-  /** Which banks are Byzantine, and how. */
+  /** The strategy of each Byzantine bank, by index. */
   readonly adversaries: ReadonlyMap<number, Adversary>;
-  /** How links between the banks behave. */
+  /** The model of the links between the banks. */
   readonly network: NetworkModel;
-  /** The cryptography that all banks run on; the simulation counts what it does. */
+  /** The cryptographic suite of all banks. The simulation counts its operations. */
   readonly suite: Suite;
-  /** Decides keys, network and every choice of an adversary: a whole number from 0, or bytes. */
+  /**
+   * The seed for the keys, the network and all choices of the adversaries: a non-negative integer, or bytes.
+   */
   readonly seed: number | Uint8Array;
-  /** Of the manifest; left out, they are `DEFAULT_PARAMETERS` with the Δ of the network, and under tags without statistics. */
+  /**
+   * The manifest's parameters. They default to `DEFAULT_PARAMETERS` with the network's Δ, and to no
+   * statistics under the private profile.
+   */
   readonly parameters?: Partial<ProtocolParameters>;
   /** @internal Replaces the route of votes that follows from the number of banks, for campaigns and tests. */
   readonly voteRoute?: VoteRoute | undefined;
   /** @internal Lowers the first symbol count of every bank, for campaigns and tests: see `BankOptions.initialSymbols`. */
   readonly initialSymbols?: number | undefined;
-  /** Where statistics are to be proven. */
+  /** Enables zero-knowledge proofs of the statistics. */
   readonly proofs?: DryRunProofs | undefined;
-  /** For the private profile. Books are given plain, and banks buy their tags ahead of each epoch. */
+  /**
+   * Selects the private profile. Datasets are given plain, and the banks obtain their OPRF outputs before
+   * each epoch.
+   */
   readonly oprf?: SimulatedOprfOptions | undefined;
   /**
-   * Whether the oracle holds the run to the promises of the `private` profile. The default is true under `private` only. Set it
-   * under `shared` to see which of these promises an attack breaks there.
+   * Whether to check the promises of the `private` profile. The default is true only under that profile. Set
+   * it under `shared` to see which of these promises an attack breaks there.
    */
   readonly checkPrivacy?: boolean;
-  /** Of each bank; drawn by the seed when left out. */
+  /** The keys of each bank. By default they are derived from the seed. */
   readonly keys?: readonly BankKeys[];
-  /** The banks' manifest and secrets; drawn by the seed when left out. */
+  /** The manifest and the banks' secrets. By default they are derived from the seed. */
   readonly consortium?: Consortium;
-  /** Where the first epoch is in the chain; the founding of the consortium when left out. */
+  /** The chain state at the first epoch. The default is the consortium's genesis. */
   readonly chain?: ChainState;
   /**
-   * When each bank begins every epoch, in milliseconds from its start; all at once when left out. Inclusion and termination in time are
-   * promised if they do so less than Δ apart.
+   * The delay with which each bank starts every epoch, in milliseconds. By default all start together.
+   * Inclusion and timely termination are promised only if the banks start less than Δ apart.
    */
   readonly startsMs?: readonly number[];
-  /** Where honest banks crash and restart; with any, termination in time and inclusion are not asked for. */
+  /**
+   * The planned crashes of honest banks. If there are any, inclusion and timely termination are not checked.
+   */
   readonly crashes?: readonly CrashPoint[];
-  /** Honest banks that are down through epochs; with any, the same. */
+  /**
+   * The planned outages of honest banks. If there are any, inclusion and timely termination are not checked.
+   */
   readonly outages?: readonly Outage[];
-  /** Sealed epochs that hosts keep for banks that are away, from 2; all when left out. */
+  /**
+   * The number of sealed epochs that hosts keep for banks that catch up, at least 2. By default all are kept.
+   */
   readonly keepEpochs?: number | undefined;
-  /** Simulated milliseconds from which on nothing crashes any more; without end when left out. */
+  /**
+   * The simulated time in milliseconds from which planned crashes are skipped. By default there is no such
+   * limit.
+   */
   readonly crashesUntilMs?: number;
-  /** How long an epoch may take after the network has healed, in Δ; 2000 when left out. */
+  /** The time that an epoch may take after the network has healed, in Δ. The default is 2000. */
   readonly patience?: number;
-  /** Is told of everything that happens: the message trace. */
+  /** Called for every event of the simulated network. */
   readonly onTrace?: (event: TraceEvent) => void;
-  /** Is told of every message when it is sent; when and whether it arrives the trace tells. */
+  /** Called for every message when it is sent. `onTrace` reports whether and when it arrives. */
   readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
-  /** Is told of everything that a bank's core reports, when it does. */
+  /** Called for every output of a bank's core. */
   readonly onOutput?: (bank: number, output: Output) => void;
 }

@@ -36,26 +36,25 @@ import { healedAtMs, isTimely } from '../network/network.js';
 import { TraceDigest } from '../network/trace.js';
 import { type NodeEffects, observeNode, World } from '../network/world.js';
 import { BankNode } from './bank-node.js';
-import type { CrashPoint } from './crash-point.js';
+import type { CrashPoint } from './host.js';
 import { OprfRounds } from './oprf-rounds.js';
 import type { SimulationOptions } from './simulation-options.js';
 import { withVoteRoute } from './vote-route.js';
 
-export type { SimulationOptions };
-
-/** Simulated milliseconds after which an epoch that has not ended counts as stuck, in Δ. */
+/** The default time after which an unfinished epoch counts as stuck, in Δ. */
 const DEFAULT_PATIENCE = 2000;
-/** Events of one epoch, at most, for each pair of banks. */
+/** The limit on events in one epoch, for each pair of banks. */
 const MAX_EVENTS_PER_PAIR = 20_000;
 
 /**
- * A consortium in a box: the real banks with real cryptography on a simulated network, under adversaries and with the
- * oracle watching. One seed decides everything: the same options give the same trace, byte for byte.
+ * A simulated consortium: real banks with real cryptography on a simulated network, under adversaries and an
+ * invariant checker. The run is deterministic, so the same options and seed give the same trace, byte for
+ * byte.
  */
 export class Simulation {
-  /** The manifest and everybody's secrets. */
+  /** The manifest and the secrets of all banks. */
   readonly consortium: Consortium;
-  /** What watches the run, and holds what it found broken. */
+  /** The invariant checker, which collects the violations of this run. */
   readonly checker: InvariantChecker;
   readonly #nodes: readonly BankNode[];
   readonly #world: World;
@@ -64,18 +63,21 @@ export class Simulation {
   readonly #read: (bytes: Uint8Array) => Message | null;
   readonly #random: Random;
   readonly #oprfRounds: OprfRounds | null;
-  /** The epoch that this simulation began with. */
+  /** The epoch with which this simulation started. */
   readonly #firstEpoch: number;
   #epoch: number;
+  #crashesEnabled = true;
   #current!: RunningEpoch;
-  /** Which honest bank has told its host that which epoch is sealed. */
+  /** The pairs of honest bank and epoch for which the bank has reported the seal. */
   readonly #reportedSeals = new Set<string>();
-  /** What the last bank that was asked signed of a succession. */
+  /** The reply to the latest call of `signReconfiguration`. */
   #reconfigurationSignature: ReconfigurationSignature | null = null;
 
   /**
-   * Sets up the banks, which buy their first tags; nothing else is sent before the first {@link Simulation.runEpoch}.
-   * @param previous the simulation of the manifest before, from which banks keep their witnesses and counts
+   * Sets up the banks. Under the private profile they obtain their first OPRF outputs here. Nothing else is
+   * sent before the first {@link Simulation.runEpoch}.
+   * @param previous the simulation under the previous manifest, from which the banks keep their OPRF elements
+   * and budget counters
    */
   constructor(
     private readonly options: SimulationOptions,
@@ -128,6 +130,7 @@ export class Simulation {
       new OprfRounds({
         ...options,
         consortium: this.consortium,
+        // Fork labels determine the run, so they keep their original spelling.
         random: this.#random.fork('tags'),
         epoch: chain.epoch,
         previous: previous ? previous.#oprfRounds : null,
@@ -135,8 +138,8 @@ export class Simulation {
         onTrace: this.#trace.record,
       });
     this.#work = banks.map(() => ({ signatures: 0, verifications: 0 }));
-    const watched = withDealingReports(suite, this.checker);
-    const counted = this.#work.map((work) => countingSuite(watched, work));
+    const reporting = withDealingReports(suite, this.checker);
+    const counted = this.#work.map((work) => countingSuite(reporting, work));
     const incarnations = this.#random.fork('lives');
     const create = (index: number, restart?: Pick<BankOptions, 'log' | 'chain'>): Bank =>
       new Bank({
@@ -146,7 +149,8 @@ export class Simulation {
         suite: counted[index]!,
         initialSymbols: options.initialSymbols,
         chain,
-        // A liar does not stop when it meets its own signatures.
+        // A Byzantine bank has no incarnation, so it does not stop when it sees signatures that its log
+        // lacks.
         ...(!adversaries.has(index) && { incarnation: incarnations.bytes(INCARNATION_LENGTH) }),
         ...restart,
       });
@@ -162,6 +166,7 @@ export class Simulation {
         chain,
         keepEpochs: options.keepEpochs,
         crashes: (adversary ? [] : (options.crashes ?? [])).filter(({ bank }) => bank === index),
+        mayCrash: () => this.#crashesEnabled,
         dataset: this.#current.datasets[index]!,
         sitsOut: this.#sittingOut.includes(index),
         adversary,
@@ -192,22 +197,28 @@ export class Simulation {
         this.#trace.record(event);
         options.onTrace?.(event);
         if (event.kind === 'restart') this.checker.onRestart(event.to);
-        if (event.kind === 'deliver') this.#onDeliver(event.from, event.to, this.#read(event.bytes));
+        if (event.kind !== 'deliver') return;
+        const delivery = { from: event.from, isToHonest: !adversaries.has(event.to) };
+        recordDelivery(this.#current, delivery, this.#read(event.bytes));
       },
     });
   }
 
-  /** Simulated milliseconds since the beginning. */
+  /** The simulated time in milliseconds. */
   get now(): number {
     return this.#world.now;
   }
 
-  /** SHA-256 over every delivery and timer so far, hex: two runs with the same trace did the same. */
+  /** The SHA-256 chain over all events so far, in hex. Two runs with the same digest behaved identically. */
   get traceDigest(): string {
     return toHex(this.#trace.digest);
   }
 
-  /** Runs one epoch to its end: until all honest banks sealed, and what is on the way has arrived. */
+  /**
+   * Runs one epoch until all honest banks have sealed it and the messages in flight have arrived.
+   * @param datasets the dataset of each bank. Omit it for the first epoch, which uses the datasets in the
+   * options.
+   */
   runEpoch(datasets?: readonly Dataset[]): EpochRecord {
     if (datasets) {
       this.#beginEpoch(datasets);
@@ -221,16 +232,17 @@ export class Simulation {
     const limit = began + patience * (network.deltaMs + provingMs) + healedAtMs(network);
     const maxEvents = MAX_EVENTS_PER_PAIR * banks.length ** 2;
     const until = (): boolean => {
-      for (const node of this.#nodes) node.crashesDisabled = this.#world.now >= crashesUntilMs;
+      this.#crashesEnabled = this.#world.now < crashesUntilMs;
       this.#stopBanks(this.#world.now - began);
       return this.#isOver();
     };
     this.#world.run({ until, maxTimeMs: limit, maxEvents });
     const tookMs = this.#world.now - began;
     this.#stopBanks(Infinity);
-    for (const node of this.#nodes) node.crashesDisabled = true;
+    this.#crashesEnabled = false;
     if (this.#isOver()) this.#followSeal(limit, maxEvents);
-    // Let what is under way arrive: a straggler's seal, evidence, a liar's late message.
+    // Deliver the messages in flight, such as a slow bank's seal, evidence, or a Byzantine bank's delayed
+    // message.
     this.#world.run({ maxTimeMs: this.#world.now + 4 * network.deltaMs, maxEvents });
     this.checker.endEpoch();
     this.#epoch++;
@@ -244,7 +256,7 @@ export class Simulation {
   }
 
   /**
-   * Lets banks begin an epoch that need not end, and lets things happen for so long.
+   * Starts an epoch that need not finish, and runs for `forMs` milliseconds.
    * @returns the honest banks that sealed it
    */
   attemptEpoch(datasets: readonly Dataset[], forMs: number): number[] {
@@ -255,32 +267,33 @@ export class Simulation {
     return this.#honest().filter((bank) => this.#current.finished.has(bank));
   }
 
-  /** Where a bank's chain goes on: with the epoch after the last one that it knows to be sealed. */
+  /** Returns the chain state after the last epoch that a bank knows to be sealed. */
   chainOf(bank: number): ChainState {
     return this.#nodes[bank]!.bank.next;
   }
 
-  /** What a bank's host answers to whoever asks what was sealed from the first epoch on, encoded. */
+  /** Returns the first page of encoded sealed epochs that a bank would send to a bank that is catching up. */
   sealedEpochs(bank: number): readonly Uint8Array[] {
     return this.#nodes[bank]!.historyPage(this.#firstEpoch);
   }
 
   /**
-   * Asks an honest bank to sign that another manifest succeeds this one from an epoch on.
-   * @throws `WAL_CONFLICT` when the bank has signed what contradicts that
+   * Asks an honest bank to sign that `successor` replaces the manifest from `epoch` on. Returns null if the
+   * bank does not sign.
+   * @throws `WAL_CONFLICT` if the bank has signed a conflicting statement
    */
   signReconfiguration(bank: number, successor: Manifest, epoch: number): ReconfigurationSignature | null {
     this.#reconfigurationSignature = null;
-    this.#world.inject(bank, this.#observe(bank, this.#nodes[bank]!.signReconfiguration(successor, epoch)));
+    this.#inject(bank, this.#nodes[bank]!.signReconfiguration(successor, epoch));
     return this.#reconfigurationSignature;
   }
 
-  /** Whether all honest banks have done what they owe in this epoch. */
+  /** Returns whether every honest bank has finished this epoch or is excused from it. */
   #isOver(): boolean {
     return this.#honest().every((bank) => this.#current.finished.has(bank) || this.checker.isExcused(bank));
   }
 
-  /** Tells a bank to begin the epoch; one that is back begins with what it missed. */
+  /** Starts the epoch at one bank. A bank that returns from an outage first catches up. */
   #startBank(bank: number): void {
     const dataset = this.#current.datasets[bank]!;
     const node = this.#nodes[bank]!;
@@ -288,14 +301,14 @@ export class Simulation {
     const place = this.#epoch - this.#firstEpoch;
     if (this.#absent(1).has(bank) || this.#sittingOut.includes(bank)) return;
     if (!this.#world.isDown(bank)) {
-      this.#world.inject(bank, this.#observe(bank, node.startEpoch(this.#epoch, dataset)));
+      this.#inject(bank, node.startEpoch(this.#epoch, dataset));
       return;
     }
     node.provideDataset(this.#epoch, dataset);
     if (outages.some(({ until }) => until === place)) this.#world.restart(bank, 0);
   }
 
-  /** Takes down banks whose outage begins, so many milliseconds into the epoch. */
+  /** Takes down the banks whose outage has begun by `elapsed` milliseconds into the epoch. */
   #stopBanks(elapsed: number): void {
     for (const { bank, from, afterMs } of this.options.outages ?? []) {
       if (from !== this.#epoch - this.#firstEpoch || elapsed < afterMs || this.#current.stopped.has(bank))
@@ -311,7 +324,7 @@ export class Simulation {
 
   #beginEpoch(datasets: readonly Dataset[]): void {
     const { adversaries } = this.options;
-    const common = this.#random.fork(`accomplices/${this.#epoch}`);
+    const sharedRandom = this.#random.fork(`accomplices/${this.#epoch}`);
     const committed = datasets.map((dataset, index) => {
       const adversary = adversaries.get(index);
       if (!adversary?.records) return dataset;
@@ -320,30 +333,32 @@ export class Simulation {
         index,
         accomplices: [...adversaries.keys()],
         random,
-        sharedRandom: common,
+        sharedRandom,
         datasets,
         ...(this.consortium.manifest.proofs && { requiresProofs: true }),
         ...(this.#oprfRounds && { isPrivate: true }),
       });
     });
-    const tagged = this.#oprfRounds?.run(
+    const oprf = this.#oprfRounds?.run(
       this.#epoch,
       committed,
       (bank) => this.#absent(1).has(bank),
       this.#maxSittingOut(),
     );
-    const absent = new Set([...this.#absent(), ...(tagged?.tags.sittingOut ?? [])]);
-    this.checker.beginEpoch(this.#epoch, tagged?.datasets ?? committed, absent);
+    const absent = new Set([...this.#absent(), ...(oprf?.record.sittingOut ?? [])]);
+    this.checker.beginEpoch(this.#epoch, oprf?.datasets ?? committed, absent);
     this.#current = beginRecord({
       epoch: this.#epoch,
       datasets: committed,
-      ...(tagged && { datasets: tagged.datasets, oprf: tagged.tags }),
+      ...(oprf && { datasets: oprf.datasets, oprf: oprf.record }),
       before: this.#world?.traffic ?? null,
       work: this.#work,
     });
   }
 
-  /** Honest banks that lack tags, and so only serve others and follow the seal of this epoch. */
+  /**
+   * The honest banks that lack OPRF outputs, and so only serve the others and follow the seal of this epoch.
+   */
   get #sittingOut(): readonly number[] {
     return this.#current.oprf?.sittingOut ?? [];
   }
@@ -352,21 +367,22 @@ export class Simulation {
   #followSeal(maxTimeMs: number, maxEvents: number): void {
     const banks = this.#sittingOut;
     if (banks.length === 0) return;
-    for (const bank of banks)
-      if (!this.#world.isDown(bank))
-        this.#world.inject(bank, this.#observe(bank, this.#nodes[bank]!.catchUp()));
+    for (const bank of banks) if (!this.#world.isDown(bank)) this.#inject(bank, this.#nodes[bank]!.catchUp());
     const until = () => banks.every((bank) => this.chainOf(bank).epoch > this.#epoch);
     this.#world.run({ until, maxTimeMs, maxEvents });
   }
 
-  /** How many banks may sit out. They count towards f, like Byzantine banks and those that go down or lose their disk. */
+  /**
+   * Returns how many banks may sit out. They count towards f, like Byzantine banks and those that go down or
+   * lose their storage.
+   */
   #maxSittingOut(): number {
-    const { oprf: guessing, faults, adversaries, outages = [], crashes = [] } = this.options;
-    if (!guessing?.maySitOut || outages.length > 0) return 0;
+    const { oprf, faults, adversaries, outages = [], crashes = [] } = this.options;
+    if (!oprf?.maySitOut || outages.length > 0) return 0;
     return Math.max(0, faults - adversaries.size - crashes.filter(({ disk }) => disk).length);
   }
 
-  /** Banks that are down in this epoch, and went down at least so many epochs before it. */
+  /** Returns the banks that are down in this epoch, and whose outage began at least `ago` epochs earlier. */
   #absent(ago = 0): Set<number> {
     const place = this.#epoch - this.#firstEpoch;
     const outages = (this.options.outages ?? []).filter(
@@ -382,12 +398,12 @@ export class Simulation {
     if (output.type === 'reconfiguration-signed') this.#reconfigurationSignature = output.signed;
     if (output.type === 'sealed' && isHonest) this.#noteSealed(bank, output.epoch);
     if (output.type === 'sealed' && isHonest) this.#oprfRounds?.learn(bank, output.outcome?.learnedElements);
-    // Who was away, or is behind, still speaks of earlier ones.
+    // A bank that was down or is behind still reports on earlier epochs.
     if ('epoch' in output && output.epoch !== this.#epoch) return;
     recordOutput(this.#current, { bank, isHonest, delays: this.#world.depthOf(bank) }, output);
   }
 
-  /** Who learns of an earlier epoch only now was down when it was sealed. */
+  /** Records a seal. A bank that first reports the seal of an earlier epoch has caught up. */
   #noteSealed(bank: number, epoch: number): void {
     const name = `${bank}/${epoch}`;
     if (epoch !== this.#epoch && !this.#reportedSeals.has(name) && !this.checker.isExcused(bank))
@@ -395,7 +411,7 @@ export class Simulation {
     this.#reportedSeals.add(name);
   }
 
-  /** The bank has the epoch to finish once more. */
+  /** Records a crash, after which the bank must finish the epoch again. */
   #onCrash({ bank, disk }: CrashPoint, torn: boolean): void {
     this.#current.finished.delete(bank);
     this.#current.crashes++;
@@ -406,7 +422,15 @@ export class Simulation {
     this.#oprfRounds?.loseStorage(bank);
   }
 
-  /** Shows the oracle messages as they are sent: what a bank may say depends on what it knows then. */
+  /** Carries out effects that a bank produced in response to a call by the simulation. */
+  #inject(bank: number, effects: NodeEffects): void {
+    this.#world.inject(bank, this.#observe(bank, effects));
+  }
+
+  /**
+   * Shows a bank's messages to the checker as they are sent, because what a bank may send depends on what it
+   * knows at that time.
+   */
   #observe(index: number, effects: NodeEffects): NodeEffects {
     for (const { to, bytes } of effects.send) {
       this.options.onSend?.(index, to, bytes);
@@ -418,10 +442,6 @@ export class Simulation {
       for (const byzantine of this.options.adversaries.keys())
         this.checker.onBuffered(index, byzantine, this.#nodes[index]!.bank.unverifiedBytes(byzantine));
     return effects;
-  }
-
-  #onDeliver(from: number, to: number, message: Message | null): void {
-    recordDelivery(this.#current, { from, isToHonest: !this.options.adversaries.has(to) }, message);
   }
 }
 
@@ -437,11 +457,11 @@ function privacyFacts(options: SimulationOptions, manifest: Manifest): PrivacyFa
   };
 }
 
-/** Wraps a suite so that the oracle is told of each dealing header that a bank decodes. */
-function withDealingReports(suite: Suite, oracle: InvariantChecker): Suite {
+/** Wraps a suite so that the checker sees each dispersal header that a bank decodes. */
+function withDealingReports(suite: Suite, checker: InvariantChecker): Suite {
   const dealing: Suite['dispersal']['dealing'] = (...header) => {
     const accepted = suite.dispersal.dealing(...header);
-    oracle.onDealing(accepted);
+    checker.onDealing(accepted);
     return accepted;
   };
   return { ...suite, dispersal: { ...suite.dispersal, dealing } };

@@ -1,4 +1,3 @@
-import type { StepEffects } from '../../protocol/wire/effects.js';
 import {
   Replica,
   type ReplicaInput,
@@ -8,9 +7,8 @@ import {
 import { Executor } from '../../replication/operations/executor.js';
 import type { ExecutorTask } from '../../replication/operations/task.js';
 import { MemoryStore } from '../../replication/state/store.js';
-import { type CrashPoint, crashDuring } from '../hosts/crash-point.js';
-import { DurableLog } from '../hosts/durable-log.js';
-import type { NodeEffects, SimNode } from '../network/world.js';
+import { type CrashPoint, Host } from '../hosts/host.js';
+import type { NodeEffects } from '../network/world.js';
 import type { ReplicationChecker } from './checker.js';
 import type { EngineChecker } from './engine-checker.js';
 import { PAYMENT_MACHINE } from './payments.js';
@@ -35,27 +33,21 @@ export interface ReplicaNodeOptions
   readonly engineChecker?: EngineChecker;
 }
 
-const TASK = 'host/task';
 const CONSORTIUM = new Uint8Array(32);
 
 /** A replica with its host: a log that may be torn, a store that commits whole transactions, crashes and restarts. */
-export class ReplicaNode implements SimNode {
-  readonly #log = new DurableLog();
-  readonly #crashes: Map<number, CrashPoint>;
+export class ReplicaNode extends Host {
   #store = new MemoryStore();
   #executor!: Executor;
   #replica!: Replica;
   #tasks: ExecutorTask[] = [];
-  #steps = 0;
   /** Whether the timer for the next task runs. */
   #isWorking = false;
-  crashed = 0;
-  torn = 0;
   /** Times that it took over a state from others. */
   restored = 0;
 
   constructor(private readonly options: ReplicaNodeOptions) {
-    this.#crashes = new Map(options.crashes.map((crash) => [crash.step, crash]));
+    super(options.crashes, options.mayCrash);
   }
 
   /** The state after the last entry that it has executed. */
@@ -69,25 +61,21 @@ export class ReplicaNode implements SimNode {
   }
 
   start(): NodeEffects {
-    const {
-      checker: _,
-      crashes: __,
-      mayCrash: ___,
-      taskMs: ____,
-      engineChecker: _____,
-      interval,
-      ...rest
-    } = this.options;
+    const { interval } = this.options;
     const rules = { machine: PAYMENT_MACHINE, roles: null };
     this.#executor = new Executor({ store: this.#store, consortium: CONSORTIUM, interval, ...rules });
     this.#tasks = [];
     this.#isWorking = false;
-    this.#replica = new Replica({ ...rest, ...rules, executor: this.#executor, log: this.#log.entries });
+    this.#replica = new Replica({
+      ...this.options,
+      ...rules,
+      executor: this.#executor,
+      log: this.log.entries,
+    });
     return this.#step({ type: 'start' });
   }
 
-  restart(): NodeEffects {
-    this.#log.recover();
+  protected onRestart(): NodeEffects {
     return this.start();
   }
 
@@ -96,10 +84,8 @@ export class ReplicaNode implements SimNode {
     return this.#step({ type: 'request', client: String(from), bytes });
   }
 
-  timer(id: string): NodeEffects {
-    if (id !== TASK) return this.#step({ type: 'timer', id });
-    this.#isWorking = false;
-    return this.#step(this.#perform());
+  protected onTimer(id: string): NodeEffects {
+    return this.#step({ type: 'timer', id });
   }
 
   /** Performs the first task; the answer is an input. */
@@ -116,42 +102,35 @@ export class ReplicaNode implements SimNode {
   }
 
   #step(input: ReplicaInput): NodeEffects {
-    const send: NodeEffects['send'][number][] = [];
-    const timers: NodeEffects['timers'][number][] = [];
+    const { index, taskMs, engineChecker } = this.options;
     for (let next: ReplicaInput | null = input; next; ) {
       const effects = this.#replica.step(next);
-      const crash = this.#crashes.get(++this.#steps);
-      if (crash && this.options.mayCrash())
-        return { send: [...send, ...this.#crash(crash, effects)], timers: [], downMs: crash.downMs };
-      this.#log.append(effects.persist);
-      send.push(...effects.send);
-      this.options.engineChecker?.onSent(this.options.index, effects.send);
-      timers.push(...effects.timers);
-      for (const output of effects.output) this.#onOutput(output, send);
-      next = this.options.taskMs === 0 && this.#tasks.length > 0 ? this.#perform() : null;
+      const crash = this.countStep();
+      const sent = this.carryOut(effects, crash);
+      engineChecker?.onSent(index, sent);
+      if (crash?.disk === 'lost') this.#store = new MemoryStore();
+      if (crash) return this.flush();
+      for (const output of effects.output) this.#onOutput(output);
+      next = taskMs === 0 && this.#tasks.length > 0 ? this.#perform() : null;
     }
     if (this.#tasks.length > 0 && !this.#isWorking) {
       this.#isWorking = true;
-      timers.push({ id: TASK, after: this.options.taskMs });
+      this.later(taskMs, () => this.#finishTask(), 'host/task');
     }
-    return { send, timers };
+    return this.flush();
   }
 
-  #crash(crash: CrashPoint, effects: StepEffects<ReplicaOutput>): NodeEffects['send'] {
-    const { sent, torn } = crashDuring(crash, effects, this.#log);
-    this.crashed++;
-    this.options.engineChecker?.onSent(this.options.index, sent);
-    if (torn) this.torn++;
-    if (crash.disk === 'lost') this.#store = new MemoryStore();
-    return sent;
+  #finishTask(): NodeEffects {
+    this.#isWorking = false;
+    return this.#step(this.#perform());
   }
 
-  #onOutput(output: ReplicaOutput, send: NodeEffects['send'][number][]): void {
+  #onOutput(output: ReplicaOutput): void {
     this.options.engineChecker?.onOutput(this.options.index, output);
-    if (output.type === 'reply') send.push({ to: Number(output.client), bytes: output.bytes });
+    if (output.type === 'reply') this.send(Number(output.client), output.bytes);
     if (output.type === 'stable') {
       this.options.checker?.checkpoint(this.options.index, output.checkpoint.index, output.checkpoint.root);
-      this.#log.replace(this.#replica.compact());
+      this.log.replace(this.#replica.compact());
     }
     if (output.type !== 'task') return;
     const { task } = output;

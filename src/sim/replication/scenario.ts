@@ -1,5 +1,5 @@
 import { Random } from '../../protocol/local/random.js';
-import type { CrashPoint } from '../hosts/crash-point.js';
+import type { CrashPoint } from '../hosts/host.js';
 import type { Instability, NetworkModel, Partition } from '../network/network.js';
 import { drawInstability, networkPreset } from '../network/presets.js';
 

@@ -3,12 +3,18 @@ import { Random } from '../../../src/protocol/local/random.js';
 import type { Effects, OutgoingMessage } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { crashDuring } from '../../../src/sim/hosts/crash-point.js';
-import { DurableLog } from '../../../src/sim/hosts/durable-log.js';
+import { type CrashPoint, Host } from '../../../src/sim/hosts/host.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../../../src/sim/network/network.js';
-import { type NodeEffects, observeNode, type SimNode, World } from '../../../src/sim/network/world.js';
+import {
+  NO_EFFECTS,
+  type NodeEffects,
+  observeNode,
+  SILENT_NODE,
+  type SimNode,
+  World,
+} from '../../../src/sim/network/world.js';
 import { Cabal, lie } from './byzantine-node.js';
 import { type EngineConsortium, engineConsortium } from './consortium.js';
 import { EngineCore } from './honest-node.js';
@@ -39,7 +45,6 @@ const MAX_EVENTS = 400_000;
 const MOST_LOSSES = 20;
 /** Instead of an instance's number: for both. */
 const BOTH = 0xff;
-const IDLE: NodeEffects = { send: [], timers: [] };
 
 /** Runs agreement alone, with {@link simulatedSuite} for cryptography. */
 export class EngineCampaign {
@@ -58,7 +63,9 @@ export class EngineCampaign {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
       run.violations.push(`error: ${text.split('\n').slice(0, 4).join(' | ')}`);
     }
-    const { violations, views, crashes, torn } = run;
+    const { violations, views, hosts } = run;
+    const crashes = hosts.reduce((sum, host) => sum + host.crashes, 0);
+    const torn = hosts.reduce((sum, host) => sum + host.tornWrites, 0);
     return { violations, views, crashes, torn };
   }
 
@@ -75,8 +82,7 @@ export class EngineCampaign {
 class EngineRun {
   readonly violations: string[] = [];
   views = 0;
-  crashes = 0;
-  torn = 0;
+  readonly hosts: ConsensusHost[] = [];
   readonly #random: Random;
   readonly #network: NetworkModel;
   readonly #honest: ReadonlySet<number>;
@@ -197,37 +203,18 @@ class EngineRun {
 
   #honestNode(bank: number): SimNode {
     const random = this.#random.fork(`bank/${bank}`);
-    const log = new DurableLog();
-    const crashes = new Map(
-      this.scenario.crashes.filter((each) => each.bank === bank).map((each) => [each.step, each]),
+    const host = new ConsensusHost(
+      (log) => this.#core(bank, random, log),
+      this.scenario.crashes.filter((each) => each.bank === bank),
+      () => this.#world.now < this.scenario.healsAtMs,
+      () => this.#finished.delete(bank),
     );
-    let core = this.#core(bank, random);
-    let steps = 0;
-    const done = (effects: Effects): NodeEffects => {
-      const crash = crashes.get(++steps);
-      if (!crash || this.#world.now >= this.scenario.healsAtMs) {
-        log.append(effects.persist);
-        return effects;
-      }
-      const { sent, torn } = crashDuring(crash, effects, log);
-      this.crashes++;
-      if (torn) this.torn++;
-      this.#finished.delete(bank);
-      return { send: sent, timers: [], downMs: crash.downMs };
-    };
-    return {
-      start: () => done(core.start()),
-      message: (from, bytes) => done(core.message(from, bytes)),
-      timer: (id) => done(core.timer(id)),
-      restart: () => {
-        core = this.#core(bank, random, log.recover());
-        return done(core.start());
-      },
-    };
+    this.hosts.push(host);
+    return host;
   }
 
   #liar(bank: number, strategy: EngineStrategy): SimNode {
-    if (strategy === 'silent') return { start: () => IDLE, message: () => IDLE, timer: () => IDLE };
+    if (strategy === 'silent') return SILENT_NODE;
     const random = this.#random.fork(`liar/${bank}`);
     const lies = strategy === 'liar' || strategy === 'lying-twins';
     const instances = strategy === 'twins' || strategy === 'lying-twins' ? 2 : 1;
@@ -254,7 +241,7 @@ class EngineRun {
     };
     let losses = strategy === 'amnesia' ? MOST_LOSSES : 0;
     const forget = (): NodeEffects => {
-      if (losses === 0 || !random.chance(0.1)) return IDLE;
+      if (losses === 0 || !random.chance(0.1)) return NO_EFFECTS;
       losses--;
       cores[0] = this.#core(bank, random);
       return told(0, cores[0].start(), null);
@@ -283,3 +270,42 @@ const merged = (effects: readonly NodeEffects[]): NodeEffects => ({
   send: effects.flatMap(({ send }) => send),
   timers: effects.flatMap(({ timers }) => timers),
 });
+
+/** The simulated host of an honest bank that runs only consensus. */
+class ConsensusHost extends Host {
+  #core: EngineCore;
+
+  constructor(
+    private readonly create: (log: readonly Uint8Array[]) => EngineCore,
+    crashPoints: readonly CrashPoint[],
+    mayCrash: () => boolean,
+    private readonly onCrash: () => void,
+  ) {
+    super(crashPoints, mayCrash);
+    this.#core = create([]);
+  }
+
+  start(): NodeEffects {
+    return this.#finishStep(this.#core.start());
+  }
+
+  message(from: number, bytes: Uint8Array): NodeEffects {
+    return this.#finishStep(this.#core.message(from, bytes));
+  }
+
+  protected onTimer(id: string): NodeEffects {
+    return this.#finishStep(this.#core.timer(id));
+  }
+
+  protected onRestart(log: readonly Uint8Array[]): NodeEffects {
+    this.#core = this.create(log);
+    return this.start();
+  }
+
+  #finishStep(effects: Effects): NodeEffects {
+    const crash = this.countStep();
+    this.carryOut(effects, crash);
+    if (crash) this.onCrash();
+    return this.flush();
+  }
+}

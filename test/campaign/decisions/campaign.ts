@@ -144,8 +144,8 @@ export function runDecision(scenario: DecisionScenario): DecisionVerdict {
     violations: [...checker.violations],
     facts: {
       'a second attempt': attempt > 2,
-      'a crash and restart': simulation.crashed > 0,
-      'a torn log': simulation.torn > 0,
+      'a crash and restart': [...simulation.hosts.values()].some((host) => host.crashes > 0),
+      'a torn log': [...simulation.hosts.values()].some((host) => host.tornWrites > 0),
       'a vote bound by a lock': checker.overruled,
       'a certificate that only byzantine had': hidden,
       'a changed vote proven': [...decisions.values()].some(({ result }) => result.proofs.length > 0),

@@ -1,6 +1,6 @@
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import type { Random } from '../../../src/protocol/local/random.js';
-import type { CrashPoint } from '../../../src/sim/hosts/crash-point.js';
+import type { CrashPoint } from '../../../src/sim/hosts/host.js';
 import { type ByzantineBank, honestOf, type Scenario, type SuccessionPlan } from './scenario.js';
 
 /** Shares of all scenarios. */

@@ -121,8 +121,8 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
   return {
     violations: checker.violations,
     views: Math.max(...[...honest.values()].map((node) => node.replica?.status.view ?? 0)),
-    crashes: sum((node) => node.crashed),
-    torn: sum((node) => node.torn),
+    crashes: sum((node) => node.crashes),
+    torn: sum((node) => node.tornWrites),
     restored: sum((node) => node.restored),
     entries: checker.last,
     proven: [...engineChecker.proven],

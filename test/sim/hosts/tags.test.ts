@@ -168,7 +168,7 @@ describe('liars about tags', () => {
     });
     const tags = Array.from(
       { length: epochs },
-      (_, epoch) => tagging.run(epoch, alike(banks, 1), () => false).tags,
+      (_, epoch) => tagging.run(epoch, alike(banks, 1), () => false).record,
     );
     return { ...tags.at(-1)!, violations, sent };
   }

@@ -9,7 +9,7 @@ import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
-import type { SimulatedOprfOptions } from '../../../src/sim/hosts/tag-options.js';
+import type { SimulatedOprfOptions } from '../../../src/sim/hosts/simulation-options.js';
 import type { NetworkModel } from '../../../src/sim/network/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
