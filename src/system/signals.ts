@@ -1,6 +1,8 @@
+/** Keeps a stop signal from interrupting a command while it writes its output. */
+
 import { isMainThread, workerData } from 'node:worker_threads';
 
-/** Signals that ask a command to stop, with the exit code that a shell gives to what ended by them. */
+/** The signals that ask a process to stop, each with the exit code that a shell reports for it. */
 export const STOP_SIGNALS = [
   ['SIGINT', 130],
   ['SIGTERM', 143],
@@ -8,8 +10,9 @@ export const STOP_SIGNALS = [
 ] as const;
 
 /**
- * How far a command is, as signals that ask to stop need to know it: one number that the thread in which it runs and the one
- * that hears signals share. Whoever changes it first decides: either it is stopped, or its output is written whole.
+ * Decides the race between a stop signal and the start of writing. The thread that runs a command and the
+ * thread that receives signals share one number, and whichever changes it first wins: either the command is
+ * stopped, or its output is written in full.
  */
 export class StopGate {
   static readonly #RUNNING = 0;
@@ -18,30 +21,34 @@ export class StopGate {
 
   constructor(readonly shared = new Int32Array(new SharedArrayBuffer(4))) {}
 
-  /** Stops a command that has not begun to write; false when it has. */
+  /** Marks the command as stopped. Returns false if it has already begun to write. */
   tryStop(): boolean {
     return (
       Atomics.compareExchange(this.shared, 0, StopGate.#RUNNING, StopGate.#STOPPED) !== StopGate.#WRITING
     );
   }
 
-  /** To be called before the first file is written. It never returns in a command that is stopped: its process is about to end. */
+  /**
+   * Marks the command as writing. If it was stopped first, this blocks forever, because the process is about
+   * to exit.
+   */
   beginWriting(): void {
     if (Atomics.compareExchange(this.shared, 0, StopGate.#RUNNING, StopGate.#WRITING) === StopGate.#STOPPED)
       Atomics.wait(this.shared, 0, StopGate.#STOPPED);
   }
 }
 
-/** What a command that was stopped while it wrote says at its end. */
+/** Returns the message of a command that received a stop signal while it was writing. */
 export const stoppedAfterWriting = (signal: string): string =>
   `concordat: stopped by ${signal} after the output was written whole\n`;
 
 let isDeferring = false;
 
 /**
- * From here on signals that ask to stop wait until the files that are being written are in place. Before, they end the command
- * at once, and nothing has been written.
- * @param farewell what is said then, for a command of the main thread that is not done with its first files; the first call decides
+ * Defers stop signals until the files being written are in place. Before this call, a signal ends the command
+ * at once with nothing written. On the main thread a deferred signal exits the process, so only commands may
+ * call this.
+ * @param farewell returns the message to print on exit; the first call decides
  */
 export function deferSignals(farewell = stoppedAfterWriting): void {
   if (isDeferring) return;
@@ -51,7 +58,7 @@ export function deferSignals(farewell = stoppedAfterWriting): void {
     if (phase) new StopGate(phase).beginWriting();
     return;
   }
-  // Writing does not return to the loop that hears signals: they are heard after it.
+  // Writing is synchronous, so the event loop delivers a signal only after it.
   for (const [signal, code] of STOP_SIGNALS)
     process.once(signal, () => {
       process.stderr.write(farewell(signal));

@@ -49,7 +49,7 @@ describe('the operator’s page, in one visit by keyboard', () => {
   it('opens to the token alone', async () => {
     await page.locator('#token:focus').waitFor();
     await page.keyboard.type('wrong\n');
-    await shows('[role=alert]', 'does not take this token');
+    await shows('[role=alert]', 'rejected this token');
     expect(await violations()).toEqual([]);
     await page.keyboard.insertText(TOKEN);
     await page.keyboard.press('Enter');

@@ -143,7 +143,7 @@ export async function tags(stage, options) {
   await killed.ask('dieWithTags', 2);
   await stage.epoch([], undefined, books);
   const [lacked, left] = killed
-    .said('tagging')
+    .said('OPRF progress')
     .filter(({ done }) => done === 0)
     .map(({ total }) => total);
   stage.expect(killed.lives === 2 && left < lacked, 'no kill came in the middle of the tagging');
@@ -161,14 +161,14 @@ export async function tags(stage, options) {
   for (const member of members) {
     const due = oprfCost(2 * books.datasets[member.index].size) + oprfCost(records.length);
     await stage.until(`the meters of ${member.id}`, async () => (await mostGranted(member)) >= due);
-    const [paid, { bought }] = [await mostGranted(member), member.said('tagged').at(-1)];
+    const [paid, { bought }] = [await mostGranted(member), member.said('OPRF outputs complete').at(-1)];
     stage.note(
       `${member.id} paid ${paid} evaluations where ${due} are due, and bought ${bought} tags for epoch 1`,
     );
     stage.expect(paid === due && bought === records.length, `${member.id} bought or paid too much`);
     stage.expect(
       member.said('epoch sealed').every(({ state, inputs }) => state === 'complete' && inputs.length === 4) &&
-        member.said('tags lacking').length + member.said('counts of tags lost').length === 0,
+        member.said('OPRF outputs missing').length + member.said('OPRF counts lost').length === 0,
       `an epoch was harmed at ${member.id}`,
     );
   }

@@ -12,8 +12,8 @@ import { deriveSecrets, generateMnemonic, publicKeys } from '../../dist/crypto/k
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { formatValue } from '../../dist/data/schema/value.js';
 import { decodeFrame } from '../../dist/node/host/channels.js';
+import { epochFolder } from '../../dist/node/ledger/files.js';
 import { writeShare } from '../../dist/node/oprf/share-file.js';
-import { epochFolder } from '../../dist/node/service/result-writer.js';
 import { verifyStore } from '../../dist/node/storage/verify-store.js';
 import { genesisChain } from '../../dist/protocol/config/chain.js';
 import { createConsortium } from '../../dist/protocol/local/consortium.js';

@@ -7,12 +7,11 @@ import { counted } from '../../report/text/amount.js';
 import { type BankTables, type TableFile, tryLocate } from '../../sources/bank-tables.js';
 import { isUrl, splitName } from '../../sources/locate.js';
 import { openSource } from '../../sources/open.js';
-import type { ReadTable } from '../../sources/readers/csv/read-csv.js';
 import { formatPosition, type InputOutputError, usageError } from '../../system/errors.js';
 import { sizeOfInput } from '../../system/input.js';
 import { readBook } from './book.js';
 
-/** A file as read: its table, or why there is none. */
+/** The result of reading one bank's file: its table, or the error. */
 export type TableReadResult = TableFile &
   (
     | { readonly table: ReadTable; readonly failure: null }
@@ -20,10 +19,10 @@ export type TableReadResult = TableFile &
   );
 
 /**
- * Reads every file, whatever is wrong with one: a person who mends mistakes one at a time reads a file for each of them.
- * @param onProgress told which file is read
- * @param folder keeps the records and digests of each bank for the next reading
- * @throws {@link InputOutputError} `USAGE_INVALID` when two arguments are one file.
+ * Reads all files, even if some fail, so that all errors can be fixed in one go.
+ * @param onProgress called with a line of progress for each file
+ * @param folder a cache of each bank's records and digests, for the next read
+ * @throws `USAGE_INVALID` if two arguments are the same file
  */
 export async function readTableFiles(
   schema: Schema,
@@ -45,7 +44,8 @@ export async function readTableFiles(
       });
       results.push({ ...each, table, failure: null });
     } catch (failure) {
-      // A disk that keeps no records is no fault of this file: the next would fare alike, and `check` knows no state folder.
+      // A storage failure is not this file's fault. The next file would fail too, and `check` uses no cache,
+      // so it could not show the error.
       if (!isConcordatError(failure) || isConcordatError(failure, 'STORAGE_FAILED')) throw failure;
       results.push({ ...each, table: null, failure });
     }
@@ -74,23 +74,22 @@ function identityOf(name: string): string | null {
   return `${dev}:${ino}${part}`;
 }
 
-/** What may be left out of the tables of a run. */
+/** The policy for rows that cannot be read. */
 export interface BadRowPolicy {
-  /** Whether rows that cannot be read may be left out at all. */
+  /** Whether such rows may be skipped. */
   readonly skipBadRows: boolean;
-  /** What the user sets for that, if it is not `--skip-bad-rows`. */
+  /** The name of that setting in messages. The default is `--skip-bad-rows`. */
   readonly setting?: string;
-  /** Whether they are too many: given how many are bad of how many rows in all. */
+  /** Returns whether `bad` out of `rows` rows are too many to skip. */
   readonly isTooMany: (bad: number, rows: number) => boolean;
 }
 
 /**
- * The tables of a run, of files that were all read.
- *
- * @param check the command that lists everything that is wrong with these files; null where that is the one that runs
- * @throws the first fault, which says how many more there are: a file that is no table, or a row that cannot be read unless
- * such rows are to be left out. Under `"absence": "vote"` they never are: a row that is left out would say that its key does
- * not exist, against the banks that have it.
+ * Combines the results of reading all files into the tables of a run.
+ * @param check the command that lists all errors in these files, or null if that command is running
+ * @throws the first error, with a count of the others: an unreadable file, or a bad row that may not be
+ * skipped. Under `"absence": "vote"` no row may be skipped, because that would vote against the existence of
+ * its key.
  */
 export function collectTables(
   schema: Schema,
@@ -151,7 +150,7 @@ function unreadable(file: string, message: string, line: number | null, options?
   throw new ConcordatError<InputOutputError>(detail, message, options);
 }
 
-/** What was found in reading, as far as it is about the bank that is told: cells of others are not to be shown to it. */
+/** Removes the diagnostics about other banks' files, because they may quote cells that the bank `reader` must not see. */
 export function tablesVisibleTo(
   reader: string | undefined,
   tables: BankTables,

@@ -17,6 +17,10 @@ export function pathsIn(folder: string, pattern: RegExp): string[] {
   }
 }
 
+/** Returns the folder for an epoch's results. */
+export const epochFolder = (results: string, epoch: number): string =>
+  join(results, String(epoch).padStart(6, '0'));
+
 /** Returns the result folders of all epochs, oldest first. */
 export const epochFolders = (results: string): string[] => pathsIn(results, /^\d{6,15}$/);
 

@@ -96,7 +96,11 @@ export function ledgerFiles(
     const differing = plain.sides.filter(
       ({ holds, hasRecord }) => holds !== 'agreed' && (hasRecord || !found.field),
     );
-    const facts = [found.state, plain.agreed, differing.map((side) => JSON.stringify(side)).sort()];
+    // Signed resolutions refer to the digest of this text, so its member names and their order are part of the format.
+    const sides = differing.map(({ banks, holds, hasRecord, value, record }) =>
+      JSON.stringify({ banks, holds, hasRecord, value, record }),
+    );
+    const facts = [found.state, plain.agreed, sides.sort()];
     const own = found.sides.find(({ banks }) => banks.includes(bank))?.entry;
     const vouched = own ?? (decided.has(toHex(found.entry.keyDigest)) ? found.entry : null);
     const element = vouched && keyElementOf(vouched).oprfElement;

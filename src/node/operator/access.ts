@@ -1,23 +1,27 @@
+/**
+ * Access control for the operator's HTTP server: a bearer token, short-lived download tickets, and checks
+ * against cross-site requests.
+ */
+
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { existsSync, statSync, writeFileSync } from 'node:fs';
 import type { IncomingHttpHeaders } from 'node:http';
-import { inputError, outputError, systemReason } from '../../system/errors.js';
+import { asOutput, inputError } from '../../system/errors.js';
 import { readInput } from '../../system/input.js';
 
-/** For how many milliseconds the address of a file holds. */
+/** The lifetime of a download ticket. */
 export const TICKET_MS = 60_000;
 
 /**
- * The operator's token. Where its file is missing, one of 256 random bits is made, for its owner alone.
- * @throws `INPUT_UNREADABLE` when it is short or all users have access to it; `OUTPUT_FAILED`
+ * Reads the operator's token. If the file is missing, creates it with 256 random bits, readable only by its
+ * owner.
+ * @throws `INPUT_UNREADABLE` if the token is too short or all users can access it; `OUTPUT_FAILED`
  */
 export function readToken(file: string): string {
-  try {
-    if (!existsSync(file))
-      writeFileSync(file, `${randomBytes(32).toString('hex')}\n`, { flag: 'wx', mode: 0o600 });
-  } catch (cause) {
-    outputError(file, systemReason(cause), { cause });
-  }
+  if (!existsSync(file))
+    asOutput(file, () =>
+      writeFileSync(file, `${randomBytes(32).toString('hex')}\n`, { flag: 'wx', mode: 0o600 }),
+    );
   const token = new TextDecoder().decode(readInput(file, 1024)).trim();
   if (process.platform !== 'win32' && statSync(file).mode & 0o007)
     inputError(file, 'other users have access to the token: chmod 600');
@@ -26,24 +30,27 @@ export function readToken(file: string): string {
   return token;
 }
 
-/** Whether the address of a socket is of this machine's loopback. */
+/** Returns whether a socket's address is a loopback address. */
 export const isLoopback = (address = ''): boolean => /^((::ffff:)?127\.[\d.]+|::1)$/.test(address);
 
 /**
- * Whether a browser may have sent this for another site: under a name that is not loopback's (DNS rebinding), or from another
- * origin. Any port is taken, since a tunnel changes it.
+ * Returns whether a browser may have sent a request on behalf of another site: under a host name that is not
+ * loopback (DNS rebinding), or from another origin. Any port is accepted, because a tunnel changes it.
  */
 export function isCrossSite({ host = '', origin }: IncomingHttpHeaders): boolean {
   if (!/^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d{1,5})?$/i.test(host)) return true;
   return origin !== undefined && origin !== `http://${host}`;
 }
 
-/** Who may see a node's results. There is no cookie: browsers send those to every port of a host. */
+/**
+ * Decides who may see a node's results. It uses no cookie, because browsers send cookies to every port of a
+ * host.
+ */
 export class AccessControl {
   readonly #key = randomBytes(32);
   readonly #token: string;
 
-  /** @param now milliseconds of a monotonic clock */
+  /** @param now a monotonic clock in milliseconds */
   constructor(
     token: string,
     private readonly now: () => number,
@@ -51,18 +58,21 @@ export class AccessControl {
     this.#token = token;
   }
 
-  /** Whether an `Authorization` header bears the token (RFC 6750). */
+  /** Returns whether an `Authorization` header carries the bearer token (RFC 6750). */
   hasToken(authorization = ''): boolean {
     const given = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
     return given !== undefined && this.#isEqual(given, this.#token);
   }
 
-  /** Lets a browser, which sends no header with a link, fetch this one path for {@link TICKET_MS}. */
+  /**
+   * Issues a ticket for one path, valid for {@link TICKET_MS}. A browser needs it because it sends no
+   * `Authorization` header when following a link.
+   */
   ticket(path: string, until = Math.floor(this.now()) + TICKET_MS): string {
     return `${until}.${this.#mac(`${until} ${path}`).toString('hex')}`;
   }
 
-  /** Whether this process gave out the ticket for this path, and it still holds. */
+  /** Returns whether this process issued the ticket for this path, and it has not expired. */
   isTicketValid(path: string, ticket: string): boolean {
     const until = Number.parseInt(ticket, 10);
     return until > this.now() && this.#isEqual(ticket, this.ticket(path, until));
@@ -72,6 +82,7 @@ export class AccessControl {
     return createHmac('sha256', this.#key).update(text).digest();
   }
 
+  /** Compares two strings of any lengths in constant time. */
   #isEqual(a: string, b: string): boolean {
     return timingSafeEqual(this.#mac(a), this.#mac(b));
   }

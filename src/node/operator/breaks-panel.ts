@@ -1,3 +1,8 @@
+/**
+ * Renders the break ledger on the operator page: the filtered list, and the dialog in which a person signs an
+ * action.
+ */
+
 import { reasonsOf } from '../../data/schema/schema.js';
 import { type Html, html } from '../../report/html/html.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -23,7 +28,10 @@ const TONES = {
 const list = (texts: readonly string[]): Html =>
   html`<ul>${texts.map((text) => html`<li>${text}</li>`)}</ul>`;
 
-/** The page asks every second; the lines change only with an epoch, a statement or a promise. */
+/**
+ * Caches the rows, because the page polls every second while they change only with a new epoch, statement or
+ * promise.
+ */
 const rowCache = new WeakMap<Ledger, { stamp: string; lines: BreakRow[] }>();
 
 function cachedRows(ledger: Ledger): BreakRow[] {
@@ -35,20 +43,23 @@ function cachedRows(ledger: Ledger): BreakRow[] {
 function overridesPart(ledger: Ledger): Html | '' {
   const events = ledger.overrideEvents().slice(-5).reverse();
   if (!events[0]) return '';
-  let standing: string[] = [];
+  let active: string[] = [];
   try {
-    const register = !events[0].isLapse && ledger.overrideSets.last();
-    if (register)
-      standing = overrideSetSummary(ledger.manifest, register).overrides.map(
+    const overrideSet = !events[0].isLapse && ledger.overrideSets.last();
+    if (overrideSet)
+      active = overrideSetSummary(ledger.manifest, overrideSet).overrides.map(
         (each) => `Override ${overrideText(each)}`,
       );
   } catch (error) {
-    standing = [failureLine(error)];
+    active = [failureLine(error)];
   }
-  return html`<h3>Overrides</h3><div class="${events[0].isLapse ? 'callout' : ''}">${list([...standing, ...events.map(({ epoch, text }) => `Epoch ${epoch}: ${text}`)])}</div>`;
+  return html`<h3>Overrides</h3><div class="${events[0].isLapse ? 'callout' : ''}">${list([...active, ...events.map(({ epoch, text }) => `Epoch ${epoch}: ${text}`)])}</div>`;
 }
 
-/** The ledger in the page. @param query `status`, and `skip`, how many rows come before those shown */
+/**
+ * Renders the ledger's section.
+ * @param query `status` filters the breaks, and `skip` is the number of rows before the first one shown
+ */
 export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Promise<Html> {
   try {
     await ledger.refresh();
@@ -85,7 +96,7 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
           ),
     ],
   }));
-  const turn = (to: number, word: string) =>
+  const pageButton = (to: number, word: string) =>
     html`<button data-does="choose" name="skip" value="${to}" aria-disabled="${String(to < 0 || to >= lines.length)}">${word}</button>`;
   const broken = ledger
     .promises()
@@ -94,11 +105,14 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
   return html`<div>${broken.map((each) => html`<p class="callout">Promise of ${promiseText(each)}.</p>`)}</div>
 <div class="actions filters">${['current', ...STATUSES, 'promised'].map((each) => html`<button data-does="choose" name="status" value="${each}" aria-pressed="${String(each === chosen)}">${each} ${having(each).length}</button>`)}</div>
 <div>${rows.length > 0 ? table('The ledger of breaks', ['Key', 'Field', 'Class', 'Status', 'Age (epochs)', 'Owner', 'Reason', 'Promise'], rows) : remark('There are none.')}</div>
-<div class="actions">${lines.length > ROWS_PER_PAGE ? [turn(skip - ROWS_PER_PAGE, 'Previous'), turn(skip + ROWS_PER_PAGE, 'Next')] : ''}${['csv', 'xlsx', 'json'].map((format) => html`<button class="link" data-does="open" value="/ledger.${format}">Export ${format.toUpperCase()}</button>`)}</div>
+<div class="actions">${lines.length > ROWS_PER_PAGE ? [pageButton(skip - ROWS_PER_PAGE, 'Previous'), pageButton(skip + ROWS_PER_PAGE, 'Next')] : ''}${['csv', 'xlsx', 'json'].map((format) => html`<button class="link" data-does="open" value="/ledger.${format}">Export ${format.toUpperCase()}</button>`)}</div>
 <div>${ledger.unnamed > 0 ? remark(`Not listed, as this bank may not know their keys: ${ledger.unnamed}.`) : ''}</div>${overridesPart(ledger)}`;
 }
 
-/** One break with its form, and what the browser needs to sign about it. @throws `LEDGER_REFUSED` */
+/**
+ * Returns the dialog for one break, with the data that the browser needs to sign a statement about it.
+ * @throws `LEDGER_REFUSED`
+ */
 export function breakDialog(ledger: Ledger, id: string) {
   const line = ledger.row(id);
   const { people, work, head } = ledger.journal;
@@ -112,7 +126,7 @@ export function breakDialog(ledger: Ledger, id: string) {
       ? [button('reopen', 'Reopen')]
       : [button('approve', `Approve as ${line.reason}`), button('reopen', 'Reject')];
   const form = html`<label class="wide">Your key, which stays in this browser <input id="work-key" type="file"></label>
-<label class="wide">Comment, which is never masked <input id="work-comment" maxlength="2000" autocomplete="off"></label>
+<label class="wide">Comment, which is never redacted <input id="work-comment" maxlength="2000" autocomplete="off"></label>
 <div class="actions">${select(
     'owner',
     'Owner',

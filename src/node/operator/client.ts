@@ -8,7 +8,8 @@ const httpConfigShape = v.object({ http: v.object({ listen: v.string(), tokenFil
 const responseShape = v.union([v.object({ transcript: v.string() }), v.object({ error: v.string() })]);
 
 /**
- * Has the running node of a configuration buy the transcript of a key's tag, over loopback. The caller verifies it.
+ * Asks a running node, over loopback, for the OPRF transcript of a record's key. The caller must verify it.
+ * @param config the path of the node's `node.json`
  * @throws `INPUT_UNREADABLE`
  */
 export async function requestOprfTranscript(config: string, keyDigest: Uint8Array): Promise<Uint8Array> {
@@ -25,7 +26,7 @@ export async function requestOprfTranscript(config: string, keyDigest: Uint8Arra
     headers: { authorization: `Bearer ${token}` },
     redirect: 'error',
   } as const;
-  const answer = await fetch(`http://${address}/tags/${toHex(keyDigest)}`, request)
+  const answer = await fetch(`http://${address}/oprf/${toHex(keyDigest)}`, request)
     .then(async (response) => v.parse(responseShape, await response.json()))
     .catch(({ cause }) => ({
       error: `no node answers at ${address}${cause ? `: ${systemReason(cause)}` : ''}`,

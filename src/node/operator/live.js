@@ -1,21 +1,24 @@
-// Runs in the operator's page: asks the node for its view every second, and changes only what differs, so that focus, selection
-// and a screen reader's place stay where they are.
-const EVERY_MS = 1000;
-const PATIENCE_MS = 8000;
+// The script of the operator page. It fetches the node's view every second and patches only what differs, so
+// that focus, selection and a screen reader's position are preserved.
+const POLL_MS = 1000;
+const TIMEOUT_MS = 8000;
 const byId = (id) => document.getElementById(id);
 const root = byId('node');
-/** Which epochs are listed, and whose breaks are shown. */
+/** The query that selects the listed epochs, the shown breaks and the ledger's filter. */
 const chosen = new URLSearchParams();
 let timer;
-let turn = 0;
+let generation = 0;
 let isPaused = false;
 let shownAt = null;
 
-/** A live region speaks whenever it is written to. */
-function say(id, text) {
+/**
+ * Sets an element's text only if it differs, because a screen reader announces every write to a live region.
+ */
+function setText(id, text) {
   if (byId(id).textContent !== text) byId(id).textContent = text;
 }
 
+/** Patches the children of `shown` to match those of `wanted`. Elements with the same id are reused. */
 function morph(shown, wanted) {
   const ids = new Set([...wanted.children].map(({ id }) => id));
   for (const child of [...shown.children]) if (child.id && !ids.has(child.id)) child.remove();
@@ -43,42 +46,44 @@ function update(old, next) {
 
 async function call(path, method = 'GET', body = undefined) {
   const headers = { authorization: `Bearer ${sessionStorage.getItem('token')}` };
-  const response = await fetch(path, { method, body, headers, signal: AbortSignal.timeout(PATIENCE_MS) });
+  const response = await fetch(path, { method, body, headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
   const answer = await response.json();
   if (!response.ok) throw Object.assign(new Error(answer.error), { status: response.status });
   return answer;
 }
 
-function showEntry(isShown) {
+function showSignIn(isShown) {
   byId('entry').hidden = !isShown;
   for (const id of ['pause', 'leave']) byId(id).hidden = isShown;
   (isShown ? byId('token') : root).focus({ preventScroll: true });
 }
 
-/** Asks no more, and drops the answer that is on its way. */
-function halt() {
+/** Stops polling, and discards any response in flight. */
+function stopPolling() {
   clearTimeout(timer);
-  return ++turn;
+  return ++generation;
 }
 
-function leave(why = '') {
-  halt();
+function signOut(why = '') {
+  stopPolling();
   sessionStorage.removeItem('token');
   root.replaceChildren();
   byId('working').close();
-  [shownAt, isPaused, document.title] = [null, false, 'Concordat'];
-  say('pause', 'Pause updates');
-  say('spoken', '');
-  say('alarm', why);
-  showEntry(true);
+  shownAt = null;
+  isPaused = false;
+  document.title = 'Concordat';
+  setText('pause', 'Pause updates');
+  setText('spoken', '');
+  setText('alarm', why);
+  showSignIn(true);
 }
 
-function stale(why) {
+function markStale(why) {
   root.dataset.stale = '';
   document.title = `${why} · Concordat`;
-  say(
+  setText(
     'alarm',
-    shownAt ? `${why}. This is how it stood at ${shownAt.toISOString().slice(11, 19)} UTC.` : `${why}.`,
+    shownAt ? `${why}. This is the state at ${shownAt.toISOString().slice(11, 19)} UTC.` : `${why}.`,
   );
 }
 
@@ -86,28 +91,29 @@ function show({ title, spoken, markup }) {
   const template = document.createElement('template');
   template.innerHTML = markup;
   morph(root, template.content);
-  if (!shownAt) showEntry(false);
-  if (!shownAt || 'stale' in root.dataset) say('alarm', '');
+  if (!shownAt) showSignIn(false);
+  if (!shownAt || 'stale' in root.dataset) setText('alarm', '');
   delete root.dataset.stale;
-  [shownAt, document.title] = [new Date(), title];
-  say('spoken', spoken);
+  shownAt = new Date();
+  document.title = title;
+  setText('spoken', spoken);
 }
 
 async function refresh() {
-  const mine = halt();
+  const ownGeneration = stopPolling();
   const view = await call(`/view?${chosen}`).catch((error) => ({ error }));
-  if (mine !== turn) return;
-  if (view.error?.status === 401) return leave('The node does not take this token.');
-  if (view.error) stale('The node does not answer');
+  if (ownGeneration !== generation) return;
+  if (view.error?.status === 401) return signOut('The node rejected this token.');
+  if (view.error) markStale('The node does not answer');
   else show(view);
-  if (!isPaused) timer = setTimeout(refresh, EVERY_MS);
-  else if (!view.error) stale('Updates are paused');
+  if (!isPaused) timer = setTimeout(refresh, POLL_MS);
+  else if (!view.error) markStale('Updates are paused');
 }
 
-/** The break in the dialog. It is not refreshed: what is signed is what was looked at. */
+/** The break shown in the dialog. It is not refreshed, so that a person signs exactly what they looked at. */
 let working;
 const hex = (bytes) => [...new Uint8Array(bytes)].map((byte) => byte.toString(16).padStart(2, '0')).join('');
-const unbase64 = (text) =>
+const fromBase64 = (text) =>
   Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (each) => each.charCodeAt(0));
 
 async function chosenKey() {
@@ -115,7 +121,7 @@ async function chosenKey() {
     const pem = await byId('work-key').files[0].text();
     return await crypto.subtle.importKey(
       'pkcs8',
-      unbase64(pem.replace(/-----.*?-----|\s/g, '')),
+      fromBase64(pem.replace(/-----.*?-----|\s/g, '')),
       'Ed25519',
       true,
       ['sign'],
@@ -128,7 +134,7 @@ async function chosenKey() {
 async function signAct(type) {
   const { id, facts, proposal } = working;
   const key = await chosenKey();
-  const own = hex(unbase64((await crypto.subtle.exportKey('jwk', key)).x));
+  const own = hex(fromBase64((await crypto.subtle.exportKey('jwk', key)).x));
   const { origin, people, prefix } = await call(`/ledger/${id}`);
   const by = people.find((each) => each.key === own)?.name;
   if (!by) throw new Error('this key is not in the bank’s policy');
@@ -143,24 +149,24 @@ async function signAct(type) {
 
 byId('working').addEventListener('close', () => byId('work-body').replaceChildren());
 
-/** What buttons do, by their `data-does` or their id. */
+/** The handlers of buttons, by their `data-does` attribute or their id. */
 const actions = {
-  leave: () => leave(),
+  leave: () => signOut(),
   async work({ value }) {
     working = await call(`/ledger/${value}`);
     const key = byId('work-key');
     byId('work-body').innerHTML = working.markup;
     if (key) byId('work-key')?.replaceWith(key);
-    say('work-said', '');
+    setText('work-said', '');
     byId('working').showModal();
     byId('work-title').focus();
   },
   sign: async ({ value }) =>
-    say('work-said', await signAct(value).catch((error) => `Not done: ${error.message}.`)),
+    setText('work-said', await signAct(value).catch((error) => `Not done: ${error.message}.`)),
   done: () => byId('working').close(),
   pause() {
     isPaused = !isPaused;
-    say('pause', isPaused ? 'Resume updates' : 'Pause updates');
+    setText('pause', isPaused ? 'Resume updates' : 'Pause updates');
     return refresh();
   },
   ask: () => byId('confirm').showModal(),
@@ -186,20 +192,22 @@ const actions = {
 document.addEventListener('click', async ({ target }) => {
   const button = target.closest('button');
   if (!button || button.getAttribute('aria-disabled') === 'true') return;
-  if (!('stale' in root.dataset)) say('alarm', '');
+  if (!('stale' in root.dataset)) setText('alarm', '');
   try {
     await actions[button.dataset.does ?? button.id]?.(button);
   } catch (error) {
-    say(
+    setText(
       'alarm',
-      error.status ? `Refused: ${error.message}.` : 'The node did not answer; it may have had the request.',
+      error.status
+        ? `Refused: ${error.message}.`
+        : 'The node did not answer; it may still have received the request.',
     );
   }
 });
 
 document.addEventListener('submit', (event) => {
   event.preventDefault();
-  // What no header can hold is no token either, and is refused as any wrong one.
+  // Characters that a header cannot hold are replaced, so that the node rejects the token like any wrong one.
   sessionStorage.setItem(
     'token',
     byId('token')
@@ -211,4 +219,4 @@ document.addEventListener('submit', (event) => {
 });
 
 if (sessionStorage.getItem('token')) refresh();
-else leave();
+else signOut();

@@ -1,46 +1,53 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { evidenceName } from '../../protocol/evidence/evidence.js';
 import type { Evidence, Output } from '../../protocol/index.js';
+import { Histogram } from '../../replication/monitor/histogram.js';
 import { clipped } from '../../report/terminal/printable.js';
 import { evidenceInWords } from '../../report/text/verdict.js';
 import type { OprfStatusTracker } from './oprf-status.js';
 
-/** What a node says of itself whenever it is asked. */
+/** A snapshot of a node's state, for its metrics, probes and page. */
 export interface NodeStatus {
   /** The manifest in force. */
   readonly manifest: Manifest;
-  /** The epoch under way, or the next one. */
+  /** The current epoch, or the next one. */
   readonly epoch: number;
-  /** Names of the other banks to which a link is up. */
+  /** The names of the other banks whose link is up. */
   readonly linked: readonly string[];
-  /** Why it has stopped working. */
+  /** The error that put the node out of service. */
   readonly failure?: string | null;
-  /** Why it would take part in no epoch now, links aside: it starts, stops, has lost its log. */
+  /**
+   * The reason, other than missing links, why the node could not take part in an epoch now: it is starting,
+   * stopping, or has lost its log, for example.
+   */
   readonly notReadyReason?: string | null;
-  /** When its schedule asks for the next epoch. */
+  /** The next time at which the schedule requests an epoch. */
   readonly nextAt?: Date | null;
-  /** Under the private profile. */
+  /** The OPRF status under the private profile. */
   readonly oprf?: Pick<OprfStatusTracker, 'status' | 'progress' | 'wait' | 'silent' | 'proven'> | null;
-  /** Faults of which its log has proof. */
+  /** The evidence of faults in the bank's write-ahead log. */
   readonly evidence?: readonly Evidence[];
 }
 
-/** The steps of an epoch, in their order. The host tells the first two; outputs tell the others. */
+/**
+ * The phases of an epoch, in order. The session reports the first two; the others follow from the bank's
+ * outputs.
+ */
 export const PHASES = ['asked', 'gathering', 'agreeing', 'opening', 'sealing', 'sealed'] as const;
 
 /** One of {@link PHASES}. */
 export type ProgressPhase = (typeof PHASES)[number];
 
-/** The latest epoch that this process has worked on. */
+/** The progress of the latest epoch that this process has worked on. */
 export interface EpochProgress {
   readonly epoch: number;
   view: number;
   phase: ProgressPhase;
-  /** When each phase began, in milliseconds of a monotonic clock. */
+  /** The start of each phase, in milliseconds on a monotonic clock. */
   readonly began: Partial<Record<ProgressPhase, number>>;
 }
 
-/** Something that a person should know; repeats are counted. */
+/** A message for the operator. Repetitions are merged and counted. */
 export interface OperatorNotice {
   readonly level: 'info' | 'warn' | 'error';
   readonly text: string;
@@ -48,7 +55,10 @@ export interface OperatorNotice {
   readonly count: number;
 }
 
-/** Traffic with one bank since the process began: bytes of messages, without those of the transport. */
+/**
+ * The traffic with one bank since the process started. Bytes are those of messages, without the transport's
+ * overhead.
+ */
 export interface PeerTraffic {
   sent: number;
   received: number;
@@ -56,12 +66,12 @@ export interface PeerTraffic {
   lastReceivedAt: Date | null;
 }
 
-/** Most notices of each level that are kept: a flood of warnings does not push an error out. */
+/** The number of notices kept for each level, so that a flood of warnings does not push out an error. */
 export const MAX_NOTICES = 50;
-/** Most labels of a counter; further ones are counted as `other`. */
+/** The maximum number of labels of a counter. Further labels are counted as `other`. */
 export const MAX_LABELS = 128;
-/** Upper bounds, in seconds, of the histogram of epochs. */
-export const DURATION_BUCKETS = [0.25, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600, Number.POSITIVE_INFINITY];
+/** The upper bounds of the buckets for epoch durations, in seconds. */
+const DURATION_BUCKETS = [0.25, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600];
 
 function count(counts: Map<string, number>, label: string, times = 1): void {
   const key = counts.has(label) || counts.size < MAX_LABELS ? label : 'other';
@@ -69,31 +79,31 @@ function count(counts: Map<string, number>, label: string, times = 1): void {
 }
 
 /**
- * What happened in a node, for its metrics and its page. Its memory does not grow with epochs or with what peers send, and it
- * keeps no record and no key. Nothing in it outlives the process.
+ * Records what happens in a node, for its metrics and its page. Its memory does not grow with epochs or with
+ * what peers send. It holds no records or keys, and nothing in it outlives the process.
  */
 export class Monitor {
   readonly linkRefusals = new Map<string, number>();
   readonly messageRefusals = new Map<string, number>();
   readonly totals = { sealed: 0, missed: 0, viewChanges: 0, disclosed: 0, info: 0, warn: 0, error: 0 };
-  readonly durations = { buckets: DURATION_BUCKETS.map(() => 0), seconds: 0 };
+  readonly durations = new Histogram(DURATION_BUCKETS);
   progress: EpochProgress | null = null;
   readonly #traffic = new Map<string, PeerTraffic>();
   #notices: OperatorNotice[] = [];
 
-  /** @param now milliseconds of a monotonic clock */
+  /** @param now a monotonic clock in milliseconds */
   constructor(
     readonly bank: string,
     readonly status: () => NodeStatus,
     readonly now: () => number = () => performance.now(),
   ) {}
 
-  /** Newest first. */
+  /** The notices, newest first. */
   get notices(): readonly OperatorNotice[] {
     return this.#notices;
   }
 
-  /** Why the node could not take part in an epoch now; empty when it could. */
+  /** The reasons why the node could not take part in an epoch now. Empty if it is ready. */
   get notReadyReasons(): string[] {
     const { failure, notReadyReason, linked, manifest } = this.status();
     const needed = manifest.quorum - 1;
@@ -102,26 +112,29 @@ export class Monitor {
     return [failure, notReadyReason, few].filter((reason) => typeof reason === 'string');
   }
 
-  /** Of the bank of this name in the manifest. */
+  /** Returns the traffic counters for the bank with this name. */
   traffic(bank: string): PeerTraffic {
     if (!this.#traffic.has(bank))
       this.#traffic.set(bank, { sent: 0, received: 0, refused: 0, lastReceivedAt: null });
     return this.#traffic.get(bank)!;
   }
 
-  /** A message of so many bytes was handed to the link to a bank, or came from it. */
+  /** Counts a message to or from a bank. */
   message(direction: 'sent' | 'received', bank: string, bytes: number): void {
     const traffic = this.traffic(bank);
     traffic[direction] += bytes;
     if (direction === 'received') traffic.lastReceivedAt = new Date();
   }
 
-  /** The transport refused a connection. @param reason one of a fixed set of words, never an address */
+  /**
+   * Counts connections that the transport refused.
+   * @param reason one of a fixed set of codes, never an address
+   */
   linkRefused(reason: string, times = 1): void {
     count(this.linkRefusals, reason, times);
   }
 
-  /** Tells the operator, in a sentence without secrets. */
+  /** Adds a notice for the operator. The sentence must not contain secrets. */
   notice(level: OperatorNotice['level'], sentence: string): void {
     const text = clipped(sentence, 600);
     const before = this.#notices.find((each) => each.level === level && each.text === text);
@@ -133,7 +146,7 @@ export class Monitor {
     this.totals[level]++;
   }
 
-  /** An epoch has reached a phase. Nothing goes back: neither to an earlier phase nor to an earlier epoch. */
+  /** Records that an epoch has reached a phase. Earlier phases and earlier epochs are ignored. */
   phase(epoch: number, phase: ProgressPhase): void {
     if (!this.progress || epoch > this.progress.epoch) this.progress = { epoch, view: 0, phase, began: {} };
     const { progress } = this;
@@ -142,7 +155,7 @@ export class Monitor {
     progress.began[phase] ??= this.now();
   }
 
-  /** Takes every output of the bank, under the manifest that `status` gives. */
+  /** Records an output of the bank. Bank indices refer to the manifest in `status`. */
   output(event: Output): void {
     const name = (bank: number): string => this.status().manifest.banks[bank]?.id ?? 'unknown';
     switch (event.type) {
@@ -189,7 +202,7 @@ export class Monitor {
         );
         break;
       case 'recovered':
-        this.notice('warn', `This bank follows without signing, up to and with epoch ${event.through}.`);
+        this.notice('warn', `This bank follows without signing, up to and including epoch ${event.through}.`);
         break;
     }
   }
@@ -198,9 +211,6 @@ export class Monitor {
     this.totals[hasRows ? 'sealed' : 'missed']++;
     this.phase(epoch, 'sealed');
     const began = this.progress?.epoch === epoch ? this.progress.began.agreeing : undefined;
-    if (began === undefined) return;
-    const seconds = (this.now() - began) / 1000;
-    this.durations.seconds += seconds;
-    for (const [i, bound] of DURATION_BUCKETS.entries()) if (seconds <= bound) this.durations.buckets[i]!++;
+    if (began !== undefined) this.durations.add((this.now() - began) / 1000);
   }
 }

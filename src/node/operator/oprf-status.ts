@@ -11,10 +11,12 @@ import { readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import type { NodeTags, TagEvent, TagStanding, TagWait } from '../oprf/contract.js';
 import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
+import type { LogFields } from '../service/logger.js';
+import { nextAttemptAt } from '../service/schedule.js';
 
-type Say<Level> = (level: Level, event: string, facts: Record<string, string | number | null>) => void;
+type LogMethod<Level> = (level: Level, event: string, fields: LogFields) => void;
 
-/** As much of a node as its desk needs. */
+/** The parts of the node service that {@link OprfStatusTracker} uses. */
 interface Dependencies {
   readonly config: {
     readonly results: string;
@@ -23,48 +25,58 @@ interface Dependencies {
       readonly evaluationMs?: number | undefined;
     };
   };
-  readonly log: { write: Say<'info'>; throttled: Say<'info'>; alert: Say<'warn' | 'error'> };
+  readonly log: {
+    write: LogMethod<'info'>;
+    throttled: LogMethod<'info'>;
+    alert: LogMethod<'warn' | 'error'>;
+  };
   wake(): void;
   fail(failure: unknown): void;
 }
 
-/** An export as it was read. */
+/** The bank's records as they were read from its export. */
 interface ExportSnapshot {
   readonly dataset: Dataset;
   isCurrent(): boolean;
 }
 
-/** How often meters are read, and the least pause before an export is read ahead again. */
-const [POLL_MS, REREAD_MS] = [1000, 5000];
+/** The interval at which the OPRF usage counters are read. */
+const POLL_MS = 1000;
+/** The shortest interval at which an export is reread for prefetching. */
+const REREAD_MS = 5000;
 
-/** What follows from lost counts, and what to do. */
+/** The consequence of lost OPRF usage counters, and the advice to the operator. */
 export const COUNTS_LOST_ADVICE =
-  'this bank grants nothing in that period and the next, and no allowance under this key; restore no backup. Should a bank then lack tags, agree on a higher budget or a new key';
+  'this bank grants no evaluations in that period and the next, and no allowance under this OPRF key; do not restore a backup. If a bank then lacks OPRF outputs, agree on a higher budget or a new key';
 
 const timeText = (time: number | null): string | null => (time === null ? null : new Date(time).toJSON());
 
-/** Describes a wait for the operator: how many tags are missing, and when they will be there. */
+/** Describes for the operator how many OPRF outputs are missing, and when they are expected. */
 export function describeWait({ lacking, renewsAt, completeAt }: TagWait): string {
-  const missing = `it lacks ${counted(lacking, 'tag')}`;
+  const missing = `it lacks ${counted(lacking, 'OPRF output')}`;
   if (renewsAt === null) return `${missing}, which too few banks grant; it keeps asking`;
   const rest = completeAt === renewsAt ? 'covers them' : `covers the last of them at ${timeText(completeAt)}`;
   return `${missing}; its budget is renewed at ${timeText(renewsAt)}, and ${rest}`;
 }
 
-/** The tags of a node under one manifest, as its operator sees them. */
+/**
+ * Requests the OPRF outputs for a node's records, and tracks progress, budgets and faulty servers under one
+ * manifest.
+ */
 export class OprfStatusTracker {
   status: TagStanding | null = null;
-  /** Of the book that is being tagged. */
+  /** The progress of the running request. */
   progress: { readonly done: number; readonly total: number } | null = null;
-  /** Set while servers grant no more of the tags that this bank lacks. */
+  /** The wait for a budget renewal, while the servers refuse the evaluations that this bank lacks. */
   wait: TagWait | null = null;
-  /** Servers that were suspected since the last seal. */
+  /** The servers that have failed to reply since the last seal. */
   readonly silent = new Set<string>();
+  /** The servers that are proven to have answered falsely, by bank index. */
   readonly proven = new Map<number, { accused: string; kind: string; file: string }>();
   readonly #unwritten = new Map<number, Uint8Array>();
   #request: { readonly dataset: WeakRef<Dataset>; isOver: boolean } | null = null;
   #prefetched: { readonly epoch: number; isCurrent(): boolean } | null = null;
-  /** What each bank had been granted before this epoch. */
+  /** The evaluations that each bank had been granted before this epoch. */
   #grantedBefore: readonly number[] | undefined;
   #pollAt = 0;
   #readAt = 0;
@@ -81,47 +93,58 @@ export class OprfStatusTracker {
     return this.#request?.isOver === false;
   }
 
-  /** Whether no tags are expected for now, so that other banks should not wait for this one. */
+  /** Whether no OPRF outputs are expected for now, so that other banks should not wait for this one. */
   get isOutOfBudget(): boolean {
     return this.wait !== null && Date.now() < (this.wait.renewsAt ?? Number.POSITIVE_INFINITY);
   }
 
   /**
-   * How long to wait for these banks, which say that they are tagging: for one batch, and for what this node has granted the busiest
-   * of them since the last seal. A node that cannot grant as others do cannot tell, and leaves it to f + 1 that can.
+   * Returns how long to wait for banks that claim to be requesting evaluations: the time for one batch, plus
+   * the time for what this node has granted the busiest of them since the last seal. A node without its key
+   * share or its counters cannot judge, so it waits without limit and leaves the decision to f + 1 nodes that
+   * can.
    */
   allowedWaitMs(banks: readonly number[]): number {
     if (banks.length === 0) return 0;
     if (!this.status?.meters.length || this.status.countsLost) return Number.POSITIVE_INFINITY;
     const { meters } = this.status;
-    // A node's threads work for all n banks.
+    // The default grows with n, because a node's threads evaluate for all n banks.
     const { evaluationMs = 5 * this.manifest.size } = this.dependencies.config.epochs;
     const granted = banks.map((bank) => meters[bank]!.total - this.#grantedBefore![bank]!);
     return evaluationMs * (OPRF_BATCH_SIZE + 1 + Math.max(...granted));
   }
 
-  /** An epoch is sealed: what was granted so far earns no time in the next. */
+  /** Resets the baseline, so that evaluations granted so far add no waiting time in the next epoch. */
   onEpochSealed(): void {
     this.#grantedBefore = this.status?.meters.map(({ total }) => total);
   }
 
-  /** Whether every record of this book has its tags. The first call begins to buy them. */
-  ensureOutputs(tags: NodeTags, dataset: Dataset): boolean {
+  /**
+   * Returns whether every record of the dataset has its OPRF outputs. The first call for a dataset starts
+   * requesting them.
+   */
+  ensureOutputs(host: NodeTags, dataset: Dataset): boolean {
     if (this.#request?.dataset.deref() === dataset) return this.#request.isOver;
     const { log, wake, fail } = this.dependencies;
-    const [request, start] = [{ dataset: new WeakRef(dataset), isOver: false }, performance.now()];
+    const request = { dataset: new WeakRef(dataset), isOver: false };
+    const start = performance.now();
     this.#request = request;
     this.wait = null;
-    tags.buy(dataset).then(
+    host.buy(dataset).then(
       (report) => {
         if (this.#request !== request) return;
-        [request.isOver, this.progress, this.#pollAt] = [true, null, 0];
+        request.isOver = true;
+        this.progress = null;
+        this.#pollAt = 0;
         this.wait = null;
-        log.write('info', 'tagged', { ...report, durationMs: Math.round(performance.now() - start) });
+        log.write('info', 'OPRF outputs complete', {
+          ...report,
+          durationMs: Math.round(performance.now() - start),
+        });
         wake();
       },
       (error) => {
-        // A signer is still request for an earlier host.
+        // The remote signer is still requesting evaluations for an earlier process.
         if (isConcordatError(error, 'TAGS_UNAVAILABLE')) this.#request = null;
         else fail(error);
       },
@@ -129,33 +152,36 @@ export class OprfStatusTracker {
     return false;
   }
 
-  /** While no epoch is wanted. An export that cannot be read need not be there yet, and is complained of when one is. */
-  async prefetch(tags: NodeTags, epoch: number, read: () => Promise<ExportSnapshot>): Promise<void> {
-    const [ahead, start] = [this.#prefetched, performance.now()];
+  /**
+   * Requests OPRF outputs before an epoch is wanted, as `epochs.oprfPrefetch` directs. An unreadable export
+   * is ignored, because it need not exist yet.
+   */
+  async prefetch(host: NodeTags, epoch: number, read: () => Promise<ExportSnapshot>): Promise<void> {
+    const start = performance.now();
     if (start < this.#readAt) return;
     const { oprfPrefetch = 'first' } = this.dependencies.config.epochs;
     const isDue =
       oprfPrefetch === 'always'
-        ? ahead?.epoch !== epoch || !ahead.isCurrent()
+        ? this.#prefetched?.epoch !== epoch || !this.#prefetched.isCurrent()
         : oprfPrefetch === 'first' && !this.#request && this.status?.isFirst;
     if (!isDue) return;
     const found = await read().catch(() => null);
-    this.#readAt = start + Math.max(REREAD_MS, 10 * (performance.now() - start));
+    this.#readAt = nextAttemptAt(start, REREAD_MS);
     if (!found) return;
     this.#prefetched = { epoch, isCurrent: found.isCurrent };
-    this.ensureOutputs(tags, found.dataset);
+    this.ensureOutputs(host, found.dataset);
   }
 
-  /** Reads the meters, and writes evidence that waits. */
-  async poll(tags: NodeTags): Promise<void> {
+  /** Reads the usage counters, and retries writing any unwritten evidence. */
+  async poll(host: NodeTags): Promise<void> {
     if (performance.now() < this.#pollAt) return;
     this.#pollAt = performance.now() + POLL_MS;
-    this.status = await tags.standing();
+    this.status = await host.standing();
     this.#grantedBefore ??= this.status.meters.map(({ total, used }) => total - used);
     for (const server of this.#unwritten.keys()) this.#syncEvidence(server);
   }
 
-  /** The facts about tags for the `epoch.json` of an epoch that this bank began. */
+  /** Returns the OPRF details for `epoch.json`, and clears them. */
   takeEpochInfo() {
     const tags = { silent: [...this.silent] };
     this.silent.clear();
@@ -169,11 +195,11 @@ export class OprfStatusTracker {
       case 'progress':
         this.progress = event.done < event.total ? event : null;
         this.wait = null;
-        log.throttled('info', 'tagging', { done: event.done, total: event.total });
+        log.throttled('info', 'OPRF progress', { done: event.done, total: event.total });
         break;
       case 'waiting':
         this.wait = event;
-        log.alert('warn', 'tags lacking', {
+        log.alert('warn', 'OPRF outputs missing', {
           lacking: event.lacking,
           renewsAt: timeText(event.renewsAt),
           completeAt: timeText(event.completeAt),
@@ -183,30 +209,36 @@ export class OprfStatusTracker {
         break;
       case 'silent':
         this.silent.add(peer);
-        log.alert('warn', 'tags unanswered', { peer, reason: `${peer} does not reply, which is no proof` });
+        log.alert('warn', 'OPRF server silent', {
+          peer,
+          reason: `${peer} does not reply, which does not prove a fault`,
+        });
         break;
       case 'evidence':
         log.alert('error', 'evidence', {
           peer,
-          kind: 'tags',
-          reason: `${peer} signed a false answer about tags`,
+          kind: 'oprf',
+          reason: `${peer} signed a false OPRF answer`,
         });
         this.#unwritten.set(event.server, event.evidence);
         this.#syncEvidence(event.server);
         break;
       case 'counts-lost':
-        log.alert('error', 'counts of tags lost', { code: event.reason, reason: COUNTS_LOST_ADVICE });
+        log.alert('error', 'OPRF counts lost', { code: event.reason, reason: COUNTS_LOST_ADVICE });
         break;
       case 'cache-dropped':
-        if (event.reason === 'other-key') log.write('info', 'tags voided by a new key', {});
+        if (event.reason === 'other-key') log.write('info', 'OPRF cache cleared', {});
         else
-          log.alert('warn', 'tags damaged', {
-            reason: `${event.kept} are kept, and the others bought again`,
+          log.alert('warn', 'OPRF cache damaged', {
+            reason: `${event.kept} outputs are kept, and the others are requested again`,
           });
     }
   }
 
-  /** One file for a bank under a manifest. What is shown is what the file proves. */
+  /**
+   * Writes any new evidence against a server to its file, then verifies the file, so that the page shows only
+   * what the file proves.
+   */
   #syncEvidence(server: number): void {
     const [file, evidence] = [this.#evidenceFile(server), this.#unwritten.get(server)];
     try {
@@ -224,6 +256,7 @@ export class OprfStatusTracker {
 
   #evidenceFile(server: number): string {
     const name = `${toHex(this.manifest.consortiumId).slice(0, 16)}-${server}.json`;
+    // The name of this folder is part of the on-disk format.
     return join(this.dependencies.config.results, 'tag-evidence', name);
   }
 }

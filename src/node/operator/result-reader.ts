@@ -5,8 +5,9 @@ import { buffer } from 'node:stream/consumers';
 import * as v from 'valibot';
 import { parseCsv } from '../../sources/readers/csv/parser.js';
 import { systemReason } from '../../system/errors.js';
+import { epochFolder } from '../ledger/files.js';
 
-/** What is served of an epoch's folder, and nothing else is. */
+/** The only files of an epoch's folder that are served. */
 export const RESULT_FILES = [
   'report.html',
   'breaks.csv',
@@ -17,9 +18,9 @@ export const RESULT_FILES = [
 ];
 
 const MAX_SEAL_BYTES = 64 * 2 ** 20;
-/** Most epochs whose summaries stay in memory. */
+/** The number of epochs whose summaries are cached. */
 const MAX_CACHED_EPOCHS = 100;
-/** So much of the head of `breaks.csv` is read, in bytes, and so many rows of it are given. */
+/** The limits on how much of `breaks.csv` is read and shown. */
 const MAX_BREAKS_BYTES = 2 ** 17;
 const MAX_BREAKS_ROWS = 50;
 
@@ -38,37 +39,41 @@ const sealSummary = v.object({
   evidence: v.array(v.object({ accused: v.string(), kind: v.string() })),
 });
 
-/** An epoch as its folder has it. The node checked the seal before it wrote it; it is not checked again here. */
+/**
+ * The summary of an epoch's folder. The node verified the seal before writing it, so it is not verified
+ * again.
+ */
 export interface PastEpoch extends v.InferOutput<typeof sealSummary> {
   readonly epoch: number;
-  /** When the seal was written at this bank. */
+  /** The time at which this bank wrote the seal. */
   readonly at: Date;
-  /** Whether this bank computed another result than was sealed. */
+  /** Whether this bank computed a different result from the sealed one. */
   readonly differs: boolean;
-  /** Those of {@link RESULT_FILES} that are there. */
+  /** The {@link RESULT_FILES} that exist. */
   readonly files: readonly string[];
 }
 
-/** A folder that cannot be read, and why. */
+/** An epoch whose folder cannot be read, with the reason. */
 export interface UnreadableEpoch {
   readonly epoch: number;
   readonly fault: string;
 }
 
-const folderOf = (epoch: number): string => String(epoch).padStart(6, '0');
-
-/** Reads a node's folder of results, which has a folder for each epoch. */
+/** Reads a node's results folder, which has one folder for each epoch. */
 export class ResultReader {
   readonly #cache = new Map<number, PastEpoch>();
 
   constructor(private readonly directory: string) {}
 
-  /** Where a file of an epoch is. */
+  /** Returns the path of an epoch's file. */
   path(epoch: number, file = ''): string {
-    return join(this.directory, folderOf(epoch), file);
+    return join(epochFolder(this.directory, epoch), file);
   }
 
-  /** Newest first; none where the folder is not made yet. @throws a system error */
+  /**
+   * Lists the epochs, newest first. A missing folder has none.
+   * @throws a system error
+   */
   async epochs(): Promise<number[]> {
     const names = await readdir(this.directory).catch((error) =>
       error.code === 'ENOENT' ? [] : Promise.reject(error),
@@ -79,7 +84,7 @@ export class ResultReader {
       .sort((a, b) => b - a);
   }
 
-  /** Never rejects. */
+  /** Reads the summary of an epoch. An unreadable folder is reported in the result. */
   async read(epoch: number): Promise<PastEpoch | UnreadableEpoch> {
     try {
       const file = this.path(epoch, 'seal.json');
@@ -88,10 +93,10 @@ export class ResultReader {
       const known = this.#cache.get(epoch);
       if (known?.at.getTime() === at.getTime()) return { ...known, files };
       if (size > MAX_SEAL_BYTES) return { epoch, fault: 'seal.json is too large to be shown' };
-      const told = names.includes('epoch.json')
+      const epochInfo = names.includes('epoch.json')
         ? await readFile(this.path(epoch, 'epoch.json'), 'utf8')
         : '{}';
-      const differs = JSON.parse(told)?.state === 'differs';
+      const differs = JSON.parse(epochInfo)?.state === 'differs';
       const past = {
         ...v.parse(sealSummary, JSON.parse(await readFile(file, 'utf8'))),
         epoch,
@@ -106,12 +111,15 @@ export class ResultReader {
       const isMalformed = error instanceof SyntaxError || v.isValiError(error);
       return {
         epoch,
-        fault: isMalformed ? 'its files are not as a node writes them' : `seal.json: ${systemReason(error)}`,
+        fault: isMalformed ? 'its files are malformed' : `seal.json: ${systemReason(error)}`,
       };
     }
   }
 
-  /** The first breaks of an epoch, by the columns of `breaks.csv`, and whether they are known to be all. Never rejects. */
+  /**
+   * Reads the first rows of an epoch's `breaks.csv`, by column name. `isAll` is true if there are certainly
+   * no more. Never rejects.
+   */
   async breaks(epoch: number): Promise<{ rows: Record<string, string | undefined>[]; isAll: boolean }> {
     const lines: (readonly string[])[] = [];
     let isAll = false;
@@ -121,7 +129,8 @@ export class ResultReader {
       for (const { cells } of parseCsv(whole.toString())) if (lines.push(cells) > MAX_BREAKS_ROWS + 1) break;
       isAll = bytes.length <= MAX_BREAKS_BYTES && whole.length === bytes.length && lines.length > 0;
     } catch {
-      // Cut within a quoted cell, or unreadable: the rows before stand, and are not called all.
+      // The file is unreadable, or the limit fell inside a quoted cell. The rows so far are returned as
+      // incomplete.
     }
     const [head = [], ...rest] = lines;
     const rows = rest
@@ -130,7 +139,7 @@ export class ResultReader {
     return { rows, isAll: isAll && rest.length <= MAX_BREAKS_ROWS };
   }
 
-  /** The newest epoch; null where there is none that can be read. */
+  /** Returns the newest epoch, or null if there is none or it is unreadable. */
   async latest(): Promise<PastEpoch | null> {
     const [epoch] = await this.epochs().catch(() => []);
     const past = epoch === undefined ? null : await this.read(epoch);

@@ -1,3 +1,9 @@
+/**
+ * The operator's HTTP interface to a node. Anybody may read the Prometheus metrics and the health probes. The
+ * page, the result files and the break ledger are served on loopback only, and all data in them requires the
+ * operator's token. `Monitor` collects the data, and `operatorView` renders it.
+ */
+
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { createServer, type IncomingMessage } from 'node:http';
@@ -22,33 +28,38 @@ import { RESULT_FILES, ResultReader } from './result-reader.js';
 import { operatorShell } from './shell.js';
 import { operatorView } from './view.js';
 
-/** What a node gives its HTTP side. */
+/** The options of {@link serveOperator}. */
 export interface OperatorOptions {
-  /** Whoever does not come over loopback gets `/metrics`, `/health` and `/ready`, and nothing else. */
+  /**
+   * The address to listen on. Clients that are not on loopback get only `/metrics`, `/health` and `/ready`.
+   */
   readonly host: string;
   readonly port: number;
-  /** From `readToken`. */
+  /** The bearer token, from `readToken`. */
   readonly token: string;
   readonly monitor: Monitor;
-  /** The folder that has a folder for each epoch, `000000` and so on. */
+  /** The results folder, which has one folder for each epoch. */
   readonly results: string;
-  /** The ledger of breaks, where the page is to have it. */
+  /** The break ledger, if the page should show it. */
   readonly ledger?: Ledger;
-  /** `POST /tags/DIGEST`: buys the transcript of one key's tag. */
+  /** Handles `POST /oprf/DIGEST`: requests the OPRF transcript for a record's key. */
   readonly transcript?: (keyDigest: Uint8Array) => Promise<Uint8Array>;
-  /** `POST /epochs`: asks for an epoch and does not wait for it. Gives its number, or why not. */
+  /**
+   * Handles `POST /epochs`: requests an epoch without waiting for it. Returns its number, or the reason for
+   * refusing.
+   */
   readonly requestEpoch: () => { readonly epoch: number } | { readonly refused: string };
 }
 
-/** A server that listens. */
+/** A listening operator server. */
 export interface OperatorServer {
-  /** Without the token, and without a slash at its end. */
+  /** The base URL, without the token or a trailing slash. */
   readonly url: string;
-  /** Ends all connections. */
+  /** Stops listening and closes all connections. */
   close(): Promise<void>;
 }
 
-/** A response, but for the headers that all have. */
+/** A response, without the headers that all responses share. */
 export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -65,7 +76,10 @@ const COMMON_HEADERS = {
   'referrer-policy': 'no-referrer',
   'x-content-type-options': 'nosniff',
 };
-/** A report has other banks' texts in it. Beside its own policy it gets an origin of its own, away from the token. */
+/**
+ * A report contains text from other banks. This policy adds to its own and gives it a separate origin, out of
+ * reach of the token.
+ */
 const REPORT_POLICY = "sandbox allow-scripts allow-modals; frame-ancestors 'none'";
 
 const json = (status: number, value: unknown, headers = {}): HttpResponse => ({
@@ -74,7 +88,10 @@ const json = (status: number, value: unknown, headers = {}): HttpResponse => ({
   body: `${JSON.stringify(value)}\n`,
 });
 
-/** What a node answers to each request. No body is read but that of `POST /ledger`, after its token. */
+/**
+ * Returns the request handler. It reads no request body except that of `POST /ledger`, and only after
+ * authentication.
+ */
 export function operatorRoutes(
   options: OperatorOptions,
 ): (request: IncomingMessage) => Promise<HttpResponse> {
@@ -88,8 +105,8 @@ export function operatorRoutes(
     const query = new URLSearchParams(url.slice(path.length));
     const isLocal = isLoopback(socket.remoteAddress);
     if (isLocal && isCrossSite(headers))
-      return json(403, { error: 'Host or Origin is not of this loopback' });
-    const keyDigest = /^\/tags\/([\da-f]{64})$/.exec(path)?.[1];
+      return json(403, { error: 'the Host or Origin header does not name this loopback address' });
+    const keyDigest = /^\/oprf\/([\da-f]{64})$/.exec(path)?.[1];
     const methods = keyDigest || path === '/epochs' || path === '/ledger' ? ['POST'] : ['GET', 'HEAD'];
     if (!methods.includes(method ?? ''))
       return json(405, { error: `use ${methods[0]}` }, { allow: methods.join(', ') });
@@ -102,7 +119,7 @@ export function operatorRoutes(
     if (path === '/health' || path === '/ready') {
       const reasons =
         path === '/ready' ? monitor.notReadyReasons : [monitor.status().failure].filter(Boolean);
-      // A reason may name a file, or quote a cell that could not be read.
+      // The reasons require the token, because they may name a file or quote an unreadable cell.
       return reasons.length === 0
         ? json(200, { ok: true })
         : json(503, { ok: false, ...(hasToken && { reasons }) });
@@ -160,7 +177,10 @@ export function operatorRoutes(
   };
 }
 
-/** One break, or a statement about one. The token shows the ledger; only a person's signature changes it. */
+/**
+ * Returns one break, or appends a statement. The token only allows reading the ledger; changing it takes a
+ * person's signature.
+ */
 async function ledgerResponse(ledger: Ledger, path: string, request: IncomingMessage): Promise<HttpResponse> {
   try {
     if (path !== '/ledger')
@@ -192,8 +212,9 @@ async function resultFile(results: ResultReader, epoch: number, name: string): P
 }
 
 /**
- * Serves a node's metrics, probes and page over plain HTTP. What fails in answering becomes a notice, and never stops the node.
- * @throws `USAGE_INVALID` when the address cannot be listened on
+ * Serves a node's metrics, probes and page over plain HTTP. An error in a request becomes a notice, and never
+ * stops the node.
+ * @throws `USAGE_INVALID` if it cannot listen on the address
  */
 export async function serveOperator(options: OperatorOptions): Promise<OperatorServer> {
   const { host, port, monitor } = options;
@@ -207,7 +228,7 @@ export async function serveOperator(options: OperatorOptions): Promise<OperatorS
     const { status, headers, body } = await route(request).catch(failed);
     response.writeHead(status, { ...COMMON_HEADERS, ...headers });
     if (typeof body === 'string') response.end(body);
-    // The reader has left, or the disk failed: without its last chunk the answer is known to be cut short.
+    // If the client has left or the disk fails, the missing last chunk shows that the response is incomplete.
     else await pipeline(body, response).catch(() => body.destroy());
   });
   server.maxConnections = MAX_CONNECTIONS;

@@ -3,7 +3,7 @@ import { html, trusted } from '../../report/html/html.js';
 import { hashSource, scriptText } from '../../report/html/scripts.js';
 import { STYLE } from '../../report/html/style.js';
 
-/** That of reports, and what a page that changes needs besides. */
+/** The style of reports, extended for a live page. */
 const PAGE_STYLE = html`${STYLE}
 header { display: flex; align-items: center; gap: .5rem; padding-top: 1rem; min-height: 3.2rem; font-size: .9rem; }
 header b { margin-right: auto; letter-spacing: .09em; text-transform: uppercase; color: var(--soft); }
@@ -43,7 +43,10 @@ dialog::backdrop { background: rgb(0 0 0 / .55); }
 }
 `;
 
-/** The page before it has the token, which says nothing of the node, and the policy under which it is served. */
+/**
+ * Returns the empty page, which reveals nothing about the node before sign-in, and its content security
+ * policy.
+ */
 export function operatorShell(): { readonly body: string; readonly policy: string } {
   const script = scriptText(readFileSync(new URL('./live.js', import.meta.url), 'utf8'));
   const page = html`<!doctype html>

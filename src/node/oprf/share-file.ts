@@ -1,3 +1,8 @@
+/**
+ * Stores a bank's shares of the OPRF key, and its one-time secret for the DKG, in files encrypted under its
+ * vault key.
+ */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -25,24 +30,33 @@ const shape = v.strictObject({
   encrypted: hex(48),
 });
 
-/** The folder of a bank's shares of the key of tags, unless another is named. */
+/** Returns the default folder for a bank's OPRF key shares. */
 export const sharesBeside = (keystore: string): string => join(dirname(keystore), 'shares');
 
-/** A file of one bank in a folder. A manifest allows slashes in a name. */
+/**
+ * Returns the path of one bank's file in a folder. The name is escaped, because a manifest allows slashes in
+ * it.
+ */
 export const fileOfBank = (folder: string, bank: string, kind: string): string =>
   join(folder, `${bank.replaceAll(/[%/\\:]/g, encodeURIComponent)}.${kind}.json`);
 
 const sharingId = ({ commitments }: OprfTerms): string =>
   toHex(dkgHash('sharing', ...commitments).subarray(0, 16));
 
-/** Each sharing has a file of its own, so that a new share never takes the place of one that is still needed. */
+/**
+ * Returns the file of a share. Each sharing has its own, so that a new share never replaces one that is still
+ * needed.
+ */
 export const shareFile = (folder: string, terms: OprfTerms, bank: string): string =>
   fileOfBank(folder, bank, `${sharingId(terms)}.share`);
 
-/** Where a bank's one-time secret is, from its offer until it has its share. */
+/** Returns the file that holds a bank's one-time secret from its DKG offer until it has its share. */
 export const oneTimeFile = (folder: string, bank: string): string => fileOfBank(folder, bank, 'one-time');
 
-/** The salt makes a key for one file, so the nonce can be zero. */
+/**
+ * Returns the cipher for one file. The salt makes the key unique, so the nonce can be zero. The label
+ * `tag-key` is part of the format.
+ */
 const cipherOf = (secrets: BankSecrets, salt: Uint8Array) =>
   chacha20poly1305(
     secrets.use('vault', (key) => keyedHash('tag-key', key, utf8('file'), salt)),
@@ -50,8 +64,9 @@ const cipherOf = (secrets: BankSecrets, salt: Uint8Array) =>
   );
 
 /**
- * Creates a file, durably and for its owner alone, with 32 bytes encrypted under the bank's vault key.
- * @param succeeded the terms in force, where the secret is for a successor of them
+ * Encrypts a 32-byte secret under the bank's vault key, and writes it durably to a new file that only its
+ * owner can read.
+ * @param succeeded the terms in force, if the secret belongs to their successor
  * @throws `OUTPUT_FAILED`
  */
 export function writeSecret(
@@ -68,12 +83,15 @@ export function writeSecret(
   writeNewFiles([{ path, text, mode: SECRET_FILE }]);
 }
 
-/** What {@link writeSecret} wrote. @throws `INPUT_UNREADABLE`, also where others have access to it */
+/**
+ * Reads a secret that {@link writeSecret} wrote.
+ * @throws `INPUT_UNREADABLE`, also if other users can access the file
+ */
 export function readSecret(path: string, secrets: BankSecrets): Uint8Array {
   expectPermissions(dirname(path), 'trusted');
   expectPermissions(path, 'secret');
   const parsed = v.safeParse(shape, readJson(path));
-  if (!parsed.success) inputError(path, 'it is damaged, or no file of a share');
+  if (!parsed.success) inputError(path, 'it is damaged, or is not a share file');
   const cipher = cipherOf(secrets, parsed.output.salt);
   try {
     return cipher.decrypt(parsed.output.encrypted);
@@ -82,7 +100,11 @@ export function readSecret(path: string, secrets: BankSecrets): Uint8Array {
   }
 }
 
-/** Overwrites and removes a file, if it is there. Not reached: snapshots, backups, blocks that a disk has moved. @throws `OUTPUT_FAILED` */
+/**
+ * Overwrites and removes a file, if it exists. This does not reach snapshots, backups or blocks that the disk
+ * has remapped.
+ * @throws `OUTPUT_FAILED`
+ */
 export function eraseSecret(path: string): void {
   if (!existsSync(path)) return;
   asOutput(path, () => {
@@ -91,7 +113,11 @@ export function eraseSecret(path: string): void {
   });
 }
 
-/** Stores a share. @param after the terms in force, where these are to succeed them @throws `OUTPUT_FAILED` */
+/**
+ * Stores a share.
+ * @param after the terms in force, if `terms` are to succeed them
+ * @throws `OUTPUT_FAILED`
+ */
 export function writeShare(
   folder: string,
   terms: OprfTerms,
@@ -103,19 +129,22 @@ export function writeShare(
   writeSecret(shareFile(folder, terms, bank), share, secrets, after);
 }
 
-/** A bank's share under a manifest, 32 bytes, checked against its commitments. @throws `INPUT_UNREADABLE` */
+/**
+ * Reads a bank's 32-byte share under a manifest, and verifies it against the manifest's commitments.
+ * @throws `INPUT_UNREADABLE`
+ */
 export function readShare(
   folder: string,
   { oprf, banks }: Pick<Shareholders, 'banks'> & { readonly oprf?: OprfTerms | null | undefined },
   bank: string,
   secrets: BankSecrets,
 ): Uint8Array {
-  if (!oprf) inputError(folder, 'the manifest has no key of tags');
+  if (!oprf) inputError(folder, 'the manifest has no OPRF key');
   const path = shareFile(folder, oprf, bank);
   if (!existsSync(path))
     inputError(
       path,
-      'the share of the key of tags is not there; if it is lost, `concordat rotate refresh --lost-share` gives another',
+      'the share of the OPRF key is missing; if it is lost, `concordat rotate refresh --lost-share` gives another',
     );
   const share = readSecret(path, secrets);
   if (
@@ -130,14 +159,15 @@ export function readShare(
 }
 
 /**
- * Erases a bank's share under `old`, and what it has of successors that never came into force, and of theirs: those are shares of
- * the key too, and a one-time secret opens them in the public dealings. Safe only once `inForce` is in force; nothing is erased
- * where it has the same sharing.
- * @returns the files that are gone
+ * Erases a bank's share under `old`, and its secrets for any chain of successors that never came into force.
+ * Those are shares of the same key, and a one-time secret decrypts them from the public dealings. Safe only
+ * once `inForce` is in force. Nothing is erased if it has the same sharing.
+ * @returns the erased files
  * @throws `OUTPUT_FAILED`
  */
 export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce: OprfTerms): string[] {
-  const [gone, kept] = [sharingId(old), sharingId(inForce)];
+  const gone = sharingId(old);
+  const kept = sharingId(inForce);
   if (gone === kept || !existsSync(folder)) return [];
   const files = readdirSync(folder).flatMap((file) => {
     const name = /\.([0-9a-f]{32})\.share\.json$/.exec(file)?.[1];
@@ -152,13 +182,17 @@ export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce
   });
   const dead = new Set(files.filter(({ name, after }) => name === gone || after === gone));
   for (const { name } of dead) for (const file of files) if (file.after === name) dead.add(file);
-  // The latest first: after a crash each is still found by way of the one before it.
+  // Erases the latest first, so that after a crash each remaining file can still be found through its
+  // predecessor.
   const paths = [...dead].map(({ path }) => path).reverse();
   for (const path of paths) eraseSecret(path);
   return paths;
 }
 
-/** As {@link readShare}; null where the file is not there, since a bank has to run for the succession that gives it another. */
+/**
+ * Like {@link readShare}, but returns null if the file is missing, because a bank must run to take part in
+ * the reconfiguration that replaces its share.
+ */
 export function readShareIfPresent(
   folder: string,
   manifest: Parameters<typeof readShare>[1],

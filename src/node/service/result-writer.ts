@@ -8,14 +8,11 @@ import { type BankResult, outcomeFiles } from '../../report/outcome-files.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { replaceDirectory, replaceFile, temporaryBeside } from '../../system/output.js';
+import { epochFolder } from '../ledger/files.js';
 import { Ledger } from '../ledger/ledger.js';
 import { ledgerFiles } from '../ledger/observations.js';
 import type { NodeConfig } from './config.js';
 import { type ConsortiumConfiguration, latestConfiguration } from './reconfiguration.js';
-
-/** Returns the folder for an epoch's results. */
-export const epochFolder = (results: string, epoch: number): string =>
-  join(results, String(epoch).padStart(6, '0'));
 
 /** The details in `epoch.json` about an epoch that this node began. */
 export interface EpochInfo {

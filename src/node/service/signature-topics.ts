@@ -15,7 +15,7 @@ import { readSignatures, signaturesJson, signersBeside } from '../../report/file
 import { asInput, inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectDirectory, replaceFile } from '../../system/output.js';
-import { epochFolder } from './result-writer.js';
+import { epochFolder } from '../ledger/files.js';
 import type { SignatureTopic } from './signature-collector.js';
 
 /** Returns the topic for signatures on the result root, which receipts need. */

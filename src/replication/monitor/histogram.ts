@@ -3,21 +3,26 @@ const BOUNDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5,
 
 /** How often something took how long. */
 export class Histogram {
-  readonly #counts = BOUNDS.map(() => 0);
+  readonly #counts: number[];
   #count = 0;
   #sum = 0;
+
+  /** @param bounds the upper bounds of the buckets in seconds, ascending */
+  constructor(private readonly bounds: readonly number[] = BOUNDS) {
+    this.#counts = bounds.map(() => 0);
+  }
 
   add(seconds: number): void {
     this.#count++;
     this.#sum += seconds;
-    const bucket = BOUNDS.findIndex((bound) => seconds <= bound);
+    const bucket = this.bounds.findIndex((bound) => seconds <= bound);
     if (bucket >= 0) this.#counts[bucket]!++;
   }
 
   /** Samples as Prometheus takes them: buckets that each hold those below, then sum and count. */
   *samples(name: string, labels: Readonly<Record<string, string>>): Generator<Sample> {
     let below = 0;
-    for (const [i, bound] of BOUNDS.entries()) {
+    for (const [i, bound] of this.bounds.entries()) {
       below += this.#counts[i]!;
       yield { name: `${name}_bucket`, labels: { ...labels, le: String(bound) }, value: below };
     }

@@ -63,7 +63,7 @@ describe('ten epochs, three teams, 40 breaks', () => {
       (copy) => edit(copy, `ledger/promises/${readdirSync(copy.at('ledger/promises'))[0]}`, ':3}', ':9}'),
     ],
     ['not the draft that was sealed', 'west', (copy) => swap(copy, 'draft.json')],
-    ['not the register that was sealed', 'west', (copy) => swap(copy, 'overrides.json')],
+    ['not the override set that was sealed', 'west', (copy) => swap(copy, 'overrides.json')],
   ])('do not verify when tampered with: %s', async (said, bank, tamper) => {
     const copy = copyOf(bank);
     tamper(copy);
@@ -169,7 +169,7 @@ it.each(['keystores', 'signers'])(
       people.push({ name, may, key: (await said('', `person ${name}.pem`)).trim() });
     await refusal(
       `policy ${world.write('people.json', [people[0], { ...people[0], name: 'twin' }])}`,
-      'two people have one key',
+      'two people have the same key',
     );
     await said('a', `policy ${world.write('people.json', people)}`);
     const [split, own] = JSON.parse(await said('a', 'list --json')).breaks.map(
@@ -255,7 +255,7 @@ it.each(['keystores', 'signers'])(
       signStatement(idle, (text) => suite.identity.sign(KEYS[0]!.secrets.identity, text)),
     );
     expect(ledger.promises(idle.key)).toMatchObject([
-      { verdict: 'unproven', why: expect.stringContaining('nothing that it had to mend') },
+      { verdict: 'unproven', why: expect.stringContaining('nothing that it had to fix') },
     ]);
     // What follows restarts the banks, which signers outlive.
     if (hasSigners) return;
@@ -272,7 +272,7 @@ it.each(['keystores', 'signers'])(
     expect(await epoch(3)).toContain('1,\n');
     await refusal('cosign one.json', 'does not follow');
     expect(await said('a', 'verify')).toContain(
-      'epoch 3: edition 2, signed by b, c; standing: none; reversed: 1',
+      'epoch 3: version 2, signed by b, c; active: none; reversed: 1',
     );
     await said('a', 'export all.csv');
     expect(world.text('all.csv')).toContain(`${own},open,2,v,divergent,0,3,4,`);

@@ -7,9 +7,8 @@ import { type Clock, nodeClock } from '../../../src/node/host/transport.js';
 import { requestOprfTranscript } from '../../../src/node/operator/client.js';
 import { metricsText } from '../../../src/node/operator/metrics.js';
 import { OprfStatusTracker } from '../../../src/node/operator/oprf-status.js';
-import { faultsOf } from '../../../src/node/operator/past.js';
-import { oprfSection } from '../../../src/node/operator/present.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
+import { faultsOf, oprfSection } from '../../../src/node/operator/view.js';
 import type { NodeTags } from '../../../src/node/oprf/contract.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
 import { TagHost } from '../../../src/node/oprf/tag-host.js';
@@ -83,7 +82,7 @@ describe('nodes under the private profile', () => {
       concordat(world.at('a'), 'rotate', 'erase', '--bank', 'a', '--shares', 'apart', ...flags);
     expect((await erase()).stderr).toContain('no share is old yet');
     await world.start(BANKS, { log: 'new' });
-    await world.said(BANKS, 'tagged');
+    await world.said(BANKS, 'OPRF outputs complete');
 
     // Three evaluations are left, which one record more takes.
     world.write('a/data.csv', 'k,v\n1,confidential\n2,x\n');
@@ -109,10 +108,12 @@ describe('nodes under the private profile', () => {
     );
     expect(lines.slice(0, 3)).toMatchObject([{ end: 'done' }, { end: 'done' }, { records: 2 }]);
 
-    await world.said(BANKS, 'tags voided by a new key');
+    await world.said(BANKS, 'OPRF cache cleared');
     const { service } = world.nodes.get('b')!;
     const { monitor } = service;
-    await until(() => /concordat_tag_key_version 2.*concordat_tags_kept 2/s.test(metricsText(monitor, null)));
+    await until(() =>
+      /concordat_oprf_key_version 2.*concordat_oprf_outputs_cached 2/s.test(metricsText(monitor, null)),
+    );
     expect(readdirSync(world.at('a/shares'))).toHaveLength(1);
     expect((await erase()).stdout).toMatch(/^erased: .*\n$/);
     expect(JSON.parse((await erase('--json')).stdout)).toEqual({ bank: 'a', erased: [] });
@@ -136,7 +137,9 @@ describe('nodes under the private profile', () => {
       digest,
     );
     await server.close();
-    await until(() => metricsText(monitor, null).includes('concordat_tag_evaluations_total{client="b"} 4\n'));
+    await until(() =>
+      metricsText(monitor, null).includes('concordat_oprf_evaluations_total{client="b"} 4\n'),
+    );
     expect(oprfSection(monitor).markup).toContain('keeps 2 tags');
     expect(JSON.stringify(world.lines)).not.toMatch(/confidential|"evidence"|counts of tags|INTERNAL/);
   });
@@ -160,7 +163,7 @@ describe('nodes under the private profile', () => {
       for (const bank of BANKS)
         world.write(`${bank}/data.csv`, short.includes(bank) ? 'k,v\n1,x\n2,x\n3,x\n4,x\n' : 'k,v\n1,x\n');
       await world.start(BANKS, { log: 'new' });
-      await world.said(short, 'tags lacking');
+      await world.said(short, 'OPRF outputs missing');
       return () => {
         offset += DAY;
       };
@@ -173,7 +176,7 @@ describe('nodes under the private profile', () => {
       const midnight = new Date(Math.ceil(Date.now() / DAY) * DAY).toJSON();
       world.request(BANKS);
       await until(() => stages.some((roll) => roll.outOfBudget(0).length === 4));
-      expect(world.lines.find(({ msg }) => msg === 'tags lacking')).toMatchObject({
+      expect(world.lines.find(({ msg }) => msg === 'OPRF outputs missing')).toMatchObject({
         lacking: 2,
         renewsAt: midnight,
         completeAt: midnight,
@@ -181,7 +184,7 @@ describe('nodes under the private profile', () => {
       const sentence = `it lacks 2 tags; its budget is renewed at ${midnight}, and covers them`;
       expect(monitorOf('a').status().notReadyReason).toBe(sentence);
       expect(oprfSection(monitorOf('a')).markup).toContain(sentence);
-      expect(metricsText(monitorOf('a'), null)).toContain('concordat_tag_waiting 1\n');
+      expect(metricsText(monitorOf('a'), null)).toContain('concordat_oprf_waiting 1\n');
       expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toEqual([]);
       nextDay();
       await world.sealed(BANKS, 0);
@@ -223,7 +226,7 @@ describe('nodes under the private profile', () => {
       const inputs = (epoch: number) => world.json(`a/results/00000${epoch}/seal.json`).inputs;
       expect(inputs(0)).toEqual(['b', 'c', 'd']);
       nextDay();
-      await world.said(['a'], 'tagged');
+      await world.said(['a'], 'OPRF outputs complete');
       // The others wait for all now, however slow the machine is.
       vi.spyOn(StragglerTimeout.prototype, 'isOver').mockReturnValue(false);
       world.request(BANKS);
@@ -254,7 +257,7 @@ describe('nodes under the private profile', () => {
       stderr: expect.stringMatching(/^concordat: override 2: .* not checked\n$/),
     });
     expect(await table(1)).toBe('k,v\n1,z\n');
-    expect((await breaks('c', 'verify')).stdout).toContain('standing: 1, 2');
+    expect((await breaks('c', 'verify')).stdout).toContain('active: 1, 2');
   });
 
   it.skipIf(process.platform === 'win32')('keep no tags of a signer where others have access', async () => {

@@ -5,10 +5,10 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { epochFolder } from '../../../src/node/ledger/files.js';
 import { formatProblem } from '../../../src/node/service/config.js';
 import { inspectNode } from '../../../src/node/service/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
-import { epochFolder } from '../../../src/node/service/result-writer.js';
 import { NodeService, type ServiceOptions } from '../../../src/node/service/service.js';
 import {
   assembleManifest,
