@@ -124,7 +124,7 @@ async function runEpoch() {
   for (const { ledger } of banks) await ledger.refresh();
 }
 
-const breakOf = ({ ledger }, i) => ledger.lines().find(({ key }) => key === right(i).payment);
+const breakOf = ({ ledger }, i) => ledger.breaks().find(({ key }) => key === right(i).payment);
 
 function workOff(bank, i, reason) {
   const [maker, checker] = bank.team;

@@ -77,7 +77,7 @@ export async function spar(strategies: readonly string[], flags: AttackFlags): P
   const adversary = createTrackedAdversary({ strategies, trigger: trigger.output }, acted);
   expectFile(flags.report);
   // It needs no store, and touches none.
-  const { setup, mistakes } = await inspectNode(flags.config, { log: 'init' }, keystoreTerminal);
+  const { setup, problems: mistakes } = await inspectNode(flags.config, { log: 'init' }, keystoreTerminal);
   if (!setup) usageError(mistakes.map(formatProblem).join('; '));
   const stopping = new AbortController();
   const stop = (): void => stopping.abort();

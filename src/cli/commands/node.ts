@@ -116,7 +116,11 @@ function tell(mistakes: readonly ConfigProblem[], { json }: NodeFlags): void {
 
 /** `concordat node check`. */
 export async function checkNode(flags: NodeFlags): Promise<void> {
-  const { setup, mistakes } = await inspectNode(flags.config, { ...flags, thorough: true }, keystoreTerminal);
+  const { setup, problems: mistakes } = await inspectNode(
+    flags.config,
+    { ...flags, thorough: true },
+    keystoreTerminal,
+  );
   if (!setup) return tell(mistakes, flags);
   setup.keyring.erase();
   const { bank, epochs } = setup.config;
@@ -132,7 +136,7 @@ export async function checkNode(flags: NodeFlags): Promise<void> {
 export async function runNode(flags: NodeFlags): Promise<void> {
   // Results have the bank's records in them.
   process.umask(process.umask(0o027) | 0o027);
-  const { setup, mistakes } = await inspectNode(flags.config, flags, keystoreTerminal);
+  const { setup, problems: mistakes } = await inspectNode(flags.config, flags, keystoreTerminal);
   if (!setup) return tell(mistakes, flags);
   const { http, results, directory } = setup.config;
   const log = new NodeLog(openLogger(setup.config, flags.json ? 2 : 1));

@@ -7,6 +7,7 @@ import { counted } from '../../report/text/amount.js';
 import { type BankTables, type TableFile, tryLocate } from '../../sources/bank-tables.js';
 import { isUrl, splitName } from '../../sources/locate.js';
 import { openSource } from '../../sources/open.js';
+import type { ReadTable } from '../../sources/table/table-loader.js';
 import { formatPosition, type InputOutputError, usageError } from '../../system/errors.js';
 import { sizeOfInput } from '../../system/input.js';
 import { readBook } from './book.js';

@@ -75,8 +75,8 @@ export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
   const { manifest, epoch, linked, failure, nextAt, oprf, evidence = [] } = status;
   const { bank, totals, progress } = monitor;
   const peers = manifest.banks.map(({ id }) => id).filter((id) => id !== bank);
-  const byPeer = (name: string, help: string, valueOf: (peer: string) => Value): Metric => {
-    const values = peers.map((peer) => [peer, valueOf(peer)] as const);
+  const byPeer = (name: string, help: string, value: (peer: string) => Value): Metric => {
+    const values = peers.map((peer) => [peer, value(peer)] as const);
     return labelled(name, help, 'peer', values);
   };
   const traffic = (member: 'sent' | 'received' | 'refused') => (peer: string) =>

@@ -59,7 +59,7 @@ export async function inspectNode(
   file: string,
   options: InspectOptions,
   terminal?: KeystoreTerminal,
-): Promise<{ setup: NodeSetup | null; mistakes: ConfigProblem[] }> {
+): Promise<{ setup: NodeSetup | null; problems: ConfigProblem[] }> {
   const checked = readConfig(file);
   const { bank, manifest, successors, keys, proofKeys, transport } = checked.valid;
   const suite = defaultSuite(await loadBls());
@@ -89,14 +89,14 @@ export async function inspectNode(
     await checkLog(checked, consortium, options);
   }
   if (consortium && options.thorough) await checkRuntimeInputs(checked, consortium, keyring, suite);
-  const mistakes = checked.problems.sort((a, b) => a.line - b.line || a.column - b.column);
-  if (mistakes.length === 0)
+  const problems = checked.problems.sort((a, b) => a.line - b.line || a.column - b.column);
+  if (problems.length === 0)
     return {
-      mistakes,
+      problems,
       setup: { file, config: checked.orThrow(), consortium: consortium!, suite, keyring: keyring!, proving },
     };
   keyring?.erase();
-  return { mistakes, setup: null };
+  return { problems, setup: null };
 }
 
 async function checkLog(

@@ -70,7 +70,7 @@ describe('ten epochs, three teams, 40 breaks', () => {
     expect(await verified(copy.path)).toMatchObject({ code: 1, stderr: expect.stringContaining(said) });
   });
 
-  it('say which registers could not be checked', async () => {
+  it('say which override sets could not be checked', async () => {
     const copy = copyOf('west');
     rmSync(copy.at('results/000003/overrides.json'));
     expect(JSON.parse((await verified(copy.path)).stdout).withoutOverrideSet).toEqual([3]);
@@ -277,7 +277,7 @@ it.each(['keystores', 'signers'])(
     await said('a', 'export all.csv');
     expect(world.text('all.csv')).toContain(`${own},open,2,v,divergent,0,3,4,`);
 
-    // A bank that stays away has mended nothing.
+    // A bank that stays away has fixed nothing.
     await world.halt();
     for (const bank of 'bcd') world.alter(`${bank}/node.json`, { epochs: { gatherMs: 0 } });
     await world.start('bcd');

@@ -121,7 +121,7 @@ describe('post-quantum keys', () => {
     },
   );
 
-  it('are refused at the founding when missing, copied or moved', async () => {
+  it('are refused at setup when missing, copied or moved', async () => {
     for (const [change, reason] of [
       [{ postQuantum: undefined }, /all need one/],
       [{ postQuantum: world.json('b.pub.json').postQuantum }, /same post-quantum key/],
@@ -210,7 +210,7 @@ describe('co-signatures', () => {
       expect(refused({}, { ...seal, ...change })).toBe('COSIGNATURE_INVALID');
   });
 
-  it('follow no succession to other keys, to none, or to another consortium', () => {
+  it('follow no reconfiguration to other keys, to none, or to another consortium', () => {
     const strangers = Object.create(MANIFEST, { consortiumId: { value: manifest.consortiumId } });
     const namesake = Object.create(manifest, { consortiumId: { value: zeros } });
     expect(refused({}, seal, strangers)).toBe('COSIGNATURES_TOO_FEW');
@@ -222,7 +222,7 @@ describe('co-signatures', () => {
 });
 
 describe('nodes', { timeout }, () => {
-  it('verify one signature of a flooding liar, and wait neither for it nor for their own', async () => {
+  it('verify one signature of a flooding Byzantine bank, and wait neither for it nor for their own', async () => {
     const holds = vi.fn((bank: number) => bank !== 1);
     const set = {
       signatures: new Map(),
@@ -261,14 +261,14 @@ describe('nodes', { timeout }, () => {
     ]);
   });
 
-  long('gather again what they have lost', async () => {
+  long('collect lost signatures again', async () => {
     await world.halt('d');
     rmSync(world.at(fileOf('d')));
     await world.start('d');
     await gathered('d', 0);
   });
 
-  long('go on after a rotation, in which the founding vouches for the keys that stayed', async () => {
+  long('go on after a rotation, in which the genesis manifest vouches for the keys that stayed', async () => {
     await must('keygen --id new --kdf-cost 10');
     const own = (bank: string) =>
       `rotation --successors ${bank}/successors --keystore ${bank === 'a' ? 'new' : bank}.keystore.json`;

@@ -276,8 +276,8 @@ export const tagHost = [
     edits: [
       {
         file: 'node/service/start-barrier.ts',
-        find: 'Math.min(earnedMs, this.oprfWaitMs)',
-        replace: 'earnedMs',
+        find: 'Math.min(allowedMs, this.oprfWaitMs)',
+        replace: 'allowedMs',
       },
     ],
     rings: /^termination:/,
@@ -291,8 +291,8 @@ export const tagHost = [
     edits: [
       {
         file: 'node/service/start-barrier.ts',
-        find: 'Math.min(earnedMs, this.oprfWaitMs)',
-        replace: '(earnedMs && this.oprfWaitMs)',
+        find: 'Math.min(allowedMs, this.oprfWaitMs)',
+        replace: '(allowedMs && this.oprfWaitMs)',
       },
     ],
     rings: /^termination:/,

@@ -144,7 +144,7 @@ export const witnesses = [
     does: 'judges a promise under another key',
     attack: 'a promise kept by a new key',
     file: 'node/ledger/promises.ts',
-    find: '!haveSameOprfKey(filed.manifest, under)',
+    find: '!haveSameOprfKey(stored.manifest, manifest)',
     replace: 'false',
   },
 ].map(({ name, does, attack, also = [], ...edit }) => ({

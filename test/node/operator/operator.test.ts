@@ -90,7 +90,7 @@ describe('a node over HTTP', () => {
     expect(await status(url)).toBe(401);
   });
 
-  it('is healthy but not ready without a quorum, and tells reasons to the token alone', async () => {
+  it('is healthy but not ready without a quorum, and gives reasons only with the token', async () => {
     bank.node.status = { linked: ['bank-0'] };
     expect([await status('/health'), await status('/ready')]).toEqual([200, 503]);
     bank.node.status = { failure: 'disk full' };
@@ -137,11 +137,11 @@ describe('the view', () => {
     ['breaks.csv', `key\na\n"${'x\n'.repeat(2 ** 17)}"\n`, 'The first 1 of'],
     ['breaks.csv', '', 'cannot be shown'],
     ['seal.json', '{}', 'unreadable'],
-    ['epoch.json', '{"state":"differs"}', 'is not what was sealed'],
-  ])('passes off no long, damaged or differing %s as fine (%#)', async (name, text, told) => {
+    ['epoch.json', '{"state":"differs"}', 'a different result from the sealed one'],
+  ])('passes off no long, damaged or differing %s as fine (%#)', async (name, text, expected) => {
     cpSync(bank.folder.at('000000'), bank.folder.at('000001'), { recursive: true });
     bank.folder.write(`000001/${name}`, text);
-    expect(await view()).toContain(told);
+    expect(await view()).toContain(expected);
     expect(await view()).not.toContain('<img');
   });
 

@@ -65,11 +65,11 @@ const tracker = (oprfPrefetch?: 'always') =>
   });
 
 describe('nodes under the private profile', () => {
-  it('tag ahead, wait for one that tags, and take a new key without a stop', async () => {
+  it('prefetch OPRF outputs, wait for a bank that is evaluating, and change the key without stopping', async () => {
     await world.configure({ oprfThreads: 0, epochs: { gatherMs: 0, evaluationMs: 900_000 } });
     world.write('a/manifest.json', manifestDocument(manifest));
-    const { mistakes } = await inspectNode(world.at('a/node.json'), { log: 'new', thorough: true });
-    expect(mistakes.map(({ reason }) => reason)).toEqual([
+    const { problems } = await inspectNode(world.at('a/node.json'), { log: 'new', thorough: true });
+    expect(problems.map(({ reason }) => reason)).toEqual([
       expect.stringContaining('share of the key of tags is not there'),
     ]);
     const second = found(first, true);
@@ -86,11 +86,12 @@ describe('nodes under the private profile', () => {
 
     // Three evaluations are left, which one record more takes.
     world.write('a/data.csv', 'k,v\n1,confidential\n2,x\n');
-    // All tag until all know that; bank a until the others, a quorum with no time to spare, have decided whether to wait.
-    const rolls = vi.spyOn(StartBarrier.prototype, 'isWanted').mock.contexts as StartBarrier[];
+    // All banks keep evaluating until each has seen that. Bank a continues until the others, a quorum with no gather
+    // time, have decided whether to wait.
+    const barriers = vi.spyOn(StartBarrier.prototype, 'isWanted').mock.contexts as StartBarrier[];
     const waits = vi.spyOn(StragglerTimeout.prototype, 'isOver').mock;
     const known = until(
-      () => new Set(rolls.filter((roll) => roll.reached(0, 'evaluating').length === 4)).size === 4,
+      () => new Set(barriers.filter((barrier) => barrier.reached(0, 'evaluating').length === 4)).size === 4,
     );
     const decided = until(() => new Set(waits.contexts).size >= 3).then(() =>
       waits.results.some(({ value }) => value),
@@ -175,7 +176,7 @@ describe('nodes under the private profile', () => {
       const nextDay = await startWithShort(BANKS);
       const midnight = new Date(Math.ceil(Date.now() / DAY) * DAY).toJSON();
       world.request(BANKS);
-      await until(() => stages.some((roll) => roll.outOfBudget(0).length === 4));
+      await until(() => stages.some((barrier) => barrier.outOfBudget(0).length === 4));
       expect(world.lines.find(({ msg }) => msg === 'OPRF outputs missing')).toMatchObject({
         lacking: 2,
         renewsAt: midnight,
@@ -197,8 +198,8 @@ describe('nodes under the private profile', () => {
       install(first, 'manifest.json');
       const reasonsWith = async (rows: string) => {
         world.write('a/data.csv', `k,v\n${rows}`);
-        const { mistakes } = await inspectNode(world.at('a/node.json'), { log: 'new', thorough: true });
-        return mistakes.map(({ reason }) => reason);
+        const { problems } = await inspectNode(world.at('a/node.json'), { log: 'new', thorough: true });
+        return problems.map(({ reason }) => reason);
       };
       expect(await reasonsWith('1,x\n2,x\n')).toEqual([]);
       expect(await reasonsWith('1,x\n2,x\n3,x\n4,x\n')).toEqual([
@@ -235,7 +236,7 @@ describe('nodes under the private profile', () => {
     });
   });
 
-  it('take an override from the commands, which say who could not check its witness', async () => {
+  it('take an override from the commands, which say who could not check its OPRF element', async () => {
     await world.configure({ oprfThreads: 0, epochs: { gatherMs: 600_000 } });
     install(first, 'manifest.json');
     for (const bank of BANKS)
@@ -270,7 +271,7 @@ describe('nodes under the private profile', () => {
     expect(stderr).toContain('state: its mode is 755');
   });
 
-  it('spend nothing on later exports ahead of an epoch, unless told to', async () => {
+  it('spend nothing on later exports ahead of an epoch, unless configured to', async () => {
     const buy = vi.fn(() => new Promise(() => {}));
     const tags = { buy, standing: async () => ({ isFirst: false, meters: [] }) } as unknown as NodeTags;
     const read = async () => ({ dataset: Dataset.fromRecords(manifest.schema, []), isCurrent: () => true });
@@ -308,13 +309,13 @@ describe('nodes under the private profile', () => {
   });
 });
 
-describe('the way to an epoch under tags', () => {
-  /** Bank a, on a clock that the test sets. Banks b and c are ready, and d says that it is tagging. */
+describe('entering an epoch under the private profile', () => {
+  /** Bank a, on a clock that the test sets. Banks b and c are ready, and d claims to be evaluating. */
   function approach() {
     const at = { now: 0, due: 1, granted: 5000, countsLost: false };
     vi.spyOn(performance, 'now').mockImplementation(() => at.now);
     const data = { source: world.write('data.csv', 'k,v\n1,x\n') };
-    const term = new Session({ manifest, chain: genesisChain(manifest), earlierEpochs: [] }, {
+    const session = new Session({ manifest, chain: genesisChain(manifest), earlierEpochs: [] }, {
       config: { bank: 'a', data, directory: world.path, results: world.path, epochs: { follow: [] } },
       log: { write() {}, throttled() {}, alert() {} },
       monitor: { phase() {}, output() {}, notice() {} },
@@ -327,19 +328,30 @@ describe('the way to an epoch under tags', () => {
       ...at,
       meters: [0, 1e6, 0, at.granted].map((total) => ({ total, used: 0 })),
     });
-    const engine = { tags: { buy, standing }, status: async () => ({}), linked: () => [1, 2, 3], call() {} };
+    const connected = {
+      tags: { buy, standing },
+      status: async () => ({}),
+      linked: () => [1, 2, 3],
+      call() {},
+    };
     const stageAt = async (now: number) => {
       at.now = now;
       for (const [i, stage] of (['ready', 'ready', 'evaluating'] as const).entries())
-        term.barrier.statuses.set(i + 1, { epoch: term.epoch, stage, due: 0, served: 0, consent: null });
-      for (let turn = 0; turn < 2; turn++) await term.tick(engine as unknown as ConnectedBank, true);
-      return term.barrier.statuses.get(0)!.stage;
+        session.barrier.statuses.set(i + 1, {
+          epoch: session.epoch,
+          stage,
+          due: 0,
+          served: 0,
+          consent: null,
+        });
+      for (let turn = 0; turn < 2; turn++) await session.tick(connected as unknown as ConnectedBank, true);
+      return session.barrier.statuses.get(0)!.stage;
     };
-    return { at, term, buy, stageAt };
+    return { at, session, buy, stageAt };
   }
 
   it('waits for what a bank was granted since the last seal, and not for what it says', async () => {
-    const { at, term, stageAt } = approach();
+    const { at, session, stageAt } = approach();
     const waits = async (granted: number, milliseconds: number) => {
       const from = at.now;
       await stageAt(from);
@@ -348,10 +360,10 @@ describe('the way to an epoch under tags', () => {
         'ready',
         'go',
       ]);
-      term.onOutput({
+      session.onOutput({
         type: 'skipped',
         since: 0,
-        chain: { ...term.consortium.chain, epoch: term.epoch + 1 },
+        chain: { ...session.consortium.chain, epoch: session.epoch + 1 },
       } as never);
     };
     await waits(2500, 2000 + 60_240);
@@ -361,7 +373,7 @@ describe('the way to an epoch under tags', () => {
     await waits(0, 2000 + 900_000);
   });
 
-  it('begins a tagging anew for other records, and never for the schedule', async () => {
+  it('restarts evaluation for changed records, but never for the schedule', async () => {
     const { at, buy, stageAt } = approach();
     let end = (): void => {};
     buy.mockImplementation(
@@ -370,7 +382,7 @@ describe('the way to an epoch under tags', () => {
           end = () => resolve({ end: 'done' });
         }),
     );
-    /** As a database changes: without a sign. */
+    /** Changes the records without any sign, as a database does. */
     const change = (value: string) => utimesSync(world.write('data.csv', `k,v\n1,${value}\n`), 1, 1);
     const later = async () => [await stageAt(at.due++), buy.mock.calls.length];
     change('x');

@@ -47,11 +47,11 @@ afterEach(async ({ task }) => {
   expect(logged).not.toMatch(new RegExp(`confidential|${PASSWORD}|"evidence"|"forgotten"|INTERNAL`));
 });
 const mistakesOf = async (bank: string, scope: InspectOptions = {}) =>
-  (await inspectNode(world.at(`${bank}/node.json`), scope)).mistakes.map(formatProblem).join('\n');
+  (await inspectNode(world.at(`${bank}/node.json`), scope)).problems.map(formatProblem).join('\n');
 const ALL = { epochs: { gatherMs: 600_000 } };
 const COMPLETE = BANKS.map(() => 'complete');
 
-/** That a bank's own files make a receipt which holds, once it has the signatures of f + 1. */
+/** Checks that a bank's own files yield a valid receipt, once it has the signatures of f + 1. */
 async function expectReceipt(bank: string, epoch: number): Promise<void> {
   const folder = `${bank}/results/00000${epoch}`;
   const signers = `${folder}.signers.json`;
@@ -74,7 +74,7 @@ async function expectReceipt(bank: string, epoch: number): Promise<void> {
 }
 
 describe('nodes in service', () => {
-  it('finish the epoch when told to stop, and after a cut of power go on with the next', async () => {
+  it('finish the epoch when stopped, and continue with the next after a power cut', async () => {
     await world.configure(ALL);
     world.onLine = ({ bank, msg }) => {
       if (msg === 'epoch begun') world.nodes.get(String(bank))!.service.stop();
@@ -155,7 +155,7 @@ describe('nodes in service', () => {
     ]);
   });
 
-  it('go over to a manifest with new keys without a stop, and bring along a bank that was away', async () => {
+  it('switch to a manifest with new keys without stopping, and bring along a bank that was offline', async () => {
     await world.configure(ALL);
     await world.start('abcd', { log: 'new' });
     world.request('ab');
@@ -191,7 +191,7 @@ describe('nodes in service', () => {
       for (const scope of [{}, { log: 'new' }] as const)
         expect(await mistakesOf('d', scope)).toMatch(/has run/);
     }
-    // nor when the disk is, and it hears of the succession after a start under the old manifest.
+    // nor when the disk is, and it learns of the reconfiguration after a start under the old manifest.
     for (const name of ['state', 'successors/1.succession.json'])
       rmSync(world.at(`d/${name}`), { recursive: true });
     await world.start('d', { log: 'lost' });
@@ -288,7 +288,7 @@ describe('node check', () => {
   const like = (...patterns: string[]) =>
     patterns.map((pattern) => expect.stringMatching(new RegExp(pattern)));
 
-  it('names all mistakes at once, each in its line', async () => {
+  it('reports all problems at once, each in its line', async () => {
     await world.configure();
     chmodSync(world.at('password'), 0o640);
     world.secret('a/keystore.json', KEYS[1]!.keystore);
@@ -320,6 +320,16 @@ describe('node check', () => {
       ),
     );
     expect(readdirSync(world.at('a/state'))).toEqual([]);
+  });
+
+  it('gives the new name of a member that was renamed', async () => {
+    await world.configure({ tagThreads: 2, epochs: { tagAhead: 'never', taggingMs: 0 } });
+    const { problems } = await inspectNode(world.at('a/node.json'), { log: 'new' });
+    expect(problems.map(({ member, reason }) => `${member} ${reason}`)).toEqual([
+      'tagThreads was renamed to oprfThreads',
+      'epochs.tagAhead was renamed to oprfPrefetch',
+      'epochs.taggingMs was renamed to oprfWaitMs',
+    ]);
   });
 
   it('refuses an old export, and files that are open to others', async () => {

@@ -8,7 +8,7 @@ import {
   StartBarrier,
 } from '../../../src/node/service/start-barrier.js';
 
-const call = (stage: BarrierStage, more: Partial<BarrierStatus> = {}): BarrierStatus => ({
+const status = (stage: BarrierStage, more: Partial<BarrierStatus> = {}): BarrierStatus => ({
   epoch: 5,
   stage,
   due: 0,
@@ -20,47 +20,59 @@ const STAGES = ['idle', 'requested', 'ready', 'go'] as const;
 const LIES = [
   null,
   ...STAGES.flatMap((stage) =>
-    [0, 5, 2 ** 50].map((epoch) => call(stage, { epoch, due: 2 ** 50, served: 2 ** 50 })),
+    [0, 5, 2 ** 50].map((epoch) => status(stage, { epoch, due: 2 ** 50, served: 2 ** 50 })),
   ),
 ];
 
-function heard(calls: readonly (BarrierStatus | null)[], follow: number[] = []): StartBarrier {
-  const roll = new StartBarrier({ size: 4, faults: 1, quorum: 3 }, follow);
-  for (const [bank, each] of calls.entries()) if (each) roll.statuses.set(bank, each);
-  return roll;
+function barrierWith(calls: readonly (BarrierStatus | null)[], follow: number[] = []): StartBarrier {
+  const barrier = new StartBarrier({ size: 4, faults: 1, quorum: 3 }, follow);
+  for (const [bank, each] of calls.entries()) if (each) barrier.statuses.set(bank, each);
+  return barrier;
 }
 
-describe('the roll call, whatever one of four says', () => {
-  it('brings about no epoch, time or haste', () => {
-    for (const lie of LIES) {
-      const roll = heard([call('idle'), call('idle'), call('idle'), lie], [0]);
-      expect([roll.isWanted(5), roll.isRequestedByFollowed(5), roll.epoch, roll.served, roll.due(5)]).toEqual(
-        [false, false, 5, 0, 0],
-      );
-      expect(heard([call('ready'), call('ready'), call('requested'), lie]).isWaitOver(5)).toBe(false);
+describe('the start barrier, with one Byzantine bank of four', () => {
+  it('cannot be made to start an epoch, change its time or stop waiting', () => {
+    for (const byzantine of LIES) {
+      const barrier = barrierWith([status('idle'), status('idle'), status('idle'), byzantine], [0]);
+      expect([
+        barrier.isWanted(5),
+        barrier.isRequestedByFollowed(5),
+        barrier.epoch,
+        barrier.served,
+        barrier.due(5),
+      ]).toEqual([false, false, 5, 0, 0]);
+      expect(
+        barrierWith([status('ready'), status('ready'), status('requested'), byzantine]).isWaitOver(5),
+      ).toBe(false);
     }
   });
 
   it('is not held up', () => {
-    for (const lie of LIES) {
-      expect(heard([call('requested'), null, null, lie], [0]).isRequestedByFollowed(5)).toBe(true);
-      expect(heard([call('requested'), call('requested'), call('idle'), lie]).isWanted(5)).toBe(true);
-      expect(heard([call('ready'), call('ready'), call('ready'), lie]).hasQuorum(5)).toBe(true);
-      expect(heard([call('go'), call('go'), call('go'), lie]).mayBegin(5)).toBe(true);
+    for (const byzantine of LIES) {
+      expect(barrierWith([status('requested'), null, null, byzantine], [0]).isRequestedByFollowed(5)).toBe(
+        true,
+      );
+      expect(
+        barrierWith([status('requested'), status('requested'), status('idle'), byzantine]).isWanted(5),
+      ).toBe(true);
+      expect(barrierWith([status('ready'), status('ready'), status('ready'), byzantine]).hasQuorum(5)).toBe(
+        true,
+      );
+      expect(barrierWith([status('go'), status('go'), status('go'), byzantine]).mayBegin(5)).toBe(true);
     }
   });
 
   it('lets one begin only when the honest alone make all others say go', () => {
     for (let i = 0; i < 64; i++) {
-      const honest = [0, 2, 4].map((shift) => call(STAGES[(i >> shift) & 3]!));
-      if (LIES.some((lie) => heard([...honest, lie]).mayBegin(5)))
-        expect(heard(honest).isWaitOver(5)).toBe(true);
+      const honest = [0, 2, 4].map((shift) => status(STAGES[(i >> shift) & 3]!));
+      if (LIES.some((byzantine) => barrierWith([...honest, byzantine]).mayBegin(5)))
+        expect(barrierWith(honest).isWaitOver(5)).toBe(true);
     }
   });
 
-  it('takes no call that is cut short or goes on', () => {
-    const bytes = encodeBarrierStatus(call('go'));
-    expect(decodeBarrierStatus(bytes)).toEqual(call('go'));
+  it('rejects a truncated status and trailing bytes', () => {
+    const bytes = encodeBarrierStatus(status('go'));
+    expect(decodeBarrierStatus(bytes)).toEqual(status('go'));
     for (let length = 0; length < bytes.length; length++)
       expect(decodeBarrierStatus(bytes.subarray(0, length))).toBeNull();
     expect(decodeBarrierStatus(Uint8Array.of(...bytes, 0))).toBeNull();

@@ -113,8 +113,8 @@ export class World extends Folder {
   async start(banks: Iterable<string>, options: ServiceOptions = {}): Promise<void> {
     const from = this.lines.length;
     for (const bank of banks) {
-      const { setup, mistakes } = await inspectNode(this.at(`${bank}/node.json`), options);
-      if (!setup) throw new Error(mistakes.map(formatProblem).join('\n'));
+      const { setup, problems } = await inspectNode(this.at(`${bank}/node.json`), options);
+      if (!setup) throw new Error(problems.map(formatProblem).join('\n'));
       const write = (line: string): void => {
         this.lines.push(JSON.parse(line));
         this.onLine(this.lines.at(-1)!);
