@@ -169,15 +169,27 @@ export function replaceFile(path: string, content: string | Uint8Array): void {
   asOutput(path, () => writeAtomically(followLinks(path), content));
 }
 
+/** A file to create. */
+interface NewFile {
+  readonly path: string;
+  readonly text: string;
+  /** The permissions. They are set at creation, so that a secret is never readable by others. */
+  readonly mode: number;
+}
+
+/** Like {@link createFiles}, but defers stop signals until the files are in place. Only commands may call it. */
+export function writeNewFiles(files: readonly NewFile[]): void {
+  deferSignals();
+  createFiles(files);
+}
+
 /**
- * Creates files, all or none, and never overwrites one, because a lost keystore cannot be recreated. Each file is hard-linked into place, which fails if the name exists, even in a race. The mode is set at creation, so a secret is never readable by others. Defers stop signals.
+ * Creates files, all or none, and never overwrites one, because a lost keystore cannot be recreated. Each file
+ * is hard-linked into place, which fails if the name exists, even in a race.
  * @throws `OUTPUT_FAILED`
  */
-export function writeNewFiles(
-  files: readonly { readonly path: string; readonly text: string; readonly mode: number }[],
-): void {
+export function createFiles(files: readonly NewFile[]): void {
   const created: string[] = [];
-  deferSignals();
   try {
     for (const { path, text, mode } of files) {
       expectNew(path);

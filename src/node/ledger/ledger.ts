@@ -19,7 +19,7 @@ import { chainAfter } from '../../protocol/seal/sealed-epoch.js';
 import { jsonText } from '../../report/artifacts.js';
 import { compareKeyText, URGENCY } from '../../report/breaks-csv.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import { writeNewFiles } from '../../system/output.js';
+import { createFiles } from '../../system/output.js';
 import type { BreakLedger, LedgerAudit, LedgerOptions, OverrideEvent, SignFunction } from './contract.js';
 import { epochFolders, parseJsonAs, pathsIn, readJsonAs } from './files.js';
 import { LedgerJournal } from './journal.js';
@@ -60,7 +60,7 @@ export type BreakRow = ReturnType<Ledger['row']>;
 
 function createJsonFile(path: string, content: object): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o750 });
-  writeNewFiles([{ path, text: jsonText(content), mode: 0o640 }]);
+  createFiles([{ path, text: jsonText(content), mode: 0o640 }]);
 }
 
 /**
