@@ -1,4 +1,5 @@
-// Describes the input files of a run: which bank each file belongs to, its dialect, and the rows that are selected.
+// Describes the input files of a run: which bank each file belongs to, its dialect, and the rows that are
+// selected.
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { utf8 } from '../crypto/encoding/bytes.js';
@@ -48,7 +49,8 @@ export interface BankTables {
 
 /**
  * Derives a bank's name from each file name, without directory and extension.
- * @throws `USAGE_INVALID` if two files name the same bank, or a name has invisible characters or is too long for a manifest
+ * @throws `USAGE_INVALID` if two files name the same bank, or a name has invisible characters or is too long
+ * for a manifest
  */
 export function bankNames(files: readonly string[]): string[] {
   const fileOf = new Map<string, string>();
@@ -71,7 +73,8 @@ export function bankNames(files: readonly string[]): string[] {
 export const dialectBeside = (file: string): string => `${stemOf(file)}.dialect.json`;
 
 /**
- * Finds the dialect of each bank's file. It is the dialect file next to it, else the bank's entry under `dialects` in the schema file, else the plain dialect.
+ * Finds the dialect of each bank's file. It is the dialect file next to it, else the bank's entry under
+ * `dialects` in the schema file, else the plain dialect.
  * @throws `INPUT_UNREADABLE` if a dialect is invalid; `USAGE_INVALID` if `dialects` names an unknown bank
  */
 export function tableFiles(

@@ -9,7 +9,10 @@ import { findMember } from '../system/json-position.js';
 export interface SchemaFile {
   readonly file: string;
   readonly schema: Schema;
-  /** Unvalidated arguments of `defineDialect`, by bank. They describe files, and are not part of the schema that banks agree on. */
+  /**
+   * Unvalidated arguments of `defineDialect`, by bank. They describe files, and are not part of the schema
+   * that banks agree on.
+   */
   readonly dialects: Readonly<Record<string, unknown>>;
 }
 

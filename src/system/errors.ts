@@ -1,5 +1,6 @@
-// The folder `system` holds the Node.js primitives that the readers, the node and the command line share: bounded reads, atomic
-// writes, positions in JSON files, stop signals, and the typed errors in this file. It depends only on `crypto`.
+// The folder `system` holds the Node.js primitives that the readers, the node and the command line share:
+// bounded reads, atomic writes, positions in JSON files, stop signals, and the typed errors in this file. It
+// depends only on `crypto`.
 import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 
 /** A failure caused by an argument, an input file or an output path. Lines and columns count from 1. */
@@ -21,7 +22,10 @@ export function usageError(reason: string, options?: ErrorOptions): never {
   throw new ConcordatError<InputOutputError>({ code: 'USAGE_INVALID', reason }, reason, options);
 }
 
-/** Throws `INPUT_UNREADABLE`. The message starts with the file, and with the line and column if they are known. */
+/**
+ * Throws `INPUT_UNREADABLE`. The message starts with the file, and with the line and column if they are
+ * known.
+ */
 export function inputError(
   file: string,
   reason: string,
@@ -82,7 +86,10 @@ const SYSTEM_REASONS: Readonly<Record<string, string>> = {
   ENAMETOOLONG: 'the name is too long',
 };
 
-/** Describes an error of the operating system. Rethrows every other error, so that a bug is not reported as a missing file. */
+/**
+ * Describes an error of the operating system. Rethrows every other error, so that a bug is not reported as a
+ * missing file.
+ */
 export function systemReason(error: unknown): string {
   if (error instanceof ConcordatError || !(error instanceof Error) || !('code' in error)) throw error;
   return SYSTEM_REASONS[String(error.code)] ?? String(error.code);

@@ -10,7 +10,8 @@ const MAX_JSON_BYTES = 1 << 26;
 
 /**
  * Reads a whole file. Its size is checked before anything is read.
- * @throws `INPUT_UNREADABLE` if the file is missing, unreadable, not a regular file, or larger than `limit` bytes
+ * @throws `INPUT_UNREADABLE` if the file is missing, unreadable, not a regular file, or larger than `limit`
+ * bytes
  */
 export function readInput(file: string, limit = MAX_INPUT_BYTES): Uint8Array {
   if (sizeOfInput(file) > limit) inputError(file, `the file is larger than ${limit} bytes`);
@@ -76,7 +77,9 @@ export function readJsonText(
 }
 
 /**
- * Checks the permissions of a path, if it exists. A `trusted` path must not be world-writable. A `secret` must be accessible to its owner only; if root owns it, its group may also read it, because systemd and Kubernetes provide secrets that way. Nothing is checked on Windows.
+ * Checks the permissions of a path, if it exists. A `trusted` path must not be world-writable. A `secret`
+ * must be accessible to its owner only; if root owns it, its group may also read it, because systemd and
+ * Kubernetes provide secrets that way. Nothing is checked on Windows.
  * @throws `INPUT_UNREADABLE`
  */
 export function expectPermissions(path: string, kind: 'secret' | 'trusted'): void {

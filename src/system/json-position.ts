@@ -1,4 +1,5 @@
-// Finds lines and columns in JSON text, for error messages. Files are parsed by `JSON.parse`; jsonc-parser only locates.
+// Finds lines and columns in JSON text, for error messages. Files are parsed by `JSON.parse`; jsonc-parser
+// only locates.
 import { createRequire } from 'node:module';
 import type { JSONPath, JSONVisitor } from 'jsonc-parser';
 
@@ -13,13 +14,19 @@ const require = createRequire(import.meta.url);
 /** Loads jsonc-parser, which is needed only after an error. */
 const loadParser = (): typeof import('jsonc-parser') => require('jsonc-parser');
 
-/** The deepest nesting that is searched. jsonc-parser is recursive, so a hostile file could otherwise overflow the stack. */
+/**
+ * The deepest nesting that is searched. jsonc-parser is recursive, so a hostile file could otherwise overflow
+ * the stack.
+ */
 const MAX_DEPTH = 256;
 
 /** Thrown by a visitor to end the search. */
 const STOP = new Error('stop');
 
-/** Visits `text` as strict JSON until it ends, nests deeper than {@link MAX_DEPTH}, or the visitor throws {@link STOP}. */
+/**
+ * Visits `text` as strict JSON until it ends, nests deeper than {@link MAX_DEPTH}, or the visitor throws
+ * {@link STOP}.
+ */
 function visit(text: string, visitor: JSONVisitor, onValue?: JSONVisitor['onObjectBegin']): void {
   let depth = 0;
   const enter: JSONVisitor['onObjectBegin'] = (...token) => {
@@ -65,7 +72,8 @@ export const formatJsonPath = (path: readonly unknown[]): string =>
   path.map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i > 0 ? '.' : ''}${String(key)}`)).join('');
 
 /**
- * Finds the member with the given path, such as `fields.amount.columns[1]`. If it is missing, returns the position of the innermost enclosing member that exists.
+ * Finds the member with the given path, such as `fields.amount.columns[1]`. If it is missing, returns the
+ * position of the innermost enclosing member that exists.
  * @param text valid JSON
  */
 export function findMember(text: string, path: string): TextPosition {

@@ -1,5 +1,6 @@
-// Writes files and directories atomically and durably: the content is written and synced under a temporary name, which is then
-// renamed or linked into place, and the parent directory is synced. The `expect…` functions reject a bad path before a long run.
+// Writes files and directories atomically and durably: the content is written and synced under a temporary
+// name, which is then renamed or linked into place, and the parent directory is synced. The `expect…`
+// functions reject a bad path before a long run.
 import { randomBytes } from 'node:crypto';
 import {
   accessSync,
@@ -20,12 +21,17 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { asOutput, outputError, systemReason } from './errors.js';
 import { deferSignals } from './signals.js';
 
-/** The contents of files by name. A content is a string, or pieces of text that are written one after another. */
+/**
+ * The contents of files by name. A content is a string, or pieces of text that are written one after another.
+ */
 export type OutputFiles = ReadonlyMap<string, string | Iterable<string>>;
 
 /** The mode of a file that everybody may read. */
 export const PUBLIC_FILE = 0o644;
-/** The mode of a file that only its owner may read. Windows ignores modes, so there the folder must protect the file. */
+/**
+ * The mode of a file that only its owner may read. Windows ignores modes, so there the folder must protect
+ * the file.
+ */
 export const SECRET_FILE = 0o600;
 
 const ALREADY_EXISTS = 'it exists already, and is not overwritten';
@@ -63,7 +69,8 @@ export function expectNew(path: string): void {
 }
 
 /**
- * Checks that writing the files `names` into the directory `path` would overwrite none of `inputs`. That happens when a result is reconciled again.
+ * Checks that writing the files `names` into the directory `path` would overwrite none of `inputs`. That
+ * happens when a result is reconciled again.
  * @throws `OUTPUT_FAILED`
  */
 export function expectNoInput(path: string, names: readonly string[], inputs: readonly string[]): void {
@@ -74,12 +81,17 @@ export function expectNoInput(path: string, names: readonly string[], inputs: re
       outputError(input, 'it is an input and would be overwritten; choose another --out');
 }
 
-/** Rejects an empty path. It would mean the current directory, and usually comes from an unset shell variable. */
+/**
+ * Rejects an empty path. It would mean the current directory, and usually comes from an unset shell variable.
+ */
 function expectNonEmpty(path: string): void {
   if (path === '') outputError('""', 'the path is empty');
 }
 
-/** Rejects anything but a regular file, because a rename over it would remove `/dev/null` or take a pipe from its reader. */
+/**
+ * Rejects anything but a regular file, because a rename over it would remove `/dev/null` or take a pipe from
+ * its reader.
+ */
 function expectReplaceable(path: string): void {
   if (!existsSync(path)) return;
   const stats = statSync(path);
@@ -87,7 +99,10 @@ function expectReplaceable(path: string): void {
   if (!stats.isFile()) outputError(path, 'it is not a regular file, and is not replaced');
 }
 
-/** Checks that `directory`, or else its nearest existing ancestor, is a writable directory. Errors name `path`. */
+/**
+ * Checks that `directory`, or else its nearest existing ancestor, is a writable directory. Errors name
+ * `path`.
+ */
 function expectWritable(path: string, directory: string): void {
   let nearest = directory;
   while (!existsSync(nearest) && dirname(nearest) !== nearest) nearest = dirname(nearest);
@@ -97,7 +112,10 @@ function expectWritable(path: string, directory: string): void {
   });
 }
 
-/** Like {@link replaceDirectory}, but defers stop signals until the files are in place. Only commands may call it. */
+/**
+ * Like {@link replaceDirectory}, but defers stop signals until the files are in place. Only commands may call
+ * it.
+ */
 export function writeDirectory(path: string, files: OutputFiles): void {
   expectDirectory(path);
   deferSignals();
@@ -107,7 +125,10 @@ export function writeDirectory(path: string, files: OutputFiles): void {
 /**
  * Writes `files` into the directory `path`, all or none.
  *
- * If `path` does not exist, the files are written to a sibling directory, which is then renamed. Otherwise they are written to a hidden directory inside `path`, which may be a mount point or the only writable place, and renamed over the files of the same names. Other files are left alone. A failure undoes all renames, but a crash of the machine between two renames may leave a mix of old and new files.
+ * If `path` does not exist, the files are written to a sibling directory, which is then renamed. Otherwise
+ * they are written to a hidden directory inside `path`, which may be a mount point or the only writable
+ * place, and renamed over the files of the same names. Other files are left alone. A failure undoes all
+ * renames, but a crash of the machine between two renames may leave a mix of old and new files.
  *
  * @throws `OUTPUT_FAILED`
  */
@@ -137,7 +158,10 @@ export function replaceDirectory(path: string, files: OutputFiles): void {
   }
 }
 
-/** Moves files from one directory over those of another. The replaced files stay in `from` until the caller removes it. */
+/**
+ * Moves files from one directory over those of another. The replaced files stay in `from` until the caller
+ * removes it.
+ */
 function moveFiles(from: string, to: string, names: readonly string[], undo: (() => void)[]): void {
   for (const name of names) {
     const target = join(to, name);
@@ -177,7 +201,9 @@ interface NewFile {
   readonly mode: number;
 }
 
-/** Like {@link createFiles}, but defers stop signals until the files are in place. Only commands may call it. */
+/**
+ * Like {@link createFiles}, but defers stop signals until the files are in place. Only commands may call it.
+ */
 export function writeNewFiles(files: readonly NewFile[]): void {
   deferSignals();
   createFiles(files);
@@ -212,7 +238,8 @@ export function createFiles(files: readonly NewFile[]): void {
 }
 
 /**
- * Writes and syncs a temporary file next to `path`, moves it into place and syncs the directory. The path is not checked, and system errors are thrown unchanged.
+ * Writes and syncs a temporary file next to `path`, moves it into place and syncs the directory. The path is
+ * not checked, and system errors are thrown unchanged.
  * @param options `install` gives the temporary file its final name; the default is a rename
  */
 export function writeAtomically(
@@ -231,7 +258,10 @@ export function writeAtomically(
   syncDirectory(dirname(path));
 }
 
-/** Returns a random temporary name in the directory of `target`, so that a rename stays on one file system and is atomic. */
+/**
+ * Returns a random temporary name in the directory of `target`, so that a rename stays on one file system and
+ * is atomic.
+ */
 export const temporaryBeside = (target: string): string =>
   join(dirname(target), `${basename(target)}.tmp-${randomBytes(6).toString('hex')}`);
 
@@ -266,7 +296,10 @@ function writeAll(file: number, content: string | Uint8Array): void {
   for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at);
 }
 
-/** Makes the names in a directory durable. Windows cannot open a directory, so there this is left to the file system. */
+/**
+ * Makes the names in a directory durable. Windows cannot open a directory, so there this is left to the file
+ * system.
+ */
 function syncDirectory(path: string): void {
   if (process.platform === 'win32') return;
   const directory = openSync(path, 'r');

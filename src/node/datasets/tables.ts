@@ -151,7 +151,10 @@ function unreadable(file: string, message: string, line: number | null, options?
   throw new ConcordatError<InputOutputError>(detail, message, options);
 }
 
-/** Removes the diagnostics about other banks' files, because they may quote cells that the bank `reader` must not see. */
+/**
+ * Removes the diagnostics about other banks' files, because they may quote cells that the bank `reader` must
+ * not see.
+ */
 export function tablesVisibleTo(
   reader: string | undefined,
   tables: BankTables,

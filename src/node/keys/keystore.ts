@@ -1,4 +1,5 @@
-// Opens a bank's keystore file with a password from a file, the environment or a terminal that the caller provides.
+// Opens a bank's keystore file with a password from a file, the environment or a terminal that the caller
+// provides.
 import type { Bls } from '../../crypto/bls/bls.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { openBankKeystoreWith } from '../../crypto/keys/bank-keystore.js';
@@ -33,7 +34,8 @@ export interface UnlockOptions {
 }
 
 /**
- * Reads a password from `file`, else from the environment, else from the terminal. A final line break in the file is ignored.
+ * Reads a password from `file`, else from the environment, else from the terminal. A final line break in the
+ * file is ignored.
  * @throws `USAGE_INVALID` if there is no password or it is empty; `INPUT_UNREADABLE`
  */
 export async function findPassword(
@@ -52,7 +54,8 @@ export async function findPassword(
 
 /**
  * Decrypts a bank's secrets from its keystore file.
- * @throws `INPUT_UNREADABLE` if the password is wrong or the keystore was altered; `USAGE_INVALID` if there is no password
+ * @throws `INPUT_UNREADABLE` if the password is wrong or the keystore was altered; `USAGE_INVALID` if there
+ * is no password
  */
 export async function unlockKeystore(
   file: string,

@@ -96,7 +96,8 @@ export function ledgerFiles(
     const differing = plain.sides.filter(
       ({ holds, hasRecord }) => holds !== 'agreed' && (hasRecord || !found.field),
     );
-    // Signed resolutions refer to the digest of this text, so its member names and their order are part of the format.
+    // Signed resolutions refer to the digest of this text, so its member names and their order are part of
+    // the format.
     const sides = differing.map(({ banks, holds, hasRecord, value, record }) =>
       JSON.stringify({ banks, holds, hasRecord, value, record }),
     );

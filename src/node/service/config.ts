@@ -198,7 +198,10 @@ const RENAMED_MEMBERS: ReadonlyMap<unknown, string> = new Map([
   ['tagThreads', 'oprfThreads'],
 ]);
 
-/** A JSON file that is validated against a schema. It collects all problems, so that they can be fixed in one go. */
+/**
+ * A JSON file that is validated against a schema. It collects all problems, so that they can be fixed in one
+ * go.
+ */
 export class CheckedFile<T extends v.ObjectEntries> {
   readonly problems: ConfigProblem[] = [];
   /** The top-level members that are valid, apart from unknown members inside them. */

@@ -33,7 +33,10 @@ import type { KeylessNode } from '../host/keyless-node.js';
 import type { PeerTransport } from '../transport/contract.js';
 import type { ReconfigurationConsent, StartBarrier } from './start-barrier.js';
 
-/** The `format` of a reconfiguration file. This string and the word "succession" in the file's name and members are part of the on-disk format. */
+/**
+ * The `format` of a reconfiguration file. This string and the word "succession" in the file's name and
+ * members are part of the on-disk format.
+ */
 const FORMAT = 'concordat-handover';
 
 /** One configuration of the consortium: a manifest and the chain state at its first epoch. */
@@ -70,7 +73,10 @@ export const genesisConfiguration = (manifest: Manifest): ConsortiumConfiguratio
   earlierEpochs: [],
 });
 
-/** Returns the configuration that `manifest` would have from `epoch` on, to check its keys in advance. Its chain state is right only in the epoch. */
+/**
+ * Returns the configuration that `manifest` would have from `epoch` on, to check its keys in advance. Its
+ * chain state is right only in the epoch.
+ */
 export const proposedConfiguration = (
   { chain, earlierEpochs }: ConsortiumConfiguration,
   manifest: Manifest,
@@ -231,7 +237,8 @@ export function storeForwarded(
   }
   const { chain } = nextConfiguration(consortium, json, source, suite);
   mkdirSync(folder, { recursive: true });
-  // Stores only the verified members. Anything else would reach auditors, and could make the file too large to forward.
+  // Stores only the verified members. Anything else would reach auditors, and could make the file too large
+  // to forward.
   const { succession, seal } = json as { succession: string; seal: unknown };
   const { manifest } = consortium;
   writeReconfiguration(folder, chain.epoch, succession, sealDocument(manifest, readSeal(seal, manifest)));

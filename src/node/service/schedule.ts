@@ -1,7 +1,8 @@
 import { Cron } from 'croner';
 
 /**
- * Returns the earliest time for repeating work that began at `start` and has just ended, on the monotonic clock. Repeated work thus
+ * Returns the earliest time for repeating work that began at `start` and has just ended, on the monotonic
+ * clock. Repeated work thus
  * takes at most a tenth of the time, however expensive a peer or a file makes it.
  */
 export const nextAttemptAt = (start: number, minIntervalMs = 1000): number =>
