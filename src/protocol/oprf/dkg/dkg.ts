@@ -1,3 +1,15 @@
+/**
+ * Distributed key generation (DKG) and resharing of the OPRF key, so that no party ever knows the key.
+ *
+ * A new key follows Pedersen's DKG ("A Threshold Cryptosystem without a Trusted Party", EUROCRYPT 1991):
+ * every bank commits to its part, and then deals it by Feldman's verifiable secret sharing (VSS). To keep a
+ * key, the shareholders deal their shares and the receivers interpolate (Desmedt and Jajodia, 1997).
+ *
+ * It departs from these in three ways. Shares are encrypted to one-time keys, so every message is public, and
+ * a complaint carries a DLEQ proof. No dealer is ever disqualified: a bad dealing ends the attempt. No
+ * broadcast channel is needed, because all banks sign the resulting manifest.
+ */
+
 import { equalBytes, joinBytes, uint64 } from '../../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
@@ -38,7 +50,7 @@ import {
   shareholdersFault,
 } from './resharing-rules.js';
 
-/** Whether these bytes are the share of the bank of this index under these commitments. */
+/** Returns whether `share` is the key share of the bank with this index under these VSS commitments. */
 export function isShareOf(
   { commitments }: Pick<OprfTerms, 'commitments'>,
   bank: number,
@@ -53,38 +65,39 @@ export function isShareOf(
   );
 }
 
-/** All dealings of a generation, checked as far as anybody can. */
+/** The result of combining all dealings, after every check that needs no secret. */
 export interface DkgResult {
-  /** For the manifest's terms of guessing. */
+  /** The VSS commitments for the manifest's OPRF terms. */
   readonly commitments: readonly Uint8Array[];
   /**
-   * The share of the bank of this index: a scalar, 32 bytes little-endian, secret. Store it before signing the manifest.
+   * Decrypts and returns a bank's secret share, a 32-byte little-endian scalar. Store it before signing the
+   * manifest.
    * @throws {@link DkgError} `OPRF_KEY_NOT_OWN`, or `OPRF_KEY_DEALING_BAD` with this bank's complaint
    */
   receive(bank: number, oneTime: Uint8Array): Uint8Array;
 }
 
-/** What evidence against a dealing proves. */
+/** The fault that verified evidence against a dealer proves. */
 export interface DkgVerdict {
   /** The dealer's name. */
   readonly accused: string;
-  /** What is wrong with its dealing. */
+  /** The fault of the dealing. */
   readonly fault: DkgDealingFault;
-  /** The proposal or rotation that it dealt for, 32 bytes. */
+  /** The digest of the proposal or rotation that the dealing was for, 32 bytes. */
   readonly context: Uint8Array;
 }
 
 /**
- * One making or resharing of the key of tags, without a dealer who knows it. A new key is Pedersen's (Eurocrypt 1991): every bank
- * pledges a part and then deals it by Feldman's scheme. To keep a key, holders deal their shares, and all interpolate (Desmedt and
- * Jajodia 1997). Every message is public. No dealer is ever dropped, and no broadcast is needed: all banks sign the outcome.
+ * One run of the distributed key generation (DKG) that creates or reshares the OPRF key. Each bank makes an
+ * offer, then deals, and then combines all dealings to get its share.
  *
- * Not guaranteed: that it ends, since any bank can refuse, also once it has seen the public key; constant time.
+ * A run need not terminate, because any bank can refuse, even after it has seen the public key. The code is
+ * not constant-time.
  */
 export class Dkg {
-  /** Whether the key stays, and with it all tags. */
+  /** True if the key is reshared, so that all OPRF outputs stay valid. */
   readonly keepsKey: boolean;
-  /** Indices of the banks that deal: all for a new key, else those that have a share. */
+  /** The indices of the banks that deal: all banks for a new key, and otherwise those that have a share. */
   readonly dealers: readonly number[];
   readonly #resharedFrom: DkgPredecessor | null;
   readonly #offers: readonly DkgOffer[];
@@ -92,12 +105,12 @@ export class Dkg {
   readonly #group: Ristretto;
 
   /**
-   * Checks a plan.
-   * @param group the backend; all give the same bytes
+   * Validates a plan.
+   * @param group the ristretto255 backend; all give the same bytes
    * @throws {@link DkgError} `OPRF_KEY_OFFER_INVALID` or `OPRF_KEY_PLAN_INVALID`
    */
   constructor(
-    /** What is to be made, by whom. */
+    /** The parameters and participants of this run. */
     readonly plan: DkgPlan,
     private readonly identity: IdentityScheme,
     group: Ristretto = nobleRistretto,
@@ -109,7 +122,7 @@ export class Dkg {
         readOffer(offers[i] ?? new Uint8Array(), bank, predecessor, identity) ??
         dkgError(
           { code: 'OPRF_KEY_OFFER_INVALID', bank: bank.id },
-          `${bank.id} has signed no one-time key for ${predecessor ? 'a successor of this manifest' : 'a first key of tags'}`,
+          `${bank.id} has signed no one-time key for ${predecessor ? 'a successor of this manifest' : 'a first OPRF key'}`,
         ),
     );
     const fault =
@@ -126,22 +139,23 @@ export class Dkg {
     if (kept && !areEnoughDealers(kept, this.dealers.length))
       dkgError(
         { code: 'OPRF_KEY_PLAN_INVALID' },
-        `the key of tags must be a new one: it takes ${oprfThreshold(kept.faults)} shares, and the banks have ${this.dealers.length}`,
+        `the OPRF key must be a new one: resharing takes ${oprfThreshold(kept.faults)} shares, and the banks have ${this.dealers.length}`,
       );
     this.#session = dkgHash('session', encode(planCodec, plan));
   }
 
   /**
-   * The signed dealing of the bank of this index; null where it is no dealer. It opens the bank's part of the public key, so the
-   * caller must see to it that one `oneTime` deals for one plan only.
+   * Returns a bank's signed dealing, or null if the bank is not a dealer. A dealing reveals the bank's part
+   * of the public key, so the caller must use each `oneTime` secret for only one plan.
    * @throws {@link DkgError} `OPRF_KEY_NOT_OWN`
    */
   deal(dealer: number, { oneTime, share }: DkgContribution, secrets: BankSecrets): Uint8Array | null {
     this.#ownSecret(dealer, oneTime);
     if (!this.dealers.includes(dealer)) return null;
-    const [group, context] = [this.#group, this.#context(dealer)];
+    const group = this.#group;
+    const context = this.#context(dealer);
     const secret = this.#resharedFrom ? share && scalarOrNull(share) : keyPart(oneTime);
-    // Or a bank that took the wrong file would sign evidence against itself.
+    // Without this check, a bank that loaded the wrong share file would sign evidence against itself.
     if (secret === null || !this.#isBoundTo(dealer, group.multiplyBase(secret)))
       this.#notOwn(dealer, 'share');
     const polynomial = Array.from({ length: oprfThreshold(this.plan.faults) }, (_, power) =>
@@ -164,18 +178,20 @@ export class Dkg {
     ]);
   }
 
-  /** What the bank of this index signs of a dealing, 32 bytes. */
+  /** Returns the 32-byte digest that a dealer signs for the body of its dealing. */
   dealingDigest(dealer: number, body: Uint8Array): Uint8Array {
     return dkgHash('dealing', this.#context(dealer), body);
   }
 
   /**
-   * The sharing that the dealings of all dealers make.
-   * @param dealings by the index of their banks; what stands for a bank that is no dealer is not read
+   * Verifies the dealings of all dealers, and combines them into one sharing.
+   * @param dealings the dealings by bank index; entries of banks that are not dealers are ignored
    * @throws {@link DkgError} `OPRF_KEY_DEALING_MISSING` or `OPRF_KEY_DEALING_BAD`
    */
   combine(dealings: readonly (Uint8Array | null | undefined)[]): DkgResult {
-    const [group, kept, { banks, faults }] = [this.#group, this.#resharedFrom, this.plan];
+    const group = this.#group;
+    const kept = this.#resharedFrom;
+    const { banks, faults } = this.plan;
     const all = this.dealers.map((dealer) => {
       const dealing = dealings[dealer] ?? new Uint8Array();
       const dealt = this.#readDealing(dealer, dealing);
@@ -206,9 +222,10 @@ export class Dkg {
   }
 
   /**
-   * Checks the evidence of a `OPRF_KEY_DEALING_BAD`, without any secret.
-   * @param trusted banks whose keys the caller knows: evidence names its own, and anybody can make up a bank
-   * @throws {@link DkgError} or an encoding error, whenever it convicts nobody
+   * Verifies the evidence of an `OPRF_KEY_DEALING_BAD` error. No secret is needed.
+   * @param trusted the banks whose keys the caller knows; the evidence lists its own banks, which anybody
+   * could make up
+   * @throws {@link DkgError} or an encoding error, if the evidence proves no fault
    */
   static verifyEvidence(
     evidence: Uint8Array,
@@ -218,9 +235,9 @@ export class Dkg {
     const { plan, dealer, dealing, complaint } = decode(dkgEvidenceCodec, evidence);
     const accused = plan.banks[dealer];
     if (!accused || formerIndex({ ...plan, banks: trusted }, accused) < 0)
-      refuseEvidence('the accused is none of these banks, or has another key');
+      refuseEvidence('the accused is not one of these banks, or has another key');
     const dkg = new Dkg(plan, identity);
-    if (!dkg.dealers.includes(dealer)) refuseEvidence('the accused was not to deal');
+    if (!dkg.dealers.includes(dealer)) refuseEvidence('the accused was not a dealer');
     const dealt = dkg.#readDealing(dealer, dealing);
     const verdict = { accused: accused.id, context: plan.context };
     if (typeof dealt === 'string') return { ...verdict, fault: dealt };
@@ -241,9 +258,13 @@ export class Dkg {
     return deriveScalar(shared, 'pad', this.#context(dealer), uint64(bank));
   }
 
-  /** Whether this is the public side of the dealer's old share, or of the part that it pledged. */
+  /**
+   * Returns whether a dealing's constant commitment is the public key of the dealer's old share, or the part
+   * that it committed to.
+   */
   #isBoundTo(dealer: number, constant: Uint8Array): boolean {
-    const [bank, kept] = [this.plan.banks[dealer]!, this.#resharedFrom];
+    const bank = this.plan.banks[dealer]!;
+    const kept = this.#resharedFrom;
     if (!kept) return equalBytes(commitToPart(bank.id, constant), this.#offers[dealer]!.partCommitment);
     return equalBytes(constant, publicShare(this.#group, kept.oprf.commitments, formerIndex(kept, bank)));
   }
@@ -270,20 +291,22 @@ export class Dkg {
     )
       return 'malformed';
     if (!this.#isBoundTo(dealer, dealt.commitments[0]!)) return 'other-secret';
-    // Else a liar deals under an honest dealer's ephemeral key, and the complaints about it open that dealer's shares.
+    // Otherwise a Byzantine bank could reuse an honest dealer's ephemeral key, and complaints against it
+    // would decrypt that dealer's shares.
     if (!verifyDleq(this.#group, this.#context(dealer), [], [dealt.ephemeral], dealt.proof))
       return 'unproven-key';
     return dealt;
   }
 
-  /** What a dealing gives a bank; null where that is not on the polynomial. */
+  /** Decrypts a bank's share of a dealing. Returns null if it does not match the dealing's commitments. */
   #decryptShare(dealer: number, dealt: DkgDealing, bank: number, shared: Uint8Array): bigint | null {
     const value = Scalars.sub(decodeScalar(dealt.padded[bank]!), this.#pad(dealer, bank, shared));
     return isShareOf(dealt, bank, encodeScalar(value), this.#group) ? value : null;
   }
 
   #ownSecret(bank: number, oneTime: Uint8Array): bigint {
-    const [offer, secret] = [this.#offers[bank], receiverSecret(oneTime, this.plan.predecessor)];
+    const offer = this.#offers[bank];
+    const secret = receiverSecret(oneTime, this.plan.predecessor);
     if (!offer || !equalBytes(offer.receiver, this.#group.multiplyBase(secret)))
       this.#notOwn(bank, 'one-time key');
     return secret;
@@ -310,5 +333,5 @@ export class Dkg {
 }
 
 function refuseEvidence(reason: string): never {
-  dkgError({ code: 'OPRF_KEY_EVIDENCE_INVALID' }, `it convicts nobody: ${reason}`);
+  dkgError({ code: 'OPRF_KEY_EVIDENCE_INVALID' }, `the evidence proves no fault: ${reason}`);
 }

@@ -1,3 +1,10 @@
+/**
+ * Proofs of discrete logarithm equality (DLEQ) over ristretto255, after Chaum and Pedersen ("Wallet Databases
+ * with Observers", CRYPTO 1992), made non-interactive by the Fiat-Shamir transform. The nonce is derived from
+ * the secret and the statement. Unlike the proofs of RFC 9497, these are bound to a context. The file also
+ * has the hashes that the DKG uses.
+ */
+
 import { joinBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { hash, keyedHash } from '../../../crypto/hashes/hash.js';
@@ -10,22 +17,24 @@ import {
   scalarFromUniform,
 } from '../../../crypto/oprf/ristretto.js';
 
-/** A digest in the domain of this room, for the purpose that the label names. */
+/** Hashes `parts` in the DKG's domain. The label separates the purposes. */
 export const dkgHash = (label: string, ...parts: Uint8Array[]): Uint8Array =>
   hash('tag-key', utf8(label), ...parts);
 
-/** A uniform scalar that is a function of 32 bytes, a label and these parts. */
+/** Derives a uniform scalar from a 32-byte key, a label and further inputs. */
 export const deriveScalar = (key: Uint8Array, label: string, ...parts: Uint8Array[]): bigint =>
   scalarFromUniform(
     joinBytes([0, 1].map((half) => keyedHash('tag-key', key, utf8(label), Uint8Array.of(half), ...parts))),
   );
 
-/** The scalar of 32 bytes; null where they are not its one encoding. */
+/** Decodes a 32-byte scalar. Returns null if the encoding is not canonical. */
 export const scalarOrNull = (bytes: Uint8Array): bigint | null => unlessRefused(() => decodeScalar(bytes));
 
 /**
- * secret·G and secret times each further base, with 64 bytes that prove knowledge of one secret behind all: Schnorr's proof without
- * a further base, Chaum and Pedersen's with one. Unlike the proofs of RFC 9497 it holds in one context (32 bytes) only.
+ * Multiplies the generator and each of `bases` by `secret`, and proves in 64 bytes that one known secret is
+ * behind all these images. Without bases this is a Schnorr proof of knowledge, and with one base a DLEQ
+ * proof.
+ * @param context 32 bytes to which the proof is bound
  */
 export function proveDleq(
   group: Ristretto,
@@ -41,7 +50,10 @@ export function proveDleq(
   return { images, proof: joinBytes([challenge, response].map(encodeScalar)) };
 }
 
-/** Whether such a proof holds. The bases are elements; images and proof may be any bytes. */
+/**
+ * Verifies a proof from {@link proveDleq}. The bases must be group elements; the images and the proof may be
+ * any bytes.
+ */
 export function verifyDleq(
   group: Ristretto,
   context: Uint8Array,
@@ -49,7 +61,8 @@ export function verifyDleq(
   images: readonly Uint8Array[],
   proof: Uint8Array,
 ): boolean {
-  const [challenge, response] = [scalarOrNull(proof.subarray(0, 32)), scalarOrNull(proof.subarray(32))];
+  const challenge = scalarOrNull(proof.subarray(0, 32));
+  const response = scalarOrNull(proof.subarray(32));
   if (challenge === null || response === null || !images.every((image) => group.isElement(image)))
     return false;
   const announced = [GENERATOR, ...bases].map((base, i) =>

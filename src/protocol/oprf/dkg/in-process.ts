@@ -9,47 +9,49 @@ import { dkgHash } from './dleq.js';
 import { createDkgOffer, dkgPredecessorOf, predecessorCodec } from './offer.js';
 import { formerIndex, nextKeyVersion } from './resharing-rules.js';
 
-/** A generation in which one process plays every bank. */
+/** The options of {@link generateOprfKey}. */
 export interface OprfKeyOptions extends OprfLimits {
-  /** In the order of the manifest. */
+  /** The banks, in manifest order. */
   readonly banks: readonly {
     /** The bank's name. */
     readonly id: string;
-    /** Its keys. */
+    /** The bank's secret keys. */
     readonly secrets: BankSecrets;
   }[];
-  /** f. */
+  /** The number f of Byzantine banks to tolerate. */
   readonly faults: number;
-  /** 32 bytes, from which everything follows. */
+  /** The 32 bytes from which all randomness is derived. */
   readonly entropy: Uint8Array;
-  /** What is succeeded. Its key is shared anew wherever the rules allow that. */
+  /** The configuration that is being replaced. Its OPRF key is reshared if the rules allow that. */
   readonly before?:
     | {
         /** The `Manifest` in force. */
         readonly manifest: Parameters<typeof dkgPredecessorOf>[0];
-        /** In the order of that manifest; null for one that is lost. */
+        /** The key shares in the order of that manifest, with null for a lost share. */
         readonly shares: readonly (Uint8Array | null)[];
       }
     | undefined;
-  /** A new key, although the old one could stay. */
+  /** True to generate a new key even if the old one could be reshared. */
   readonly newKey?: boolean | undefined;
 }
 
-/** A key with all its shares. */
+/** An OPRF key with all its shares. */
 export interface GeneratedOprfKey {
-  /** For the manifest. */
+  /** The OPRF terms for the manifest. */
   readonly terms: OprfTerms;
-  /** In the order of the banks, 32 bytes each. */
+  /** The share of each bank, 32 bytes, in manifest order. */
   readonly shares: Uint8Array[];
 }
 
 /**
- * Runs a whole {@link Dkg}, with every message and check. For rehearsals and tests: the caller has all shares.
- * @throws {@link DkgError} `OPRF_KEY_PLAN_INVALID` where the key is to stay and too many shares are lost
+ * Runs a whole {@link Dkg} in one process, with every message and check. Use it only for dry runs and tests,
+ * because the caller gets all shares.
+ * @throws {@link DkgError} `OPRF_KEY_PLAN_INVALID` if the key is to be reshared and too many shares are lost
  */
 export function generateOprfKey(options: OprfKeyOptions, suite: Suite): GeneratedOprfKey {
   const { faults, budget, allowance, period = DEFAULT_BUDGET_PERIOD, entropy, before, newKey } = options;
   const predecessor = before ? dkgPredecessorOf(before.manifest) : null;
+  // The label is hashed into the key, so it is part of the format.
   const context = dkgHash('rehearsal', encode(predecessorCodec, predecessor));
   const banks = options.banks.map(({ id, secrets }) => {
     const bank = { id, identity: secrets.use('identity', (key) => identity.publicKey(key)) };

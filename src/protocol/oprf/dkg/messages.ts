@@ -13,19 +13,21 @@ import { commitmentsCodec } from '../terms.js';
 import { type DkgPredecessor, OFFER_LENGTH, predecessorCodec, shareholdersCodec } from './offer.js';
 import type { Shareholders } from './resharing-rules.js';
 
-/** All that is fixed before anybody deals. Dealings are signed for one plan. */
+/** The parameters of a DKG, which are fixed before any bank deals. Every dealing is signed for one plan. */
 export interface DkgPlan extends Shareholders {
-  /** Digest of the proposal or fingerprint of the rotation, 32 bytes. */
+  /** The digest of the manifest proposal or the fingerprint of the rotation, 32 bytes. */
   readonly context: Uint8Array;
-  /** Of the key: the predecessor's to share it anew, one more to make a new one. */
+  /**
+   * The version of the resulting key: the predecessor's to reshare its key, or one more to generate a new
+   * key.
+   */
   readonly version: number;
-  /** Null for a first key. */
+  /** The manifest in force, or null for a first key. */
   readonly predecessor: DkgPredecessor | null;
-  /** Of all banks, in their order. */
+  /** The signed offers of all banks, in manifest order. */
   readonly offers: readonly Uint8Array[];
 }
 
-/** Canonical bytes of a plan. */
 export const planCodec = struct<DkgPlan>({
   context: fixed(32, 'context'),
   version: u32,
@@ -35,17 +37,18 @@ export const planCodec = struct<DkgPlan>({
   offers: list(fixed(OFFER_LENGTH, 'offer'), 256, 'offers') as Codec<readonly Uint8Array[]>,
 });
 
-/** A dealing without its signature, which follows it. */
+/** The body of one bank's dealing. On the wire its signature follows it. */
 export interface DkgDealing {
+  /** The Feldman VSS commitments to the dealer's polynomial. */
   readonly commitments: readonly Uint8Array[];
-  /** r·G, of hashed ElGamal to all banks, and the proof that the dealer knows r. */
+  /** The ephemeral key r·G of the hashed ElGamal encryption to all banks. */
   readonly ephemeral: Uint8Array;
+  /** A Schnorr proof that the dealer knows r. */
   readonly proof: Uint8Array;
-  /** For each bank the polynomial's value plus its pad, a scalar. */
+  /** The encrypted share of each bank: the polynomial's value plus that bank's pad, as a scalar. */
   readonly padded: Uint8Array[];
 }
 
-/** Canonical bytes of what is dealt. */
 export const dkgDealingCodec = struct<DkgDealing>({
   commitments: commitmentsCodec,
   ephemeral: fixed(32, 'ephemeral key'),
@@ -53,17 +56,23 @@ export const dkgDealingCodec = struct<DkgDealing>({
   padded: list(fixed(32, 'share'), 256, 'shares'),
 });
 
-/** Bytes of a signed dealing at most; one among 256 banks has less. */
+/** The maximum length in bytes of a signed dealing. It suffices for 256 banks. */
 export const MAX_DEALING_LENGTH = 1 << 14;
 
-/** The Diffie–Hellman value between one dealing and one bank, with the proof that it is that. */
+/**
+ * A bank's complaint: the Diffie–Hellman value that decrypts its share of one dealing, with a DLEQ proof that
+ * the value is right.
+ */
 export interface DkgComplaint {
   readonly bank: number;
   readonly shared: Uint8Array;
   readonly proof: Uint8Array;
 }
 
-/** A signed dealing, and a complaint where its fault is not plain to see. */
+/**
+ * The encoding of evidence against a dealer: its signed dealing, and a complaint if the fault is in an
+ * encrypted share.
+ */
 export const dkgEvidenceCodec = struct<{
   plan: DkgPlan;
   dealer: number;
@@ -78,10 +87,10 @@ export const dkgEvidenceCodec = struct<{
   ),
 });
 
-/** What can be wrong with a dealing that its bank signed. */
+/** The faults that a signed dealing can have. */
 export type DkgDealingFault = 'malformed' | 'other-secret' | 'unproven-key' | 'wrong-share';
 
-/** What the dealer did, to follow its name. */
+/** A description of each fault, to follow the dealer's name in a sentence. */
 export const DEALING_FAULTS: Readonly<Record<DkgDealingFault, string>> = {
   malformed: 'signed a dealing that is malformed',
   'other-secret': 'dealt another secret than the one it is bound to',
@@ -89,24 +98,30 @@ export const DEALING_FAULTS: Readonly<Record<DkgDealingFault, string>> = {
   'wrong-share': 'dealt a share that does not fit its commitments',
 };
 
-/** Why the key of tags was not made or not shared anew. */
+/** The reasons why the OPRF key was not generated or reshared. */
 export type DkgError =
   /** A bank is named twice, n < 3f + 1, the version cannot follow, or too few banks have a share. */
   | { readonly code: 'OPRF_KEY_PLAN_INVALID' }
-  /** The bank's offer is missing, malformed, not signed by it, or for another predecessor. */
+  /** The bank's offer is missing, malformed, not signed by it, or made for another predecessor. */
   | { readonly code: 'OPRF_KEY_OFFER_INVALID'; readonly bank: string }
-  /** The one-time secret or the share that was given is not that of this bank in this plan. */
+  /** The given one-time secret or share is not this bank's in this plan. */
   | { readonly code: 'OPRF_KEY_NOT_OWN'; readonly bank: string }
-  /** There is no dealing that the bank signed for this plan. Whoever carried the file may be at fault. */
+  /**
+   * No dealing was given that the bank signed for this plan. The fault may lie with whoever delivered the
+   * file.
+   */
   | { readonly code: 'OPRF_KEY_DEALING_MISSING'; readonly bank: string }
-  /** The bank signed a bad dealing. `evidence` is public, for `Dkg.judge`; all begin again, with new offers. */
+  /**
+   * The bank signed an invalid dealing. `evidence` is public, for `Dkg.verifyEvidence`. All banks must
+   * restart with new offers.
+   */
   | {
       readonly code: 'OPRF_KEY_DEALING_BAD';
       readonly bank: string;
       readonly fault: DkgDealingFault;
       readonly evidence: Uint8Array;
     }
-  /** It convicts nobody. */
+  /** The evidence proves no fault. */
   | { readonly code: 'OPRF_KEY_EVIDENCE_INVALID' };
 
 /** Throws a {@link DkgError}. */

@@ -1,3 +1,8 @@
+/**
+ * The first message of the DKG: each bank offers a one-time encryption key, and commits to its part of a new
+ * OPRF key.
+ */
+
 import { expectBytes, joinBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import {
   bool,
@@ -19,22 +24,24 @@ import { type OprfTerms, oprfTermsCodec } from '../terms.js';
 import { deriveScalar, dkgHash } from './dleq.js';
 import type { Shareholders } from './resharing-rules.js';
 
-/** The manifest in force, as far as its key of tags goes. Every offer is signed for one, so no bank is shown a false one. */
+/**
+ * The parts of the manifest in force that concern its OPRF key. Every offer is signed for one, so no bank can
+ * be shown a false one.
+ */
 export interface DkgPredecessor extends Shareholders {
-  /** Its id, 32 bytes. */
+  /** The manifest's id, 32 bytes. */
   readonly consortiumId: Uint8Array;
-  /** Its key. */
+  /** The manifest's OPRF terms. */
   readonly oprf: OprfTerms;
 }
 
-/** Names and identity keys of banks. */
+/** The encoding of the banks' names and identity keys. */
 export const shareholdersCodec = list(
   struct<Shareholders['banks'][number]>({ id: text(64, 'bank id'), identity: fixed(32, 'identity') }),
   256,
   'banks',
 ) as Codec<Shareholders['banks']>;
 
-/** A predecessor, or none. */
 export const predecessorCodec = nullable(
   struct<DkgPredecessor>({
     consortiumId: fixed(32, 'predecessor'),
@@ -44,7 +51,7 @@ export const predecessorCodec = nullable(
   }),
 );
 
-/** What a generation needs of the `Manifest` in force; null where that has no key of tags. */
+/** Returns the parts of a `Manifest` that a DKG needs, or null if the manifest has no OPRF key. */
 export function dkgPredecessorOf(
   manifest: Shareholders & { readonly consortiumId: Uint8Array; readonly oprf: OprfTerms | null },
 ): DkgPredecessor | null {
@@ -52,52 +59,61 @@ export function dkgPredecessorOf(
   return oprf && { consortiumId, faults, banks: banks.map(({ id, identity }) => ({ id, identity })), oprf };
 }
 
-/** What one bank brings to one generation. */
+/** One bank's secret inputs to a DKG. */
 export interface DkgContribution {
   /**
-   * 32 secret bytes from a cryptographic source, for one generation. Never derive them from the bank's keys, and erase them once the
-   * share is stored: with the public files they give that share and the one before.
+   * 32 secret random bytes for this one DKG. Never derive them from the bank's keys, and erase them once the
+   * share is stored: together with the public files they reveal both the new share and the previous one.
    */
   readonly oneTime: Uint8Array;
-  /** Its share under the manifest in force, 32 bytes; null where it founds, joins, has new keys or has lost the share. */
+  /**
+   * The bank's current share, 32 bytes. Null at genesis, and for a bank that joins, has new keys or has lost
+   * its share.
+   */
   readonly share: Uint8Array | null;
 }
 
-/** What an offer says. */
+/** The contents of a bank's offer. */
 export interface DkgOffer {
-  /** The one-time key to which shares are encrypted. */
+  /** The one-time public key to which the bank's shares are encrypted. */
   readonly receiver: Uint8Array;
-  /** Digest of its part of a new public key, fixed before any other part is known. */
+  /** A hash commitment to the bank's part of a new public key, fixed before any other part is known. */
   readonly partCommitment: Uint8Array;
-  /** Whether it has a share to deal. */
+  /** True if the bank has a share of the old key to deal. */
   readonly hasShare: boolean;
 }
 
 const offerCodec = struct<DkgOffer>({
   receiver: fixed(32, 'one-time key'),
-  partCommitment: fixed(32, 'pledge'),
+  partCommitment: fixed(32, 'part commitment'),
   hasShare: bool,
 });
 
-/** Bytes of an offer with its signature. */
+/** The length in bytes of an offer with its signature. */
 export const OFFER_LENGTH = 129;
 
-/** The secret of the one-time key. It is another for another predecessor, whoever can sign in the bank's name. */
+/**
+ * Derives the one-time decryption key. It depends on the predecessor, so that an offer re-signed for another
+ * one is useless.
+ */
 export const receiverSecret = (oneTime: Uint8Array, predecessor: DkgPredecessor | null): bigint =>
   deriveScalar(expectBytes(oneTime, 32, 'oneTime'), 'receiver', encode(predecessorCodec, predecessor));
 
-/** A bank's part of a new key. */
+/** Derives a bank's part of a new secret key. */
 export const keyPart = (oneTime: Uint8Array): bigint => deriveScalar(oneTime, 'part');
 
-/** With the name, so that nobody pledges another's part. */
+/**
+ * Commits to a part of the public key. The bank's name is included, so that no bank can copy another's
+ * commitment.
+ */
 export const commitToPart = (id: string, part: Uint8Array): Uint8Array => dkgHash('pledge', utf8(id), part);
 
 const offerDigest = (id: string, predecessor: DkgPredecessor | null, body: Uint8Array): Uint8Array =>
   dkgHash('offer', utf8(id), encode(predecessorCodec, predecessor), body);
 
 /**
- * A bank's first message in a generation, 129 bytes, signed: a one-time key, the pledge of its part of a new key, and whether it
- * has a share of the old one.
+ * Creates a bank's signed offer (129 bytes): its one-time key, the commitment to its part of a new key, and
+ * whether it has a share of the old key.
  * @throws `BytesError`
  */
 export function createDkgOffer(
@@ -119,7 +135,7 @@ export function createDkgOffer(
   ]);
 }
 
-/** What these bytes offer; null unless they are well formed, and signed by that bank for that predecessor. */
+/** Decodes an offer. Returns null unless it is well formed and signed by this bank for this predecessor. */
 export function readOffer(
   bytes: Uint8Array,
   bank: Shareholders['banks'][number],

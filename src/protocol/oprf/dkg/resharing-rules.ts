@@ -1,55 +1,65 @@
+/** The rules that decide whether a reconfiguration may reshare the OPRF key or needs a new one. */
+
 import { equalBytes, joinBytes } from '../../../crypto/encoding/bytes.js';
 import { type OprfTerms, oprfThreshold } from '../terms.js';
 
-/** As much of a manifest's body as the key of tags depends on. */
+/** The parts of a manifest that determine how the OPRF key is shared. */
 export interface Shareholders {
-  /** f. */
+  /** The number f of Byzantine banks that are tolerated. */
   readonly faults: number;
-  /** In the order of the manifest. */
+  /** The banks, in manifest order. */
   readonly banks: readonly {
     /** The bank's name. */
     readonly id: string;
-    /** Its Ed25519 public key, 32 bytes. */
+    /** The bank's Ed25519 public key, 32 bytes. */
     readonly identity: Uint8Array;
   }[];
 }
 
 type Configuration = Shareholders & { readonly oprf?: OprfTerms | undefined };
 
-/** The index that a bank had, under this name and this key; −1 for one that joins or has new keys. */
+/**
+ * Returns the index that a bank had under the same name and identity key, or −1 if it joins or has new keys.
+ */
 export const formerIndex = (before: Shareholders, { id, identity }: Shareholders['banks'][number]): number =>
   before.banks.findIndex((bank) => bank.id === id && equalBytes(bank.identity, identity));
 
-/** Why no key is dealt to these banks, or null. */
+/** Returns why no key can be shared among these banks, or null. */
 export function shareholdersFault({ banks, faults }: Shareholders): string | null {
-  // It would be dealt a share for each place, and be a newcomer in none.
+  // A bank that is listed twice would get two shares without counting as a newcomer.
   const twice = banks.find(({ id }, i) => banks.findIndex((bank) => bank.id === id) < i);
   if (twice) return `${twice.id} is named twice`;
-  // The values of the honest banks alone must fix a dealer's polynomial.
+  // The shares of the honest banks alone must determine a dealer's polynomial.
   const isTolerable =
     Number.isInteger(faults) && faults >= 0 && banks.length - faults >= oprfThreshold(faults);
-  return isTolerable ? null : `${banks.length} banks share no key against ${faults} lying ones`;
+  return isTolerable ? null : `${banks.length} banks cannot share a key against ${faults} Byzantine ones`;
 }
 
-/** Why the key of tags cannot be handed from these banks to those, in words; null where it can. */
+/** Returns why the OPRF key cannot be reshared from one set of banks to another, or null if it can. */
 export function newKeyReason(before: Shareholders, after: Shareholders): string | null {
-  // Nobody can make it erase its share, and it is no longer counted among the f.
+  // A leaving bank cannot be forced to erase its share, and it no longer counts among the f.
   const gone = before.banks.find(({ id }) => !after.banks.some((bank) => bank.id === id));
   if (gone) return `${gone.id} leaves`;
-  // Banks deal before anybody has signed the successor: whoever proposes one could have made up all its newcomers.
+  // Banks deal before anybody has signed the successor, so its proposer could have made up all newcomers.
   const newcomers = after.banks.filter((bank) => formerIndex(before, bank) < 0).length;
   if (newcomers + before.faults >= oprfThreshold(after.faults))
-    return `${newcomers} new and ${before.faults} lying banks would have enough of the new shares`;
+    return `${newcomers} new and ${before.faults} Byzantine banks would have enough of the new shares`;
   if (after.faults >= oprfThreshold(before.faults))
-    return `${after.faults} lying banks would have enough of the old shares`;
+    return `${after.faults} Byzantine banks would have enough of the old shares`;
   return null;
 }
 
-/** Whether so many holders can share the key anew. Among them are f + 1 honest ones, whose chance makes the new shares new. */
+/**
+ * Returns whether this many shareholders can reshare the key. They include f + 1 honest banks, whose
+ * randomness makes the shares fresh.
+ */
 export const areEnoughDealers = (before: Shareholders, dealers: number): boolean =>
   dealers >= oprfThreshold(before.faults);
 
-/** The version of a successor's key: the same wherever it may stay, unless a new one is wanted. */
+/**
+ * Returns the key version of a successor. It stays the same if the key may be reshared and no new key is
+ * requested.
+ */
 export const nextKeyVersion = (
   before: Configuration | undefined,
   after: Shareholders,
@@ -57,7 +67,7 @@ export const nextKeyVersion = (
 ): number =>
   before?.oprf ? before.oprf.version + Number(newKey || newKeyReason(before, after) !== null) : 1;
 
-/** Why a key of this version cannot follow, or null. */
+/** Returns why a key of this version cannot follow the previous configuration, or null. */
 export function keyVersionFault(
   before: Configuration | undefined,
   after: Shareholders,
@@ -66,22 +76,23 @@ export function keyVersionFault(
   const old = before?.oprf?.version ?? 0;
   if (version === old + 1) return null;
   if (!before || version !== old)
-    return `the key of tags has version ${version}, where a new one has ${old + 1}`;
+    return `the OPRF key has version ${version}, but a new one must have ${old + 1}`;
   const reason = newKeyReason(before, after);
-  return reason && `the key of tags must be a new one: ${reason}`;
+  return reason && `the OPRF key must be a new one: ${reason}`;
 }
 
-/** Why one manifest cannot succeed another as far as guessing goes, or null. */
+/** Returns why the OPRF terms of one manifest cannot follow those of another, or null. */
 export function keyReconfigurationFault(before: Configuration, after: Configuration): string | null {
-  const [old, next] = [before.oprf, after.oprf];
+  const old = before.oprf;
+  const next = after.oprf;
   if (!next) return old ? 'the profile is private, and the successor would be shared' : null;
   const fault = keyVersionFault(before, after, next.version);
   if (fault || !old) return fault;
   const isKept = equalBytes(old.commitments[0]!, next.commitments[0]!);
   if (isKept !== (next.version === old.version))
-    return `the key of tags is ${isKept ? 'the old one under a new' : 'another under the same'} version`;
+    return `the OPRF key is ${isKept ? 'the old one under a new' : 'another under the same'} version`;
   const isShuffled = after.banks.some((bank, i) => formerIndex(before, bank) !== i);
   if (isShuffled && equalBytes(joinBytes(old.commitments), joinBytes(next.commitments)))
-    return 'banks or their keys change, and the key of tags is not shared anew';
+    return 'banks or their keys change, but the OPRF key is not reshared';
   return null;
 }

@@ -29,26 +29,30 @@ import {
   receiptError,
 } from './receipt.js';
 
-/** What a checked receipt says. */
+/** The contents of a verified receipt. */
 export interface VerifiedReceipt
   extends Pick<ReceiptDocument, 'consortiumId' | 'epoch' | 'resultRoot' | 'key' | 'claim'> {
-  /** Whether the manifest is that of a rehearsal: whoever ran it can make any receipt. */
+  /** True if the manifest is that of a dry run. Whoever ran it can make any receipt. */
   readonly dryRun: boolean;
-  /** Names of the banks that signed the root, more than f. */
+  /** The names of the banks that signed the root, more than f. */
   readonly signers: readonly string[];
-  /** Names of the fields of a present row that have no decided value. */
+  /** The names of the fields of a present row that have no decided value. */
   readonly undecidedFields: readonly string[];
-  /** Of an absent key: how many keys overrides made absent in that epoch, if any. It may be one of them. */
+  /**
+   * The number of keys that overrides removed in that epoch, given only for an absent key, which may be one
+   * of them.
+   */
   readonly absentByOverride?: number;
 }
 
 /**
- * Checks a receipt offline. Guarantees, with at most f liars: the sealed result of that epoch says this of this key. Not that
- * the epoch is the latest, nor that the key is the one you asked about: compare both. An undecided key is known by 64 bits only.
+ * Verifies a receipt offline. With at most f Byzantine banks, this guarantees that the epoch's sealed result
+ * makes this claim about this key. The caller must check that the epoch and the key are the expected ones. An
+ * undecided key is identified by only 64 bits.
  *
  * @param document parsed JSON of any shape
- * @throws `ReceiptError`; `MerkleError` for a path that does not lead to the root; `ValueError` for a value that is none;
- * `OprfProtocolError` or an encoding error for a transcript that proves nothing
+ * @throws `ReceiptError`; `MerkleError` for a path that does not lead to the root; `ValueError` for an
+ * invalid value; `OprfProtocolError` or an encoding error for an invalid transcript
  */
 export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite): VerifiedReceipt {
   const receipt = readReceipt(document);
@@ -59,7 +63,7 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
   const signed = new Map<number, Uint8Array>();
   const entries = receipt.leaves.map((leaf) => provenEntry(sealed, leaf, signed, suite));
   if (!provesClaim(manifest.schema, receipt, leafNameOf(manifest, receipt), entries))
-    receiptError('RECEIPT_NOT_PROVEN', 'the leaves of the receipt do not show what it says');
+    receiptError('RECEIPT_NOT_PROVEN', 'the leaves of the receipt do not prove its claim');
   const names = manifest.schema.fields.map(({ name }) => name);
   const undecidedFields =
     claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
@@ -79,16 +83,19 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
 }
 
 /**
- * Checks the document of a receipt against that of a manifest, both parsed JSON of any shape. {@link checkReceipt}
- * says what that guarantees.
- * @throws a `ConcordatError`, for a manifest or a receipt that does not hold
+ * Verifies a receipt document against a manifest document, both parsed JSON of any shape. {@link
+ * checkReceipt} describes what that guarantees.
+ * @throws a `ConcordatError` for an invalid manifest or receipt
  */
 export async function verifyReceipt(manifest: unknown, receipt: unknown): Promise<VerifiedReceipt> {
   const suite = defaultSuite(await loadBls());
   return checkReceipt(readManifest(manifest, suite), receipt, suite);
 }
 
-/** @param signed signatures that were found to hold, by bank: all leaves have the same */
+/**
+ * Verifies that a leaf is under the root and that f + 1 banks signed the root, and returns the leaf's entry.
+ * @param signed the signatures verified so far, by bank; all leaves carry the same ones
+ */
 function provenEntry(
   sealed: SealedRoot,
   leaf: ReceiptDocument['leaves'][number],
@@ -101,13 +108,13 @@ function provenEntry(
   for (const text of leaf.receipts) {
     const cose = decodeCose(sealed, fromHex(text));
     if (!cose || cose.index !== entry.index || cose.size !== entry.size)
-      receiptError('RECEIPT_MALFORMED', 'a COSE Receipt is not one of this consortium, epoch and entry');
+      receiptError('RECEIPT_MALFORMED', 'a COSE Receipt does not match this consortium, epoch and entry');
     verifyInclusion({ ...cose, leaf: leafHash(bytes), root: sealed.root });
     const isKnown = equalOrAbsent(signed.get(cose.bank) ?? null, cose.signature);
     if (banks.has(cose.bank) || !(isKnown || isRootSigned(sealed, cose, suite)))
       receiptError(
         'RECEIPT_NOT_SIGNED',
-        `the signature of ${sealed.manifest.banks[cose.bank]!.id} is false or repeated`,
+        `the signature of ${sealed.manifest.banks[cose.bank]!.id} is invalid or repeated`,
       );
     signed.set(cose.bank, cose.signature);
     banks.add(cose.bank);
@@ -119,8 +126,11 @@ function provenEntry(
 }
 
 /**
- * What the key goes by in the tree. A witness will do for a row, since rows stand under true tags. For nothing else: a made-up one
- * gives a tag that falls into a gap, or one that a liar had in its book and that is undecided.
+ * Returns the name of a key in the result tree: its digest, or under the `private` profile its OPRF output.
+ *
+ * An unproven OPRF element suffices for a row, because rows are stored under true OPRF outputs. Any other
+ * claim needs a transcript. A made-up element would give an output that falls into a gap, or one that a
+ * Byzantine bank had in its dataset and that is undecided.
  */
 function leafNameOf(manifest: Manifest, { key, claim, witness, transcript }: ReceiptDocument): Uint8Array {
   const digest = digestOfKey(manifest.schema, key);
@@ -131,7 +141,7 @@ function leafNameOf(manifest: Manifest, { key, claim, witness, transcript }: Rec
   else if (!isRow && transcript && !witness) return provenOprfOutput(manifest, digest, fromHex(transcript));
   return receiptError(
     'RECEIPT_NOT_PROVEN',
-    'under the private profile, and only there, a row has a witness and any other key a transcript',
+    'under the private profile, and only there, a row needs an OPRF element and any other key a transcript',
   );
 }
 
@@ -171,7 +181,10 @@ function provesClaim(
   if (claim.state === 'undecided')
     return opens(rest, LEAF.undecided, id, classContent(claim.class === 'unvouched'));
   expectNormalKey(schema, key);
-  /** Takes the neighbours off `rest`: whether no leaf is between them, in the part of the tree from `first` to before `end`. */
+  /**
+   * Takes a name's neighbours off `rest`, and returns whether they are adjacent among the leaves from `first`
+   * to before `end`.
+   */
   const isGap = (kind: number, name: Uint8Array, first: number, end: number): boolean => {
     const below = rest[0]?.kind === kind && compareName(rest[0], name) < 0 ? rest.shift()!.index : first - 1;
     const above = rest[0]?.kind === kind && compareName(rest[0], name) > 0 ? rest.shift()!.index : end;

@@ -6,36 +6,43 @@ import type { Manifest } from '../../config/manifest.js';
 import type { Suite } from '../../signing/suite.js';
 import { executorsOf, type Seal } from '../seal.js';
 
-/** Labels of RFC 9052, of CWT claims in headers (RFC 9597), and of COSE Receipts (RFC 9942). */
+/** The header labels of COSE (RFC 9052), CWT claims in headers (RFC 9597) and COSE Receipts (RFC 9942). */
 const LABEL = { alg: 1, kid: 4, claims: 15, iss: 1, sub: 2, vds: 395, vdp: 396, inclusion: -1 } as const;
 const EDDSA = -8;
 const RFC9162_SHA256 = 1;
-/** Tag 18 as CBOR. */
+/** The CBOR encoding of tag 18, which marks a COSE_Sign1. */
 const SIGN1 = Uint8Array.of(0xd2);
 
-/** A bank's word that a root is the sealed one of an epoch. One serves all receipts of that epoch. */
+/**
+ * A bank's signature on the sealed result root of an epoch. One signature serves all receipts of that epoch.
+ */
 export interface RootSignature {
-  /** Its index in the manifest. */
+  /** The bank's index in the manifest. */
   readonly bank: number;
-  /** Ed25519, by its identity key, over the Sig_structure of a COSE_Sign1 whose payload is the root; 64 bytes. */
+  /**
+   * The Ed25519 signature (64 bytes) of the bank's identity key over the Sig_structure of a COSE_Sign1 whose
+   * payload is the root.
+   */
   readonly signature: Uint8Array;
 }
 
-/** What is signed. */
+/** A result root with the manifest and epoch that a {@link RootSignature} binds it to. */
 export interface SealedRoot {
   readonly manifest: Manifest;
   readonly epoch: number;
   readonly root: Uint8Array;
 }
 
-/** A COSE Receipt of inclusion, without what is the same in all. */
+/** The variable parts of a COSE Receipt of inclusion. */
 export interface CoseReceipt extends RootSignature {
   readonly size: number;
   readonly index: number;
   readonly proof: readonly Uint8Array[];
 }
 
-/** The payload is the bare root, so consortium and epoch are bound here. */
+/**
+ * Encodes the protected header. It binds the consortium and the epoch, because the payload is only the root.
+ */
 function protectedHeader({ manifest, epoch }: SealedRoot, bank: number): Uint8Array {
   const { id } = manifest.banks[bank]!;
   const subject = `concordat/1/result/${toHex(manifest.consortiumId)}/${epoch}`;
@@ -55,14 +62,17 @@ function protectedHeader({ manifest, epoch }: SealedRoot, bank: number): Uint8Ar
   );
 }
 
-/** RFC 9052 §4.4. Longer than 32 bytes, so that it is the digest of no statement. */
+/**
+ * Encodes the Sig_structure of RFC 9052 §4.4. It is longer than 32 bytes, so it cannot be mistaken for a
+ * statement's digest.
+ */
 const toBeSigned = (sealed: SealedRoot, bank: number): Uint8Array =>
   encode(['Signature1', protectedHeader(sealed, bank), new Uint8Array(0), sealed.root]);
 
 /**
- * A bank's signature for the receipts of an epoch; null where it is no executor of it. An epoch has one sealed root, so this
- * needs no journal.
- * @param seal one that the caller has checked, such as that of the output `sealed`
+ * Signs the result root of an epoch for receipts. Returns null if the bank is not an executor of that epoch.
+ * The signature need not be logged, because an epoch has only one sealed root.
+ * @param seal a seal that the caller has verified, such as that of a `sealed` output
  */
 export function signRoot(
   manifest: Manifest,
@@ -76,13 +86,16 @@ export function signRoot(
   return { bank, signature: secrets.use('identity', (key) => suite.identity.sign(key, message)) };
 }
 
-/** Whether a bank of the manifest signed this root for this epoch. */
+/** Returns whether a bank of the manifest signed this root for this epoch. */
 export function isRootSigned(sealed: SealedRoot, { bank, signature }: RootSignature, suite: Suite): boolean {
   const key = sealed.manifest.banks[bank]?.identity;
   return key !== undefined && suite.identity.verify(key, toBeSigned(sealed, bank), signature);
 }
 
-/** A tagged COSE_Sign1 with a detached payload and one proof of inclusion, in deterministic encoding. */
+/**
+ * Encodes a receipt deterministically, as a tagged COSE_Sign1 with a detached payload and one inclusion
+ * proof.
+ */
 export function encodeCose(
   sealed: SealedRoot,
   { bank, signature, size, index, proof }: CoseReceipt,
@@ -104,9 +117,10 @@ const parts = v.object({
 });
 
 /**
- * Reads exactly what {@link encodeCose} writes for this consortium and epoch; null for anything else, such as another
- * algorithm, a header more or an attached payload. Checks neither proof nor signature.
- * @param bytes a few thousand at most
+ * Decodes exactly what {@link encodeCose} writes for this consortium and epoch. Returns null for anything
+ * else, such as another algorithm, an extra header or an attached payload. It verifies neither the proof nor
+ * the signature.
+ * @param bytes at most a few thousand bytes
  */
 export function decodeCose(sealed: SealedRoot, bytes: Uint8Array): CoseReceipt | null {
   const read = (cbor: Uint8Array) => decode(cbor, { useMaps: true, strict: true, allowIndefinite: false });
@@ -117,6 +131,6 @@ export function decodeCose(sealed: SealedRoot, bytes: Uint8Array): CoseReceipt |
     const receipt = { bank, ...v.parse(parts, { size, index, proof, signature }) };
     return bank >= 0 && equalBytes(encodeCose(sealed, receipt), bytes) ? receipt : null;
   } catch {
-    return null; // no CBOR, or of another shape
+    return null; // The bytes are not CBOR, or have another structure.
   }
 }

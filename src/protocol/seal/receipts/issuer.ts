@@ -21,28 +21,31 @@ import {
   receiptError,
 } from './receipt.js';
 
-/** A sealed result, as whoever makes receipts has it. */
+/** A sealed result with everything needed to issue receipts for it. */
 export interface SealedResult {
-  /** The manifest under which it was sealed. */
+  /** The manifest under which the result was sealed. */
   readonly manifest: Manifest;
-  /** Its seal, which is not checked here. */
+  /** The seal, which is not verified here. */
   readonly seal: Seal;
   /** All rows, in any order. */
   readonly rows: readonly Pick<OutcomeRow, 'values' | 'oprfElement'>[];
-  /** `tree` of the outcome. */
+  /** The `tree` member of the outcome. */
   readonly tree: TreeOpening;
 }
 
-/** Builds the tree of a result again. @throws `RESULT_NOT_SEALED` unless it has the seal's root; `ValueError` */
+/**
+ * Rebuilds the Merkle tree of a result.
+ * @throws `RESULT_NOT_SEALED` if its root is not the seal's; `ValueError`
+ */
 export function sealedTree({ manifest: { schema }, seal, rows: given, tree }: SealedResult) {
   const rows = given
-    .map(({ values, oprfElement: witness }) => {
+    .map(({ values, oprfElement }) => {
       const plain = keyDigest(schema, values as Value[]);
       return {
         values,
-        witness,
+        oprfElement,
         plain,
-        keyDigest: keyDigestOrOprfOutput(plain, witness),
+        keyDigest: keyDigestOrOprfOutput(plain, oprfElement),
         digest: rowDigest(schema, values),
       };
     })
@@ -57,9 +60,13 @@ export function sealedTree({ manifest: { schema }, seal, rows: given, tree }: Se
   return { rows, leaves, merkle };
 }
 
-/** Where a name is in an ascending list, or else the places of its neighbours. */
+/**
+ * Finds a name in a sorted list by binary search. Returns its index or, if it is missing, the indices of its
+ * neighbours.
+ */
 function search<T>(list: readonly T[], nameOf: (item: T) => Uint8Array, name: Uint8Array): number | number[] {
-  let [low, high] = [0, list.length];
+  let low = 0;
+  let high = list.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     const order = compareBytes(nameOf(list[middle]!), name);
@@ -67,10 +74,13 @@ function search<T>(list: readonly T[], nameOf: (item: T) => Uint8Array, name: Ui
     if (order < 0) low = middle + 1;
     else high = middle;
   }
-  return [low - 1, low].filter((place) => place >= 0 && place < list.length);
+  return [low - 1, low].filter((index) => index >= 0 && index < list.length);
 }
 
-/** Makes the receipts of one sealed result. It needs no secret key, and no other bank learns which were made. */
+/**
+ * Issues the receipts for one sealed result. It needs no secret key, and no other bank learns which receipts
+ * were issued.
+ */
 export class ReceiptIssuer {
   readonly #sealed: SealedRoot;
   readonly #opening: TreeOpening;
@@ -79,8 +89,8 @@ export class ReceiptIssuer {
   #byPlainKey: ReturnType<typeof sealedTree>['rows'] | undefined;
 
   /**
-   * Hashes all rows, once.
-   * @param signatures the first f + 1 that hold, of distinct banks, are used
+   * Rebuilds the result's tree, which hashes every row once.
+   * @param signatures root signatures, of which the first f + 1 valid ones of distinct banks are used
    * @throws {@link ReceiptError} `RECEIPT_NOT_SIGNED` or `RESULT_NOT_SEALED`; `ValueError`
    */
   constructor(result: SealedResult, signatures: readonly RootSignature[], suite: Suite) {
@@ -104,12 +114,14 @@ export class ReceiptIssuer {
   }
 
   /**
-   * What the result says of a key, with proof.
-   * @param key the text of each of its fields, as `formatValue` writes it
-   * @param options `absence` allows a proof that it is absent. That shows the digests of up to two other keys and the ids of up to
-   * two undecided ones, against which guesses of keys can be tested; nothing of their values. Under the private profile
-   * these are tags, and a key without a row needs the `transcript` of its own: the error has the `digest` to ask it for.
-   * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TRANSCRIPT`, `RECEIPT_NOT_PROVEN`; `OprfProtocolError`; `ValueError`
+   * Returns a receipt that proves what the result says about a key.
+   * @param key the text of each key field, as `formatValue` writes it
+   * @param options `absence` permits a proof that the key is absent. Such a proof shows the digests of up to
+   * two other keys and the ids of up to two undecided ones, against which guessed keys can be tested, but
+   * none of their values. Under the `private` profile it shows OPRF outputs instead, and a key without a row
+   * needs the `transcript` of its own output; the error has the `digest` to request it for.
+   * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TRANSCRIPT` or `RECEIPT_NOT_PROVEN`;
+   * `OprfProtocolError`; `ValueError`
    */
   receipt(
     key: readonly string[],
@@ -120,12 +132,12 @@ export class ReceiptIssuer {
     const digest = digestOfKey(manifest.schema, key);
     if (!manifest.oprf) return this.#receiptFor(key, digest, absence);
     this.#byPlainKey ??= this.#tree.rows.toSorted((a, b) => compareBytes(a.plain, b.plain));
-    const place = search(this.#byPlainKey, ({ plain }) => plain, digest);
-    const row = typeof place === 'number' ? this.#byPlainKey[place] : undefined;
-    if (row?.witness)
-      return { ...this.#receiptFor(key, row.keyDigest, absence), witness: toHex(row.witness) };
+    const index = search(this.#byPlainKey, ({ plain }) => plain, digest);
+    const row = typeof index === 'number' ? this.#byPlainKey[index] : undefined;
+    if (row?.oprfElement)
+      return { ...this.#receiptFor(key, row.keyDigest, absence), witness: toHex(row.oprfElement) };
     if (!transcript) {
-      const reason = 'the key has no row, and to prove more takes a quorum’s transcript of its tag';
+      const reason = 'the key has no row, so its receipt needs a transcript of its OPRF output from a quorum';
       throw new ConcordatError<ReceiptError>({ code: 'RECEIPT_NEEDS_TRANSCRIPT', reason, digest }, reason);
     }
     return {
@@ -134,9 +146,9 @@ export class ReceiptIssuer {
     };
   }
 
-  /** @param digest what the key goes by in the tree */
+  /** @param digest the key's name in the tree: its digest, or under the `private` profile its OPRF output */
   #receiptFor(key: readonly string[], digest: Uint8Array, absence: boolean): ReceiptDocument {
-    const { schema, oprf: guessing } = this.#sealed.manifest;
+    const { schema, oprf } = this.#sealed.manifest;
     const { rows } = this.#tree;
     const { undecided, idKey } = this.#opening;
     const row = search(rows, (each) => each.keyDigest, digest);
@@ -164,7 +176,7 @@ export class ReceiptIssuer {
     if (!absence)
       receiptError(
         'RECEIPT_KEY_ABSENT',
-        `the key is absent, and a proof of that ${guessing ? 'was not asked for' : 'lets up to four neighbouring keys be guessed'}`,
+        `the key is absent, and a proof of that ${oprf ? 'was not asked for' : 'lets up to four neighbouring keys be guessed'}`,
       );
     return this.#document(key, { state: 'absent' }, [
       0,

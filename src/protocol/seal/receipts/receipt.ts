@@ -1,3 +1,9 @@
+/**
+ * Receipts prove to a third party what a sealed result says about one key, without showing other rows. Each
+ * leaf of a receipt comes with COSE Receipts (RFC 9942) of f + 1 banks, which hold a Merkle inclusion proof
+ * (RFC 9162). The proof of absence, by neighbouring leaves of the sorted tree, is our own addition.
+ */
+
 import * as v from 'valibot';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
@@ -18,25 +24,25 @@ import { hexOf } from '../../config/document-shapes.js';
 import { MAX_BANKS, type Manifest } from '../../config/manifest.js';
 import { verifyOprfTranscript } from '../../oprf/transcript.js';
 
-/** Why a receipt was not made, or was refused. */
+/** The error for a receipt that cannot be issued or does not verify. */
 export type ReceiptError = {
-  /** What is wrong with it. */
+  /** The cause. */
   readonly code:
     | 'RECEIPT_MALFORMED'
     | 'RECEIPT_WRONG_CONSORTIUM'
-    /** Fewer than f + 1 banks, one twice, or a signature that does not hold. */
+    /** Fewer than f + 1 banks signed, a bank signed twice, or a signature is invalid. */
     | 'RECEIPT_NOT_SIGNED'
-    /** Its leaves are under the root, and do not show what it says. */
+    /** The leaves are under the root, but do not prove the claim. */
     | 'RECEIPT_NOT_PROVEN'
-    /** The key is absent, and a proof of that was not asked for. */
+    /** The key is absent, and a proof of absence was not requested. */
     | 'RECEIPT_KEY_ABSENT'
-    /** The profile is private, the key has no row, and no transcript of its tag was given. */
+    /** The profile is `private`, the key has no row, and no transcript of its OPRF output was given. */
     | 'RECEIPT_NEEDS_TRANSCRIPT'
-    /** Rows and opening do not give the sealed root. */
+    /** The rows and the tree's opening do not give the sealed root. */
     | 'RESULT_NOT_SEALED';
-  /** In words. */
+  /** An explanation for human readers. */
   readonly reason: string;
-  /** With `RECEIPT_NEEDS_TRANSCRIPT`: the key's plain digest, 32 bytes. */
+  /** The key's plain digest, 32 bytes. Given only with `RECEIPT_NEEDS_TRANSCRIPT`. */
   readonly digest?: Uint8Array;
 };
 
@@ -45,47 +51,56 @@ export function receiptError(code: ReceiptError['code'], reason: string): never 
   throw new ConcordatError<ReceiptError>({ code, reason }, reason);
 }
 
-/** What a result says of a key. */
+/** The claim that a result makes about a key. */
 export type ReceiptClaim =
-  /** It has a row: texts by the names of the fields, null for no value. Fields that were not decided are left out. */
+  /**
+   * The key has a row. It holds the text of each field by name, or null for an empty field. Undecided fields
+   * are omitted.
+   */
   | {
       readonly state: 'present';
       readonly row: Readonly<Record<string, string | null>>;
-      /** The number of the override that decided some of it: no bank need hold these values. */
+      /**
+       * The number of the override that decided part of the row, in which case no bank need hold these
+       * values.
+       */
       readonly override?: number;
     }
-  /** Some bank holds it, and nothing of it was decided. */
+  /** Some bank holds the key, but nothing about it was decided. */
   | { readonly state: 'undecided'; readonly class: 'unvouched' | 'disputed' }
-  /** It is neither. */
+  /** The key has no row and is not undecided. */
   | { readonly state: 'absent' };
 
-/** A receipt as JSON; bytes are hexadecimal. */
+/** A receipt as JSON. All bytes are in hexadecimal. */
 export interface ReceiptDocument {
-  /** Says what the document is. */
+  /** The kind of document. */
   readonly format: 'concordat-receipt';
-  /** Of the format. */
+  /** The version of the format. */
   readonly version: 1;
-  /** Digest of the manifest. */
+  /** The digest of the manifest. */
   readonly consortiumId: string;
-  /** The epoch whose result it is about. */
+  /** The epoch of the result. */
   readonly epoch: number;
-  /** As the seal of that epoch has it. */
+  /** The result root in that epoch's seal. */
   readonly resultRoot: string;
-  /** The text of each field of the key, in the key's order. */
+  /** The text of each key field, in the order of the schema's key. */
   readonly key: readonly string[];
-  /** What it proves. */
+  /** The claim that the receipt proves. */
   readonly claim: ReceiptClaim;
-  /** Opens the key's own leaf; null where it is absent. */
+  /** The salt that opens the key's own leaf, or null if the key is absent. */
   readonly salt: string | null;
-  /** Under the private profile, of a present key: opens the tag that names its leaf. */
+  /**
+   * The OPRF element of a present key under the `private` profile. The member's name is part of the file
+   * format.
+   */
   readonly witness?: string;
-  /** Of any other key there: proves which tag is the key's. */
+  /** The transcript that proves the OPRF output of an absent or undecided key under the `private` profile. */
   readonly transcript?: string;
-  /** One to five entries of the tree, in its order, each with the COSE Receipts (RFC 9942) of f + 1 banks. */
+  /** One to five entries of the tree in tree order, each with the COSE Receipts (RFC 9942) of f + 1 banks. */
   readonly leaves: readonly { readonly entry: string; readonly receipts: readonly string[] }[];
 }
 
-/** Not a record of valibot, which drops some names in silence. */
+/** A custom check, because valibot's `record` silently drops some member names. */
 const row = v.custom<Record<string, string | null>>(
   (json) =>
     typeof json === 'object' &&
@@ -123,7 +138,10 @@ const shape = v.strictObject({
   ),
 });
 
-/** Checks the form only. @throws `RECEIPT_MALFORMED` */
+/**
+ * Checks the form of a receipt document, without verifying it.
+ * @throws `RECEIPT_MALFORMED`
+ */
 export function readReceipt(json: unknown): ReceiptDocument {
   const read = v.safeParse(shape, json, { abortEarly: true });
   if (read.success) return read.output;
@@ -133,7 +151,10 @@ export function readReceipt(json: unknown): ReceiptDocument {
   );
 }
 
-/** The value that `formatValue` writes so; no other spelling is taken. @throws `ValueError` */
+/**
+ * Parses a value, accepting only the spelling that `formatValue` produces.
+ * @throws `ValueError`
+ */
 export function parseCanonicalValue(field: Field, text: string): Value {
   if (field.type === 'string' || field.type === 'enum') return text;
   const value = parseValue(field.type === 'date' ? { ...field, formats: [] } : field, text);
@@ -142,7 +163,10 @@ export function parseCanonicalValue(field: Field, text: string): Value {
   return value;
 }
 
-/** The digest of a key by its texts. @throws `ValueError`, also for a key of another partition, of which a result says nothing */
+/**
+ * Returns the digest of a key that is given as text.
+ * @throws `ValueError`, also for a key of another partition, about which this result says nothing
+ */
 export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array {
   const { fields, keyIndexes } = schema;
   if (key.length !== keyIndexes.length)
@@ -155,15 +179,21 @@ export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array 
   return digest;
 }
 
-/** The tag that a transcript proves of a key's digest. @throws `RECEIPT_NOT_PROVEN`, or as `verifyOprfTranscript` does */
+/**
+ * Verifies a transcript for a key's digest, and returns the OPRF output.
+ * @throws `RECEIPT_NOT_PROVEN`, or the errors of `verifyOprfTranscript`
+ */
 export function provenOprfOutput(manifest: Manifest, digest: Uint8Array, transcript: Uint8Array): Uint8Array {
-  const { input, oprfOutput: tag } = verifyOprfTranscript(manifest, transcript);
-  if (!equalBytes(input, digest))
-    receiptError('RECEIPT_NOT_PROVEN', 'the transcript is of the tag of something else');
-  return tag;
+  const { input, oprfOutput } = verifyOprfTranscript(manifest, transcript);
+  if (!equalBytes(input, digest)) receiptError('RECEIPT_NOT_PROVEN', 'the transcript is for another key');
+  return oprfOutput;
 }
 
-/** That "de 12" is absent would be true, and deceive, where the schema makes "DE12" of it. @throws `ValueError` */
+/**
+ * Checks that a key is in normalised form. If the schema turns "de 12" into "DE12", a proof that "de 12" is
+ * absent would mislead.
+ * @throws `ValueError`
+ */
 export function expectNormalKey({ fields, keyIndexes }: Schema, key: readonly string[]): void {
   for (const [i, text] of key.entries()) {
     const field = fields[keyIndexes[i]!]!;
