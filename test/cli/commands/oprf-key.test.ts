@@ -181,7 +181,7 @@ describe('the founding of the guide', () => {
     expect([...named('signature.json'), ...named('share.json', 'shares')]).toEqual([]);
     expect(await all(VERIFY[0], ['auditor'])).toContain('bank-d dealt a share that does not fit');
     await all(`${VERIFY[0]} --manifest bank-d.pub.json`, ['auditor']);
-    expect(refusal(await run(`${VERIFY[0]} --manifest bank-c.pub.json`), 1)).toContain('convicts nobody');
+    expect(refusal(await run(`${VERIFY[0]} --manifest bank-c.pub.json`), 1)).toContain('proves no fault');
     expect(refusal(await run(VERIFY[0]!.replace('--complaint ', '')), 2)).toContain('not a seal');
   });
 });
