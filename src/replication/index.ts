@@ -1,6 +1,10 @@
 /**
- * Operations in one order at every bank: engines that agree on the order behind one interface, and the log that stands on
- * them.
+ * State machine replication among banks. An engine (linear, PBFT or Raft) agrees on one order of payloads,
+ * and the operations log on top of it batches, executes and audits operations. Decisions are one-off votes on
+ * a single question, independent of any log.
+ *
+ * Everything except the store is a state machine without clock, network, disk or randomness of its own. See
+ * docs/replication.md.
  *
  * @packageDocumentation
  */

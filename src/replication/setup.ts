@@ -1,3 +1,8 @@
+/**
+ * Configures a replica for a consortium: picks the engine by name, derives its keys and domains from the
+ * manifest, and verifies the audit logs of such replicas.
+ */
+
 import { decode } from '../crypto/encoding/encoding.js';
 import { ConcordatError } from '../crypto/encoding/error.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
@@ -16,40 +21,45 @@ import { PBFT_DEFAULTS } from './pbft/settings.js';
 import { certificateCodec, isSame, PbftCommittee } from './pbft/statements.js';
 import { raft } from './raft/index.js';
 
-/** The engines that there are. */
+/** The names of the built-in engines. */
 export const ENGINE_NAMES = ['linear', 'pbft', 'raft'] as const;
 /** One of {@link ENGINE_NAMES}. */
 export type EngineName = (typeof ENGINE_NAMES)[number];
 
-/** One bank of a consortium. */
+/** The options of {@link replicaSetup}: one bank of a consortium. */
 export interface SetupOptions {
-  /** Verified. */
+  /** The verified manifest. */
   readonly manifest: Manifest;
-  /** The cryptography. */
+  /** The cryptographic suite. */
   readonly suite: Suite;
-  /** Of the bank in the manifest. */
+  /** The bank's index in the manifest. */
   readonly index: number;
-  /** The bank's keys. */
+  /** The bank's secret keys. */
   readonly secrets: BankSecrets;
-  /** Factor on the engine's timeouts, which suit a wide-area network; 1 by default. */
+  /** A factor on the engine's timeouts, whose defaults suit a wide-area network. Default: 1. */
   readonly pace?: number;
 }
 
-/** The options of a replica that follow from a manifest: a host adds state machine, store and links. */
+/**
+ * The replica options that follow from a manifest. The host adds the state machine, the store and the links.
+ */
 export interface ReplicaSetup {
-  /** With this bank's keys. */
+  /** The engine, configured with this bank's keys. */
   readonly engine: EngineFactory;
-  /** Of this bank. */
+  /** This bank's index. */
   readonly index: number;
-  /** n. */
+  /** The number of replicas, n. */
   readonly replicas: number;
-  /** For batches and exports. What it signs holds for no engine, nor in the log of another one. */
+  /**
+   * Signs batches and audit exports. Its signatures are not valid in an engine's protocol, or in another
+   * engine's log.
+   */
   readonly authenticator: Authenticator;
   /** The manifest's digest. */
   readonly consortium: Uint8Array;
-  /** The manifest's. */
+  /** The manifest's roles, or null. */
   readonly roles: readonly Role[] | null;
-  /** Signatures that the engine has made and checked so far; an aggregate counts once. */
+  /** The numbers of signatures that the engine has made and verified so far. An aggregate counts once. */
   readonly engineWork: { readonly signatures: number; readonly verifications: number };
 }
 
@@ -57,7 +67,7 @@ type PublicKeys = Pick<SetupOptions, 'manifest' | 'suite'>;
 
 const signerFor = ({ manifest, suite }: PublicKeys, purpose: string, secretKey: Uint8Array): Authenticator =>
   identityAuthenticator({ manifest, identity: suite.identity, secretKey, purpose });
-/** Without a key: it verifies, and throws when it is asked to sign. */
+/** Creates an authenticator without a secret key. It verifies, and throws if asked to sign. */
 const verifierFor = (keys: PublicKeys, purpose: string): Authenticator =>
   signerFor(keys, purpose, new Uint8Array(0));
 const logPurpose = (engine: string): string => `operations/${engine}/1`;
@@ -109,7 +119,8 @@ const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
 };
 
 /**
- * One bank's replica on the engine of this name. A manifest has one log an engine: signatures of two would hold in both.
+ * Returns the options for one bank's replica on the named engine. Run at most one log per engine under a
+ * manifest, because signatures from two such logs would be valid in both.
  * @throws `EngineError` `ENGINE_OPTION`
  */
 export function replicaSetup(engine: EngineName, options: SetupOptions): ReplicaSetup {
@@ -130,7 +141,8 @@ export function replicaSetup(engine: EngineName, options: SetupOptions): Replica
 }
 
 /**
- * {@link checkAudit} for the log of replicas that {@link replicaSetup} made: it takes nothing but the manifest.
+ * Verifies an audit export of replicas that {@link replicaSetup} configured, using only the manifest. See
+ * {@link checkAudit}.
  * @throws `AuditExportError`, `AuditError`, or an encoding error
  */
 export function verifyAuditDocument(json: unknown, manifest: Manifest, suite: Suite): VerifiedAudit {

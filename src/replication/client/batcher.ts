@@ -2,32 +2,35 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { BATCH_SIZE, MAX_BATCH, type Operation, operationCodec } from '../operations/operation.js';
 
-/** Operations that somebody wants done. */
+/** Operations that a caller submits together. */
 export interface Submission {
-  /** The caller's name for it, a whole number from 0. */
+  /** The caller's id for the submission, a non-negative integer. */
   readonly ticket: number;
-  /** 1 to {@link BATCH_SIZE}. */
+  /** The operations, 1 to {@link BATCH_SIZE} of them. */
   readonly operations: readonly Operation[];
-  /** Whether they are done all or not at all. If not, each stands alone, and they may share a batch with others. */
+  /**
+   * Whether the operations succeed or fail together. Otherwise each is independent, and they may share a
+   * batch with other submissions.
+   */
   readonly atomic: boolean;
 }
 
-/** Why a submission can never be sent: a mistake of the caller. */
+/** A mistake of the caller: the submission can never fit in a batch. */
 export type ClientError = {
   readonly code: 'SUBMISSION_TOO_LARGE';
-  /** `operations` or `bytes`. */
+  /** The exceeded limit: `operations` or `bytes`. */
   readonly what: string;
   readonly limit: number;
   readonly got: number;
 };
 
-/** Part of a batch: one submission, and how many of the operations are its own. */
+/** One submission's part of a batch: its ticket and its number of operations. */
 export interface SubmissionSpan {
   readonly ticket: number;
   readonly operations: number;
 }
 
-/** A batch that is not signed yet. */
+/** A batch that is still being filled, or waits to be signed. */
 export interface UnsignedBatch {
   readonly submissions: SubmissionSpan[];
   readonly operations: Operation[];
@@ -35,15 +38,15 @@ export interface UnsignedBatch {
   bytes: number;
 }
 
-/** Room in a batch for operations: the rest is for what stands around them. */
+/** The bytes that a batch has for operations. The rest is reserved for its header. */
 const MAX_OPERATION_BYTES = MAX_BATCH - 64;
 
 const bytesOf = (operations: readonly Operation[]): number =>
   operations.reduce((sum, operation) => sum + encode(operationCodec, operation).length, 0);
 
 /**
- * Refuses what no batch has room for.
- * @throws {@link ClientError}, or an encoding error when something in an operation is out of bounds
+ * Checks that a submission fits in a batch.
+ * @throws {@link ClientError}, or an encoding error if a field of an operation is out of bounds
  */
 export function expectSubmission({ operations }: Submission): void {
   const refuse = (what: string, limit: number, got: number): never => {
@@ -58,11 +61,11 @@ export function expectSubmission({ operations }: Submission): void {
   if (bytes > MAX_OPERATION_BYTES) refuse('bytes', MAX_OPERATION_BYTES, bytes);
 }
 
-/** Submissions that wait to be signed, put together into batches where they may be. */
+/** Queues submissions, and combines consecutive non-atomic ones into batches. */
 export class Batcher {
   readonly #batches: UnsignedBatch[] = [];
 
-  /** How many batches they make. */
+  /** The number of queued batches. */
   get size(): number {
     return this.#batches.length;
   }
@@ -82,8 +85,8 @@ export class Batcher {
   }
 
   /**
-   * The next batch, unless it waits for more operations.
-   * @param all whether none needs to wait any more
+   * Takes the next batch, unless it is still waiting for more operations.
+   * @param all whether to take a partly filled batch too
    */
   take(all: boolean): UnsignedBatch | undefined {
     const first = this.#batches[0];

@@ -14,20 +14,20 @@ import { labelCodec } from '../../protocol/config/roles.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
 import type { SubmissionSpan } from './batcher.js';
 
-/** A batch that a client has sent, and whose operations are in it. */
+/** A batch that a client has sent, with the submissions that it contains. */
 export interface SentBatch {
   readonly signed: SignedBatch;
   readonly submissions: readonly SubmissionSpan[];
-  /** Why its operations were refused: it is the empty one in their place. Null for one that has them. */
+  /** The refusal code, if this is the empty batch that replaces a refused one. Otherwise null. */
   readonly withdrawn: string | null;
 }
 
 const entryCodec = union<{
   /** A batch is about to be sent. */
   sent: SentBatch;
-  /** What became of it is known. */
+  /** The result of the batch with this number is known. */
   settled: { readonly number: number };
-  /** Numbers up to this one were used. */
+  /** All numbers up to this one have been used. */
   used: { readonly number: number };
 }>({
   sent: struct<SentBatch>({
@@ -43,15 +43,18 @@ const entryCodec = union<{
   used: struct({ number: u53 }),
 });
 
-/** An entry of a client's log. */
+/** Encodes an entry of the client's write-ahead log. */
 export const clientEntry = (entry: Decoded<typeof entryCodec>): Uint8Array => encode(entryCodec, entry);
 
-/** The entry that has to be durable before a batch is sent: after a restart its number must not be used for another. */
+/**
+ * Encodes the entry that must be durable before a batch is sent, so that its number is not reused after a
+ * restart.
+ */
 export const sentEntry = ({ signed, submissions, withdrawn }: SentBatch): Uint8Array =>
   clientEntry({ type: 'sent', signed, submissions, withdrawn });
 
 /**
- * The highest number that was used, and the batches of which nothing is known yet, in order.
+ * Replays a client's write-ahead log. Returns the highest used number and the unsettled batches, in order.
  * @throws an encoding error
  */
 export function readClientLog(log: readonly Uint8Array[]): {

@@ -1,3 +1,10 @@
+/**
+ * The client of the operations log. As in PBFT (Castro and Liskov, OSDI 1999, §4.1), it sends a request to
+ * one replica, broadcasts it after a timeout, and accepts f + 1 matching replies. Unlike the paper's client
+ * it batches operations, keeps a window of batches in flight, and survives restarts through a write-ahead
+ * log.
+ */
+
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
@@ -15,54 +22,71 @@ import { decodeOutcomes, type OperationOutcome } from '../operations/outcome.js'
 import { Batcher, expectSubmission, type Submission } from './batcher.js';
 import { clientEntry, readClientLog, type SentBatch, sentEntry } from './client-log.js';
 
-/** What a {@link Client} is made with. */
+/** The options of a {@link Client}. */
 export interface ClientOptions {
-  /** Index of the bank in whose name it submits. One client a bank: two would use the same numbers. */
+  /**
+   * The index of the bank for which the client submits. A bank runs one client, because two would use the
+   * same batch numbers.
+   */
   readonly bank: number;
-  /** n. */
+  /** The number of replicas, n. */
   readonly replicas: number;
-  /** `Replica.liars`: one equal answer more is believed. */
+  /**
+   * The value of `Replica.maxByzantine`. The client accepts a result from one more matching reply than this.
+   */
   readonly maxByzantine: number;
-  /** A replica that is believed alone, being the client's own; null for none. */
+  /** The client's own replica, whose reply alone is trusted, or null. */
   readonly home: number | null;
   /** Signs batches. */
   readonly authenticator: Pick<Authenticator, 'sign'>;
-  /** What it made durable before. */
+  /** The entries of the client's write-ahead log, in order. */
   readonly log: readonly Uint8Array[];
-  /** Numbers up to this one were used, whatever the log says: `Executor.lastNumber` for a client that has lost its log. */
+  /**
+   * The highest batch number to treat as used, whatever the log says. Pass `Executor.lastNumber` if the log
+   * was lost.
+   */
   readonly after?: number;
-  /** Milliseconds for which operations are collected into a batch; 10 by default, 0 for none. */
+  /** The milliseconds for which operations are collected into a batch; 0 sends them at once. Default: 10. */
   readonly delay?: number;
-  /** Milliseconds until a batch is sent again, to all; doubled each time, 32 times as long at most. 2,000 by default. */
+  /**
+   * The milliseconds until a batch is resent, to all replicas. The wait doubles each time, up to 32-fold.
+   * Default: 2,000.
+   */
   readonly retry?: number;
 }
 
-/** What happened to a client. */
+/** An event that the host passes to a {@link Client}. */
 export type ClientInput =
-  /** The host runs: once, before everything else. What was under way is sent again. */
+  /** Starts the client, once and before any other input. Unsettled batches are resent. */
   | { readonly type: 'start' }
-  /** Have operations done. */
+  /** Submits operations. */
   | ({ readonly type: 'submit' } & Submission)
-  /** Replica `from` sent this. */
+  /** Untrusted bytes from replica `from`. */
   | { readonly type: 'reply'; readonly from: number; readonly bytes: Uint8Array }
-  /** A timer has run out. */
+  /** A timer has expired. */
   | { readonly type: 'timer'; readonly id: string };
 
-/** What became of a submission. */
+/** The result of a submission. */
 export type ClientOutput =
-  /** It was executed at enough replicas: what became of each operation. After a restart it may be told again. */
+  /**
+   * Enough replicas confirmed these outcomes, one for each operation. The result may be reported again after
+   * a restart.
+   */
   | { readonly type: 'executed'; readonly ticket: number; readonly outcomes: readonly OperationOutcome[] }
-  /** No honest replica takes it, for this reason, or too much waits (`busy`): nothing of it happened or will. */
+  /**
+   * The replicas refused the submission for the reason `code`, or the client's queue is full (`busy`). It was
+   * not executed and never will be.
+   */
   | { readonly type: 'refused'; readonly ticket: number; readonly code: string }
   /**
-   * Its number was used for something else, so whether it happened is not known: the log was lost, or another signs with the
-   * bank's key. Make the client anew, with {@link ClientOptions.after}.
+   * The batch number was used for something else, so the result is unknown. Either the log was lost, or
+   * another client signs with the bank's key. Create a new client with {@link ClientOptions.after}.
    */
   | { readonly type: 'number-taken'; readonly ticket: number };
 
-/** A batch that was sent. */
+/** A batch that was sent and has no confirmed result yet. */
 interface OpenBatch extends SentBatch {
-  /** What each replica answered, in a form to compare. */
+  /** Each replica's latest reply, encoded for comparison. */
   readonly answers: Map<number, string>;
   tries: number;
 }
@@ -72,19 +96,20 @@ const RETRY_TIMER = 'client/retry/';
 const MAX_DOUBLINGS = 5;
 
 /**
- * Submits operations in a bank's name and believes what f + 1 replicas say alike: of so many one is honest. Sends again until then,
- * under the same number, so that whatever is lost and whoever restarts, each operation is done once.
+ * Submits operations for one bank and accepts a result that f + 1 replicas agree on, since one of them is
+ * honest. Until then it resends the batch under the same number, so each operation is executed exactly once
+ * despite losses and restarts.
  */
 export class Client {
   readonly #outbox = new Outbox<ClientOutput>();
   readonly #open = new Map<number, OpenBatch>();
   readonly #batcher = new Batcher();
   #lastNumber: number;
-  /** Who led when somebody last said so: perhaps a liar, which costs one {@link ClientOptions.retry}. */
+  /** The leader according to the latest reply. A false hint costs one {@link ClientOptions.retry}. */
   #leader: number | null = null;
   #collecting = false;
 
-  /** @throws an encoding error when the log is none of a client's */
+  /** @throws an encoding error if the log is not a client's log */
   constructor(private readonly options: ClientOptions) {
     const { used, open } = readClientLog(options.log);
     this.#lastNumber = Math.max(used, options.after ?? 0);
@@ -92,17 +117,17 @@ export class Client {
       this.#open.set(sent.signed.batch.number, { ...sent, answers: new Map(), tries: 0 });
   }
 
-  /** Batches of which nothing is known yet. */
+  /** The number of batches without a result, whether sent or not. */
   get waiting(): number {
     return this.#open.size + this.#batcher.size;
   }
 
-  /** Tickets of submissions that were sent, also before a restart, and of which nothing is known yet. */
+  /** The tickets of the submissions that were sent, possibly before a restart, and have no result yet. */
   get tickets(): readonly number[] {
     return [...this.#open.values()].flatMap(({ submissions }) => submissions.map(({ ticket }) => ticket));
   }
 
-  /** What the log may be replaced by at any time between two steps. */
+  /** Returns a shorter log that may replace the current one between any two steps. */
   compact(): readonly Uint8Array[] {
     return [
       clientEntry({ type: 'used', number: this.#lastNumber }),
@@ -111,7 +136,7 @@ export class Client {
   }
 
   /**
-   * Takes one input; its effects are carried out as those of a `Replica`.
+   * Handles one input. Carry out the effects in the same order as a `Replica`'s.
    * @throws {@link ClientError} for a submission that can never be sent
    */
   step(input: ClientInput): StepEffects<ClientOutput> {
@@ -141,7 +166,7 @@ export class Client {
     this.#outbox.timer(DELAY_TIMER, delay);
   }
 
-  /** Signs and sends what need not wait: for more operations, or for older numbers to be settled. */
+  /** Signs and sends the batches that are ready, as far as the window allows. */
   #flush(): void {
     const { bank, authenticator } = this.options;
     for (;;) {
@@ -159,7 +184,10 @@ export class Client {
     }
   }
 
-  /** First to one replica, with a word to as many others as have to answer; later to all. */
+  /**
+   * Sends a batch. The first attempt goes to one replica, with `watch` requests to as many others as must
+   * reply. Retries go to all.
+   */
   #send(sent: OpenBatch): void {
     const { replicas, home, maxByzantine, retry = 2000 } = this.options;
     const first = home ?? this.#leader ?? this.options.bank % replicas;
@@ -185,7 +213,7 @@ export class Client {
     const sent = this.#open.get(reply.number);
     const { answer } = reply;
     if (!sent || reply.bank !== this.options.bank || answer.type === 'forwarded') return;
-    // Somebody has no room now: it will be asked again.
+    // `busy` is temporary, and the retry timer will resend the batch.
     if (answer.type === 'refused' && answer.code === 'busy') return;
     const encoded = toHex(encodeReply({ ...reply, leader: null }));
     sent.answers.set(from, encoded);
@@ -215,8 +243,8 @@ export class Client {
   }
 
   /**
-   * Uses up the number of a batch that nobody takes, with an empty one. Else a copy that was under way could still be executed, by
-   * replicas that have learnt its schema since; and numbers that nobody executes would use up the window.
+   * Consumes a refused batch's number with an empty batch. Otherwise a copy in transit could still be
+   * executed by replicas that have since learned its schema, and unexecuted numbers would exhaust the window.
    */
   #withdraw(sent: OpenBatch, code: string): void {
     const { bank, number } = sent.signed.batch;

@@ -3,23 +3,27 @@ import { hash } from '../../crypto/hashes/hash.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { IdentityScheme } from '../../protocol/signing/suite.js';
 
-/** Length of a {@link Authenticator} signature in bytes. */
+/** The length of an {@link Authenticator} signature in bytes. */
 export const SIGNATURE_LENGTH = 64;
 
 /**
- * Signs what one replica says in its own name, and checks what the others signed. Whoever holds a signature can show it to
- * everybody: that is what makes a view change, or a proof of fault, believable.
+ * Signs statements for one replica and verifies those of the others. Unlike MACs, signatures convince third
+ * parties, which view changes and proofs of fault rely on.
  */
 export interface Authenticator {
-  /** {@link SIGNATURE_LENGTH} bytes over a statement. The statement is durable before the signature is sent. */
+  /**
+   * Returns a signature of {@link SIGNATURE_LENGTH} bytes. The caller makes the statement durable before it
+   * sends the signature.
+   */
   sign(statement: Uint8Array): Uint8Array;
-  /** Whether replica `replica` signed this statement. False on anything malformed; never throws. */
+  /** Returns whether `replica` signed the statement. Returns false for malformed input and never throws. */
   verify(replica: number, statement: Uint8Array, signature: Uint8Array): boolean;
 }
 
 /**
- * Signatures with the banks' Ed25519 identity keys. They hold in one consortium and for one `purpose` (an engine's name, with a
- * version): none can be taken for a statement of reconciliation or of another engine.
+ * Creates an authenticator from the banks' Ed25519 identity keys. Its signatures are bound to one consortium
+ * and one `purpose` (an engine's name and version), so they cannot be replayed in reconciliation or in
+ * another engine.
  */
 export function identityAuthenticator(options: {
   readonly manifest: Manifest;
@@ -40,14 +44,15 @@ export function identityAuthenticator(options: {
   };
 }
 
-/** An authenticator that counts its work; otherwise it is the one given. */
+/** Wraps an authenticator to count its signatures and verifications. */
 export function countedAuthenticator(authenticator: Authenticator): Authenticator & {
-  /** Signatures made so far. */
+  /** The number of signatures made so far. */
   readonly signatures: number;
-  /** Signatures checked so far. */
+  /** The number of signatures verified so far. */
   readonly verifications: number;
 } {
-  let [signatures, verifications] = [0, 0];
+  let signatures = 0;
+let verifications = 0;
   return {
     sign: (statement) => {
       signatures++;

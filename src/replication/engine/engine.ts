@@ -1,193 +1,231 @@
+/**
+ * The interface between a replication engine and the operations log, and the errors that all engines share.
+ */
+
 import type { StepEffects } from '../../protocol/wire/effects.js';
 
 /**
- * What every engine of replication is: a state machine that puts payloads into one order at all replicas.
+ * A replication engine: a state machine that agrees with its peers on one total order of opaque payloads.
  *
- * An engine knows nothing of what is in a payload. The operations log above it makes payloads, has them executed, and
- * gives the state to a replica that lacks it; the engine decides what stands at which index, who leads, and which
- * checkpoint is stable. It has no clock, network, disk or chance of its own: the same options and the same inputs give
- * the same effects, byte for byte.
+ * The engine decides which payload has which index, who leads, and which checkpoint is stable. The operations
+ * log above it creates and executes the payloads and transfers state. An engine has no clock, network, disk
+ * or randomness of its own: the same options and inputs produce the same effects, byte for byte.
  *
- * **Indexes.** The first payload of the order has index 1, the next 2, without a gap; 0 is the state before any. An engine
- * that needs entries of its own (the first of a term in Raft, null requests in PBFT) gives them an index and the empty
- * payload, which executes nothing. No payload that was proposed is empty.
+ * **Indexes** start at 1 and have no gaps; 0 is the initial state. An engine's own entries (the first of a
+ * Raft term, PBFT's null requests) take an index and have an empty payload, which executes nothing. Proposed
+ * payloads are never empty.
  *
- * **Driving it.** Make it with what the disk has, {@link EngineOptions}, and give it `start` first, once. For every input,
- * one at a time: call {@link Engine.step}, append `persist` to the log and wait until that is durable, then hand `send` to
- * the network, then set `timers`, then look at `output`. Several inputs may be stepped before one wait; their effects are
- * then carried out in order, all `persist` first. What was not durable when the process died was never sent, so a log may
- * lose its torn end and nothing else.
+ * **Driving an engine.** Create it from its write-ahead log ({@link EngineOptions}) and pass `start` once.
+ * For each input, call {@link Engine.step}, append `persist` to the log and wait until it is durable, then
+ * send `send`, set `timers` and handle `output`. A host may run several steps before one sync, if it then
+ * carries out their effects in order, with all `persist` first. Nothing is sent before it is durable, so a
+ * log may lose a torn tail, but nothing else.
  *
- * **Recovery.**
- * - *From the log*: every entry that was made durable, in order, goes into {@link EngineOptions.log}.
- * - *From a checkpoint*: after the output `stable` the host may replace the whole log by {@link Engine.compact}, atomically
- *   (written beside it, then renamed), between two steps; later entries are appended to that.
- * - *From a snapshot*: an engine that finds that the others no longer have what it lacks says `behind`. The log above gets
- *   the state of that checkpoint, checks it against its root, makes it durable, and answers `restored`.
+ * **Recovery from the log.** Pass every durable entry, in order, as {@link EngineOptions.log}.
  *
- * An empty log is that of a replica which never took part. One that lost its log must not come back with an empty one under
- * the same index: it may have voted for what it no longer knows. Such a replica counts as faulty.
+ * **Compaction.** After a `stable` output, between two steps, the host may atomically replace the whole log
+ * by the result of {@link Engine.compact}. Later entries are appended to that.
+ *
+ * **State transfer.** If the peers have pruned entries that this replica lacks, the engine outputs `behind`.
+ * The operations log fetches the state of that checkpoint, verifies it against its root, makes it durable,
+ * and answers `restored`.
+ *
+ * An empty log means that the replica has never taken part. A replica that lost its log must not rejoin under
+ * the same index with an empty one, because it may contradict votes that it has forgotten. Such a replica
+ * counts as faulty.
  */
 export interface Engine {
-  /** How many replicas may say what is not so: f for a Byzantine engine, 0 where they only crash. f + 1 equal replies hold. */
+  /** The number of Byzantine replicas that the engine tolerates: f, or 0 if it tolerates only crashes. */
   readonly maxByzantine: number;
-  /** Where it stands now. */
+  /** The engine's current role, view and indexes. */
   readonly status: EngineStatus;
 
   /**
-   * Takes one input. Whatever stands in a message, it is handled or refused, with bounded work and memory.
-   * @throws `ConcordatError` only for a mistake of the host, such as a second `start`; never for what a peer sent
+   * Handles one input and returns its effects. Any message is handled or refused with bounded work and
+   * memory.
+   * @throws `ConcordatError` only for a mistake of the host, such as a second `start`; never for a peer's
+   * message
    */
   step(input: EngineInput): EngineEffects;
 
   /**
-   * The shortest log that an engine equal to this one can be restored from: the last stable checkpoint, promises and votes
-   * that still bind, payloads after it. Changes nothing.
+   * Returns the shortest log from which this engine can be restored: the last stable checkpoint, the votes
+   * that still bind it, and the payloads after the checkpoint. Does not change the engine.
    */
   compact(): readonly Uint8Array[];
 }
 
-/** Makes the engine of one replica. `raft()`, `pbft()` and `linear()` take what is theirs alone and return one of these. */
+/** A factory for the engine of one replica, as returned by `raft()`, `pbft()` and `linear()`. */
 export interface EngineFactory {
-  /** Of the protocol, such as `raft`. */
+  /** The name of the protocol, such as `raft`. */
   readonly name: string;
   /**
-   * An engine as it was when the last entry of `options.log` became durable.
+   * Creates the engine in the state that it had when the last entry of `options.log` became durable.
    * @throws {@link EngineError}
    */
   create(options: EngineOptions): Engine;
 }
 
-/** What any engine is made with. */
+/** The options that all engines share. */
 export interface EngineOptions {
-  /** This replica's own index, from 0. */
+  /** This replica's index, from 0. */
   readonly index: number;
-  /** n, how many replicas there are. All know each other by index; links say truly who sent a message. */
+  /** The number of replicas, n. Replicas know each other by index, and links authenticate the sender. */
   readonly replicas: number;
-  /** What this replica made durable before: see {@link Engine}. */
+  /** The entries of this replica's write-ahead log, in order. */
   readonly log: readonly Uint8Array[];
   /**
-   * Index of the last payload whose execution is durable here, 0 for none. All up to it was committed, even if the log does
-   * not show that yet; after `start` the engine gives `committed` from the next one on. Where the state was lost, or is kept in
-   * memory, what comes next may be gone from the log: the engine then says `behind`, once it hears from who is not.
+   * The index of the last payload whose execution is durable here, or 0. Everything up to it counts as
+   * committed, even if the log does not show that yet, and `committed` outputs resume with the next index. If
+   * the state was lost or kept in memory, the log may no longer hold the next payload; the engine then
+   * outputs `behind` once it hears from an up-to-date peer.
    */
   readonly applied: number;
-  /** Most payloads from one checkpoint to the next, where the host knows: an engine that could not order so many refuses to be made. */
+  /**
+   * The most payloads between two checkpoints, if the host knows. An engine whose window is smaller refuses
+   * to start.
+   */
   readonly interval?: number | undefined;
-  /** Uniform in [0, 1), a new one at every call: for timeouts that should differ among replicas, never for secrets. */
+  /** Returns a fresh uniform number in [0, 1). It randomizes timeouts and is never used for secrets. */
   readonly random: () => number;
   /**
-   * Whether a payload is one that an honest leader may propose. Depends on its bytes and on what all replicas were set up
-   * with, never on how far this one has come, so that all honest ones answer alike. Byzantine engines ask before they
-   * support a payload of another replica; an engine whose replicas do not lie need not.
+   * The external validity predicate: returns whether an honest leader may propose the payload. It must depend
+   * only on the bytes and on configuration that all replicas share, never on this replica's progress, so that
+   * all honest replicas agree. Byzantine fault-tolerant engines call it before they vote for another
+   * replica's payload.
    */
   readonly accept: (payload: Uint8Array) => boolean;
 }
 
-/** Longest payload in bytes that may be proposed. */
+/** The maximum length of a proposed payload in bytes. */
 export const MAX_PAYLOAD = 1 << 20;
 
-/** Longest message in bytes that an engine may send: links refuse more. What is longer goes in parts. */
+/** The maximum length of an engine's message in bytes. Links refuse longer ones. */
 export const MAX_MESSAGE = 4_000_000;
 
-/** Why an engine was not made, or a step was not taken: mistakes of the host. */
+/** A mistake of the host that prevents an engine from being created or from taking a step. */
 export type EngineError =
-  /** An option has a value that no engine can run with. */
+  /** An option has an invalid value. */
   | { readonly code: 'ENGINE_OPTION'; readonly option: string }
-  /** Entry number `entry` of the log, from 0, is none that this engine wrote in that place. */
+  /**
+   * Entry number `entry` of the write-ahead log (from 0) does not decode, or cannot follow the entries before
+   * it.
+   */
   | { readonly code: 'ENGINE_LOG_CORRUPT'; readonly entry: number; readonly reason: string }
-  /** An input that cannot come now; `input` is its type. */
+  /** An input is not allowed in the current state. `input` is its type. */
   | { readonly code: 'ENGINE_MISUSED'; readonly input: string; readonly reason: string };
 
-/** A state that replicas agree on. */
+/** A commitment to the replicated state at one index, on which the replicas agree. */
 export interface Checkpoint {
-  /** Of the last payload that went into the state. */
+  /** The index of the last payload that the state includes. */
   readonly index: number;
-  /** 32 bytes that commit to the whole state. */
+  /** A 32-byte commitment to the whole state. */
   readonly root: Uint8Array;
-  /** Why a replica may believe it, in the engine's own encoding: signatures, or only a term where nobody lies. */
+  /**
+   * The evidence for the checkpoint, in the engine's own encoding: a quorum's signatures, or just the term in
+   * Raft.
+   */
   readonly proof: Uint8Array;
 }
 
-/** What happened to a replica. */
+/** An event that the operations log passes to an engine. */
 export type EngineInput =
-  /** The host runs: once, before everything else. Timers are set, and what the log holds as committed is given again. */
+  /**
+   * Starts the engine, once and before any other input. It sets its timers and redelivers committed entries
+   * that are not yet applied.
+   */
   | { readonly type: 'start' }
-  /** The link with replica `from` delivered these bytes. Anything may be in them; they may be late, repeated, out of order. */
+  /** Untrusted bytes from replica `from`. Messages may be late, duplicated or reordered. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
-  /** A timer that this engine set has run out. */
+  /** A timer that this engine set has expired. */
   | { readonly type: 'timer'; readonly id: string }
   /**
-   * Put this payload into the order: 1 to {@link MAX_PAYLOAD} bytes. Ignored while `status.accepts` is false. It may be lost
-   * when the leader changes, and be committed by a later leader all the same: who proposes it again lets the log above see
-   * that it is a repetition.
+   * Proposes a payload of 1 to {@link MAX_PAYLOAD} bytes. Ignored while `status.accepts` is false. After a
+   * leader change the payload may be lost, or still be committed by a later leader, so the operations log
+   * must detect duplicates.
    */
   | { readonly type: 'propose'; readonly payload: Uint8Array }
   /**
-   * The operation that has waited longest here for its place in the order, by its 32-byte digest; null when none waits. Given
-   * whenever that changes. An engine that must suspect its leader runs one timer for it: set when there is one and none was,
-   * set anew when it is another, cancelled at null. A leader that serves all others but drops one is so found out.
+   * Reports that the oldest pending operation has changed: `operation` is its 32-byte digest, or null if none
+   * is pending. An engine that monitors its leader restarts one timer on each change and cancels it on null.
+   * This exposes a leader that censors one operation while it serves all others.
    */
   | { readonly type: 'waiting'; readonly operation: Uint8Array | null }
   /**
-   * Everything up to `index` is executed here, the state is durable, has this root and can be given to others. The log says
-   * so at the same indexes at all replicas, about every hundred operations; after a restart again for those later than
-   * `status.stable`.
+   * Reports that the state after `index` is durable, has this root and can be served to peers. All replicas
+   * report the same indexes, about every hundred operations. After a restart, checkpoints later than
+   * `status.stable` are reported again.
    */
   | { readonly type: 'checkpoint'; readonly index: number; readonly root: Uint8Array }
-  /** The answer to `behind`: the state of a checkpoint that it named is durable here, as if all up to it had been executed. */
+  /** Answers `behind`: the state of a checkpoint that the engine named is now durable here. */
   | { readonly type: 'restored'; readonly checkpoint: Checkpoint }
   /**
-   * No replica gives the state that `behind` asked for, some having a later one: it is not asked for any more. An engine that says
-   * `behind` for later checkpoints by itself has nothing to do.
+   * Answers `behind`: no peer serves that state any more, and the transfer was abandoned. An engine that
+   * reports later checkpoints on its own need not react.
    */
   | { readonly type: 'unavailable' }
-  /** Give leadership to replica `to`, before maintenance. Ignored unless this replica leads and its protocol lets it choose. */
+  /**
+   * Transfers leadership to replica `to`, for example before maintenance. Ignored unless this replica leads
+   * and its protocol allows that.
+   */
   | { readonly type: 'transfer'; readonly to: number };
 
-/** What happened, for the log above. */
+/** An event that an engine reports to the operations log. */
 export type EngineOutput =
-  /** This payload has this index for ever. Each index once in the life of an engine, in order, from `applied + 1`. */
+  /**
+   * The payload is final at this index. An engine instance reports each index once, in order, from `applied +
+   * 1`.
+   */
   | { readonly type: 'committed'; readonly index: number; readonly payload: Uint8Array }
-  /** Another view (a term in Raft) or another leader; null while none is known. What was proposed before may be lost. */
+  /**
+   * The view (Raft's term) or the leader changed; `leader` is null while unknown. Uncommitted proposals may
+   * be lost.
+   */
   | { readonly type: 'leader'; readonly view: number; readonly leader: number | null }
-  /** No replica will need what is before this checkpoint to agree: states and logs before it may go. */
+  /** The checkpoint is stable: earlier states and log entries may be discarded. */
   | { readonly type: 'stable'; readonly checkpoint: Checkpoint }
   /**
-   * This replica can go on only from this checkpoint, whose proof holds. The log owes `restored`, with the state from any
-   * replica; `sources` are those that should have it, the likeliest first. Said again for a later checkpoint, it asks for either:
-   * the log may be about to have the earlier one. Nothing is committed in between; the next index is that after the checkpoint.
+   * This replica can continue only from this verified checkpoint. The operations log must fetch its state and
+   * answer `restored`. `sources` lists the replicas that should have it, the likeliest first. If the engine
+   * reports a later checkpoint meanwhile, either one may be restored. Nothing is committed until then, and
+   * the next index follows the restored checkpoint.
    */
   | { readonly type: 'behind'; readonly checkpoint: Checkpoint; readonly sources: readonly number[] }
-  /** A payload reached a phase that has a name in the engine's protocol, such as `prepared`: to measure how long each takes. */
+  /** A payload reached a named phase of the protocol, such as `prepared`. Used for latency metrics. */
   | { readonly type: 'phase'; readonly index: number; readonly phase: string }
-  /** What a replica signed shows that it is faulty; the proof convinces everybody who has the replicas' keys. */
+  /**
+   * A replica's own signatures prove it faulty. Anyone with the replicas' public keys can verify the proof.
+   */
   | { readonly type: 'proven'; readonly replica: number; readonly fault: string; readonly proof: Uint8Array }
-  /** A replica did what no honest one does, or was too slow: nobody can prove that to others. */
+  /** A replica misbehaved or was too slow, in a way that cannot be proven to others. */
   | { readonly type: 'suspected'; readonly replica: number; readonly reason: string }
-  /** A message was refused. Says nothing about who is at fault. */
+  /** A message was refused. This does not imply that its sender is faulty. */
   | { readonly type: 'refused'; readonly from: number; readonly code: string };
 
 /**
- * What a step asks of the host, in the order that {@link Engine} says. Messages have at most {@link MAX_MESSAGE} bytes and go to
- * others, never to this replica itself. Ids of timers are the engine's own; the log above keeps its timers apart.
+ * The effects of one step, to be carried out in the order that {@link Engine} describes. Messages have at
+ * most {@link MAX_MESSAGE} bytes and are never addressed to this replica. The operations log keeps its own
+ * timer ids apart from the engine's.
  */
 export type EngineEffects = StepEffects<EngineOutput>;
 
-/** Where an engine stands. */
+/** An engine's current role, view and indexes. */
 export interface EngineStatus {
-  /** Whether it leads, follows a leader, or is looking for one (a candidate, a view change). */
+  /** The replica's role. It is `electing` during an election or a view change. */
   readonly role: 'leader' | 'follower' | 'electing';
-  /** The view, a term in Raft. Never falls, not after a restart either. */
+  /** The view (Raft's term). It never decreases, even across restarts. */
   readonly view: number;
-  /** Who leads the view; null while that is not known. */
+  /** The leader of the view, or null while unknown. */
   readonly leader: number | null;
-  /** Index of the last committed payload. */
+  /** The index of the last committed payload. */
   readonly committed: number;
-  /** Index of the last stable checkpoint, 0 for none. */
+  /** The index of the last stable checkpoint, or 0. */
   readonly stable: number;
-  /** Index of the last payload that this replica holds, committed or not. */
+  /** The index of the last payload that this replica holds, committed or not. */
   readonly last: number;
-  /** Whether it leads and has room for one more payload now: the log above proposes nothing while it is false. */
+  /**
+   * Whether this replica leads and has room for another payload. The operations log proposes only while this
+   * is true.
+   */
   readonly accepts: boolean;
 }

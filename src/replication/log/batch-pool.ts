@@ -1,54 +1,60 @@
 import { MAX_PAYLOAD } from '../engine/engine.js';
 import { BATCH_SIZE, BATCH_WINDOW, batchId, type SignedBatch } from '../operations/operation.js';
 
-/** A batch that waits to be executed. */
+/** A batch that waits for execution. */
 export interface PendingBatch {
   readonly signed: SignedBatch;
-  /** See `batchId`. */
+  /** The batch's `batchId`. */
   readonly id: string;
   /**
-   * `asked`: the store is being asked whether it was executed before; `ready` to be proposed; `proposed` by this replica, which in
-   * another view may have to be done again; `gone`, being executed or refused.
+   * The batch's stage: `asked` while the store checks whether it was already executed, `ready` to be
+   * proposed, `proposed` by this replica in the current view, or `gone` once it is executed or refused.
    */
   state: 'asked' | 'ready' | 'proposed' | 'gone';
-  /** How many entries were executed while it was ready: see `Replica`. */
+  /**
+   * The number of later batches of the same bank that were executed while this one was the oldest, under the
+   * current leader.
+   */
   overtaken: number;
 }
 
 /**
- * Batches of one bank that may wait at one replica. A store takes no others than those up to {@link BATCH_WINDOW} numbers from the last
- * that was executed, so a leader has room for all that any replica took: else a bank could have it suspected of dropping some, by
- * giving each replica others.
+ * The most batches of one bank that may wait at a replica. Replicas admit only numbers up to {@link
+ * BATCH_WINDOW} beyond the last executed one, so a leader has room for every batch that any replica admitted.
+ * Otherwise a bank could send each replica different batches, and an honest leader would be suspected of
+ * dropping them.
  */
 const MAX_WAITING = 2 * BATCH_WINDOW;
-/** What an entry needs around its batches, at most. */
+/** An upper bound on the bytes that an entry needs in addition to its batches. */
 const ENTRY_OVERHEAD = 64 + 8 * BATCH_SIZE;
 
 /**
- * Batches that wait, those of each bank apart: no bank can take the room of another, nor, since an entry is filled from all
- * of them in turn, its time.
+ * The pool of pending batches, with a separate quota and queue for each bank. Entries are filled round-robin,
+ * so no bank can crowd out or starve another.
  */
 export class BatchPool {
-  /** In order of arrival. */
+  /** All pending batches by id, in order of arrival. */
   readonly #all = new Map<string, PendingBatch>();
   readonly #countByBank = new Map<number, number>();
-  /** What is ready, by bank, in order of arrival. Only a leader takes from these, so what goes is removed at once. */
+  /**
+   * The ready batches of each bank, in order of arrival. Only a leader drains these queues, so `delete` must
+   * clean them too.
+   */
   readonly #queues = new Map<number, Set<PendingBatch>>();
   #ready = 0;
   /** The bank whose batch was taken last. */
   #lastBank = -1;
 
-  /** How many batches wait. */
   get size(): number {
     return this.#all.size;
   }
 
-  /** How many operations are ready to be proposed. */
+  /** The number of operations that are ready to be proposed. */
   get ready(): number {
     return this.#ready;
   }
 
-  /** The batch that has waited longest. */
+  /** The batch that has been pending longest. */
   get oldest(): PendingBatch | undefined {
     return this.#all.values().next().value;
   }
@@ -57,12 +63,12 @@ export class BatchPool {
     return this.#all.get(id);
   }
 
-  /** All, in order of arrival. */
+  /** Iterates over the pending batches in order of arrival. */
   values(): IterableIterator<PendingBatch> {
     return this.#all.values();
   }
 
-  /** Adds a batch that is not there; undefined when its bank has as many waiting as it may. */
+  /** Adds a batch that is not in the pool. Returns undefined if its bank's quota is full. */
   add(signed: SignedBatch): PendingBatch | undefined {
     const { bank } = signed.batch;
     const held = this.#countByBank.get(bank) ?? 0;
@@ -73,7 +79,7 @@ export class BatchPool {
     return pending;
   }
 
-  /** A batch was not executed before. */
+  /** Queues a batch for proposal, once the store has confirmed that it was not executed. */
   makeReady(pending: PendingBatch): void {
     pending.state = 'ready';
     this.#ready += weightOf(pending.signed);
@@ -81,7 +87,7 @@ export class BatchPool {
     this.#queues.set(bank, (this.#queues.get(bank) ?? new Set<PendingBatch>()).add(pending));
   }
 
-  /** What was proposed may have been lost: all of it is ready again, in its order. */
+  /** Queues all proposed batches again, in order of arrival, because the proposals may have been lost. */
   makeAllReady(): void {
     this.#queues.clear();
     this.#ready = 0;
@@ -99,10 +105,11 @@ export class BatchPool {
     this.#all.delete(id);
   }
 
-  /** Takes batches for one entry, of one bank after the other. */
+  /** Takes as many ready batches as fit in one entry, round-robin among the banks. */
   take(): SignedBatch[] {
     const taken: SignedBatch[] = [];
-    let [operations, bytes] = [0, ENTRY_OVERHEAD];
+    let operations = 0;
+let bytes = ENTRY_OVERHEAD;
     for (;;) {
       const next = this.#next();
       if (!next) return taken;
@@ -119,7 +126,7 @@ export class BatchPool {
     }
   }
 
-  /** The first batch that is ready of the bank whose turn it is. */
+  /** Returns the oldest ready batch of the bank whose turn it is. */
   #next(): PendingBatch | undefined {
     let next: PendingBatch | undefined;
     for (const [bank, queue] of this.#queues) {
@@ -131,8 +138,11 @@ export class BatchPool {
   }
 }
 
-/** Sorts banks by whose turn is next after `last`. */
+/** Returns a sort key that orders banks cyclically, starting after `last`. */
 const turn = (bank: number, last: number): number => (bank > last ? bank : bank + 2 ** 16);
 
-/** An empty batch counts as one operation: else it would never be proposed alone, and an entry could get more batches than fit. */
+/**
+ * Counts a batch's operations, and an empty batch as one. Otherwise it would never be proposed alone, and an
+ * entry could exceed its limit of batches.
+ */
 const weightOf = ({ batch }: SignedBatch): number => Math.max(1, batch.operations.length);

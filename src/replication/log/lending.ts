@@ -1,18 +1,27 @@
-/** Entries by which a checkpoint that is being read may lie behind the stable one: what a reader can make others keep. */
+/**
+ * The most entries by which a pinned checkpoint may trail the stable one. It bounds the history that a reader
+ * can force this replica to keep.
+ */
 const MAX_BEHIND = 100_000;
-/** Questions of one replica that may wait for the store, where each costs far more than its bytes. An honest one has one open. */
+/**
+ * The most requests of one peer that may wait for the store, where each is expensive. An honest peer has only
+ * one open.
+ */
 const MAX_OPEN_REQUESTS = 4;
 
 /**
- * Keeps a checkpoint for as long as another replica reads it. At thousands of operations a second the next one is stable before
- * a few parts have been sent: without this nobody would ever get a whole state.
+ * Pins a checkpoint while another replica downloads it. Under load the next checkpoint is stable within a few
+ * round trips, so without pinning no transfer would ever complete.
  */
 export class SnapshotPins {
-  /** What each replica reads, and whether it has since the last time that somebody looked. */
+  /** The checkpoint that each peer reads, and whether the peer has asked for parts since the last expiry. */
   readonly #readers = new Map<number, { readonly index: number; active: boolean }>();
   readonly #openRequests = new Map<number, number>();
 
-  /** A replica asks for parts of the checkpoint at this index. Returns whether it may now. */
+  /**
+   * Records a peer's request for parts of the checkpoint at `index`. Returns false if the peer has too many
+   * open requests.
+   */
   admit(replica: number, index: number): boolean {
     const open = this.#openRequests.get(replica) ?? 0;
     if (open >= MAX_OPEN_REQUESTS) return false;
@@ -21,12 +30,12 @@ export class SnapshotPins {
     return true;
   }
 
-  /** The store has answered a question of this replica. */
+  /** Records that the store has answered one of the peer's requests. */
   onAnswered(replica: number): void {
     this.#openRequests.set(replica, this.#openRequests.get(replica)! - 1);
   }
 
-  /** Forgets who has not read since the last time. */
+  /** Drops the pins of peers that have been idle since the last call. */
   expire(): void {
     for (const [replica, reader] of this.#readers) {
       if (!reader.active) this.#readers.delete(replica);
@@ -34,12 +43,11 @@ export class SnapshotPins {
     }
   }
 
-  /** Whether anybody reads. */
   get hasReaders(): boolean {
     return this.#readers.size > 0;
   }
 
-  /** The first checkpoint to keep when this one is stable. */
+  /** Returns the index of the oldest checkpoint to keep, given the stable one. */
   oldestNeeded(stable: number): number {
     const read = [...this.#readers.values()].map(({ index }) => index);
     return Math.min(stable, Math.max(stable - MAX_BEHIND, Math.min(...read)));

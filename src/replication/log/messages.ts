@@ -20,17 +20,23 @@ import { MAX_MESSAGE } from '../engine/engine.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
 import { MAX_POSITIONS } from '../state/installation.js';
 
-/** What the logs of two replicas say to each other; what their engines say goes in between as it is. */
+/**
+ * A message between the operations logs of two replicas. Engine messages share the link under another frame
+ * byte.
+ */
 export type LogMessage = Decoded<typeof logMessageCodec>;
 
 const logMessageCodec = union<{
-  /** Batches for the leader, or for who is taken for it. */
+  /** Forwards batches to the presumed leader. */
   forward: { readonly batches: readonly SignedBatch[] };
-  /** Asks for parts of the checkpoint at this index; `question` comes back with them. */
+  /** Requests parts of the checkpoint at `index`. The response repeats `requestId`. */
   ask: { readonly requestId: number; readonly index: number; readonly positions: readonly string[] };
-  /** The parts of the first places that were asked for; null when the checkpoint is not kept. */
+  /** The parts for a prefix of the requested positions, or null if the checkpoint is no longer kept. */
   parts: { readonly requestId: number; readonly parts: readonly Uint8Array[] | null };
-  /** A batch that has waited too long at the sender: the receiver waits for it too, and so watches the leader. */
+  /**
+   * A batch that has waited too long at the sender. The receiver pools it too, and so starts to monitor the
+   * leader.
+   */
   relay: { readonly batch: SignedBatch };
 }>({
   forward: struct({
@@ -48,17 +54,18 @@ const logMessageCodec = union<{
   relay: struct({ batch: signedBatchCodec }),
 });
 
-/** First byte of a message of an engine, and of one of a log. */
-const [ENGINE, LOG] = [Uint8Array.of(0), Uint8Array.of(1)];
+/** The frame bytes that tell engine messages from log messages. */
+const ENGINE = Uint8Array.of(0);
+const LOG = Uint8Array.of(1);
 
-/** A message of the engine, as it travels between replicas. */
+/** Frames an engine's message for the link between replicas. */
 export const frameEngineMessage = (message: Uint8Array): Uint8Array => concatBytes(ENGINE, message);
-/** A message of the log, as it travels between replicas. */
+/** Encodes and frames a log message for the link between replicas. */
 export const frameLogMessage = (message: LogMessage): Uint8Array =>
   concatBytes(LOG, encode(logMessageCodec, message));
 
 /**
- * What another replica sent: the bytes of its engine, or a message of its log.
+ * Decodes a frame from a peer. Returns the raw bytes of an engine message, or a decoded log message.
  * @throws an encoding error
  */
 export function decodePeerFrame(message: Uint8Array): Uint8Array | LogMessage {
@@ -68,42 +75,46 @@ export function decodePeerFrame(message: Uint8Array): Uint8Array | LogMessage {
   return decode(logMessageCodec, message.subarray(1));
 }
 
-/** What a client asks of a replica. */
+/** A request from a client to a replica. */
 export type ClientRequest = Decoded<typeof requestCodec>;
 
 const requestCodec = union<{
-  /** Have this batch executed, and say what became of it. */
+  /** Submits a batch and subscribes to its result. */
   submit: { readonly batch: SignedBatch };
-  /** Say what became of a batch, as soon as that is known. */
+  /** Subscribes to the result of a batch that was submitted to another replica. */
   watch: { readonly bank: number; readonly number: number };
 }>({
   submit: struct({ batch: signedBatchCodec }),
   watch: struct({ bank: u16, number: u53 }),
 });
 
-/** What a replica tells a client of one batch. */
+/** A replica's reply to a client about one batch. */
 export interface ClientReply {
-  /** Index of the bank that submitted it. */
+  /** The index of the bank that submitted the batch. */
   readonly bank: number;
-  /** Its number. */
+  /** The batch number. */
   readonly number: number;
-  /** Who leads as far as this replica knows: the next batch goes there at once. */
+  /** The leader as far as this replica knows, so that the client can send its next batch there directly. */
   readonly leader: number | null;
-  /** What became of it. */
   readonly answer: ReplyAnswer;
 }
 
-/** See {@link ClientReply}. */
+/** The status of a batch, as reported in a {@link ClientReply}. */
 export type ReplyAnswer = Decoded<typeof answerCodec>;
 
 const answerCodec = union<{
-  /** One of its number was executed: its digest, and the outcomes of its operations, as `decodeOutcomes` reads them. */
+  /**
+   * A batch with this number was executed. Carries its digest and its encoded outcomes (see
+   * `decodeOutcomes`).
+   */
   executed: { readonly digest: Uint8Array; readonly outcomes: Uint8Array };
-  /** It was executed or replaced so long ago that nobody knows what became of it. */
+  /** The number is so old that its result is no longer kept. */
   expired: object;
-  /** It is on its way to the leader, to whom it would have gone sooner directly. */
+  /** The batch was forwarded to the leader. */
   forwarded: object;
-  /** This replica does not take it: for its form, its signature, its demands (`code` says which), or since it is `busy`. */
+  /**
+   * This replica refuses the batch. `code` names the reason: its form, signature or permissions, or `busy`.
+   */
   refused: { readonly code: string };
 }>({
   executed: struct({ digest: fixed(32, 'digest'), outcomes: bytes(1 << 15, 'outcomes') }),
@@ -119,16 +130,17 @@ const replyCodec: Codec<ClientReply> = struct<ClientReply>({
   answer: answerCodec,
 });
 
-/** The bytes of a request. */
 export const encodeRequest = (request: ClientRequest): Uint8Array => encode(requestCodec, request);
 /** @throws an encoding error */
 export const decodeRequest = (request: Uint8Array): ClientRequest => decode(requestCodec, request);
-/** A request of a replica's own client as a message to another replica; null for one that only asks for an answer. */
+/**
+ * Converts a submission of the replica's own client into a `relay` message for its peers. Returns null for a
+ * `watch` request.
+ */
 export function relayOf(bytes: Uint8Array): Uint8Array | null {
   const request = decodeRequest(bytes);
   return request.type === 'submit' ? frameLogMessage({ type: 'relay', batch: request.batch }) : null;
 }
-/** The bytes of a reply. */
 export const encodeReply = (reply: ClientReply): Uint8Array => encode(replyCodec, reply);
 /** @throws an encoding error */
 export const decodeReply = (reply: Uint8Array): ClientReply => decode(replyCodec, reply);

@@ -1,3 +1,10 @@
+/**
+ * The operations log: everything that a replicated state machine needs on top of any engine. It admits and
+ * batches client requests (request-admission.ts, batch-pool.ts), schedules execution and checkpoints, and
+ * transfers state to replicas that have fallen behind (state-transfer.ts). It reaches the store only through
+ * tasks for the `Executor`.
+ */
+
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
 import { Outbox } from '../../protocol/wire/outbox.js';
@@ -19,88 +26,110 @@ import { decodePeerFrame, frameEngineMessage, frameLogMessage, type LogMessage }
 import { RequestAdmission } from './request-admission.js';
 import { StateTransfer } from './state-transfer.js';
 
-/** What a {@link Replica} is made of. */
+/** The options of a {@link Replica}. */
 export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'index' | 'log' | 'random'> {
-  /** What puts entries into the order. */
+  /** The engine that orders the entries. */
   readonly engine: EngineFactory;
-  /** Where the store stands: that of the executor which will perform the tasks. */
+  /** The executor that will perform this replica's tasks. The replica reads only its starting position. */
   readonly executor: Pick<Executor, 'applied' | 'checkpoints'> & Partial<Pick<Executor, 'interval'>>;
-  /** Milliseconds for which a leader waits for more operations before it proposes fewer than a hundred; 10 by default. */
+  /**
+   * The milliseconds that a leader waits for more operations before it proposes fewer than a hundred.
+   * Default: 10.
+   */
   readonly delay?: number;
-  /** Milliseconds that a batch may wait for its place until the leader is suspected to be slow; 2,000 by default. */
+  /**
+   * The milliseconds that the oldest batch may wait before the leader is reported as `late`. Default: 2,000.
+   */
   readonly slowLeaderMs?: number;
 }
 
-/** What happened to a replica. */
+/** An event that the host passes to a {@link Replica}. */
 export type ReplicaInput =
-  /** The host runs: once, before everything else. */
+  /** Starts the replica, once and before any other input. */
   | { readonly type: 'start' }
-  /** The link with replica `from` delivered these bytes. */
+  /** Untrusted bytes from replica `from`. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
-  /** A client sent this request. `client` is the host's name for it, to which replies go. */
+  /** A client's request. `client` is the host's name for the client, to which replies are addressed. */
   | { readonly type: 'request'; readonly client: string; readonly bytes: Uint8Array }
-  /** A timer has run out. */
+  /** A timer has expired. */
   | { readonly type: 'timer'; readonly id: string }
-  /** What `Executor.perform` returned for the first `task` output that had none yet. */
+  /** The result of `Executor.perform` for the oldest unanswered `task` output. */
   | { readonly type: 'answer'; readonly answer: TaskAnswer }
-  /** Give leadership to another replica, if this one leads and its engine lets it choose. */
+  /** Transfers leadership to another replica, if this one leads and its engine allows that. */
   | { readonly type: 'transfer'; readonly to: number };
 
-/** What happened, and what the host owes: only `task` has to be answered, only `reply` to be sent. */
+/**
+ * An event that a {@link Replica} reports. The host must answer each `task` and send each `reply`; the rest
+ * is informational.
+ */
 export type ReplicaOutput =
-  /** The host owes an `answer`, after all that this step persists is durable. */
+  /**
+   * A task for the executor. The host performs it once this step's `persist` is durable, and passes back an
+   * `answer`.
+   */
   | { readonly type: 'task'; readonly task: ExecutorTask }
-  /** For a client, by the name that the host gave it. */
+  /** A reply to send to a client. */
   | { readonly type: 'reply'; readonly client: string; readonly bytes: Uint8Array }
-  /** An entry was executed: what became of its batches, and whether a checkpoint was made after it. */
+  /** An entry was executed. Carries the results of its batches, and whether a checkpoint followed it. */
   | {
       readonly type: 'executed';
       readonly index: number;
       readonly results: readonly BatchResult[];
       readonly checkpoint: boolean;
     }
-  /** The state of a checkpoint came from other replicas. */
+  /** The state of a checkpoint was fetched from other replicas and installed. */
   | { readonly type: 'restored'; readonly checkpoint: Checkpoint }
-  /** A client's request was refused: it did not decode, or is none that may be put into the order. */
+  /** A client's request was malformed or inadmissible. */
   | { readonly type: 'refused-request'; readonly client: string; readonly code: string }
-  /** What the engine says: see `EngineOutput`. After `stable` the log may be replaced by {@link Replica.compact}. */
+  /**
+   * An `EngineOutput`, passed through. After `stable` the host may replace the log by {@link
+   * Replica.compact}.
+   */
   | Exclude<EngineOutput, Record<'type', 'committed' | 'behind'>>;
 
-/** Where a replica stands. */
+/** A replica's current position, in addition to its engine's. */
 export interface ReplicaStatus extends EngineStatus {
-  /** Index of the last entry that was executed. */
+  /** The index of the last executed entry. */
   readonly applied: number;
-  /** What is under way, by phase. */
+  /** The work in progress, by stage. */
   readonly pending: {
-    /** Batches that were taken and are not executed. */
+    /** The number of batches that are admitted but not executed. */
     readonly batches: number;
-    /** Operations that this replica could propose if it led. */
+    /** The number of operations that this replica could propose as leader. */
     readonly ready: number;
-    /** Entries that are committed and not executed. */
+    /** The number of entries that are committed but not executed. */
     readonly entries: number;
   };
-  /** Index of the checkpoint that is being fetched from others, null for none. */
+  /** The index of the checkpoint that is being fetched, or null. */
   readonly fetching: number | null;
-  /** Parts of the state, and records of the audit log, that were found as they were written since the start; a bad one stops it. */
+  /**
+   * The numbers of state nodes and audit records that were found intact since the start. A corrupt one stops
+   * the replica.
+   */
   readonly inspected: { readonly nodes: number; readonly records: number };
 }
 
-/** Entries that may be committed and not executed until a leader proposes no more: its clients wait then, not its memory. */
+/**
+ * Backpressure: a leader stops proposing while more than this many entries are committed but not executed.
+ */
 export const MAX_UNEXECUTED = 64;
-/** Entries between two inspections, at least: under load every entry is a checkpoint, and to read the store again would take half the time. */
+/**
+ * The minimum number of entries between two inspections of the store. Under load every entry is a checkpoint,
+ * and inspecting at each would take half the time.
+ */
 const INSPECTION_INTERVAL = 12;
 const DELAY_TIMER = 'log/delay';
 const SLOW_LEADER_TIMER = 'log/patience';
 const PIN_TIMER = 'log/lending';
 const TRANSFER_TIMER = 'log/transfer';
-/** Milliseconds without a question after which a replica has stopped reading a checkpoint. */
+/** A pinned checkpoint is released once its reader has been idle for this long. */
 const PIN_EXPIRY_MS = 30_000;
 
 /**
- * One replica of the operations log: an engine that orders, and everything that a replicated log needs whatever the engine.
+ * One replica of the operations log, on top of any engine.
  *
- * Driven as `Engine` says: persist, send, timers, output. The state is with an `Executor`, which the host has perform the
- * tasks, so that nothing here waits for a disk.
+ * Drive it like an `Engine`: persist, send, timers, output. The state lives in an `Executor`, to which the
+ * host passes the replica's tasks, so that a step never waits for the disk.
  */
 export class Replica {
   readonly #outbox = new Outbox<ReplicaOutput>();
@@ -112,9 +141,9 @@ export class Replica {
   #committed: number;
   #nextInspection = 0;
   #inspected = { nodes: 0, records: 0 };
-  /** Whether the delay for an entry that is not full is over, runs, or neither. */
+  /** The state of the batching delay for an entry that is not full; null if it has not started. */
   #delay: 'over' | 'runs' | null = null;
-  /** The batch that the engine was told of as the one which waits longest. */
+  /** The id of the batch that was last reported to the engine as the oldest. */
   #oldestBatch: string | null = null;
 
   /** @throws `EngineError` */
@@ -147,7 +176,7 @@ export class Replica {
     });
   }
 
-  /** Where it stands now. */
+  /** The replica's current position. */
   get status(): ReplicaStatus {
     return {
       ...this.#engine.status,
@@ -162,17 +191,20 @@ export class Replica {
     };
   }
 
-  /** See `Engine.liars`: a client needs one equal reply more. */
+  /**
+   * The number of Byzantine replicas that the engine tolerates. A client needs one more matching reply than
+   * this.
+   */
   get maxByzantine(): number {
     return this.#engine.maxByzantine;
   }
 
-  /** See `Engine.compact`. */
+  /** Returns the shortest write-ahead log from which the engine can be restored. See `Engine.compact`. */
   compact(): readonly Uint8Array[] {
     return this.#engine.compact();
   }
 
-  /** Takes one input. Never throws for what a peer or a client sent. */
+  /** Handles one input and returns its effects. Never throws because of a peer's or client's message. */
   step(input: ReplicaInput): StepEffects<ReplicaOutput> {
     this.#dispatch(input);
     this.#propose();
@@ -184,7 +216,7 @@ export class Replica {
     switch (input.type) {
       case 'start':
         this.#stepEngine(input);
-        // Those after the stable one were perhaps not told of before the host died.
+        // The host may have crashed before the engine learned of the checkpoints after the stable one.
         for (const { index, root } of this.options.executor.checkpoints)
           if (index > this.#engine.status.stable) this.#stepEngine({ type: 'checkpoint', index, root });
         return;
@@ -285,11 +317,11 @@ export class Replica {
     this.#stepEngine({ type: 'restored', checkpoint });
   }
 
-  /** Gives the engine an input, and does what it asks for. */
+  /** Passes an input to the engine and merges its effects into the current step. */
   #stepEngine(input: EngineInput): void {
     const { persist, send, timers, output } = this.#engine.step(input);
     for (const entry of persist) this.#outbox.persist(entry);
-    // What goes to all is copied once, not once for each.
+    // A broadcast is framed once, not once per receiver.
     let framed: Uint8Array | undefined;
     for (const [i, { to, bytes }] of send.entries()) {
       if (!framed || bytes !== send[i - 1]!.bytes) framed = frameEngineMessage(bytes);
@@ -321,7 +353,7 @@ export class Replica {
     }
   }
 
-  /** Proposes full entries at once, and others when the delay is over. */
+  /** Proposes full entries at once, and a partial entry when the batching delay is over. */
   #propose(): void {
     while (
       this.#admission.ready > 0 &&
@@ -339,7 +371,7 @@ export class Replica {
     }
   }
 
-  /** Tells the engine when another batch is the one that has waited longest, and begins to wait for that one. */
+  /** Notifies the engine and restarts the slow-leader timer whenever the oldest pending batch changes. */
   #reportOldestBatch(): void {
     const { oldest } = this.#admission;
     const id = oldest?.id ?? null;

@@ -9,7 +9,7 @@ import { BatchPool, type PendingBatch } from './batch-pool.js';
 import { decodeRequest, encodeReply, type LogMessage, type ReplyAnswer } from './messages.js';
 import { WaitingClients } from './watchers.js';
 
-/** What the intake may cause, in the step that it is told of something. */
+/** The effects that request admission can add to the replica's current step. */
 export interface AdmissionEffects {
   task(task: ExecutorTask): void;
   send(to: number, message: LogMessage): void;
@@ -18,14 +18,16 @@ export interface AdmissionEffects {
   suspected(replica: number, reason: string): void;
 }
 
-/** Batches of one bank that may be executed before an older one of the same bank until that one is sent to the leader again. */
+/** A batch is forwarded to the leader again once this many later batches of its bank have been executed. */
 const RESEND_AFTER = 4;
-/** Until the leader is suspected to drop it. */
+/**
+ * The leader is suspected of dropping a batch once this many later batches of its bank have been executed.
+ */
 const SUSPECT_AFTER = 12;
 
 /**
- * Batches from their arrival until they are executed: checked, looked up, kept, sent to the leader, put into entries by it; and the
- * answers to those who wait for them.
+ * Tracks each batch from arrival to execution. It validates the batch, asks the store whether it was already
+ * executed, pools it, forwards it to the leader, and replies to the clients that wait for it.
  */
 export class RequestAdmission {
   readonly #pool = new BatchPool();
@@ -37,27 +39,27 @@ export class RequestAdmission {
     private readonly status: () => EngineStatus,
   ) {}
 
-  /** How many batches wait to be executed. */
+  /** The number of batches that wait for execution. */
   get waiting(): number {
     return this.#pool.size;
   }
 
-  /** How many operations are ready to be proposed. */
+  /** The number of operations that are ready to be proposed. */
   get ready(): number {
     return this.#pool.ready;
   }
 
-  /** The batch that has waited longest for its place in the order. */
+  /** The batch that has been pending longest. */
   get oldest(): PendingBatch | undefined {
     return this.#pool.oldest;
   }
 
-  /** A batch that waits here, by its id. */
+  /** Returns the pending batch with this id. */
   get(id: string): SignedBatch | undefined {
     return this.#pool.get(id)?.signed;
   }
 
-  /** A client asks for something. */
+  /** Handles an untrusted client request. */
   onRequest(client: string, bytes: Uint8Array): void {
     try {
       const request = decodeRequest(bytes);
@@ -74,7 +76,10 @@ export class RequestAdmission {
     }
   }
 
-  /** Another replica takes this one for the leader. If it is not, that one will find the right one by itself. */
+  /**
+   * Handles batches that a peer forwarded to its presumed leader. Other replicas ignore them: the sender
+   * forwards again when it learns of the real leader.
+   */
   onForwarded(from: number, batches: readonly SignedBatch[]): void {
     if (this.status().role !== 'leader') return;
     for (const signed of batches) {
@@ -85,7 +90,10 @@ export class RequestAdmission {
     }
   }
 
-  /** The client of another replica asks all: as its request would be, but that nobody is answered. */
+  /**
+   * Handles a batch that a peer relays to all replicas. It is treated like a client's submission, but nobody
+   * gets a reply.
+   */
   onRelayed(from: number, signed: SignedBatch): void {
     const pending = this.#pool.get(batchId(signed.batch));
     const refusal = pending ? null : refusalOf(signed, this.options);
@@ -104,7 +112,7 @@ export class RequestAdmission {
       return;
     }
     this.#watchers.add(id, client);
-    // Asked again: what was sent to the leader may have been lost.
+    // The client is retrying, so the earlier forward to the leader may have been lost.
     if (pending) this.#forward([pending]);
     else if (!this.#admit(signed))
       this.#reply(this.#watchers.take(id), signed.batch, { type: 'refused', code: 'busy' });
@@ -117,7 +125,7 @@ export class RequestAdmission {
     return true;
   }
 
-  /** The store says what became of a batch, or that it does not know it. */
+  /** Handles the store's answer to whether a batch was already executed. */
   onLookup({ bank, number, result, last }: Extract<TaskAnswer, { readonly type: 'found' }>): void {
     if (result) {
       this.#settle(result);
@@ -125,7 +133,7 @@ export class RequestAdmission {
     }
     const pending = this.#pool.get(batchId({ bank, number }));
     if (pending?.state !== 'asked') return;
-    // See `Pool` for the attack that this stops.
+    // The batch pool's `MAX_WAITING` describes the attack that this check stops.
     if (number > last + BATCH_WINDOW) {
       this.#pool.delete(pending.id);
       this.#reply(this.#watchers.take(pending.id), pending.signed.batch, { type: 'refused', code: 'busy' });
@@ -135,14 +143,15 @@ export class RequestAdmission {
     this.#forward([pending]);
   }
 
-  /** An entry was executed. */
+  /** Replies to the clients of the batches in an executed entry. */
   onExecuted(results: readonly BatchResult[]): void {
     for (const result of results) {
       const { oldest } = this.#pool;
       const overtaken =
         oldest?.signed.batch.bank === result.bank && this.#pool.get(batchId(result)) !== undefined;
       this.#settle(result);
-      // A leader takes the batches of a bank in the order in which they come.
+      // An honest leader orders a bank's batches by arrival, so an older one that is still pending was
+      // skipped.
       if (overtaken && oldest.state !== 'gone') this.#onOvertaken(oldest);
     }
   }
@@ -155,14 +164,19 @@ export class RequestAdmission {
       this.effects.suspected(leader, 'dropping');
   }
 
-  /** Another leader, or another view of the same one: what was proposed may be lost, and is proposed or sent again. */
+  /**
+   * Proposes or forwards all pending batches again, because uncommitted proposals may be lost with a new
+   * leader or view.
+   */
   onLeaderChanged(): void {
     this.#pool.makeAllReady();
     for (const pending of this.#pool.values()) pending.overtaken = 0;
     this.#forward([...this.#pool.values()].filter(({ state }) => state === 'ready'));
   }
 
-  /** The state was replaced by a later one: any of what waits may have been executed. */
+  /**
+   * Looks up all pending batches again after a state transfer, since the new state may include any of them.
+   */
   onRestored(): void {
     for (const { signed } of this.#pool.values()) {
       const { bank, number } = signed.batch;
@@ -170,7 +184,7 @@ export class RequestAdmission {
     }
   }
 
-  /** The next entry to propose. There is something ready. */
+  /** Takes ready batches from the pool and encodes them as the next entry. At least one must be ready. */
   takeEntry(): Uint8Array {
     return encodeEntry(this.#pool.take());
   }
@@ -184,7 +198,7 @@ export class RequestAdmission {
     this.#reply(this.#watchers.take(id), result, answer);
   }
 
-  /** Sends batches to the leader, if that is another replica, and tells who waits for them where they should have gone. */
+  /** Forwards batches to the leader, if that is another replica, and tells their clients who leads. */
   #forward(all: readonly PendingBatch[]): void {
     const { leader, role } = this.status();
     if (role === 'leader' || leader === null) return;
@@ -203,7 +217,7 @@ export class RequestAdmission {
   }
 }
 
-/** Bytes of batches in one message, about. */
+/** The approximate size limit of one `forward` message in bytes. */
 const FORWARD_BYTES = 1 << 20;
 
 function splitIntoMessages(all: readonly PendingBatch[]): SignedBatch[][] {

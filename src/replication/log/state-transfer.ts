@@ -3,34 +3,35 @@ import type { ExecutorTask } from '../operations/task.js';
 import { isFullAnswer } from '../state/parts.js';
 import type { LogMessage } from './messages.js';
 
-/** Milliseconds after which another replica is asked for parts of a state. */
+/** The time that a source has to answer before the next replica is asked. */
 const SOURCE_TIMEOUT_MS = 5000;
-const TRANSFER_TIMER = 'log/transfer';
+export const TRANSFER_TIMER = 'log/transfer';
 
-/** What a transfer may cause, in the step that it is told of something. */
+/** The effects that a state transfer can add to the replica's current step. */
 export interface StateTransferEffects {
   task(task: ExecutorTask): void;
   send(to: number, message: LogMessage): void;
   timer(id: string, after: number | null): void;
   suspected(replica: number, reason: string): void;
-  /** Nobody has the state of the checkpoint any more. */
+  /** Reports that no peer has the checkpoint's state any more. */
   unavailable(): void;
 }
 
 /**
- * Gets the state of a checkpoint from the others, from one at a time: those that the engine names first, then all. Who sends nothing,
- * no longer has it, or sends what does not fit the root, is followed by the next one; what came before it stays. A later checkpoint
- * takes its place only when nobody gives it any more: else a large state would never be whole.
+ * Downloads the state of a checkpoint from one peer at a time: first those that the engine names, then the
+ * rest. It moves to the next peer if one times out, no longer has the state, or sends parts that do not match
+ * the root; verified parts are kept. It switches to a later checkpoint only when no peer serves the current
+ * one, because otherwise a large state would never complete.
  */
 export class StateTransfer {
   #checkpoint: Checkpoint | null = null;
   #sources: readonly number[] = [];
   #source = 0;
-  /** Number of the last question. */
+  /** The id of the latest request. */
   #requestId: number;
-  /** Replicas that were asked since the last answer that was true. */
+  /** The number of sources that have failed since the last valid response. */
   #failedSources = 0;
-  /** Whether one of them said that it does not have the checkpoint any more. */
+  /** Whether one of those sources has reported that it no longer has the checkpoint. */
   #isGone = false;
   #later: { readonly checkpoint: Checkpoint; readonly sources: readonly number[] } | null = null;
   #positions: readonly string[] = [];
@@ -41,16 +42,16 @@ export class StateTransfer {
     private readonly effects: StateTransferEffects,
     random: () => number,
   ) {
-    // Answers to what was asked before a restart may still come.
+    // Start at a random id, because responses to requests from before a restart may still arrive.
     this.#requestId = Math.floor(random() * 2 ** 32);
   }
 
-  /** The checkpoint that is being fetched, null for none. */
+  /** The checkpoint that is being fetched, or null. */
   get checkpoint(): Checkpoint | null {
     return this.#checkpoint;
   }
 
-  /** The engine can go on from this checkpoint. */
+  /** Starts to fetch a checkpoint, or remembers it as the fallback if a transfer is running. */
   begin(checkpoint: Checkpoint, sources: readonly number[]): void {
     if (this.#checkpoint) {
       this.#later = { checkpoint, sources };
@@ -58,44 +59,54 @@ export class StateTransfer {
     }
     const all = Array.from({ length: this.replicas }, (_, replica) => replica);
     this.#sources = [...new Set([...sources, ...all])].filter((replica) => replica !== this.index);
-    [this.#checkpoint, this.#source, this.#positions] = [checkpoint, 0, []];
-    [this.#failedSources, this.#isGone] = [0, false];
+    this.#checkpoint = checkpoint;
+this.#source = 0;
+this.#positions = [];
+    this.#failedSources = 0;
+this.#isGone = false;
     this.effects.task({ type: 'fetch', checkpoint });
   }
 
-  /** The store wants these parts. */
+  /** Requests the parts that the store is still missing. */
   onWanted(index: number, positions: readonly string[]): void {
     if (index !== this.#checkpoint?.index) return;
-    // Only parts that fit are progress: else two liars could keep this replica asking for a checkpoint that is gone.
-    [this.#failedSources, this.#isGone] = [0, false];
+    // Only verified parts count as progress. Otherwise two Byzantine peers could keep this replica asking for
+    // a pruned checkpoint forever.
+    this.#failedSources = 0;
+this.#isGone = false;
     this.#positions = positions;
     this.#ask();
   }
 
-  /** A replica answered. */
+  /** Handles a peer's response. */
   onParts(from: number, requestId: number, parts: readonly Uint8Array[] | null): void {
-    // An answer that comes twice, or late, would be held against the next question, and an honest replica for a liar.
+    // A duplicate or late response would be checked against the next request, and an honest peer would be
+    // blamed.
     if (requestId !== this.#requestId || from !== this.#sources[this.#source]) return;
     if (this.#positions.length === 0) return;
-    // A liar that gave one part at a time, each just in time, would hold this replica for as long as the state is large.
+    // A short response counts as a failure. Otherwise a Byzantine source could stall the transfer by sending
+    // one part at a time.
     if (!parts || !isFullAnswer(parts, this.#positions)) {
       this.#isGone = true;
       this.tryNextSource();
       return;
     }
-    // Until the store has said what is wanted next, nothing is.
+    // No request is open until the store reports which parts are still missing.
     this.#positions = [];
     this.effects.task({ type: 'take', from, parts });
   }
 
-  /** What a replica sent does not fit the checkpoint's root. */
+  /** Suspects a peer whose parts do not match the checkpoint's root, and asks the next one. */
   onInvalidPart(from: number, positions: readonly string[]): void {
     this.effects.suspected(from, 'false-state');
     this.#positions = positions;
     this.tryNextSource();
   }
 
-  /** Asks the next replica for what the last one did not give. */
+  /**
+   * Repeats the open request to the next source, or gives the checkpoint up if all have failed and one has
+   * pruned it.
+   */
   tryNextSource(): void {
     if (this.#positions.length === 0) return;
     if (++this.#failedSources >= this.#sources.length && this.#isGone) {
@@ -109,7 +120,7 @@ export class StateTransfer {
     this.#ask();
   }
 
-  /** The state is here. */
+  /** Ends the transfer and cancels its timer. */
   end(): void {
     this.#checkpoint = null;
     this.#later = null;
@@ -118,7 +129,8 @@ export class StateTransfer {
   }
 
   #ask(): void {
-    const [requestId, { index }] = [++this.#requestId, this.#checkpoint!];
+    const requestId = ++this.#requestId;
+const { index } = this.#checkpoint!;
     this.effects.send(this.#sources[this.#source]!, {
       type: 'ask',
       requestId,

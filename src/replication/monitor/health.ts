@@ -1,32 +1,32 @@
 import { MAX_UNEXECUTED, type ReplicaStatus } from '../log/replica.js';
 import type { ReplicationMetrics } from './metrics.js';
 
-/** What a replica's health is judged by. */
+/** An aspect of a replica's health. See {@link healthOf}. */
 export type HealthFactor = 'leader' | 'state' | 'execution' | 'checkpoints' | 'faults';
 
-/** How well a replica is. */
+/** A replica's health score and its factors. */
 export interface Health {
-  /** 0 to 100: that of the lowest factor, since none makes up for another. */
+  /** The lowest factor's score, 0 to 100. No factor compensates for another. */
   readonly score: number;
-  /** The lowest factor; the first of several. */
+  /** The lowest factor, or the first of several that tie. */
   readonly lowest: HealthFactor;
-  /** Each from 0 to 100. */
+  /** The score of each factor, 0 to 100. */
   readonly factors: Readonly<Record<HealthFactor, number>>;
 }
 
-/** Checkpoints that may wait to be stable without anything being wrong. */
+/** The number of unstable checkpoints that is normal. */
 const USUAL_CHECKPOINTS = 2;
-/** So many more, and no engine goes on. */
+/** The number of further unstable checkpoints at which the score reaches 0. */
 const WORST_CHECKPOINTS = 10;
 
 /**
- * Judges a replica by where it stands.
+ * Scores a replica's health from its status.
  *
- * - `leader`: 0 while it knows none: nothing is ordered through it;
- * - `state`: 0 while it gets its state from others, and when it has stopped;
- * - `execution`: falls with the entries that wait for its store;
- * - `checkpoints`: falls with those that do not become stable, as when replicas have different states;
- * - `faults`: 50 once another replica was proven faulty: one more may be too many.
+ * - `leader` is 0 while no leader is known.
+ * - `state` is 0 during a state transfer and after the replica has stopped.
+ * - `execution` falls with the number of entries that wait for the store.
+ * - `checkpoints` falls with the number of unstable checkpoints, which grows when states diverge.
+ * - `faults` is 50 once a replica has been proven faulty, since one more may be too many.
  */
 export function healthOf(
   status: ReplicaStatus,

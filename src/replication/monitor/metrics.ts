@@ -1,30 +1,35 @@
+/** Monitoring of a replica: Prometheus metrics derived from its outputs, and a health score. */
+
 import type { ReplicaOutput, ReplicaStatus } from '../log/replica.js';
 import type { BatchResult } from '../operations/task.js';
 import { Histogram, type Sample } from './histogram.js';
 import { type Metric, prometheusText } from './prometheus.js';
 
-/** What a host knows and a replica does not; each is left out where it is not given. */
+/** Measurements that only the host can take. A metric is omitted if its value is not given. */
 export interface HostMeasurements {
-  /** What the store and the log take, in bytes. */
+  /** The size of the store and the log in bytes. */
   readonly storageBytes?: number;
-  /** Signatures that were made since the start: see `countedAuthenticator`. */
+  /** The number of signatures made since the start. See `countedAuthenticator`. */
   readonly signatures?: number;
-  /** Signatures that were checked since the start. */
+  /** The number of signatures verified since the start. */
   readonly verifications?: number;
-  /** False once state or audit log were found altered. */
+  /** False once the state or the audit log was found corrupt. */
   readonly intact?: boolean;
-  /** The score of its health, 0 to 100. */
+  /** The health score, 0 to 100. */
   readonly health?: number;
 }
 
-/** Entries whose times are kept, at most: an engine may never finish what it has begun. */
+/**
+ * The most entries whose phase is timed at once. The bound is needed because an engine may abandon entries.
+ */
 const MAX_ENTRIES = 10_000;
-/** Phases of the log, after those of the engine. */
-const [ORDERED, EXECUTED] = ['ordered', 'executed'];
+/** The phases of the operations log, which follow those of the engine. */
+const ORDERED = 'ordered';
+const EXECUTED = 'executed';
 const DENIED = 'denied-';
 const PREFIX = 'concordat_replication';
 
-/** A number for each value of a label. */
+/** A counter for each value of one label. */
 class Counts extends Map<string, number> {
   add(value: string, by = 1): void {
     this.set(value, (this.get(value) ?? 0) + by);
@@ -36,37 +41,37 @@ class Counts extends Map<string, number> {
 }
 
 /**
- * Counts what a replica tells, and measures how long its phases take. It has no clock: the host gives the time with what it saw.
- * What nobody can know, such as who is at fault for a lost message, is counted under the reason that the engine gives.
+ * Counts a replica's outputs and measures the latency of its phases. It has no clock: the host passes the
+ * time with each observation. Unprovable faults are counted under the reason that the engine gives.
  */
 export class ReplicationMetrics {
   readonly #phases = new Map<string, Histogram>();
-  /** When each entry came to its last phase, and which that was. */
+  /** The latest phase of each entry, and when it began. */
   readonly #entries = new Map<number, { readonly phase: string; readonly at: number }>();
   readonly #outcomes = new Counts();
   readonly #denied = new Counts();
   readonly #suspected = new Counts();
   readonly #proven = new Counts();
   readonly #refused = new Counts();
-  /** Checkpoints that are not stable yet, by index. */
+  /** The indexes of the checkpoints that are not stable yet. */
   readonly #checkpoints = new Set<number>();
   #views = 0;
   #view: number | null = null;
 
   /**
-   * Takes what a step of the replica put out.
-   * @param now milliseconds of a clock that does not go back
+   * Records the outputs of one step of the replica.
+   * @param now a monotonic time in milliseconds
    */
   observe(now: number, output: readonly ReplicaOutput[]): void {
     for (const event of output) this.#observe(now, event);
   }
 
-  /** Checkpoints that were made and are not stable. */
+  /** The number of checkpoints that are not stable yet. */
   get pendingCheckpoints(): number {
     return this.#checkpoints.size;
   }
 
-  /** Faults of other replicas that were proven. */
+  /** The number of proven faults of other replicas. */
   get proven(): number {
     return [...this.#proven.values()].reduce((sum, count) => sum + count, 0);
   }
@@ -102,7 +107,7 @@ export class ReplicationMetrics {
       case 'refused':
       case 'refused-request':
         this.#refused.add(event.code);
-        // Most of what a bank has no role for never comes as far as the order.
+        // Most unauthorized operations are refused before they are ordered, so they are counted here too.
         if (event.type === 'refused-request' && event.code.startsWith(DENIED))
           this.#denied.add(event.code.slice(DENIED.length));
         return;
@@ -133,7 +138,7 @@ export class ReplicationMetrics {
     }
   }
 
-  /** All that is known, in the text format of Prometheus. */
+  /** Renders all metrics in the Prometheus text format. */
   text(status: ReplicaStatus, host: HostMeasurements = {}): string {
     const counter = (name: string, help: string, label: string, counts: Counts): Metric => ({
       name: `${PREFIX}_${name}`,

@@ -7,20 +7,20 @@ import { BATCH_SIZE, batchId, type Operation, type SignedBatch } from './operati
 import type { ExecutionRules } from './outcome.js';
 import type { StateMachine } from './state-machine.js';
 
-/** What decides whether a batch may be put into the order; the same at all replicas. */
+/** The configuration that decides whether a batch may be ordered. It must be the same at all replicas. */
 export interface AdmissionOptions extends ExecutionRules {
-  /** n: a batch is of one of so many banks. */
+  /** The number of replicas, n. Each bank runs one. */
   readonly replicas: number;
-  /** Checks what banks signed. */
+  /** Verifies the banks' signatures on batches. */
   readonly authenticator: Pick<Authenticator, 'verify'>;
 }
 
-/** Whether a state machine can read this version of this kind. */
+/** Returns whether the state machine can read this schema version of this kind of operation. */
 export function supportsSchema({ kinds }: StateMachine, kind: string, schema: number): boolean {
   return Object.hasOwn(kinds, kind) && kinds[kind]!.includes(schema);
 }
 
-/** A payload that makes the state machine throw is one that it cannot read. */
+/** Runs the state machine's validation. An exception counts as invalid. */
 function isValid(machine: StateMachine, operation: Operation): boolean {
   try {
     return (machine.validate?.(operation) ?? null) === null;
@@ -30,8 +30,8 @@ function isValid(machine: StateMachine, operation: Operation): boolean {
 }
 
 /**
- * Why a batch may not be put into the order, null when it may: its form, what it demands, whether its bank signed it.
- * Nothing of it depends on the state, so all replicas of one version answer alike.
+ * Checks a batch's form, permissions and signature. Returns a refusal code, or null if it may be ordered. The
+ * result does not depend on the state, so all replicas of one software version agree.
  */
 export function refusalOf(signed: SignedBatch, options: AdmissionOptions): string | null {
   const { batch, body, signature } = signed;
@@ -42,14 +42,14 @@ export function refusalOf(signed: SignedBatch, options: AdmissionOptions): strin
     if (denial) return `denied-${denial}`;
     if (!isValid(options.machine, operation)) return 'invalid';
   }
-  // Last, being the dearest.
+  // The signature is checked last because it is the most expensive check.
   return options.authenticator.verify(batch.bank, body, signature) ? null : 'not-signed';
 }
 
 /**
- * Whether an honest leader may propose this payload. Without this a lying one could have anything at all executed, in the name of
- * any bank, or fill the order with what nobody can read.
- * @param known a batch that was found in order before, by its id: its signature is not checked twice
+ * Returns whether an honest leader may propose this payload. Without this check a Byzantine leader could
+ * execute anything in any bank's name, or fill the order with unreadable entries.
+ * @param known looks up an already validated batch by id, so that its signature is not verified twice
  */
 export function isAdmissible(
   payload: Uint8Array,

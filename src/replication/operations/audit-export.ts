@@ -11,60 +11,62 @@ import { auditName, gapName } from '../state/names.js';
 import type { OperationStore } from '../state/store.js';
 import { type AuditRecord, decodeAudit, emptyAudit, verifyAudit } from './audit.js';
 
-/** An audit log as JSON, up to a stable checkpoint. Bytes are hexadecimal. */
+/** An exported audit log as JSON, ending at a stable checkpoint. Bytes are hexadecimal. */
 export interface AuditDocument {
-  /** Says what the document is. */
+  /** Identifies the kind of document. */
   readonly format: 'concordat-audit';
-  /** Of the format. */
+  /** The version of the format. */
   readonly version: 1;
-  /** Name of the engine, which says how the checkpoint is proven. */
+  /** The name of the engine, which determines how the checkpoint is verified. */
   readonly engine: string;
-  /** Index of the bank that exported it. */
+  /** The index of the exporting bank. */
   readonly bank: number;
-  /** Header and proof of the checkpoint, in strict encoding. */
+  /** The checkpoint's header and proof, in canonical encoding. */
   readonly anchor: string;
-  /** In order, without a gap: see {@link decodeAudit}. */
+  /** The encoded records, in order and without gaps. See {@link decodeAudit}. */
   readonly records: readonly string[];
-  /** Of the bank, over engine, anchor and number of records. */
+  /** The exporting bank's signature over the engine, the anchor and the number of records. */
   readonly signature: string;
 }
 
-/** Why an audit log was not exported, or its document refused. */
+/** The reason why an audit log could not be exported, or why an export was refused. */
 export type AuditExportError =
   /** No checkpoint has become stable at this replica yet. */
   | { readonly code: 'AUDIT_NOT_ANCHORED' }
-  /** It is no such document, for the reason given. */
+  /** The document is not a well-formed audit export. */
   | { readonly code: 'AUDIT_MALFORMED'; readonly reason: string }
-  /** The bank that it names did not sign it. */
+  /** The signature of the exporting bank is invalid. */
   | { readonly code: 'AUDIT_NOT_SIGNED'; readonly bank: number }
-  /** The proof of its checkpoint does not hold. */
+  /** The proof of the checkpoint is invalid. */
   | { readonly code: 'AUDIT_NOT_PROVEN'; readonly index: number };
 
-/** What a sound {@link AuditDocument} says. */
+/** The contents of a verified {@link AuditDocument}. */
 export interface VerifiedAudit {
-  /** Name of the engine. */
+  /** The name of the engine. */
   readonly engine: string;
-  /** Index of the bank that exported and signed it. */
+  /** The index of the bank that exported and signed the log. */
   readonly bank: number;
-  /** The checkpoint that it ends with. Nothing shows that there is no later one. */
+  /** The checkpoint at which the export ends. Later ones may exist. */
   readonly checkpoint: Checkpoint;
-  /** Whether a quorum signed that checkpoint. If not, all of it is the word of one bank. */
+  /** Whether a quorum signed that checkpoint. If not, the export rests on the exporter's word alone. */
   readonly certified: boolean;
-  /** Whether it begins with the consortium's first record. */
+  /** Whether the export begins with the consortium's first record. */
   readonly complete: boolean;
-  /** Head of the log before its first record: the `head` of the export that it continues. */
+  /**
+   * The hash chain's head before the first record, equal to the `head` of the export that this one continues.
+   */
   readonly previous: Uint8Array;
-  /** Head of the log after its last record. */
+  /** The hash chain's head after the last record. */
   readonly head: Uint8Array;
-  /** In order. */
+  /** The records, in order. */
   readonly records: readonly AuditRecord[];
 }
 
-/** How the audit logs of one engine in one consortium are checked. */
+/** The verifiers for the audit logs of one engine in one consortium. */
 export interface AuditChecks {
-  /** Checks what banks signed. */
+  /** Verifies the exporter's signature. */
   readonly authenticator: Pick<Authenticator, 'verify'>;
-  /** Whether the proof of a checkpoint holds; null for an engine that has none. */
+  /** Verifies a checkpoint's proof. Null for an engine whose checkpoints are not signed. */
   readonly isProven: ((checkpoint: Checkpoint) => boolean) | null;
 }
 
@@ -80,23 +82,27 @@ const documentSchema = v.strictObject({
   signature: hex,
 });
 
-/** Read as a batch it would be of a bank that no consortium has. */
+/**
+ * Builds the statement that the exporter signs. It cannot be mistaken for a batch: its first bytes would name
+ * a bank that no consortium has.
+ */
 const statementOf = (engine: string, anchor: Uint8Array, records: number): Uint8Array =>
   concatBytes(utf8('audit export'), hash('audit', utf8(engine), anchor, encode(u53, records)));
 
 /**
- * The audit log in a store, from entry `from` up to the last stable checkpoint. A replica that took over a state from others has no
- * records of what it missed: its export begins after that.
- * @throws {@link AuditExportError}, or `AUDIT_BROKEN` when the store was altered: that is not signed
+ * Exports a store's audit log from entry `from` to the last stable checkpoint. A replica has no records for
+ * the entries that it skipped by state transfer, so its export begins after the last such gap.
+ * @throws {@link AuditExportError}, or `AUDIT_BROKEN` if the store was altered, in which case nothing is
+ * signed
  */
 export function exportAudit(options: {
   readonly store: OperationStore;
-  /** Name of the engine. */
+  /** The name of the engine. */
   readonly engine: string;
-  /** Index of the bank whose store and authenticator these are. */
+  /** The index of the bank that owns the store and the authenticator. */
   readonly bank: number;
   readonly authenticator: Pick<Authenticator, 'sign'>;
-  /** Index of the first entry; all that are kept by default. */
+  /** The index of the first entry to export. Default: the oldest that is kept. */
   readonly from?: number;
 }): AuditDocument {
   const { store, engine, bank, authenticator, from = 0 } = options;
@@ -119,11 +125,12 @@ export function exportAudit(options: {
 }
 
 /**
- * Checks an exported audit log offline: the exporter's signature, the proof of the checkpoint, and the chain that ends in it. The
- * document names its engine itself, so whoever expects a quorum behind it has to look at `certified`.
- * @param json anything
- * @param consortium the 32 bytes that replicas were opened with
- * @param checksOf by the name of an engine; null for one that is not known
+ * Verifies an exported audit log offline: the exporter's signature, the checkpoint's proof, and the hash
+ * chain that ends in it. The document names its own engine, so a caller that expects a quorum's signatures
+ * must check `certified`.
+ * @param json untrusted parsed JSON
+ * @param consortium the 32-byte consortium id with which the replicas were opened
+ * @param checksOf returns the verifiers for an engine's name, or null for an unknown engine
  * @throws {@link AuditExportError}, `AUDIT_BROKEN`, or an encoding error
  */
 export function checkAudit(

@@ -5,17 +5,18 @@ import type { OperationStore } from '../state/store.js';
 import { storeCorrupt } from '../state/store-error.js';
 import { auditHead, auditPosition } from './audit.js';
 
-/** Records that are read at one go. */
 const RECORDS_PER_STEP = 16;
-/** States that were taken over without an operation in between, at most: only the last of them counts. */
+/** The most state transfers that are considered between two consecutive audit records. */
 const MAX_GAPS = 10_000;
 
 /**
- * Reads the stored audit log little by little, from end to end and again: each record has to follow the one before it, or the state
- * that was taken over from others in between.
+ * Scrubs the stored audit log, a few records at a time and in an endless cycle. Each record must extend the
+ * hash chain from the previous record, or from a state that was transferred in between.
  */
 export class AuditInspector {
-  /** The entry to go on from, and the head of the log before it; null for the first record that is kept. */
+  /**
+   * The entry at which to resume, and the chain's head before it. The head is null at the start of a cycle.
+   */
   #from = 0;
   #head: Uint8Array | null = null;
   #records = 0;
@@ -23,9 +24,9 @@ export class AuditInspector {
   constructor(private readonly store: OperationStore) {}
 
   /**
-   * Reads some more records.
-   * @param head of the whole log
-   * @returns how many were read since the beginning
+   * Checks the next few records.
+   * @param head the current head of the whole log
+   * @returns the total number of records checked so far
    * @throws `STORE_CORRUPT`
    */
   step(head: Uint8Array): number {
@@ -35,16 +36,21 @@ export class AuditInspector {
       const { previous, index } = readPosition(name, record);
       if (!this.#follows(previous, gapName(index)))
         storeCorrupt(name, 'it does not follow the record before');
-      [this.#from, this.#head] = [index + 1, auditHead(record)];
+      this.#from = index + 1;
+this.#head = auditHead(record);
       this.#records++;
     }
     if (names.length === RECORDS_PER_STEP) return this.#records;
     if (!this.#follows(head, `gap/${END}`)) storeCorrupt('audit/', 'its last record is not that of its head');
-    [this.#from, this.#head] = [0, null];
+    this.#from = 0;
+this.#head = null;
     return this.#records;
   }
 
-  /** Whether the log has this head after the last record that was read, or after a gap between that and `to`. */
+  /**
+   * Returns whether `head` is the chain's head after the last checked record, or after a state transfer
+   * between that record and `to`.
+   */
   #follows(head: Uint8Array, to: string): boolean {
     if (!this.#head || equalBytes(this.#head, head)) return true;
     const gaps = this.store.names(gapName(this.#from), to, MAX_GAPS);

@@ -1,58 +1,44 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import {
-  type Codec,
-  decode,
-  encode,
-  fixed,
-  list,
-  nullable,
-  oneOf,
-  Reader,
-  struct,
-  u16,
-  u53,
-} from '../../crypto/encoding/encoding.js';
+import { type Codec, decode, encode, fixed, list, nullable, oneOf, Reader, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import {
-  ascending,
-  CLASSIFICATIONS,
-  labelCodec,
-  type RequiredPermissions,
-} from '../../protocol/config/roles.js';
+import { ascending, CLASSIFICATIONS, labelCodec, type RequiredPermissions } from '../../protocol/config/roles.js';
 import { BATCH_SIZE } from './operation.js';
 
-/** What the audit log says of one operation: everything but its payload, which the digest of its batch binds. */
+/** An operation as the audit log records it. The payload is left out; the batch's digest commits to it. */
 export interface AuditedOperation extends RequiredPermissions {
-  /** Version of the schema that its payload follows. */
+  /** The schema version of the payload. */
   readonly schema: number;
-  /** What became of it: the type of its `Outcome`. */
+  /** The type of the operation's `OperationOutcome`. */
   readonly outcome: (typeof OUTCOMES)[number];
-  /** Why it was not done; null when it was. */
+  /** The reason why the operation had no effect, or null if it was done. */
   readonly code: string | null;
 }
 
 const OUTCOMES = ['done', 'failed', 'denied', 'rolled-back'] as const;
-/** Executed now, executed before, or so old that nobody knows any more. */
+/**
+ * The statuses of an ordered batch: `executed` in this entry, `repeated` after an earlier execution, or
+ * `expired` if its number is too old to tell.
+ */
 export const BATCH_STATUSES = ['executed', 'repeated', 'expired'] as const;
 
-/** One entry of the order with operations in it, as the audit log keeps it. */
+/** The audit log's record of one non-empty entry. Records form a hash chain. */
 export interface AuditRecord {
-  /** Head of the log before this record: 32 bytes. */
+  /** The chain's 32-byte head before this record. */
   readonly previous: Uint8Array;
   /** The entry's index. */
   readonly index: number;
-  /** What was in it. */
+  /** The batches in the entry. */
   readonly batches: readonly {
-    /** Index of the bank that submitted it. */
+    /** The index of the bank that submitted the batch. */
     readonly bank: number;
-    /** Its number among the batches of this bank. */
+    /** The batch's number among those of its bank. */
     readonly number: number;
-    /** 32 bytes over all that the bank signed: see `batchDigest`. */
+    /** The 32-byte digest of everything that the bank signed. */
     readonly digest: Uint8Array;
-    /** Whether it was executed now. */
+    /** One of {@link BATCH_STATUSES}. */
     readonly status: (typeof BATCH_STATUSES)[number];
-    /** Of an executed one, in order. */
+    /** The batch's operations in order. Empty unless the status is `executed`. */
     readonly operations: readonly AuditedOperation[];
   }[];
 }
@@ -87,40 +73,46 @@ const recordCodec: Codec<AuditRecord> = struct<AuditRecord>({
   ) as Codec<AuditRecord['batches']>,
 });
 
-/** Why an audit log was refused. */
+/** The reason why an audit log's hash chain is invalid. */
 export type AuditError = {
   readonly code: 'AUDIT_BROKEN';
-  /** Which record, from 0; the number of records when it is the end that does not fit. */
+  /**
+   * The position of the invalid record, from 0. Equal to the number of records if only the final head is
+   * wrong.
+   */
   readonly record: number;
   readonly reason: string;
 };
 
-/** A record's bytes. */
 export const encodeAudit = (record: AuditRecord): Uint8Array => encode(recordCodec, record);
 
-/** @throws an encoding error */
+/**
+ * Decodes an audit record.
+ * @throws an encoding error
+ */
 export const decodeAudit = (encoded: Uint8Array): AuditRecord => decode(recordCodec, encoded);
 
 /**
- * Where a record stands in its log; the rest, which the next record binds, is not read.
+ * Decodes only a record's index and previous head. The next record's hash covers the rest.
  * @throws an encoding error
  */
 export const auditPosition = (encoded: Uint8Array): Pick<AuditRecord, 'previous' | 'index'> =>
   positionCodec.read(new Reader(encoded));
 
-/** The head of an audit log whose last record is this one: 32 bytes that commit to all before it. */
+/** Returns the 32-byte head of the hash chain whose last record is `encoded`. */
 export const auditHead = (encoded: Uint8Array): Uint8Array => hash('audit', encoded);
 
-/** The head of a log without records: every consortium has its own. */
+/** Returns the head of a consortium's empty audit log. */
 export const emptyAudit = (consortium: Uint8Array): Uint8Array =>
   hash('audit', consortium, new Uint8Array(0));
 
 /**
- * Checks that records follow one another from one head to another: none was changed, left out, added or put elsewhere.
- * That the last head is that of the consortium shows a checkpoint, whose root binds it.
+ * Verifies that the records form a hash chain from one head to another, so that none was changed, dropped,
+ * added or moved. The caller must authenticate the final head, usually by a checkpoint whose root commits to
+ * it.
  *
- * @param from the head before the first record: {@link emptyAudit} for a whole log
- * @returns the records
+ * @param from the head before the first record; {@link emptyAudit} for a complete log
+ * @returns the decoded records
  * @throws {@link AuditError}
  */
 export function verifyAudit(
@@ -128,13 +120,15 @@ export function verifyAudit(
   from: Uint8Array,
   to: Uint8Array,
 ): readonly AuditRecord[] {
-  let [head, index] = [from, 0];
+  let head = from;
+let index = 0;
   const records = encoded.map((bytes, i) => {
     const record = decodeOrThrow(bytes, i);
     if (!equalBytes(record.previous, head)) broken(i, 'it does not follow the one before');
-    // The chain holds whatever the numbers say; one that falls would show people an order that never was.
+    // The hash chain does not constrain the indexes, and a decreasing one would show readers a false order.
     if (record.index <= index) broken(i, 'its index does not ascend');
-    [head, index] = [auditHead(bytes), record.index];
+    head = auditHead(bytes);
+index = record.index;
     return record;
   });
   if (!equalBytes(head, to))

@@ -12,7 +12,7 @@ import {
 import { hash } from '../../crypto/hashes/hash.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from './operation.js';
 
-/** Version of the form of entries. */
+/** The version of the entry format. */
 const FORMAT = 1;
 const CHECKSUM_LENGTH = 8;
 
@@ -27,16 +27,17 @@ const partsCodec = struct<{
 });
 
 /**
- * The payload that an engine puts into the order: batches of several banks behind a format version and a checksum, which tells
- * an entry that a disk has changed from one that is not understood. Signatures alone would not: a changed one looks like a forgery.
+ * Encodes an entry, the payload that an engine orders: a format version, a checksum and batches of several
+ * banks. The checksum distinguishes disk corruption from an unknown format. Signatures alone could not,
+ * because a corrupted batch looks like a forgery.
  */
 export function encodeEntry(batches: readonly SignedBatch[]): Uint8Array {
   return encode(partsCodec, { format: FORMAT, checksum: checksumOf(batches), batches });
 }
 
 /**
- * The batches of an entry; none for the empty payload that engines make for themselves.
- * @throws an encoding error: it is of another format, altered, or not canonical
+ * Decodes the batches of an entry. An engine's own empty payload has none.
+ * @throws an encoding error if the entry has another format, is corrupt or is not canonical
  */
 export function decodeEntry(payload: Uint8Array): readonly SignedBatch[] {
   if (payload.length === 0) return [];
@@ -53,17 +54,17 @@ function checksumOf(batches: readonly SignedBatch[]): Uint8Array {
   return hash('operations', ...parts).subarray(0, CHECKSUM_LENGTH);
 }
 
-/** By the very array that a replica's engine holds: replicas in one process share nothing through it. */
+/** Caches decoded entries by array identity, so that replicas in one process share nothing through it. */
 const previewed = new WeakMap<Uint8Array, readonly SignedBatch[]>();
 
-/** {@link decodeEntry} of a payload that is likely to be executed soon, and is not changed until then. */
+/** Decodes an entry and caches the result for {@link takeEntry}. The payload must not change until then. */
 export function previewEntry(payload: Uint8Array): readonly SignedBatch[] {
   const batches = decodeEntry(payload);
   previewed.set(payload, batches);
   return batches;
 }
 
-/** {@link decodeEntry} for the last time: what {@link previewEntry} has read is not read again, nor kept any longer. */
+/** Decodes an entry for execution, using and evicting the result that {@link previewEntry} cached. */
 export function takeEntry(payload: Uint8Array): readonly SignedBatch[] {
   const batches = previewed.get(payload) ?? decodeEntry(payload);
   previewed.delete(payload);

@@ -1,3 +1,9 @@
+/**
+ * The execution layer of the operations log. It defines operations, batches and entries, validates them,
+ * applies them to the application's state machine exactly once, and records them in a hash-chained audit log.
+ * The executor is the only part that changes the store.
+ */
+
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, fixed, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError, messageOf } from '../../crypto/encoding/error.js';
@@ -30,13 +36,18 @@ import { decodeOutcomes, type ExecutionRules, encodeOutcomes, executeBatch } fro
 import type { StateReader } from './state-machine.js';
 import type { BatchResult, ExecutorTask, TaskAnswer } from './task.js';
 
-/** Why an entry was not executed. The replica stops there, since to pass over it would part it from the others. */
+/**
+ * The reason why an entry could not be executed. The replica stops, because skipping the entry would make it
+ * diverge.
+ */
 export type ExecutionError =
-  /** It is not the entry after the last one: a mistake of the host. */
+  /** The entry does not follow the last executed one. This is a mistake of the host. */
   | { readonly code: 'ENTRY_OUT_OF_ORDER'; readonly index: number; readonly expected: number }
-  /** It does not decode: this replica's log was altered, or a leader that is trusted not to lie did. */
+  /**
+   * The entry does not decode: the local log is corrupt, or the leader of a crash-tolerant engine misbehaved.
+   */
   | { readonly code: 'ENTRY_UNREADABLE'; readonly index: number; readonly reason: string }
-  /** This program is older than the banks that submitted it: run a newer one on the same store. */
+  /** The entry needs a newer state machine. Restart with one on the same store. */
   | {
       readonly code: 'ENTRY_UNKNOWN_SCHEMA';
       readonly index: number;
@@ -44,20 +55,26 @@ export type ExecutionError =
       readonly schema: number;
     };
 
-/** What an {@link Executor} works with. */
+/** The options of an {@link Executor}. */
 export interface ExecutorOptions extends ExecutionRules {
-  /** Everything that is kept, of this replica alone. */
+  /** This replica's own store. */
   readonly store: OperationStore;
-  /** 32 bytes that name the consortium: a store of another one is refused. */
+  /** The 32-byte consortium id. A store that belongs to another consortium is refused. */
   readonly consortium: Uint8Array;
-  /** Operations between checkpoints, the same at all replicas: {@link CHECKPOINT_INTERVAL} by default. */
+  /**
+   * The number of operations between checkpoints, equal at all replicas. Default: {@link
+   * CHECKPOINT_INTERVAL}.
+   */
   readonly interval?: number;
 }
 
-/** Operations after which the next checkpoint is due. */
+/** The default number of operations between checkpoints. */
 export const CHECKPOINT_INTERVAL = 100;
 
-/** What became of the last batch in a slot. */
+/**
+ * Encodes the result of the latest batch in a slot. Each bank has a ring of `BATCH_WINDOW` slots in the
+ * state.
+ */
 const slotCodec = struct<{
   readonly number: number;
   readonly digest: Uint8Array;
@@ -69,17 +86,20 @@ const slotCodec = struct<{
 });
 const slotKey = (bank: number, number: number): string =>
   `${BATCH_RESULT_PREFIX}${bank}/${number % BATCH_WINDOW}`;
-/** The highest number of a bank that was executed. */
+/** Returns the state key of a bank's highest executed batch number. */
 const lastKey = (bank: number): string => `last/${bank}`;
-/** Names of old states that are removed at one go: the rest goes with the next checkpoint. */
+/**
+ * The most garbage lists and old checkpoints that one `release` task removes. The rest goes with the next
+ * checkpoint.
+ */
 const MAX_RELEASED = 1000;
 
 /**
- * Executes entries on a store, each in one transaction with everything that follows from it: state, what was done, audit log,
- * checkpoint. A replica that dies finds itself before an entry or after it.
+ * Executes entries on a store. Each entry is one transaction that covers the state, the batch results, the
+ * audit log and any checkpoint, so a crash never leaves an entry half applied.
  *
- * The only part of the log that has to do with a store. It performs what a `Replica` asks for, one task after the other; after an
- * exception nothing has changed, and the same task may be given again.
+ * The executor performs a `Replica`'s tasks one at a time. A task that throws changes nothing and may be
+ * retried.
  */
 export class Executor implements StateReader {
   readonly #store: OperationStore;
@@ -101,17 +121,17 @@ export class Executor implements StateReader {
     this.#auditInspector = new AuditInspector(store);
   }
 
-  /** Index of the last entry that was executed here, 0 for none: what `EngineOptions.applied` wants. */
+  /** The index of the last executed entry, or 0. Pass it as `EngineOptions.applied`. */
   get applied(): number {
     return this.#applied.header.index;
   }
 
-  /** Operations between checkpoints; an entry counts as one at least. */
+  /** The number of operations between checkpoints. Every entry counts as at least one. */
   get interval(): number {
     return this.options.interval ?? CHECKPOINT_INTERVAL;
   }
 
-  /** The checkpoints that are kept, oldest first: the engine is told of them again after a restart. */
+  /** The stored checkpoints, oldest first. They are reported to the engine again after a restart. */
   get checkpoints(): readonly Omit<Checkpoint, 'proof'>[] {
     return this.#store.names('checkpoint/', `checkpoint/${END}`, 1 << 20).map((name) => {
       const { header } = decodeFromStore(storedHeaderCodec, name, this.#store.get(name)!);
@@ -119,36 +139,38 @@ export class Executor implements StateReader {
     });
   }
 
-  /** The last stable checkpoint that was executed here, with its proof; null before the first. */
+  /** The last stable checkpoint that this replica has reached, with its proof, or null. */
   get stable(): Checkpoint | null {
     const anchor = anchorOf(this.#store);
     return anchor && checkpointOf(anchor);
   }
 
-  /** The value of a key of the state machine after the last entry, null for none. */
+  /** Returns the current value of a state machine's key, or null. */
   get(key: string): Uint8Array | null {
     return this.#tree.get(`app/${key}`);
   }
 
-  /** The highest number of a bank's batches that was executed, 0 for none: a client that has lost its log goes on after it. */
+  /**
+   * Returns a bank's highest executed batch number, or 0. A client that has lost its log continues after it.
+   */
   lastNumber(bank: number): number {
     const stored = this.#tree.get(lastKey(bank));
     return stored ? decode(u53, stored) : 0;
   }
 
-  /** At most `limit` records of the audit log from entry `from` on, in order. */
+  /** Returns up to `limit` encoded audit records, in order, starting at entry `from`. */
   audit(from: number, limit: number): readonly Uint8Array[] {
     return this.#store.names(auditName(from), `audit/${END}`, limit).map((name) => this.#store.get(name)!);
   }
 
-  /** Head of the audit log after the last entry. */
+  /** The current head of the audit log's hash chain. */
   get auditHead(): Uint8Array {
     return this.#applied.header.audit;
   }
 
   /**
-   * Removes records of the audit log before entry `before`, at most 10,000: for a host that has put them elsewhere.
-   * @returns how many
+   * Deletes up to 10,000 audit records before entry `before`, for a host that has archived them.
+   * @returns the number of deleted records
    */
   dropAudit(before: number): number {
     const names = this.#store.names('audit/', auditName(before), 10_000);
@@ -158,14 +180,14 @@ export class Executor implements StateReader {
   }
 
   /**
-   * Does what a replica asks for.
+   * Performs one of a replica's tasks and returns the answer.
    * @throws {@link ExecutionError}, `STORE_CORRUPT`, or whatever the store throws
    */
   perform(task: ExecutorTask): TaskAnswer {
     try {
       return this.#perform(task);
     } catch (error) {
-      // What was changed in memory only would be taken for stored by the next transaction.
+      // Discard changes in memory, or the next transaction would assume that they were stored.
       [this.#applied, this.#tree] = this.#read();
       throw error;
     }
@@ -255,14 +277,15 @@ export class Executor implements StateReader {
       if (!isConcordatError(error)) throw error;
       return refuse({ code: 'ENTRY_UNREADABLE', index, reason: error.code });
     }
-    // Whoever knows the schema executes it: to fail it here would part this replica from those.
+    // Replicas that know the schema will execute the operation, so failing it here would make this replica
+    // diverge.
     for (const { kind, schema } of batches.flatMap(({ batch }) => batch.operations))
       if (!supportsSchema(this.options.machine, kind, schema))
         refuse({ code: 'ENTRY_UNKNOWN_SCHEMA', index, kind, schema });
     return batches;
   }
 
-  /** Executes a batch, unless one of its number was: this is what makes every operation happen once. */
+  /** Executes a batch unless its number was already used. This check provides exactly-once execution. */
   #executeBatch(signed: SignedBatch): BatchResult {
     const { bank, number } = signed.batch;
     const known = this.#earlierResult(bank, number);
@@ -276,7 +299,7 @@ export class Executor implements StateReader {
     return { bank, number, digest, status: 'executed', outcomes };
   }
 
-  /** What became of a batch in an earlier entry; null when it was not executed. */
+  /** Returns the result of a batch from an earlier execution, or null if its number is unused. */
   #earlierResult(bank: number, number: number): BatchResult | null {
     const stored = this.#tree.get(slotKey(bank, number));
     if (!stored) return null;
@@ -300,7 +323,7 @@ export class Executor implements StateReader {
 
   #installParts(from: number, parts: readonly Uint8Array[]): TaskAnswer {
     const installation = this.#installer;
-    // Nothing is being fetched any more: an answer to an earlier question.
+    // The transfer has ended, so this is a late response.
     if (!installation) return { type: 'wanted', index: this.applied, positions: [] };
     if (installation.install(parts) === null) return this.#continueInstallation(installation);
     return { type: 'refuted', from, positions: installation.positions };
@@ -315,12 +338,14 @@ export class Executor implements StateReader {
     return { type: 'restored', checkpoint };
   }
 
-  /** What is executed, or fetched, now comes in the place of a state that nobody had whole. */
+  /** Discards an incomplete state transfer, which execution or a new transfer supersedes. */
   #abortInstallation(): void {
     if (this.#installer) [this.#applied, this.#tree] = this.#read();
   }
 
-  /** Where the store stands. What an installation left that did not end is removed. */
+  /**
+   * Loads the stored header and tree, and deletes the nodes that an incomplete state transfer left behind.
+   */
   #read(): [StoredHeader, StateTree] {
     this.#installer = null;
     const stored = this.#store.get(APPLIED);
@@ -337,7 +362,7 @@ export class Executor implements StateReader {
   }
 }
 
-/** The record of an entry in the audit log. */
+/** Builds the encoded audit record of an entry. */
 function auditRecordOf(
   previous: Uint8Array,
   index: number,

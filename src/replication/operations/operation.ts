@@ -1,69 +1,56 @@
-import {
-  bool,
-  bytes,
-  type Codec,
-  decode,
-  encode,
-  encodingError,
-  fixed,
-  list,
-  nullable,
-  oneOf,
-  struct,
-  u16,
-  u53,
-} from '../../crypto/encoding/encoding.js';
+import { bool, bytes, type Codec, decode, encode, encodingError, fixed, list, nullable, oneOf, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import {
-  ascending,
-  CLASSIFICATIONS,
-  labelCodec,
-  type RequiredPermissions,
-} from '../../protocol/config/roles.js';
+import { ascending, CLASSIFICATIONS, labelCodec, type RequiredPermissions } from '../../protocol/config/roles.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../engine/authenticator.js';
 
-/** Something to be done at every bank, in the same order. */
+/** A command for the replicated state machine. Every bank executes operations in the same order. */
 export interface Operation extends RequiredPermissions {
-  /** Version of the schema that `payload` follows, for its kind. */
+  /** The schema version of `payload`, for this kind of operation. */
   readonly schema: number;
-  /** What the state machine takes, at most {@link MAX_OPERATION} bytes. */
+  /** The state machine's input, at most {@link MAX_OPERATION} bytes. */
   readonly payload: Uint8Array;
 }
 
-/** Operations that one bank submits together and signs once. `bank` and `number` are their identity: they are done once. */
+/**
+ * Operations that one bank submits and signs together. `bank` and `number` identify the batch, which is
+ * executed at most once.
+ */
 export interface OperationBatch {
-  /** Index of the bank that submits them. */
+  /** The index of the submitting bank. */
   readonly bank: number;
-  /** Unique among the batches of this bank, from 1. */
+  /** The batch's sequence number at its bank, from 1. */
   readonly number: number;
-  /** Whether they are done all or not at all; if not, each stands alone. */
+  /** Whether the operations succeed or fail together. Otherwise each is independent. */
   readonly atomic: boolean;
-  /** At most {@link BATCH_SIZE}. A batch without any uses up its number: one that was sent before cannot be executed any more. */
+  /**
+   * Up to {@link BATCH_SIZE} operations. An empty batch consumes its number, which cancels any other batch
+   * sent under it.
+   */
   readonly operations: readonly Operation[];
 }
 
-/** A batch as it travels: what was signed, in its one form. */
+/** A batch with its encoding and its bank's signature. */
 export interface SignedBatch {
-  /** What `body` says. */
+  /** The decoded `body`. */
   readonly batch: OperationBatch;
-  /** The batch in strict encoding: this is what the bank signed. */
+  /** The canonical encoding that the bank signed. */
   readonly body: Uint8Array;
-  /** 64 bytes. */
+  /** The 64-byte signature. */
   readonly signature: Uint8Array;
 }
 
-/** Most operations in a batch, and in an entry of the order. */
+/** The maximum number of operations in a batch, and in an entry. */
 export const BATCH_SIZE = 100;
-/** Longest payload of an operation in bytes. */
+/** The maximum length of an operation's payload in bytes. */
 export const MAX_OPERATION = 1 << 16;
-/** Longest batch in bytes: an entry has room for several. */
+/** The maximum length of a batch in bytes. An entry has room for several. */
 export const MAX_BATCH = 1 << 17;
-/** Most regimes that one operation names. */
+/** The most compliance regimes that one operation may name. */
 const MAX_REGIMES = 8;
 
 /**
- * How many batches of a bank may be under way at once. What became of one is kept until that whose number is so much higher is
- * executed: until then a repetition is told from a new one, and answered.
+ * The number of batches that a bank may have in flight. A batch's result is kept until the batch with a
+ * number this much higher is executed; until then, retries are recognized and answered.
  */
 export const BATCH_WINDOW = 64;
 
@@ -76,7 +63,10 @@ const FIELDS = {
   payload: bytes(MAX_OPERATION, 'payload'),
 };
 
-/** Of an operation. Nothing is read more often, and a literal is made faster than `struct` adds one field after the other. */
+/**
+ * Encodes an operation. Decoding is a hot path, so it builds an object literal, which is faster than
+ * `struct`.
+ */
 export const operationCodec: Codec<Operation> = {
   write: struct<Operation>(FIELDS).write,
   read: (reader) => ({
@@ -105,7 +95,7 @@ function expectNumber({ number }: OperationBatch): void {
   if (number === 0) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'batch number' });
 }
 
-/** A batch with its signature. One that does not decode is refused as it is decoded. */
+/** Encodes a signed batch. Decoding also decodes the body, so a malformed batch is refused at once. */
 export const signedBatchCodec: Codec<SignedBatch> = {
   write: (writer, { body, signature }) => wireCodec.write(writer, { body, signature }),
   read: (reader) => {
@@ -117,21 +107,21 @@ export const signedBatchCodec: Codec<SignedBatch> = {
 };
 
 /**
- * A batch under its bank's signature.
- * @throws an encoding error when something in it is out of bounds
+ * Encodes and signs a batch.
+ * @throws an encoding error if a field is out of bounds
  */
 export function signBatch(batch: OperationBatch, authenticator: Pick<Authenticator, 'sign'>): SignedBatch {
   const body = encode(batchCodec, batch);
   const signed = { batch, body, signature: authenticator.sign(body) };
-  // What nobody would take must not leave the bank that made it.
+  // Fail here if every replica would refuse the batch as malformed.
   expectNumber(batch);
   encode(signedBatchCodec, signed);
   return signed;
 }
 
-/** 32 bytes that name a batch with everything in it. */
+/** Returns the 32-byte digest of a batch's contents. */
 export const batchDigest = ({ body }: SignedBatch): Uint8Array => hash('operations', body);
 
-/** The identity of a batch as text. */
+/** Returns a batch's identity as text: its bank and number. */
 export const batchId = ({ bank, number }: Pick<OperationBatch, 'bank' | 'number'>): string =>
   `${bank}/${number}`;

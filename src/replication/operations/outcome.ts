@@ -12,18 +12,18 @@ import {
   type StateReader,
 } from './state-machine.js';
 
-/** Longest result of an operation in bytes. */
+/** The maximum length of an operation's result in bytes. */
 export const MAX_RESULT = 128;
 
-/** What became of one operation. */
+/** The outcome of one operation. */
 export type OperationOutcome =
-  /** It was done; `value` is what the state machine returned. */
+  /** The operation succeeded. `value` is the state machine's result. */
   | { readonly type: 'done'; readonly value: Uint8Array }
-  /** The state machine refused it: nothing of it remains. `code` is its reason. */
+  /** The state machine refused the operation for the reason `code`. It had no effect. */
   | { readonly type: 'failed'; readonly code: string }
-  /** Its bank has no role for it; `code` names the demand that is not met: see `denialOf`. */
+  /** The bank's roles do not permit the operation. `code` names the missing permission; see `denialOf`. */
   | { readonly type: 'denied'; readonly code: string }
-  /** It could have been done, but stands and falls with others, of which one failed for the reason `code`. */
+  /** The operation had no effect because its atomic batch failed for the reason `code`. */
   | { readonly type: 'rolled-back'; readonly code: string };
 
 const NOTHING = new Uint8Array(0);
@@ -45,39 +45,39 @@ const outcomesCodec = list(
   'outcomes',
 ) as Codec<readonly OperationOutcome[]>;
 
-/** The outcomes of a batch in their one form: what replicas are compared by. */
+/** Encodes a batch's outcomes canonically, so that clients can compare replies byte for byte. */
 export const encodeOutcomes = (outcomes: readonly OperationOutcome[]): Uint8Array =>
   encode(outcomesCodec, outcomes);
 /** @throws an encoding error */
 export const decodeOutcomes = (encoded: Uint8Array): readonly OperationOutcome[] =>
   decode(outcomesCodec, encoded);
 
-/** What decides over operations, the same at all replicas. */
+/** The rules by which operations are executed. They must be the same at all replicas. */
 export interface ExecutionRules {
-  /** What operations do. */
+  /** The application's state machine. */
   readonly machine: StateMachine;
-  /** The roles of the manifest, null when it has none. */
+  /** The manifest's roles, or null if it has none. */
   readonly roles: readonly Role[] | null;
 }
 
-/** What a batch did. */
+/** The effects of executing a batch. */
 export interface BatchExecution {
-  /** What became of each operation, in order. */
+  /** The outcome of each operation, in order. */
   readonly outcomes: readonly OperationOutcome[];
-  /** What has changed in the state. */
+  /** The changes to apply to the state. */
   readonly changes: readonly Change[];
 }
 
 /**
- * Does the operations of a batch on top of a state, which stays as it is. Those of an atomic one are done all or not at all.
- * The roles are enforced here for every engine, whatever a leader lets through.
+ * Executes a batch against a state without changing it, and returns the outcomes and changes. An atomic batch
+ * succeeds or fails as a whole. Roles are enforced here for every engine, whatever a leader lets through.
  */
 export function executeBatch(
   batch: OperationBatch,
   state: StateReader,
   rules: ExecutionRules,
 ): BatchExecution {
-  // A store that fails here and nowhere else must stop this replica, not fail an operation that the others do.
+  // A local store failure must stop this replica. It must not fail an operation that succeeds at the others.
   const failures: unknown[] = [];
   const whole = new StateOverlay({
     get(key) {
@@ -124,11 +124,14 @@ function executeAtomically(
     return reason === null ? NOTHING : failOperation(reason);
   });
   if (verdict.type === 'done') return done;
-  // Of several nobody can tell which one it was.
+  // When verification fails for several operations together, no single one can be blamed.
   return operations.length === 1 ? [verdict] : rolledBack((verdict as { readonly code: string }).code);
 }
 
-/** An exception that is no refusal may hold anything in its message, also what differs among replicas: it is not told. */
+/**
+ * Turns an action's result or exception into an outcome. The message of an unexpected exception is dropped,
+ * because it may differ among replicas.
+ */
 function attempt(action: () => Uint8Array): OperationOutcome {
   try {
     const value = action();
@@ -141,7 +144,10 @@ function attempt(action: () => Uint8Array): OperationOutcome {
   }
 }
 
-/** A reason that does not fit its bounds would keep the outcome from being written, and so stop the replica. */
+/**
+ * Returns a failure's reason if it can be encoded. Otherwise writing the outcome would fail and stop the
+ * replica.
+ */
 function reasonOf({ reason }: OperationError): string {
   const sound = typeof reason === 'string' && reason !== '' && reason.isWellFormed();
   return sound && utf8(reason).length <= MAX_LABEL ? reason : 'reason-out-of-bounds';

@@ -3,71 +3,76 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { MAX_KEY, MAX_VALUE } from '../state/node.js';
 import type { Operation } from './operation.js';
 
-/** The replicated state, to read. */
+/** Read access to the replicated state. */
 export interface StateReader {
-  /** The value of a key, null for none. Not to be changed. */
+  /** Returns the value of a key, or null. The caller must not modify it. */
   get(key: string): Uint8Array | null;
 }
 
-/** The replicated state, as an operation changes it. */
+/** Read and write access to the replicated state, during an operation. */
 export interface StateAccess extends StateReader {
   /**
-   * Gives a key a value.
+   * Sets the value of a key.
    * @param key 1 to 256 bytes of UTF-8
    * @param value at most 65,536 bytes
-   * @throws {@link OperationError} when either is longer: the operation fails
+   * @throws {@link OperationError} if either is out of bounds, which fails the operation
    */
   set(key: string, value: Uint8Array): void;
-  /** Removes a key, if there is one. */
+  /** Removes a key if it exists. */
   delete(key: string): void;
 }
 
-/** A key that operations have changed, with its value before and after; null for none. */
+/** A change to one key of the state. */
 export interface Change {
   /** The key. */
   readonly key: string;
-  /** What it had before. */
+  /** The previous value, or null if the key did not exist. */
   readonly before: Uint8Array | null;
-  /** What it has now. */
+  /** The new value, or null if the key was deleted. */
   readonly after: Uint8Array | null;
 }
 
 /**
- * What operations do. Everything here must depend on its arguments alone, and be the same at all replicas: no clock, no chance, no
- * setting of one bank. Where it is not, checkpoints differ, and no replica of a Byzantine engine gets one that is stable.
+ * The application's replicated state machine. It must be deterministic and identical at all replicas: no
+ * clock, randomness or local settings. Otherwise checkpoints diverge, and under a Byzantine fault-tolerant
+ * engine none becomes stable.
  */
 export interface StateMachine {
   /**
-   * The kinds of operations it knows, each with the versions of its schema that it can read. A replica takes no others from
-   * banks; one that finds another in the order stops there until it is given a program that knows it.
+   * The supported kinds of operation, each with the schema versions that the machine can read. A replica
+   * refuses submissions of any other. If it finds one in the order, it stops until it is restarted with a
+   * machine that supports it.
    */
   readonly kinds: Readonly<Record<string, readonly number[]>>;
-  /** Why an operation makes no sense whatever the state is, such as a payload that does not decode; null when it may. Changes nothing. */
+  /**
+   * Checks an operation independently of the state, for example that its payload decodes. Returns the reason
+   * why it is invalid, or null. Must have no side effects.
+   */
   validate?(operation: Operation): string | null;
   /**
-   * Does an operation.
-   * @returns at most 128 bytes that its bank is told, or nothing
-   * @throws {@link OperationError}, made by {@link failOperation}: nothing that the operation did remains. Any other exception does
-   * the same, with the code `exception`
+   * Executes an operation.
+   * @returns an optional result of at most 128 bytes for the submitting bank
+   * @throws {@link OperationError} from {@link failOperation}, which undoes the operation. Any other
+   * exception does the same, with the code `exception`.
    */
   execute(operation: Operation, state: StateAccess, bank: number): Uint8Array | undefined;
   /**
-   * Looks at what operations that stand or fall together have changed: a rule over the whole, such as that no money was made.
-   * @returns why it cannot stand, and then nothing of it remains; null when it can
+   * Checks an invariant over the changes of one operation or atomic batch, such as that no money was created.
+   * @returns the reason to undo the changes, or null to keep them
    */
   verify?(changes: readonly Change[], state: StateReader): string | null;
 }
 
-/** Why an operation did not happen. */
+/** The error by which a state machine fails an operation. */
 export interface OperationError {
-  /** The state machine refused it. */
+  /** The error code. */
   readonly code: 'OPERATION_FAILED';
-  /** Of the state machine, 1 to 64 bytes; its bank is told. */
+  /** The state machine's reason, 1 to 64 bytes. It is reported to the submitting bank. */
   readonly reason: string;
 }
 
 /**
- * Ends an operation, of which nothing remains.
+ * Fails the current operation and undoes its changes.
  * @throws {@link OperationError}
  */
 export function failOperation(reason: string): never {
@@ -82,9 +87,9 @@ interface TouchedKey extends Change {
   isChanged: boolean;
 }
 
-/** Changes on top of a state that stays as it is until somebody takes them over. */
+/** A write buffer on top of a state, which it leaves unchanged. */
 export class StateOverlay implements StateAccess {
-  /** Every key that was read or changed: what is below is asked once. */
+  /** Every key that was read or written, so that the underlying state is read only once per key. */
   readonly #touched = new Map<string, TouchedKey>();
   readonly #changed: TouchedKey[] = [];
 
@@ -110,12 +115,12 @@ export class StateOverlay implements StateAccess {
     this.#change(key, null);
   }
 
-  /** Takes over what another workspace on top of this one has changed. */
+  /** Applies the changes of an overlay that lies on top of this one. */
   merge(above: StateOverlay): void {
     for (const { key, after } of above.#changed) this.#change(key, after);
   }
 
-  /** What has changed, in the order of the first change of each key. */
+  /** The changes, ordered by the first write to each key. */
   get changes(): readonly Change[] {
     return this.#changed.map(({ key, before, after }) => ({ key, before, after }));
   }

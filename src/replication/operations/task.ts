@@ -3,17 +3,20 @@ import type { BATCH_STATUSES } from './audit.js';
 import type { OperationOutcome } from './outcome.js';
 
 /**
- * What a replica asks of its store. The host owes an `answer` input with what `Executor.perform` returns for it, in the order
- * in which the tasks came; it may perform them in a thread of their own.
+ * A piece of work that a replica needs from its store. The host passes tasks to `Executor.perform` in order,
+ * possibly on another thread, and returns each result as an `answer` input.
  */
 export type ExecutorTask =
-  /** Execute the entry at this index. */
+  /** Executes the entry at this index. */
   | { readonly type: 'execute'; readonly index: number; readonly payload: Uint8Array }
-  /** Say what became of a batch. */
+  /** Looks up the result of a batch. */
   | { readonly type: 'find'; readonly bank: number; readonly number: number }
-  /** Forget what only states before this checkpoint need; keep the proof of the `stable` one, for exports of the audit log. */
+  /**
+   * Deletes what only states before `index` need, and stores the proof of the `stable` checkpoint for audit
+   * exports.
+   */
   | { readonly type: 'release'; readonly index: number; readonly stable?: Checkpoint }
-  /** Read parts of a checkpoint for another replica. */
+  /** Reads parts of a checkpoint for another replica. */
   | {
       readonly type: 'read';
       readonly to: number;
@@ -21,39 +24,45 @@ export type ExecutorTask =
       readonly index: number;
       readonly positions: readonly string[];
     }
-  /** Begin to take over the state of a checkpoint. */
+  /** Starts to install the state of a checkpoint. */
   | { readonly type: 'fetch'; readonly checkpoint: Checkpoint }
-  /** Take these parts, which a replica says are at the places that were asked for, in order. */
+  /** Verifies and installs parts that a peer sent for the requested positions, in order. */
   | { readonly type: 'take'; readonly from: number; readonly parts: readonly Uint8Array[] }
-  /** Compare some of what is stored with its digests. */
+  /** Checks a portion of the store against its digests. */
   | { readonly type: 'inspect' };
 
-/** What became of a batch. */
+/** The result of an ordered batch. */
 export interface BatchResult {
-  /** Index of the bank that submitted it. */
+  /** The index of the submitting bank. */
   readonly bank: number;
-  /** Its number. */
+  /** The batch number. */
   readonly number: number;
-  /** 32 bytes, see `batchDigest`: a bank that has lost count may have signed two of one number. Null exactly when it has expired. */
+  /**
+   * The 32-byte digest of the executed batch, since a bank that lost its log may have signed two under one
+   * number. Null exactly when expired.
+   */
   readonly digest: Uint8Array | null;
-  /** Executed in the entry that is spoken of, or in an earlier one, or so long ago that nobody knows whether. */
+  /** One of {@link BATCH_STATUSES}. */
   readonly status: (typeof BATCH_STATUSES)[number];
-  /** In order of the operations; null exactly when it has expired. */
+  /** The outcome of each operation, in order. Null exactly when expired. */
   readonly outcomes: readonly OperationOutcome[] | null;
 }
 
-/** The answer to a {@link ExecutorTask}, of the same name where there is no other. */
+/** The executor's answer to an {@link ExecutorTask}. */
 export type TaskAnswer =
-  /** The entry at this index was executed, in one transaction with all that follows from it. */
+  /** Answers `execute`: the entry was executed and is durable. */
   | {
       readonly type: 'executed';
       readonly index: number;
-      /** One for each batch of the entry. */
+      /** The result of each batch in the entry. */
       readonly results: readonly BatchResult[];
-      /** Root of the checkpoint that is due after this entry; null for most. */
+      /** The root of the checkpoint after this entry, or null if none is due. */
       readonly root: Uint8Array | null;
     }
-  /** `fate` is null for a batch that was not executed; `last` is the highest number of its bank that was. */
+  /**
+   * Answers `find`. `result` is null if the batch was not executed; `last` is its bank's highest executed
+   * number.
+   */
   | {
       readonly type: 'found';
       readonly bank: number;
@@ -61,20 +70,25 @@ export type TaskAnswer =
       readonly result: BatchResult | null;
       readonly last: number;
     }
-  /** What only states before this checkpoint need is gone, or the most of it that goes at once. */
+  /** Answers `release`: old data was deleted, up to the limit for one task. */
   | { readonly type: 'released'; readonly index: number }
-  /** `parts` is null when that checkpoint is not kept; there may be fewer than places. */
+  /**
+   * Answers `read`. `parts` is null if the checkpoint is not kept, and may cover only the first positions.
+   */
   | {
       readonly type: 'read';
       readonly to: number;
       readonly requestId: number;
       readonly parts: readonly Uint8Array[] | null;
     }
-  /** Parts that are missing still. */
+  /** Answers `fetch` or `take` with the positions to request next. */
   | { readonly type: 'wanted'; readonly index: number; readonly positions: readonly string[] }
-  /** A part was not what the checkpoint's root says: who sent it lies, or its disk does. `places` are missing still. */
+  /**
+   * Answers `take`: a part does not match the root, so its sender is Byzantine or corrupt. `positions` are
+   * still missing.
+   */
   | { readonly type: 'refuted'; readonly from: number; readonly positions: readonly string[] }
-  /** The state of the checkpoint is here, whole and durable. */
+  /** Answers `fetch` or `take`: the checkpoint's state is complete and durable. */
   | { readonly type: 'restored'; readonly checkpoint: Checkpoint }
-  /** How many nodes of the state and records of the audit log were read since the start: all are as they were written. */
+  /** Answers `inspect` with the numbers of state nodes and audit records found intact since the start. */
   | { readonly type: 'inspected'; readonly nodes: number; readonly records: number };

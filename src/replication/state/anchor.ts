@@ -6,7 +6,7 @@ import { ANCHOR, checkpointName } from './names.js';
 import type { OperationStore } from './store.js';
 import { decodeFromStore } from './store-error.js';
 
-/** A stable checkpoint, opened: what its root binds, and why it may be believed. */
+/** A stable checkpoint's header and proof. It authenticates the head of an exported audit log. */
 export interface AuditAnchor {
   readonly header: StateHeader;
   readonly proof: Uint8Array;
@@ -17,20 +17,23 @@ export const anchorCodec: Codec<AuditAnchor> = struct<AuditAnchor>({
   proof: bytes(MAX_MESSAGE, 'proof'),
 });
 
-/** As the engine knows it. */
+/** Converts an anchor into the engine's form of a checkpoint. */
 export const checkpointOf = ({ header, proof }: AuditAnchor): Checkpoint => ({
   index: header.index,
   root: headerRoot(header),
   proof,
 });
 
-/** The last one that a store has kept, null for none. */
+/** Reads the latest anchor from a store, or returns null. */
 export function anchorOf(store: OperationStore): AuditAnchor | null {
   const stored = store.get(ANCHOR);
   return stored && decodeFromStore(anchorCodec, ANCHOR, stored);
 }
 
-/** Adds a stable checkpoint to a transaction. Where the store does not have that state, the earlier anchor stays. */
+/**
+ * Adds a stable checkpoint's anchor to a transaction. If the store lacks that state, the earlier anchor
+ * stays.
+ */
 export function storeAnchor(
   store: OperationStore,
   { index, root, proof }: Checkpoint,

@@ -1,17 +1,20 @@
 import { type Codec, encode, fixed, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 
-/** What a replica is after an entry, in a few bytes. Equal at all replicas that have executed the same entries. */
+/**
+ * A summary of a replica's state after an entry. It is equal at all replicas that have executed the same
+ * entries.
+ */
 export interface StateHeader {
-  /** Index of the last entry that was executed. */
+  /** The index of the last executed entry. */
   readonly index: number;
-  /** How many operations have been taken up to it, done or not. */
+  /** The number of operations ordered so far, whatever their outcome. */
   readonly operations: number;
-  /** How many of them since the last checkpoint; an entry without any counts as one. */
+  /** The number of operations since the last checkpoint. An entry without any counts as one. */
   readonly sinceCheckpoint: number;
-  /** Digest of the tree over the state. */
+  /** The root digest of the state tree. */
   readonly state: Uint8Array;
-  /** Head of the audit log. */
+  /** The head of the audit log. */
   readonly audit: Uint8Array;
 }
 
@@ -23,11 +26,11 @@ export const headerCodec: Codec<StateHeader> = struct<StateHeader>({
   audit: fixed(32, 'audit'),
 });
 
-/** The 32 bytes that replicas agree on for a checkpoint: they bind index, state and audit log. */
+/** Returns the 32-byte checkpoint root, which commits to the index, the state and the audit log. */
 export const headerRoot = (header: StateHeader): Uint8Array =>
   hash('state', Uint8Array.of(2), encode(headerCodec, header));
 
-/** A header, and the index of the entry that wrote the top of its tree. */
+/** A header, with the index of the entry that wrote its tree's root node. */
 export interface StoredHeader {
   readonly header: StateHeader;
   readonly rootIndex: number;

@@ -2,23 +2,22 @@ import type { NodeLink } from './node.js';
 import type { OperationStore } from './store.js';
 import { StateTree, type TreeRoot } from './tree.js';
 
-/** Nodes that are read at one go. */
 const NODES_PER_STEP = 64;
 
 /**
- * Reads the stored state little by little, from end to end and again. Each node is compared with its digest as it is read, so that
- * what a disk has changed is found before it is needed.
+ * Scrubs the stored state, a few nodes at a time and in an endless cycle. Each node is checked against its
+ * digest, so that disk corruption is found before the node is needed.
  */
 export class StateInspector {
-  /** The path to go on from: the state may have changed since. */
+  /** The tree position at which to resume. The state may have changed in the meantime. */
   #from = '';
   #nodes = 0;
 
   constructor(private readonly store: OperationStore) {}
 
   /**
-   * Reads some more nodes of a state.
-   * @returns how many were read since the beginning
+   * Checks the next few nodes of the tree with this root.
+   * @returns the total number of nodes checked so far
    * @throws `STORE_CORRUPT`
    */
   step(root: TreeRoot): number {
@@ -28,7 +27,7 @@ export class StateInspector {
     return this.#nodes;
   }
 
-  /** Whether all from here on was read. */
+  /** Walks a subtree depth first. Returns false if it stopped because the count reached `until`. */
   #visit(tree: StateTree, link: NodeLink, position: string, until: number): boolean {
     if (position < this.#from && !this.#from.startsWith(position)) return true;
     if (this.#nodes === until) {

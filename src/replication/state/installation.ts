@@ -1,3 +1,8 @@
+/**
+ * Serves and installs snapshots for state transfer. A snapshot is a checkpoint's header and the nodes of its
+ * tree. Each is one *part*, addressed by its position.
+ */
+
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
@@ -16,25 +21,26 @@ import { HEADER_POSITION } from './parts.js';
 import type { OperationStore } from './store.js';
 import type { StateTree } from './tree.js';
 
-/** A node that is missing: its digest, and what this replica has in its place. */
+/** A node that has yet to be fetched: its expected digest, and the local node at the same position. */
 interface MissingNode {
   readonly digest: Uint8Array;
   readonly own: NodeLink | null;
 }
 
-/** Most places that are asked for at once. */
+/** The most positions in one request. */
 export const MAX_POSITIONS = 64;
 
 /**
- * Makes the state of a checkpoint out of one's own, older state and parts that others send. Every part is checked against the
- * checkpoint's root as it comes, so a liar is found at its first lie; and only what differs is asked for.
+ * Builds a checkpoint's state from the local, older state and parts from peers. Only subtrees that differ are
+ * requested. Each part is verified against the checkpoint's root on arrival, so a Byzantine source is caught
+ * at its first false part.
  */
 export class SnapshotInstaller {
   readonly #missing = new Map<string, MissingNode>();
-  /** Names of own nodes that the new state does not need. */
+  /** The store names of local nodes that the new state does not use. */
   readonly #replaced: string[] = [];
   #stored: StoredHeader | null = null;
-  /** The places that were asked for last: parts come in their order. */
+  /** The positions in the latest request. Parts arrive in this order. */
   #requested: readonly string[] = [HEADER_POSITION];
 
   constructor(
@@ -43,14 +49,14 @@ export class SnapshotInstaller {
     readonly checkpoint: Checkpoint,
   ) {}
 
-  /** The places of the parts to ask for next; none when the state is whole. */
+  /** The positions to request next. Empty once the state is complete. */
   get positions(): readonly string[] {
     return this.#requested;
   }
 
   /**
-   * Takes the parts of the first of {@link places}.
-   * @returns the place of the first part that is not what the checkpoint's root says, null when all are
+   * Verifies and stores the parts for a prefix of {@link positions}.
+   * @returns the position of the first part that does not match the checkpoint's root, or null
    */
   install(parts: readonly Uint8Array[]): string | null {
     const changes = new Map<string, Uint8Array | null>();
@@ -59,14 +65,15 @@ export class SnapshotInstaller {
       .slice(0, parts.length)
       .find((position, i) => !this.#installPart(position, parts[i]!, changes));
     this.store.transact(changes);
-    // The last ones first: so the tree is gone through in depth, and what is wanted stays few.
+    // Requesting the newest positions first makes the traversal depth first, which keeps the set of missing
+    // nodes small.
     this.#requested = this.#stored
       ? [...this.#missing.keys()].slice(-MAX_POSITIONS).reverse()
       : [HEADER_POSITION];
     return bad ?? null;
   }
 
-  /** Puts the new state in the place of the old one. To be called when no places are left. */
+  /** Switches the store to the new state. Call it when no positions are left. */
   finish(): void {
     const stored = encode(storedHeaderCodec, this.#stored!);
     const { index } = this.checkpoint;
@@ -83,7 +90,7 @@ export class SnapshotInstaller {
     if (position === HEADER_POSITION) return this.#installHeader(part);
     const { digest, own } = this.#missing.get(position)!;
     if (!equalBytes(nodeDigest(part), digest)) return false;
-    // What has this digest was made by replicas of which one at least is honest: it decodes.
+    // At least one honest replica produced the node with this digest, so it decodes.
     const node = decodeNode(part);
     this.#compare(node, own, position);
     changes.set(nodeName(this.checkpoint.index, position), encodeStored(node, part));
@@ -106,7 +113,7 @@ export class SnapshotInstaller {
     }
   }
 
-  /** Finds a place for the children of a new node, and what of one's own is not needed any more. */
+  /** Resolves the children of a fetched node, and collects the local nodes that it makes obsolete. */
   #compare(node: LeafNode | InnerNode, own: NodeLink | null, position: string): void {
     if (own) this.#replaced.push(nodeName(own.index, position));
     const before = own && this.tree.read(own, position);
@@ -119,7 +126,7 @@ export class SnapshotInstaller {
     }
   }
 
-  /** One's own node where it is the same; else a new one, which is missing still. */
+  /** Points a link at the local node if their digests match, and otherwise marks the node as missing. */
   #reuseOrRequest(link: NodeLink, own: NodeLink | null, position: string): void {
     const same = own !== null && equalBytes(own.digest!, link.digest!);
     link.index = same ? own.index : this.checkpoint.index;

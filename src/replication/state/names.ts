@@ -1,27 +1,35 @@
+/**
+ * The layout of a replica's store: the names under which things are kept, and the header of each state. Both
+ * are part of the on-disk format.
+ */
+
 import { type Codec, list, text } from '../../crypto/encoding/encoding.js';
 
-/** An index as text that sorts as the number does. */
+/** Formats an index so that text order equals numeric order. */
 const sortable = (index: number): string => String(index).padStart(16, '0');
 
-/** Comes after every name that begins with one of the folders below. */
+/** A suffix that sorts after every name in a folder, for range queries. */
 export const END = '~';
 
-/** Where the state stands after the last entry. */
+/** The name of the header after the last executed entry. */
 export const APPLIED = 'meta/applied';
-/** The last stable checkpoint: its header and its proof. */
+/** The name of the last stable checkpoint's header and proof. */
 export const ANCHOR = 'meta/anchor';
-/** To whom the store belongs. */
+/** The name of the id of the consortium that owns the store. */
 export const CONSORTIUM = 'meta/consortium';
-/** A node of the state's tree: the entry that wrote it, and the path to it as hexadecimal digits. */
+/** Names a tree node by the entry that wrote it and its position. */
 export const nodeName = (index: number, position: string): string => `node/${sortable(index)}/${position}`;
-/** The header of a checkpoint that is kept. */
+/** Names the header of a retained checkpoint. */
 export const checkpointName = (index: number): string => `checkpoint/${sortable(index)}`;
-/** What the audit log says of an entry. */
+/** Names the audit record of an entry. */
 export const auditName = (index: number): string => `audit/${sortable(index)}`;
-/** Head of the audit log after an entry up to which the state came from others: the records before it did not. */
+/**
+ * Names the audit log's head after a state transfer up to `index`. The records of the skipped entries are
+ * missing.
+ */
 export const gapName = (index: number): string => `gap/${sortable(index)}`;
-/** Names of nodes that states from this entry on do not need. */
+/** Names the list of nodes that states from this entry on no longer use. */
 export const garbageName = (index: number): string => `garbage/${sortable(index)}`;
 
-/** What stands under a {@link garbageName}. */
+/** Encodes the list that is stored under a {@link garbageName}. */
 export const garbageCodec = list(text(200, 'name'), 1 << 24, 'names') as Codec<readonly string[]>;

@@ -16,46 +16,51 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 
-/** Most items of a leaf; a subtree with more of them has an inner node at its top, one with fewer has not. */
+/** The most items in a leaf. A subtree has an inner node as its root exactly if it holds more. */
 export const LEAF_ITEMS = 8;
-/** Children of an inner node: one for each value of four bits of a path. */
+/** The number of children of an inner node: one for each nibble of a path. */
 export const FANOUT = 16;
-/** Longest key of the state in bytes of UTF-8. */
+/** The maximum length of a state key in bytes of UTF-8. */
 export const MAX_KEY = 256;
-/** Longest value in bytes. */
+/** The maximum length of a value in bytes. */
 export const MAX_VALUE = 1 << 16;
 
-/** One key of the state with its value. */
+/** A key of the state with its value. */
 export interface StateItem {
   readonly key: string;
   readonly value: Uint8Array;
 }
 
-/** All items below one place, when they are few: ascending by key. */
+/** A node that holds all items below its position, sorted by key. */
 export interface LeafNode {
   readonly type: 'leaf';
   readonly items: readonly StateItem[];
 }
 
-/** More than {@link LEAF_ITEMS} items, by the next four bits of their paths. */
+/** A node that splits more than {@link LEAF_ITEMS} items by the next nibble of their paths. */
 export interface InnerNode {
   readonly type: 'inner';
-  /** How many items there are below. */
+  /** The number of items in the subtree. */
   readonly count: number;
   readonly children: readonly (NodeLink | null)[];
 }
 
-/** A node, and where it is stored: read when it is needed. */
+/** A reference to a node, which is loaded from the store on demand. */
 export interface NodeLink {
-  /** 32 bytes that commit to all that is below; null until the node is stored. */
+  /** The subtree's 32-byte digest, or null until the node is stored. */
   digest: Uint8Array | null;
-  /** Index of the entry that wrote the node: with its path, the name it is stored under. */
+  /**
+   * The index of the entry that wrote the node. Together with the position it gives the node's store name.
+   */
   index: number;
-  /** Null until it is read. */
+  /** The node, or null until it is loaded. */
   node: LeafNode | InnerNode | null;
 }
 
-/** A node as others see it: nothing in it depends on when it was written, so equal states have equal digests. */
+/**
+ * The canonical encoding of a node, which is hashed and sent. It omits when the node was written, so equal
+ * states have equal digests.
+ */
 const nodeCodec = union<{
   leaf: { readonly items: readonly StateItem[] };
   inner: { readonly count: number; readonly present: number; readonly digests: readonly Uint8Array[] };
@@ -79,12 +84,13 @@ const storedCodec = struct<{ readonly node: Uint8Array; readonly indexes: readon
   indexes: list(u53, FANOUT, 'indexes') as Codec<readonly number[]>,
 });
 
-/** How the keys begin under which the log keeps what became of batches. */
+/** The prefix of the state keys that hold batch results. */
 export const BATCH_RESULT_PREFIX = 'done/';
 
 /**
- * Where a key has its place in the tree: nobody can choose keys that lie close without a long search. Outcomes of batches have the last
- * child of the top to themselves: they are long, and would be hashed and written again with every key that shares a leaf with one.
+ * Returns a key's path in the tree. It is a hash, so that crafting keys with a long common prefix is
+ * expensive. Batch results get the root's last child to themselves: they are long, and would be rehashed and
+ * rewritten with every key that shared their leaf.
  */
 export function pathOf(key: string): Uint8Array {
   const path = hash('state', utf8(key));
@@ -93,11 +99,11 @@ export function pathOf(key: string): Uint8Array {
   return path;
 }
 
-/** The four bits of a path that decide at this depth. */
+/** Returns the four bits of a path that select the child at this depth. */
 export const nibble = (path: Uint8Array, depth: number): number =>
   depth % 2 === 0 ? path[depth >> 1]! >> 4 : path[depth >> 1]! & 15;
 
-/** The node's own bytes. All its children have digests. */
+/** Encodes a node canonically. All its children must have digests. */
 export function encodeNode(node: LeafNode | InnerNode): Uint8Array {
   if (node.type === 'leaf') return encode(nodeCodec, node);
   const { count, children } = node;
@@ -106,11 +112,11 @@ export function encodeNode(node: LeafNode | InnerNode): Uint8Array {
   return encode(nodeCodec, { type: 'inner', count, present, digests });
 }
 
-/** The digest of a node's own bytes. */
+/** Hashes a node's canonical encoding. */
 export const nodeDigest = (encoded: Uint8Array): Uint8Array => hash('state', Uint8Array.of(1), encoded);
 
 /**
- * The node of these bytes; its children are stored at index −1, which is nowhere.
+ * Decodes a node's canonical encoding. Its children get index −1, which means not stored.
  * @throws an encoding error
  */
 export function decodeNode(encoded: Uint8Array): LeafNode | InnerNode {
@@ -127,7 +133,7 @@ export function decodeNode(encoded: Uint8Array): LeafNode | InnerNode {
   return { type: 'inner', count, children };
 }
 
-/** A node with the places of its children, as it is stored. */
+/** Encodes a node for the store: its canonical encoding, and the index at which each child was written. */
 export function encodeStored(node: LeafNode | InnerNode, encoded: Uint8Array): Uint8Array {
   const children = node.type === 'leaf' ? [] : node.children;
   return encode(storedCodec, {
@@ -136,7 +142,10 @@ export function encodeStored(node: LeafNode | InnerNode, encoded: Uint8Array): U
   });
 }
 
-/** What {@link encodeStored} wrote: the node's own bytes, and the node with its children in their places. */
+/**
+ * Inverts {@link encodeStored}. Returns the canonical encoding, and the node with links to its stored
+ * children.
+ */
 export function decodeStored(stored: Uint8Array): {
   readonly encoded: Uint8Array;
   readonly node: LeafNode | InnerNode;

@@ -4,15 +4,18 @@ import { encodeNode, type NodeLink } from './node.js';
 import type { OperationStore } from './store.js';
 import { StateTree } from './tree.js';
 
-/** The place of a checkpoint's header; all others are paths in its tree, as hexadecimal digits. */
+/** The position that addresses a checkpoint's header. All others are tree positions in hexadecimal. */
 export const HEADER_POSITION = 'header';
 
-/** Bytes of parts that go into one answer, about: a part may be half a megabyte, a message not much more than three. */
+/**
+ * The size at which a response is cut off. One more part may add half a megabyte, which still fits in a
+ * message.
+ */
 const RESPONSE_BYTES = 1 << 20;
 
 /**
- * Parts of a stored state for a replica that lacks them, in the order of `places`; fewer when they get long. It ends before a
- * place that there is not.
+ * Reads the parts of a stored state in the order of `positions`. Stops at the size limit, or at a position
+ * that does not exist.
  */
 export function readSnapshotParts(
   store: OperationStore,
@@ -31,12 +34,16 @@ export function readSnapshotParts(
   return parts;
 }
 
-/** Whether these are as many parts, or as many bytes, as {@link readSnapshotParts} gives for places that exist. */
+/**
+ * Returns whether a response is as long as an honest one from {@link readSnapshotParts}, in parts or in
+ * bytes.
+ */
 export const isFullAnswer = (parts: readonly Uint8Array[], positions: readonly string[]): boolean =>
   parts.length >= positions.length || parts.reduce((sum, { length }) => sum + length, 0) >= RESPONSE_BYTES;
 
 function nodeAt(tree: StateTree, position: string): Uint8Array | null {
-  // A place is part of a node's name in the store: spelt otherwise by a peer, it would look like a node that was lost.
+  // A position becomes part of a store name. If a peer could spell it differently, the lookup would fail and
+  // look like corruption.
   if (!/^[0-9a-f]*$/.test(position)) return null;
   let link: NodeLink | null = tree.top;
   for (let depth = 0; depth < position.length; depth++) {

@@ -1,14 +1,14 @@
 import { type Codec, decode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 
-/** Why a store cannot be used. */
+/** The reason why a store cannot be used. */
 export type StoreError =
-  /** Something else stands under `name` than was written there. The replica has to get its state from the others. */
+  /** The value under `name` is not what was written. The replica must fetch its state from its peers. */
   | { readonly code: 'STORE_CORRUPT'; readonly name: string; readonly reason: string }
-  /** It belongs to another consortium, or was written by another version. */
+  /** The store belongs to another consortium, or was written by another version. */
   | { readonly code: 'STORE_FOREIGN'; readonly reason: string };
 
-/** @throws {@link StoreError} `STORE_CORRUPT` */
+/** Throws `STORE_CORRUPT`. */
 export function storeCorrupt(name: string, reason: string): never {
   throw new ConcordatError<StoreError>(
     { code: 'STORE_CORRUPT', name, reason },
@@ -17,7 +17,7 @@ export function storeCorrupt(name: string, reason: string): never {
 }
 
 /**
- * Decodes what a store has under `name`. The replica wrote that itself, so what does not decode was altered.
+ * Decodes a stored value. The replica wrote it itself, so a decoding error means corruption.
  * @throws {@link StoreError} `STORE_CORRUPT`
  */
 export function decodeFromStore<T>(codec: Codec<T>, name: string, stored: Uint8Array): T {
@@ -29,7 +29,7 @@ export function decodeFromStore<T>(codec: Codec<T>, name: string, stored: Uint8A
   }
 }
 
-/** @throws {@link StoreError} `STORE_FOREIGN` */
+/** Throws `STORE_FOREIGN`. */
 export function storeForeign(reason: string): never {
   throw new ConcordatError<StoreError>({ code: 'STORE_FOREIGN', reason }, `the store is not ours: ${reason}`);
 }

@@ -1,19 +1,23 @@
 import { copyBytes } from '../../crypto/encoding/bytes.js';
 
 /**
- * Where a replica keeps its state: names with bytes, changed in transactions. The log above brings everything else: the
- * tree over the state, what was done before, the audit log. A store of one's own is these three methods.
+ * The transactional, ordered key-value store in which a replica keeps its state. The operations log builds
+ * the state tree, the batch results and the audit log on these three methods, so they are all that a custom
+ * store needs.
  *
- * Names are ASCII, at most 200 characters, and ordered as such. Their part before the first slash is their folder.
+ * The store's keys are called names. They are ASCII, at most 200 characters long, and sorted bytewise. The
+ * part before the first slash is the name's folder.
  */
 export interface OperationStore {
-  /** What stands under a name, null for nothing. The bytes are the caller's to keep, not to change. */
+  /** Returns the value under a name, or null. The caller may keep the bytes but must not modify them. */
   get(name: string): Uint8Array | null;
-  /** At most `limit` names from `from` on and before `to`, ascending. Both are of one folder. */
+  /**
+   * Returns up to `limit` names in the range [`from`, `to`), ascending. Both bounds are in the same folder.
+   */
   names(from: string, to: string, limit: number): readonly string[];
   /**
-   * One transaction: puts these values under their names, and removes those whose value is null. When it returns, all of it
-   * is durable; when it throws, or the process dies in it, nothing has changed.
+   * Applies the changes atomically; a null value deletes its name. They are durable when the call returns. If
+   * it throws, or the process dies during it, nothing has changed.
    */
   transact(changes: ReadonlyMap<string, Uint8Array | null>): void;
 }
@@ -22,27 +26,32 @@ export interface OperationStore {
 export interface DurableEntries {
   /** All entries, in order. */
   readonly entries: readonly Uint8Array[];
-  /** Adds entries at the end. */
+  /** Appends entries. */
   append(entries: readonly Uint8Array[]): void;
-  /** Puts other entries in the place of all there are. */
+  /** Replaces all entries. */
   replace(entries: readonly Uint8Array[]): void;
 }
 
-/** A store that also keeps the logs of a replica and of its client: all that a host needs. */
+/**
+ * A store that also keeps the write-ahead logs of a replica and its client, and so everything that a host
+ * needs.
+ */
 export interface ReplicaStore extends OperationStore {
-  /** What it takes on its disk, in bytes, if it knows. */
+  /** The store's size on disk in bytes, if known. */
   readonly bytes?: number | undefined;
-  /** The log of this name. */
+  /** Returns the log with this name. */
   log(name: string): DurableEntries;
 }
 
-/** The names of one folder, in order once somebody has asked for the order. */
+/** The values in one folder, with a lazily sorted list of their names. */
 interface Folder {
   readonly values: Map<string, Uint8Array>;
   sorted: string[] | null;
 }
 
-/** A store in memory: for simulations and tests, and for replicas that get their state from the others after a restart. */
+/**
+ * An in-memory store, for simulations, tests, and replicas that fetch their state from peers after a restart.
+ */
 export class MemoryStore implements ReplicaStore {
   readonly #logs = new Map<string, DurableEntries>();
   readonly #folders = new Map<string, Folder>();
@@ -94,9 +103,10 @@ class MemoryLog implements DurableEntries {
   }
 }
 
-/** Index of the first name that is not before `name`. */
+/** Returns the index of the first name that does not sort before `name`. */
 function lowerBound(names: readonly string[], name: string): number {
-  let [low, high] = [0, names.length];
+  let low = 0;
+let high = names.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (names[middle]! < name) low = middle + 1;

@@ -1,3 +1,9 @@
+/**
+ * The replicated state and its storage: a copy-on-write Merkle trie over hashed keys (this file and node.ts),
+ * kept in a simple key-value store (store.ts, layout.ts) and transferred subtree by subtree (snapshot.ts). A
+ * node's *position* is the path to it, in hexadecimal digits.
+ */
+
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { nodeName } from './names.js';
@@ -18,35 +24,34 @@ import {
 import type { OperationStore } from './store.js';
 import { storeCorrupt } from './store-error.js';
 
-/** A stored tree: the digest of its top, and the index of the entry that wrote it. */
+/** The root of a stored tree: its digest, and the index of the entry that wrote it. */
 export interface TreeRoot {
   readonly digest: Uint8Array;
   readonly index: number;
 }
 
-/** Nodes that stay in memory after they were read or written, about; then all are forgotten and read again. */
+/** The approximate number of nodes in memory at which the whole cache is dropped. */
 const MAX_CACHED_NODES = 1 << 16;
 
-/** Paths of keys that stay in memory, at most. */
 const MAX_CACHED_PATHS = 1 << 12;
 
 const emptyLink = (): NodeLink => ({ digest: null, index: -1, node: { type: 'leaf', items: [] } });
 
 /**
- * The replicated state: keys with values, as a Merkle tree that depends on nothing but them. Whoever knows its root can check any part
- * of it, and two replicas find where they differ by comparing digests from the top.
+ * The replicated key-value state as a Merkle trie whose shape depends only on its contents. The root
+ * authenticates every part, and two replicas find their differences by comparing digests from the root down.
  *
- * Nodes are never changed once they are stored. What an entry changes is written anew, under its index, so that the states of earlier
- * checkpoints can be read for as long as their nodes are kept.
+ * Stored nodes are immutable. An entry writes the nodes that it changes under its own index, so earlier
+ * checkpoints stay readable for as long as their nodes are kept.
  */
 export class StateTree {
   #top: NodeLink;
-  /** The top as it is stored. */
+  /** The root as of the last write. */
   #stored: NodeLink | null;
   #loaded = 0;
   readonly #paths = new Map<string, Uint8Array>();
 
-  /** @param root as {@link StateTree.write} gave it; null for the empty state */
+  /** @param root a result of {@link StateTree.write}, or null for the empty state */
   constructor(
     private readonly store: OperationStore,
     root: TreeRoot | null,
@@ -55,7 +60,7 @@ export class StateTree {
     this.#top = this.#stored ?? emptyLink();
   }
 
-  /** The value of a key, null for none. */
+  /** Returns the value of a key, or null. */
   get(key: string): Uint8Array | null {
     const path = this.#pathOf(key);
     let link: NodeLink | null = this.#top;
@@ -69,14 +74,14 @@ export class StateTree {
     return null;
   }
 
-  /** Gives a key a value, or removes it with null. */
+  /** Sets the value of a key. Null deletes the key. */
   set(key: string, value: Uint8Array | null): void {
     this.#top = this.#put(this.#top, '', this.#pathOf(key), key, value) ?? emptyLink();
   }
 
   /**
-   * Adds what has changed since the last time to `changes`, to be stored under `index`.
-   * @returns the root, and the names of nodes that states from `index` on do not need any more
+   * Adds the nodes that changed since the last call to `changes`, named by `index`.
+   * @returns the new root, and the names of the nodes that states from `index` on no longer use
    */
   write(index: number, changes: Map<string, Uint8Array | null>): { root: TreeRoot; replaced: string[] } {
     const replaced: string[] = [];
@@ -91,14 +96,14 @@ export class StateTree {
     return { root, replaced };
   }
 
-  /** The top, to go down from. */
+  /** The link to the root node. */
   get top(): NodeLink {
     return this.#top;
   }
 
   /**
-   * The node of a link, which is below `place`, the path to it as hexadecimal digits.
-   * @throws `STORE_CORRUPT` when the store has something else there than was written
+   * Returns the node behind the link at `position`, loading and verifying it if necessary.
+   * @throws `STORE_CORRUPT` if the node is missing or does not match its digest
    */
   read(link: NodeLink, position: string): LeafNode | InnerNode {
     if (link.node) return link.node;
@@ -116,7 +121,7 @@ export class StateTree {
     return link.node!;
   }
 
-  /** The names of all stored nodes from a link down. */
+  /** Appends the store names of all nodes in a subtree to `names`. */
   collectNames(link: NodeLink, position: string, names: string[]): void {
     if (link.index < 0) return;
     names.push(nodeName(link.index, position));
@@ -126,7 +131,9 @@ export class StateTree {
       if (child) this.collectNames(child, position + i.toString(16), names);
   }
 
-  /** The same keys come again and again: those of accounts, and those under which the log keeps what it has done. */
+  /**
+   * Returns a key's path from a cache, because the same keys recur: accounts, and the slots of batch results.
+   */
   #pathOf(key: string): Uint8Array {
     const known = this.#paths.get(key);
     if (known) return known;
@@ -136,7 +143,7 @@ export class StateTree {
     return path;
   }
 
-  /** The link in place of `link` once the key has this value; null when nothing is left below. */
+  /** Returns the subtree that replaces `link` once the key has this value, or null if it would be empty. */
   #put(
     link: NodeLink,
     position: string,
@@ -168,7 +175,7 @@ export class StateTree {
     return this.#buildSubtree(items.sort(byKey), position.length);
   }
 
-  /** The node that has these items at this depth. */
+  /** Builds the subtree that holds these items at this depth. */
   #buildSubtree(items: readonly StateItem[], depth: number): NodeLink {
     if (items.length <= LEAF_ITEMS) return this.#link({ type: 'leaf', items });
     const parts = Array.from({ length: FANOUT }, (): StateItem[] => []);
@@ -206,7 +213,7 @@ export class StateTree {
     changes.set(nodeName(index, position), encodeStored(node, encoded));
   }
 
-  /** Names of stored nodes below `before` that are not below `after`, which stands in its place. */
+  /** Appends the store names of the nodes under `before` that its replacement `after` no longer uses. */
   #collectReplaced(before: NodeLink, after: NodeLink | null, position: string, names: string[]): void {
     if (before === after) return;
     const node = this.read(before, position);
@@ -220,7 +227,7 @@ export class StateTree {
 
 const byKey = (a: StateItem, b: StateItem): number => (a.key < b.key ? -1 : 1);
 
-/** The items with one of them set or removed; the same list when that changes nothing. */
+/** Returns the items with one key set or removed, or the same array if nothing changes. */
 function withItem(items: readonly StateItem[], key: string, value: Uint8Array | null): readonly StateItem[] {
   const at = items.findIndex((item) => item.key >= key);
   const position = at < 0 ? items.length : at;
