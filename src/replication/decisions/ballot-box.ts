@@ -1,8 +1,11 @@
 import type { ChangedVote, DecisionVote } from './votes.js';
 
-/** Verified votes. Of each bank it keeps two attempts, ours and the latest of that bank: 2 · n · rounds votes whatever is sent. */
+/**
+ * Stores verified votes. For each bank it keeps only two attempts, the local one and that bank's latest, so
+ * it never holds more than 2 · n · rounds votes.
+ */
 export class VoteStore {
-  /** One proof for each bank that changed a vote; such a bank is not counted in any attempt. */
+  /** One proof for each bank that equivocated. Such a bank is not counted in any attempt. */
   readonly proofs = new Map<number, ChangedVote>();
   readonly #banks: Map<number, DecisionVote[]>[];
   #attempt = 0;
@@ -16,7 +19,7 @@ export class VoteStore {
     for (const kept of this.#banks) this.#prune(kept);
   }
 
-  /** Whether the vote would tell nothing, so that its signature need not be checked. */
+  /** Returns whether the vote adds nothing, so that its signature need not be verified. */
   isStale({ bank, attempt, round, choice }: DecisionVote): boolean {
     const kept = this.#banks[bank];
     if (!kept) return false;
@@ -24,7 +27,9 @@ export class VoteStore {
     return kept.get(attempt)?.some((vote) => vote.round === round && vote.choice === choice) ?? false;
   }
 
-  /** Takes a verified vote that is not stale; gives a proof instead if it contradicts one before. */
+  /**
+   * Stores a verified vote that is not stale. If it contradicts an earlier vote, returns the proof instead.
+   */
   add(vote: DecisionVote): ChangedVote | null {
     const kept = this.#banks[vote.bank]!;
     const before = kept.get(vote.attempt) ?? [];
@@ -34,7 +39,10 @@ export class VoteStore {
     return null;
   }
 
-  /** One vote of each bank that counts in our attempt, ascending: of this round, or of any. */
+  /**
+   * Returns one vote per counted bank in the local attempt, sorted by bank: from this round, or from any if
+   * none is given.
+   */
   counted(round?: number): DecisionVote[] {
     const votes: DecisionVote[] = [];
     for (const [bank, kept] of this.#banks.entries()) {
@@ -44,7 +52,7 @@ export class VoteStore {
     return votes;
   }
 
-  /** The latest attempt that so many banks have reached. */
+  /** Returns the latest attempt that this many banks have reached. */
   reachedBy(banks: number): number {
     return this.#banks.map((kept) => Math.max(0, ...kept.keys())).sort((a, b) => b - a)[banks - 1]!;
   }

@@ -1,6 +1,18 @@
+/**
+ * Decisions: the banks approve or reject a single question by signed votes, outside any epoch or log.
+ *
+ * The protocol is our own construction: leaderless quorum voting with locks, in the style of BFT consensus.
+ * An attempt has at least three rounds, and a bank signs the next round once a quorum has signed its choice
+ * in the current one. A quorum in the second-to-last round is a lock, which binds later attempts; a quorum in
+ * the last round is a certificate. Hosts start new attempts themselves, and nothing forces a decision while
+ * the banks disagree.
+ *
+ * lock.ts holds the safety rules, and docs/security.md has the argument.
+ */
+
 import { expectObject } from '../../crypto/encoding/argument.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { OutgoingMessage, StepEffects, TimerRequest } from '../../protocol/wire/effects.js';
+import type { StepEffects } from '../../protocol/wire/effects.js';
 import { VoteStore } from './ballot-box.js';
 import { enterAttempt, INITIAL_STATE, nextRound, updateLock, type VoterState } from './lock.js';
 import { byzantineRule, guaranteeOf } from './rules.js';
@@ -23,37 +35,36 @@ import {
 } from './votes.js';
 
 export const DECISION_TIMEOUT_MS = 30_000;
-/** How often a bank repeats itself until the timeout: links may lose messages, and banks that crash forget them. */
+/**
+ * The number of times that a bank resends its votes before the timeout, because links lose messages and
+ * crashed banks forget them.
+ */
 const RESENDS = 4;
 
-/** What a step has asked for so far. */
-interface Asked {
-  readonly persist: Uint8Array[];
-  readonly send: OutgoingMessage[];
-  readonly timers: TimerRequest[];
-  readonly output: DecisionOutput[];
-}
-const nothing = (): Asked => ({ persist: [], send: [], timers: [], output: [] });
-
-/** One bank's part in one decision: a state machine without clock, network or disk. */
+/** One bank's state machine for one decision. It has no clock, network or disk. */
 export interface Decision {
-  /** 32 bytes that stand for consortium and terms. Every message and entry of its log begins with them. */
+  /**
+   * The 32-byte digest of the consortium and the terms. Every message and log entry of the decision starts
+   * with it.
+   */
   readonly digest: Uint8Array;
-  /** Where it stands now. */
+  /** The current state of the decision. */
   readonly result: DecisionResult;
   /**
-   * Takes one input. The host makes `persist` durable before it does anything else of what is returned. A vote after the
-   * certificate does nothing.
-   * @throws {@link DecisionError} for a wrong input of the host, before anything has changed; never for what a message holds
+   * Handles one input. The host makes `persist` durable before it carries out the other effects. A vote after
+   * the certificate is ignored.
+   * @throws {@link DecisionError} for an invalid input of the host, before anything changes; never for a
+   * message's contents
    */
   step(input: DecisionInput): StepEffects<DecisionOutput>;
 }
 
 /**
- * Puts a question before one bank. Every bank's host does so with the same terms, and then gives it a `vote`.
+ * Creates one bank's state machine for a question. Every bank's host calls this with the same terms and then
+ * passes a `vote`.
  *
- * With no more liars than the rule bears, `approved` and `rejected` are never both certified, whatever the network does.
- * Not guaranteed: that either is, when banks disagree.
+ * With no more Byzantine banks than the rule tolerates, `approved` and `rejected` are never both certified,
+ * whatever the network does. If the banks disagree, neither may be.
  * @throws {@link DecisionError}, `TOO_MANY_FAULTS`
  */
 export function proposeDecision(voter: DecisionVoter, options: DecisionOptions): Decision {
@@ -76,7 +87,7 @@ export function proposeDecision(voter: DecisionVoter, options: DecisionOptions):
   );
 }
 
-/** What a certificate certifies. */
+/** Returns the outcome that a certificate proves. */
 export const certifiedOutcome = (certificate: readonly DecisionVote[]): 'approved' | 'rejected' =>
   certificate[0]!.choice === 'approve' ? 'approved' : 'rejected';
 
@@ -86,18 +97,18 @@ class DecisionMachine implements Decision {
   readonly #context: DecisionContext;
   readonly #votes: VoteStore;
   readonly #resendMs: number;
-  /** Who was sent the certificate since the last pause. */
+  /** The banks that were sent the certificate since the timer last expired. */
   readonly #answered = new Set<number>();
   #state = INITIAL_STATE;
-  /** Its votes in its attempt. */
+  /** This bank's votes in its current attempt. */
   #ownVotes: DecisionVote[] = [];
-  /** The quorum that the stance's lock stands for. */
+  /** The quorum of votes behind the current lock. */
   #lock: readonly DecisionVote[] = [];
   #certificate: readonly DecisionVote[] | null = null;
   #resends = 0;
   #invited = 0;
   #reportedOutcome: DecisionOutcome = 'pending';
-  #asked = nothing();
+  readonly #outbox = new Outbox<DecisionOutput>();
 
   constructor(voter: DecisionVoter, context: DecisionContext, resendMs: number, log: readonly Uint8Array[]) {
     this.digest = context.digest.slice();
@@ -137,7 +148,7 @@ class DecisionMachine implements Decision {
     const outcome = this.#outcome();
     if (outcome !== this.#reportedOutcome) this.#asked.output.push({ type: 'outcome', outcome });
     this.#reportedOutcome = outcome;
-    return this.#asked;
+    return this.#outbox.take();
   }
 
   #restore({ votes, quorum, proofs }: DecisionMessage): void {
@@ -214,7 +225,10 @@ class DecisionMachine implements Decision {
     }
   }
 
-  /** A quorum holds whoever is in it: others may have acted on it before one of its voters was found out. */
+  /**
+   * Accepts a lock or certificate even if it contains a bank proven faulty, because others may already have
+   * acted on it.
+   */
   #takeQuorum(quorum: readonly DecisionVote[]): void {
     const [first] = quorum;
     if (!first) return;
@@ -226,7 +240,7 @@ class DecisionMachine implements Decision {
       this.#context.checkQuorum(quorum, rounds - 1);
       this.#lockOn(quorum);
     }
-    // What its voters told others may contradict what they told this bank.
+    // The quorum's votes may contradict votes that the same banks sent to this one.
     this.#takeVotes(quorum);
   }
 
@@ -292,7 +306,10 @@ class DecisionMachine implements Decision {
     this.#resend();
   }
 
-  /** Who still votes lacks the certificate. It is far longer than a vote, so each bank gets it once in a pause. */
+  /**
+   * Sends the certificate to a bank that is still voting. It is far larger than a vote, so each bank gets it
+   * at most once per timer period.
+   */
   #sendCertificate(to: number): void {
     if (!this.#certificate || to === this.#voter.bank || this.#answered.has(to)) return;
     if (this.#answered.size === 0) this.#setTimer();
@@ -314,7 +331,7 @@ class DecisionMachine implements Decision {
       for (let bank = 0; bank < this.#voter.size; bank++) this.#answered.add(bank);
       this.#setTimer();
     } else if (this.#state.attempt > 0) {
-      // Once in an attempt that stalls, banks compare what they were told: that finds out who tells two banks two things.
+      // When an attempt stalls, each bank relays the votes that it received, once. That exposes equivocation.
       const received = this.#resends === 1 ? this.#votes.counted() : [];
       this.#broadcast({
         votes: [...this.#ownVotes, ...received],
@@ -353,7 +370,7 @@ class DecisionMachine implements Decision {
   }
 }
 
-/** Why `read` refused its input; null if it did not. */
+/** Runs `read` and returns the message of its `ConcordatError`, or null if it succeeds. */
 function refusalOf(read: () => void): string | null {
   try {
     read();

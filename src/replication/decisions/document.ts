@@ -8,33 +8,33 @@ import { committeeOf, type DecisionTerms, decisionError, termsCodec } from './te
 import type { DecisionRecord } from './types.js';
 import { changesCodec, DecisionContext, type DecisionVote, decisionVotesCodec } from './votes.js';
 
-/** What the record of a decision says. */
+/** A readable summary of a decision's record. */
 export interface DecisionSummary extends DecisionTerms {
-  /** Digest of the manifest, 64 hexadecimal digits. */
+  /** The manifest's digest, as 64 hexadecimal digits. */
   readonly consortiumId: string;
-  /** Null where there are only proofs of changed votes. */
+  /** The certified outcome, or null if the record holds only proofs of changed votes. */
   readonly outcome: 'approved' | 'rejected' | null;
   /** The attempt of the certificate, or null. */
   readonly attempt: number | null;
-  /** Names of the banks in the certificate, with the reasons that they signed. */
+  /** The names of the banks in the certificate, with the reasons that they signed. */
   readonly signers: readonly { readonly bank: string; readonly reason: string }[];
-  /** Names of the banks that are proven faulty. Whoever wrote the document may have left proofs out. */
+  /** The names of the banks that are proven faulty. The document's author may have omitted proofs. */
   readonly faulty: readonly string[];
 }
 
-/** A record as JSON: `canonical` is the record, the rest a summary that must fit it. */
+/** A decision's record as JSON. `canonical` is authoritative, and the summary must match it. */
 export interface DecisionDocument extends DecisionSummary {
-  /** Says what the document is. */
+  /** Identifies the kind of document. */
   readonly format: 'concordat-decision';
-  /** Of the format. */
+  /** The version of the format. */
   readonly version: 1;
-  /** Consortium, terms, certificate and proofs in strict encoding, hexadecimal. */
+  /** The canonical encoding of the consortium id, terms, certificate and proofs, in hexadecimal. */
   readonly canonical: string;
 }
 
-/** What a document was found to prove. */
+/** The contents of a verified {@link DecisionDocument}. */
 export interface VerifiedDecision extends DecisionSummary, DecisionGuarantee {
-  /** Whether one process made all keys, so that it proves nothing to others. */
+  /** Whether one process generated all keys, in which case the document proves nothing to others. */
   readonly dryRun: boolean;
 }
 
@@ -57,17 +57,19 @@ function summaryOf(manifest: Manifest, { terms, certificate, proofs }: DecisionR
   };
 }
 
-/** The JSON document of a record, such as a decision's `result`. It verifies nothing. */
+/** Returns the JSON document for a record, such as a decision's `result`, without verifying it. */
 export function decisionDocument(manifest: Manifest, record: DecisionRecord): DecisionDocument {
   const canonical = toHex(encode(recordCodec, { ...record, consortiumId: manifest.consortiumId }));
   return { format: 'concordat-decision', version: 1, ...summaryOf(manifest, record), canonical };
 }
 
 /**
- * Checks a certificate and proofs of changed votes offline. Before acting, the caller looks at `outcome` and holds the terms against
- * those it expects: a rejection verifies too, and so do proofs alone.
- * @param document parsed JSON, of any shape
- * @param options `allowWeakRule` accepts a certificate whose threshold does not bear the manifest's f liars
+ * Verifies a certificate and proofs of changed votes offline. Before acting, the caller must check `outcome`
+ * and compare the terms with the expected ones: a rejection verifies too, and so do proofs without a
+ * certificate.
+ * @param document untrusted parsed JSON
+ * @param options `allowWeakRule` accepts a certificate whose threshold does not tolerate the manifest's f
+ * Byzantine banks
  * @throws {@link DecisionError}, {@link DocumentError}, or an encoding error
  */
 export function verifyDecision(

@@ -8,40 +8,41 @@ import type { ChangedVote } from './votes.js';
 
 /** An entry in the history of faulty voters. */
 export interface FaultyVoter {
-  /** Index of the bank. */
+  /** The index of the faulty bank. */
   readonly bank: number;
-  /** The decision in which it changed its vote. */
+  /** The decision in which the bank changed its vote. */
   readonly terms: DecisionTerms;
-  /** What shows it. */
+  /** The two conflicting votes. */
   readonly proof: ChangedVote;
 }
 
 /**
- * The decisions of one bank: rules by name, which decision a message is for, and who was caught changing votes.
- * It lives in memory: after a crash the host proposes each decision again, with its log.
+ * Manages one bank's decisions: it keeps rules by name, routes messages to decisions, and records which banks
+ * changed their votes. It lives in memory, so after a crash the host proposes each decision again with its
+ * log.
  */
 export class DecisionManager {
   readonly #voter: DecisionVoter;
   readonly #rules = new Map([byzantineRule, quorumRule(), raftRule].map((rule) => [rule.name, rule]));
-  /** By digest. */
+  /** The open decisions by digest. */
   readonly #open = new Map<string, Decision>();
-  /** Digests by id, of closed decisions too. */
+  /** The digest of every decision by id, including closed ones. */
   readonly #used = new Map<string, string>();
   readonly #recorded = new WeakSet<ChangedVote>();
   #history: FaultyVoter[] = [];
   #default = byzantineRule.name;
 
-  /** Begins with the rules `byzantine`, the default, `quorum` at 67 %, and `raft`. */
+  /** Creates a manager with the rules `byzantine` (the default), `quorum` (67%) and `raft`. */
   constructor(voter: DecisionVoter) {
     this.#voter = voter;
   }
 
-  /** Names of the rules. */
+  /** The names of the registered rules. */
   get rules(): string[] {
     return [...this.#rules.keys()];
   }
 
-  /** Name of the rule for a proposal that names none. */
+  /** The name of the rule for proposals that specify none. */
   get defaultRule(): string {
     return this.#default;
   }
@@ -55,8 +56,8 @@ export class DecisionManager {
   }
 
   /**
-   * Adds a rule, such as `{ ...quorumRule(90), name: 'charter' }`.
-   * @throws {@link DecisionError} when its name is taken
+   * Registers a rule, such as `{ ...quorumRule(90), name: 'charter' }`.
+   * @throws {@link DecisionError} if its name is taken
    */
   register(rule: DecisionRule): void {
     expectObject(rule, 'rule', 'threshold');
@@ -66,8 +67,9 @@ export class DecisionManager {
   }
 
   /**
-   * As {@link proposeDecision}, under the rule of this name.
-   * @throws {@link DecisionError}, also for an id that this manager has seen: two machines for one decision could contradict each other
+   * Calls {@link proposeDecision} with the named rule, and keeps the decision.
+   * @throws {@link DecisionError}, also if the id was used before, because two state machines for one
+   * decision could equivocate
    */
   propose(options: Omit<DecisionOptions, 'rule'>, rule: string = this.#default): Decision {
     if ('rule' in options)
@@ -79,29 +81,32 @@ export class DecisionManager {
     return decision;
   }
 
-  /** The open decision with this id, which is also that of its timer; or null. */
+  /** Returns the open decision with this id, or null. A decision's timer has the same id. */
   get(id: string): Decision | null {
     return this.#open.get(this.#used.get(id) ?? '') ?? null;
   }
 
-  /** The open decision that a message is for; or null. No message opens one. */
+  /** Returns the open decision that a message is for, or null. A message never opens a decision. */
   route(bytes: Uint8Array): Decision | null {
     return this.#open.get(toHex(bytes.subarray(0, 32))) ?? null;
   }
 
-  /** Lets go of a decision, but for its id and its faulty voters. Returns whether it was open. */
+  /** Closes a decision, keeping only its id and its faulty voters. Returns whether it was open. */
   close(id: string): boolean {
     this.#recordFaults();
     return this.#open.delete(this.#used.get(id) ?? '');
   }
 
-  /** Who was proven faulty since the history was cleared. For people to act on: it bars nobody from another decision. */
+  /**
+   * The banks proven faulty since the history was last cleared. It is informational and bars nobody from
+   * other decisions.
+   */
   get faultyVoters(): FaultyVoter[] {
     this.#recordFaults();
     return [...this.#history];
   }
 
-  /** Empties the history. In the decision in which a bank was caught, it stays uncounted. */
+  /** Clears the history of faulty voters. A bank stays excluded from the decision in which it was caught. */
   clearFaultyVoters(): void {
     this.#recordFaults();
     this.#history = [];

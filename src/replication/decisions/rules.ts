@@ -1,26 +1,36 @@
 import { quorum } from '../../protocol/config/quorum.js';
 import { type DecisionCommittee, expectWithin } from './terms.js';
 
-/** How many equal votes decide. A rule claims nothing about itself: see {@link DecisionGuarantee}. */
+/**
+ * A voting rule: the number of equal votes that decide. {@link DecisionGuarantee} says what a threshold
+ * tolerates.
+ */
 export interface DecisionRule {
-  /** Its name, 1 to 64 bytes. */
+  /** The rule's name, 1 to 64 bytes. */
   readonly name: string;
-  /** A whole number above half of `banks` and at most all; anything else is refused when a decision is proposed. */
+  /**
+   * Returns the threshold. Proposing fails unless it is an integer above half of `banks` and at most `banks`.
+   */
   threshold(banks: number, faults: number): number;
 }
 
-/** q = ⌈(n + f + 1)/2⌉ votes: safe with f liars, and able to decide without them. */
+/**
+ * The Byzantine quorum of ⌈(n + f + 1)/2⌉ votes. It is safe with f Byzantine banks and can decide without
+ * them.
+ */
 export const byzantineRule: DecisionRule = { name: 'byzantine', threshold: quorum };
 
 /**
- * Raft's quorum, a simple majority: for banks that may crash and never lie. Among an odd number, one liar can have both outcomes
- * certified. It is the threshold only, with no leader and no replicated log.
+ * A simple majority, as in Raft, for banks that may crash but are never Byzantine. With an odd number of
+ * banks, one Byzantine bank can get both outcomes certified. Only the threshold comes from Raft: there is no
+ * leader or log.
  */
 export const raftRule: DecisionRule = { name: 'raft', threshold: (banks) => Math.floor(banks / 2) + 1 };
 
 /**
- * At least this share of all banks, absent ones included. Below q votes it does not bear f liars; above n − f, they can stop it.
- * @param percent a whole number from 51 to 100
+ * Returns a rule that requires a percentage of all banks, including absent ones. A threshold below the
+ * Byzantine quorum does not tolerate f Byzantine banks, and one above n − f lets them block the decision.
+ * @param percent an integer from 51 to 100
  * @throws {@link DecisionError}
  */
 export function quorumRule(percent = 67): DecisionRule {
@@ -28,23 +38,27 @@ export function quorumRule(percent = 67): DecisionRule {
   return { name: 'quorum', threshold: (banks) => Math.ceil((banks * percent) / 100) };
 }
 
-/** What a threshold of t among n banks is worth. */
+/** The faults that a threshold of t votes among n banks tolerates. */
 export interface DecisionGuarantee {
-  /** With up to so many liars, 2t − n − 1, no two certificates contradict each other. */
+  /** The most Byzantine banks with which no two certificates can conflict: 2t − n − 1. */
   readonly maxByzantine: number;
-  /** With up to so many banks absent or dissenting, n − t, the others can decide. */
+  /** The most banks that may be absent or dissent while the others can still decide: n − t. */
   readonly maxAbsent: number;
-  /** The threshold bears f liars, no more than f are proven, and t banks are left. It cannot know of liars that were not caught. */
+  /**
+   * Whether the threshold tolerates f Byzantine banks, at most f are proven faulty, and t banks remain.
+   * Undetected faults are not counted.
+   */
   readonly byzantineSafe: boolean;
 }
 
-/** What a threshold is worth when so many banks are proven faulty. */
+/** Computes a threshold's guarantee, given the number of banks proven faulty. */
 export function guaranteeOf(
   { size, faults }: DecisionCommittee,
   threshold: number,
   proven: number,
 ): DecisionGuarantee {
-  const [maxByzantine, maxAbsent] = [2 * threshold - size - 1, size - threshold];
+  const maxByzantine = 2 * threshold - size - 1;
+  const maxAbsent = size - threshold;
   return {
     maxByzantine,
     maxAbsent,

@@ -1,3 +1,7 @@
+/**
+ * The setting of a decision: the voting committee, the signed terms, and the rules that choose a threshold.
+ */
+
 import { equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode, struct, text, u8, u16 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -6,11 +10,16 @@ import { identity } from '../../crypto/keys/identity.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectTolerance } from '../../protocol/config/quorum.js';
 
-/** Why something about a decision was refused. */
+/** An error in a decision's terms, inputs, log or proofs. */
 export interface DecisionError {
   /**
-   * `INVALID`: terms, an option or an input of the host. `RULE_UNKNOWN`: no rule has that name. `LOG_INVALID`: the log is not this
-   * bank's of this decision. `NOT_PROVEN`: a vote, quorum or proof does not hold. `RULE_WEAK`: its threshold does not bear f liars.
+   * The kind of error.
+   *
+   * - `DECISION_INVALID`: invalid terms, options or host input.
+   * - `DECISION_RULE_UNKNOWN`: no rule has the given name.
+   * - `DECISION_LOG_INVALID`: the log is not this bank's log of this decision.
+   * - `DECISION_NOT_PROVEN`: a vote, quorum or proof is invalid.
+   * - `DECISION_RULE_WEAK`: the threshold does not tolerate f Byzantine banks.
    */
   readonly code:
     | 'DECISION_INVALID'
@@ -18,7 +27,7 @@ export interface DecisionError {
     | 'DECISION_LOG_INVALID'
     | 'DECISION_NOT_PROVEN'
     | 'DECISION_RULE_WEAK';
-  /** What is wrong, in words. */
+  /** A readable description. */
   readonly reason: string;
 }
 
@@ -27,27 +36,30 @@ export function decisionError(code: DecisionError['code'], reason: string): neve
   throw new ConcordatError<DecisionError>({ code, reason }, reason);
 }
 
-/** Who decides, and how their signatures are checked. */
+/** The banks that vote in a decision, and the means to verify their signatures. */
 export interface DecisionCommittee {
-  /** 32 bytes that name the consortium in every signature. */
+  /** The 32-byte consortium id, which every signature covers. */
   readonly consortiumId: Uint8Array;
-  /** n. */
+  /** The number of banks, n. */
   readonly size: number;
-  /** f, with n ≥ 3f + 1. */
+  /** The number of tolerated faults, f, with n ≥ 3f + 1. */
   readonly faults: number;
-  /** Whether this bank signed the statement. False for a bank that there is not and on anything malformed; never throws. */
+  /**
+   * Returns whether the bank signed the statement. Returns false for an unknown bank or malformed input, and
+   * never throws.
+   */
   verify(bank: number, statement: Uint8Array, signature: Uint8Array): boolean;
 }
 
-/** One bank's place in a committee. */
+/** One bank of a committee, with the means to sign its votes. */
 export interface DecisionVoter extends DecisionCommittee {
-  /** Its index. */
+  /** The bank's index. */
   readonly bank: number;
-  /** Its signature, 64 bytes. */
+  /** Returns the bank's 64-byte signature over the statement. */
   sign(statement: Uint8Array): Uint8Array;
 }
 
-/** The banks of a manifest, by their Ed25519 identity keys. */
+/** Returns the committee of a manifest's banks, which sign with their Ed25519 identity keys. */
 export function committeeOf({ consortiumId, size, faults, banks }: Manifest): DecisionCommittee {
   const verify: DecisionCommittee['verify'] = (bank, statement, signature) =>
     bank < size && identity.verify(banks[bank]!.identity, hash('decision', statement), signature);
@@ -55,8 +67,8 @@ export function committeeOf({ consortiumId, size, faults, banks }: Manifest): De
 }
 
 /**
- * The seat of the bank that has this secret identity key (32 bytes; kept, not copied).
- * @throws {@link DecisionError} when no bank of the manifest has it
+ * Returns the voter for the bank with this 32-byte secret identity key. The key is referenced, not copied.
+ * @throws {@link DecisionError} if no bank in the manifest has the key
  */
 export function decisionVoter(manifest: Manifest, secretKey: Uint8Array): DecisionVoter {
   const key = identity.publicKey(secretKey);
@@ -69,17 +81,20 @@ export function decisionVoter(manifest: Manifest, secretKey: Uint8Array): Decisi
   };
 }
 
-/** What is decided, and how. All of it stands under every signature: other terms are another decision, even with the same `id`. */
+/**
+ * The question and the voting rule. Every signature covers all of it, so different terms are a different
+ * decision, even with the same `id`.
+ */
 export interface DecisionTerms {
-  /** Names the decision, 1 to 128 bytes. A bank uses a name once. */
+  /** The decision's id, 1 to 128 bytes. A bank uses each id once. */
   readonly id: string;
-  /** The question, up to 4,096 bytes; of something longer, its digest. */
+  /** The question, up to 4,096 bytes. Use a digest for anything longer. */
   readonly subject: string;
-  /** Name of the rule, 1 to 64 bytes. A label: what is guaranteed follows from `threshold` alone. */
+  /** The rule's name, 1 to 64 bytes. It is only a label: the guarantee follows from `threshold`. */
   readonly rule: string;
-  /** Equal votes that make a quorum: more than half of the banks. */
+  /** The number of equal votes that form a quorum, more than half of the banks. */
   readonly threshold: number;
-  /** Rounds of an attempt, 3 to 15. */
+  /** The number of rounds in an attempt, 3 to 15. */
   readonly rounds: number;
 }
 
@@ -94,20 +109,20 @@ export const termsCodec = struct<DecisionTerms>({
   rounds: u8,
 });
 
-/** Refuses all but a whole number from `low` to `high`. */
+/** Throws `DECISION_INVALID` unless the value is an integer from `low` to `high`. */
 export function expectWithin(what: string, value: number, low: number, high: number): void {
   if (!Number.isInteger(value) || value < low || value > high)
     decisionError('DECISION_INVALID', `${what} is ${value}, not a whole number from ${low} to ${high}`);
 }
 
-/** Refuses all but text of `low` to `high` bytes. */
+/** Throws `DECISION_INVALID` unless the value is a string of `low` to `high` bytes. */
 export function expectText(what: string, value: string, low: number, high: number): void {
   const length = typeof value === 'string' ? utf8(value).length : -1;
   if (length < low || length > high)
     decisionError('DECISION_INVALID', `${what} is not text of ${low} to ${high} bytes`);
 }
 
-/** Checks terms, and gives the 32 bytes that stand for them in this consortium. */
+/** Validates the terms and returns their 32-byte digest, bound to the consortium. */
 export function termsDigest(
   { size, faults, consortiumId }: DecisionCommittee,
   terms: DecisionTerms,
@@ -117,7 +132,7 @@ export function termsDigest(
   expectText('the subject', terms.subject, 0, 4096);
   expectText('the name of the rule', terms.rule, 1, 64);
   expectWithin('the number of rounds', terms.rounds, MIN_ROUNDS, MAX_ROUNDS);
-  // With half or fewer, two groups could decide two things though nobody lies.
+  // With half of the banks or fewer, two disjoint groups of honest banks could certify different outcomes.
   expectWithin(`the threshold of "${terms.rule}"`, terms.threshold, Math.floor(size / 2) + 1, size);
   return hash('decision', consortiumId, encode(termsCodec, terms));
 }

@@ -1,75 +1,89 @@
+/** The options, inputs, outputs and results that a decision exchanges with its host. */
+
 import type { DecisionGuarantee, DecisionRule } from './rules.js';
 import type { DecisionTerms } from './terms.js';
 import type { ChangedVote, DecisionChoice, DecisionVote } from './votes.js';
 
-/** A question, as each bank's host puts it to its own bank. */
+/** The question to decide. Each bank's host passes the same terms to its own bank. */
 export interface DecisionOptions {
-  /** Names the decision, 1 to 128 bytes; never used again. */
+  /** The decision's id, 1 to 128 bytes. It must never be reused. */
   readonly id: string;
   /** The question, up to 4,096 bytes. */
   readonly subject: string;
-  /** `byzantineRule` by default. */
+  /** The voting rule. Default: `byzantineRule`. */
   readonly rule?: DecisionRule | undefined;
-  /** Rounds of an attempt, 3 to 15; 3 by default. */
+  /** The number of rounds in an attempt, 3 to 15. Default: 3. */
   readonly rounds?: number | undefined;
-  /** Milliseconds from this bank's vote, or restart, until it reports `timeout`; 30,000 by default. Not part of the terms. */
+  /**
+   * The milliseconds from this bank's vote or restart until it reports `timeout`. Not part of the signed
+   * terms. Default: 30,000.
+   */
   readonly timeoutMs?: number | undefined;
-  /** After a crash: all that this decision asked to persist, in order. A bank that votes again without it is one of the f faulty. */
+  /**
+   * The decision's write-ahead log, after a crash. A bank that votes again without it counts as one of the f
+   * faulty banks.
+   */
   readonly log?: readonly Uint8Array[] | undefined;
 }
 
-/** What a host tells a decision. */
+/** An event that the host passes to a decision. */
 export type DecisionInput =
-  /** The bank's opinion in an attempt, from 1 and later than its last. A bank that is locked votes for its lock instead. */
+  /**
+   * Votes in an attempt, which counts from 1 and must be later than the bank's last. A locked bank votes for
+   * its lock instead of `choice`.
+   */
   | {
       readonly type: 'vote';
       readonly attempt: number;
       readonly choice: DecisionChoice;
       readonly reason: string;
     }
-  /** Bytes from another bank, untrusted. `from` says whom to answer, and is not what makes a vote count. */
+  /** Untrusted bytes from another bank. `from` only says whom to answer; votes count by their signatures. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
-  /** A timer that it set has run out. */
+  /** A timer that the decision set has expired. */
   | { readonly type: 'timer'; readonly id: string }
-  /** Once, after it was made from a log: it says again what it had said. */
+  /** Resends the bank's votes. Pass it once after restoring the decision from a log. */
   | { readonly type: 'resume' };
 
 /**
- * Only `approved` and `rejected` are certified and final. The others are one bank's view of one attempt, and yield to a certificate.
- * `pending`: a quorum is within reach and there is time. When that ends: `blocked`, n − t + 1 banks reject; else `undecided`, too few
- * are left for either outcome; else `timeout`.
+ * The state of a decision. Only `approved` and `rejected` are certified and final. The others are one bank's
+ * view of one attempt, and a certificate overrides them.
+ *
+ * A decision is `pending` while a quorum is within reach and time remains. After that it is `blocked` if n −
+ * t + 1 banks reject (t is the threshold), else `undecided` if too few votes are left for either outcome,
+ * else `timeout`.
  */
 export type DecisionOutcome = 'approved' | 'rejected' | 'pending' | 'blocked' | 'undecided' | 'timeout';
 
-/** What a decision tells its host, to be acted on once the step's `persist` is durable. */
+/** An event that a decision reports. The host acts on it once the step's `persist` is durable. */
 export type DecisionOutput =
-  /** The outcome has changed. A final one is told again after a restart. */
+  /** The outcome has changed. A final outcome is reported again after a restart. */
   | { readonly type: 'outcome'; readonly outcome: DecisionOutcome }
-  /** f + 1 banks, so an honest one, have reached this attempt: the host should vote in it. */
+  /** At least f + 1 banks, and so an honest one, have reached this attempt. The host should vote in it. */
   | { readonly type: 'invited'; readonly attempt: number }
-  /** A bank is proven faulty. */
+  /** A bank was proven faulty. */
   | { readonly type: 'faulty'; readonly bank: number; readonly proof: ChangedVote }
-  /** A message was read no further than what is wrong in it. */
+  /** A message was invalid. Its contents after the first invalid item were ignored. */
   | { readonly type: 'refused'; readonly from: number; readonly reason: string };
 
-/** What of a decision can be shown to others. */
+/** The part of a decision that third parties can verify. */
 export interface DecisionRecord {
-  /** What was asked. */
+  /** The question and the voting rule. */
   readonly terms: DecisionTerms;
-  /** A quorum's votes of the last round, ascending by bank; null while nothing is final. */
+  /** A quorum of last-round votes, sorted by bank, or null while the decision is not final. */
   readonly certificate: readonly DecisionVote[] | null;
-  /** One for each bank that is proven faulty, ascending. */
+  /** One proof for each bank that equivocated, sorted by bank. */
   readonly proofs: readonly ChangedVote[];
 }
 
-/** Where a decision stands at one bank. */
+/** The current state of a decision at one bank. */
 export interface DecisionResult extends DecisionRecord, DecisionGuarantee {
-  /** Final only with a certificate. */
+  /** The outcome, which is final only with a certificate. */
   readonly outcome: DecisionOutcome;
-  /** The last attempt that this bank voted in; 0 before the first. */
+  /** The last attempt in which this bank voted, or 0. */
   readonly attempt: number;
-  /** A vote of each bank that was heard in that attempt and is not proven faulty. */
+  /** One vote from each bank that voted in that attempt and is not proven faulty. */
   readonly votes: readonly DecisionVote[];
-  /** What it would vote in a new attempt whatever its opinion; null when it is free. */
+  /** The choice that this bank must vote for in a new attempt, or null if it holds no lock. */
   readonly lockedOn: DecisionChoice | null;
 }

@@ -1,3 +1,5 @@
+/** The votes of a decision: their encoding, signing, verification and storage. */
+
 import { equalBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
@@ -22,42 +24,44 @@ import {
   termsDigest,
 } from './terms.js';
 
-/** What a bank can vote. */
+/** The choices that a bank can vote for. */
 export const DECISION_CHOICES = ['approve', 'reject', 'abstain'] as const;
 
-/** What a bank votes. Abstentions count for neither outcome and lower no threshold. */
+/** One of {@link DECISION_CHOICES}. Abstentions count for neither outcome and do not lower the threshold. */
 export type DecisionChoice = (typeof DECISION_CHOICES)[number];
 
 /** A signed vote. */
 export interface DecisionVote {
-  /** Index of the voter. */
+  /** The index of the voting bank. */
   readonly bank: number;
-  /** From 1. */
+  /** The attempt, from 1. */
   readonly attempt: number;
-  /** From 1. */
+  /** The round within the attempt, from 1. */
   readonly round: number;
-  /** The same in all rounds of an attempt, or the voter is faulty. */
+  /** The choice. An honest bank signs the same one in all rounds of an attempt. */
   readonly choice: DecisionChoice;
-  /** Why, up to 256 bytes. Every bank reads it, and whoever gets a certificate. */
+  /**
+   * The bank's reason, up to 256 bytes. It is visible to every bank and to anyone who gets the certificate.
+   */
   readonly reason: string;
-  /** 64 bytes over the consortium, the terms and all of the above. */
+  /** The 64-byte signature over the consortium, the terms and all other fields. */
   readonly signature: Uint8Array;
 }
 
-/** Proof that a bank is faulty: it signed two choices in one attempt, in two rounds or in the same. */
+/** A proof of equivocation: one bank signed two different choices in the same attempt. */
 export interface ChangedVote {
   /** One vote. */
   readonly first: DecisionVote;
-  /** The one that contradicts it. */
+  /** A vote that contradicts the first. */
   readonly second: DecisionVote;
 }
 
-/** The one kind of message, and of entry in the log. All in it is signed by voters, so anybody may pass it on. */
+/** The only kind of message and of log entry. Every vote in it is signed, so any bank may relay it. */
 export interface DecisionMessage {
-  /** Digest of the terms. */
+  /** The digest of the terms. */
   readonly decision: Uint8Array;
   readonly votes: readonly DecisionVote[];
-  /** A lock or a certificate, as its round says; or empty. */
+  /** A lock or a certificate, depending on the votes' round. May be empty. */
   readonly quorum: readonly DecisionVote[];
   readonly proofs: readonly ChangedVote[];
 }
@@ -91,7 +95,10 @@ const messageCodec = struct<DecisionMessage>({
 
 const unproven = (reason: string): never => decisionError('DECISION_NOT_PROVEN', reason);
 
-/** The bytes and the checks of one decision, the same for a bank and for an auditor. Checks throw `DECISION_NOT_PROVEN`. */
+/**
+ * Encodes, signs and verifies the votes of one decision, for banks and auditors alike. The checks throw
+ * `DECISION_NOT_PROVEN`.
+ */
 export class DecisionContext {
   readonly digest: Uint8Array;
 
@@ -115,7 +122,7 @@ export class DecisionContext {
     return encode(messageCodec, { decision: this.digest, votes: [], quorum: [], proofs: [], ...parts });
   }
 
-  /** Checks the form only. */
+  /** Decodes a message of this decision without verifying its signatures. */
   decode(bytes: Uint8Array): DecisionMessage {
     const message = decode(messageCodec, bytes);
     if (!equalBytes(message.decision, this.digest)) unproven('it is of another decision, or of other terms');
@@ -129,7 +136,7 @@ export class DecisionContext {
       unproven(`the signature of bank ${vote.bank} does not hold`);
   }
 
-  /** Enough banks, ascending, signed one outcome in this round of one attempt. */
+  /** Checks that enough banks, in ascending order, signed the same outcome in this round of one attempt. */
   checkQuorum(votes: readonly DecisionVote[], round: number): void {
     if (votes.length < this.terms.threshold) unproven(`${votes.length} votes are too few`);
     const { attempt, choice } = votes[0]!;

@@ -52,7 +52,7 @@ export function countedAuthenticator(authenticator: Authenticator): Authenticato
   readonly verifications: number;
 } {
   let signatures = 0;
-let verifications = 0;
+  let verifications = 0;
   return {
     sign: (statement) => {
       signatures++;

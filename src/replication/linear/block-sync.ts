@@ -4,15 +4,27 @@ import type { Chain } from './chain.js';
 import type { LinearContext } from './context.js';
 import { type LinearStatus, MAX_BLOCKS } from './messages.js';
 
-/** Bytes of blocks that one replica is given between two heartbeats, and one answer more: a question costs it next to nothing. */
+/**
+ * The bytes of blocks that one peer may be sent per heartbeat, exceeded by at most one response. It limits
+ * amplification, since requests are cheap.
+ */
 export const SYNC_ALLOWANCE = 16 * MAX_BLOCK;
 
-/** Gives others what they lack, by what they say of themselves. All of it proves itself, so anybody may be asked. */
+/**
+ * Sends lagging peers the blocks and checkpoints that their status shows they lack. Each carries a
+ * certificate, so a replica may ask any peer.
+ */
 export class BlockSync {
   readonly #bytesServed = new Map<number, number>();
-  /** What was committed here at the last two heartbeats: who lacks the older of these does not merely have it under way. */
+  /**
+   * The committed index at the last two heartbeats. A peer below the older one is really behind, not just
+   * waiting for messages in transit.
+   */
   #committed: readonly [number, number] = [0, 0];
-  /** Who has said that the block after `committed` is gone, and heartbeats since the first did. */
+  /**
+   * The peers that report having pruned the block after `committed`, and the heartbeats since the first
+   * report.
+   */
   #pruned: { readonly committed: number; readonly by: Set<number>; beats: number } | null = null;
 
   constructor(
@@ -27,9 +39,10 @@ export class BlockSync {
   }
 
   /**
-   * A replica says that the block after `committed` is gone. That is believed of f + 1, or when all were asked and none gave it within a
-   * heartbeat: else a liar could send a replica that is a moment behind to fetch a state, and so take it out of the voting.
-   * @returns who should have the state; null while it is not believed
+   * Handles a peer's report that it has pruned the block after `committed`. The report is believed once f + 1
+   * peers make it, or when all were asked and none sent the block within a heartbeat. Otherwise a Byzantine
+   * peer could push a slightly lagging replica into a state transfer, during which it does not vote.
+   * @returns the peers that should have the state, or null while the report is not believed
    */
   onPruned(from: number, committed: number, askAll: () => void): number[] | null {
     if (this.#pruned?.committed !== committed) {
@@ -55,7 +68,7 @@ export class BlockSync {
     const blocks: CertifiedBlock[] = [];
     let size = 0;
     let next = chain.at(status.committed + 1);
-    // Who took over the very last state lacks no payload, and does not know the height.
+    // A peer that has just restored the latest state lacks no payload, but needs the tip to learn the height.
     if (!next && chain.tip && chain.tip.certificate.epoch >= status.height) next = chain.tip;
     for (
       ;

@@ -4,21 +4,27 @@ import { hash } from '../../crypto/hashes/hash.js';
 import type { QuorumCertificate } from '../../protocol/consensus/certificate.js';
 import { MAX_PAYLOAD } from '../engine/engine.js';
 
-/** Most payloads of a block. */
+/** The most payloads in a block. */
 export const MAX_PAYLOADS = 64;
-/** Most bytes of all payloads of a block. */
+/** The most bytes in all payloads of a block together. */
 export const MAX_BLOCK = MAX_PAYLOAD;
 
-/** What is decided at one height. With its certificate it says where the next one begins, to who has none before it. */
+/**
+ * The value that is decided at one height. A certified block tells a replica where the next one starts, even
+ * without the earlier blocks.
+ */
 export interface Block {
-  /** The view in which it was first proposed: that of round 0 of the next height. */
+  /** The view in which the block was first proposed. Round 0 of the next height is held in this view. */
   readonly view: number;
-  /** Index of its first payload. */
+  /** The index of the block's first payload. */
   readonly first: number;
   readonly payloads: readonly Uint8Array[];
 }
 
-/** A block with a quorum's votes for it; the certificate's `epoch` is the height, its `slot.view` the round. */
+/**
+ * A block with a quorum certificate. The certificate's `epoch` is the height, and its `slot.view` is the
+ * round.
+ */
 export interface CertifiedBlock {
   readonly block: Block;
   readonly certificate: QuorumCertificate;
@@ -33,7 +39,7 @@ export const blockCodec = struct<Block>({
 const BLOCK_DOMAIN = utf8('linear/1/block');
 const digests = new WeakMap<Block, Uint8Array>();
 
-/** The 32 bytes that are voted for. */
+/** Returns the block's 32-byte digest, which votes sign. */
 export function digestOf(block: Block): Uint8Array {
   const digest =
     digests.get(block) ??
@@ -42,16 +48,16 @@ export function digestOf(block: Block): Uint8Array {
   return digest;
 }
 
-/** Whether the certificate is about this block; not whether it holds. */
+/** Returns whether the certificate names this block. It does not verify the signature. */
 export const isCertificateFor = (certificate: QuorumCertificate, block: Block): boolean =>
   equalBytes(certificate.value, digestOf(block));
 
-/** Index of the last payload. */
+/** Returns the index of the block's last payload. */
 export const lastIndexOf = ({ first, payloads }: Block): number => first + payloads.length - 1;
 
-/** Bytes of all payloads. */
+/** Returns the total length of the payloads in bytes. */
 export const sizeOf = (payloads: readonly Uint8Array[]): number =>
   payloads.reduce((sum, { length }) => sum + length, 0);
 
-/** Bytes of a block with its certificate, about; never none. */
+/** Estimates the bytes of a block with its certificate. Never zero. */
 export const weightOf = ({ block }: CertifiedBlock): number => 256 + sizeOf(block.payloads);

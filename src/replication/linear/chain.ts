@@ -1,31 +1,34 @@
 import { type CertifiedBlock, lastIndexOf, weightOf } from './block.js';
 
-/** The decided blocks that are kept, in order. There is a gap where a state was taken over from others. */
+/** The retained decided blocks, in order. A state transfer leaves a gap. */
 export class Chain {
   readonly #blocks: CertifiedBlock[] = [];
 
-  /** The highest block. It is always kept: it says which height is open, and so that none before is voted in again. */
+  /**
+   * The highest block. It is never pruned, because it determines the open height and so prevents voting at an
+   * earlier one.
+   */
   get tip(): CertifiedBlock | undefined {
     return this.#blocks.at(-1);
   }
 
-  /** Adds a block that is not there. */
+  /** Inserts a block that the chain does not have yet. */
   add(decided: CertifiedBlock): void {
     this.#blocks.splice(this.#find(decided.block.first), 0, decided);
   }
 
-  /** The block with the payload of this index. */
+  /** Returns the block that contains the payload with this index. */
   at(index: number): CertifiedBlock | undefined {
     const found = this.#blocks[this.#find(index)];
     return found && found.block.first <= index ? found : undefined;
   }
 
-  /** The blocks with payloads after an index; the tip in any case. */
+  /** Returns the blocks with payloads after `index`, and always at least the tip. */
   after(index: number): CertifiedBlock[] {
     return this.#blocks.slice(this.#cut(index));
   }
 
-  /** Drops all but {@link after} this index, and `kept` bytes before. */
+  /** Prunes all blocks except those {@link after} `index` and up to `kept` bytes before them. */
   truncate(index: number, kept: number): void {
     let cut = this.#cut(index);
     for (let left = kept; cut > 0; cut--) {
@@ -39,9 +42,10 @@ export class Chain {
     return Math.min(this.#find(index + 1), this.#blocks.length - 1);
   }
 
-  /** The place of the first block that ends at this index or later. */
+  /** Returns the array position of the first block that ends at `index` or later. */
   #find(index: number): number {
-    let [low, high] = [0, this.#blocks.length];
+    let low = 0;
+    let high = this.#blocks.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (lastIndexOf(this.#blocks[middle]!.block) < index) low = middle + 1;

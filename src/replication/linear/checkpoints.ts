@@ -14,36 +14,43 @@ import type { Chain } from './chain.js';
 import type { LinearContext } from './context.js';
 import type { LinearMessage } from './messages.js';
 
-/** Own checkpoints that are not stable, from which on votes go to all: the leader does not do its part. */
+/**
+ * With this many unstable checkpoints, votes go to all replicas, because the leader is evidently not
+ * aggregating them.
+ */
 const BROADCAST_AFTER = 8;
-/** Those from which on nothing more is voted for; and the votes that are held of each replica. */
+/**
+ * With this many unstable checkpoints, a replica stops voting on blocks. It also bounds the checkpoint votes
+ * kept per peer.
+ */
 export const MAX_UNSTABLE = 32;
 
 type Vote = LinearMessage<'checkpoint'>;
 const CHECKPOINT_DOMAIN = utf8('linear/1/checkpoint');
 
-/** What is signed of a state. */
+/** Returns the digest that a checkpoint vote signs. */
 export const checkpointDigest = (
   { consortiumId }: Voters,
   { index, root }: Omit<Checkpoint, 'proof'>,
 ): Uint8Array => hash('replication', CHECKPOINT_DOMAIN, consortiumId, uint64(index), root);
 
 /**
- * Which state a quorum has. Of the checkpoints within one block the first is signed, so that signatures are paid by the block here too.
- * Votes go to the leader, which shows their sum to all; and to all where it does not.
+ * Certifies checkpoints with aggregate signatures. Only the first checkpoint within a block is signed, so the
+ * cost is per block. Votes go to the leader, which broadcasts the aggregate; if it fails to, they go to all
+ * replicas.
  */
 export class LinearCheckpoints {
-  /** The last one that a quorum and this replica have. */
+  /** The latest certified checkpoint that this replica has reached. */
   stable: Checkpoint | null = null;
-  /** One that a quorum has, and this replica not yet. */
+  /** A certified checkpoint that this replica has not reached yet. */
   #ahead: Checkpoint | null = null;
-  /** Index of the last state that this replica has made. */
+  /** The index of the latest local checkpoint. */
   #reached = 0;
-  /** Own votes after the stable checkpoint. */
+  /** This replica's votes after the stable checkpoint. */
   #own: Vote[] = [];
-  /** The oldest of them at the last heartbeat. */
+  /** The oldest of those votes as of the last heartbeat. */
   #oldest: Vote | undefined;
-  /** Of each replica, by index. */
+  /** Each replica's votes, by checkpoint index. */
   readonly #votes: Map<number, Vote>[];
 
   constructor(
@@ -57,12 +64,12 @@ export class LinearCheckpoints {
     return this.stable?.index ?? 0;
   }
 
-  /** Whether so much is not stable that this replica helps to decide no more. */
+  /** Whether so many checkpoints are unstable that this replica must stop voting on blocks. */
   get isFull(): boolean {
     return this.#own.length >= MAX_UNSTABLE;
   }
 
-  /** This replica has made a state. */
+  /** Handles a local checkpoint, and votes for it if it is the first in its block. */
   onLocalCheckpoint(index: number, root: Uint8Array, leader: number): void {
     const { context } = this;
     const before = Math.max(this.#reached, this.index);
@@ -77,7 +84,7 @@ export class LinearCheckpoints {
     if (this.#ahead) this.onCertified(this.#ahead);
   }
 
-  /** Takes a vote, unverified. */
+  /** Counts an unverified vote. Signatures are verified in aggregate once a quorum agrees. */
   onVote(from: number, vote: Vote, leader: number): void {
     const { context } = this;
     const { voters } = context;
@@ -103,13 +110,16 @@ export class LinearCheckpoints {
     this.onCertified(checkpoint);
   }
 
-  /** Whether a quorum signed it. */
+  /** Returns whether a quorum signed the checkpoint. */
   verify(checkpoint: Checkpoint): boolean {
     const { voters, bls } = this.context;
     return isCertified(voters, bls, checkpoint);
   }
 
-  /** A checkpoint holds. Of those ahead the first is kept: a slow replica would never reach the latest. */
+  /**
+   * Handles a verified checkpoint. Among those ahead of this replica it keeps the first, because a slow
+   * replica would never reach the latest.
+   */
   onCertified(checkpoint: Checkpoint): void {
     if (checkpoint.index <= this.index) return;
     if (checkpoint.index <= this.#reached) this.stabilize(checkpoint);
@@ -117,8 +127,9 @@ export class LinearCheckpoints {
   }
 
   /**
-   * A checkpoint holds, and this replica has come so far.
-   * @throws `EngineError` `ENGINE_MISUSED` when it came to another state: it must answer nobody from that
+   * Makes a verified checkpoint stable, once this replica has reached it.
+   * @throws `EngineError` `ENGINE_MISUSED` if the local state differs, since the replica must not answer
+   * clients from it
    */
   stabilize(checkpoint: Checkpoint): void {
     const { index, root } = checkpoint;
@@ -137,7 +148,7 @@ export class LinearCheckpoints {
     this.context.outbox.output({ type: 'stable', checkpoint });
   }
 
-  /** Where a vote has had no effect for a whole heartbeat, the latest goes to all. */
+  /** Broadcasts the latest vote if the oldest has had no effect for a whole heartbeat. */
   onHeartbeat(): void {
     if (this.#oldest && this.#oldest === this.#own[0])
       this.context.send(this.context.others, this.#own.at(-1)!);
@@ -145,7 +156,7 @@ export class LinearCheckpoints {
   }
 }
 
-/** Whether a quorum signed a checkpoint; false for a proof that is malformed. */
+/** Returns whether a quorum signed the checkpoint. Returns false for a malformed proof. */
 export function isCertified(voters: Voters, bls: Bls, checkpoint: Checkpoint): boolean {
   try {
     const aggregate = decode(signersCodec(voters.size), checkpoint.proof);

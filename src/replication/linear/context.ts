@@ -13,31 +13,49 @@ import { Outbox } from '../../protocol/wire/outbox.js';
 import type { EngineOutput } from '../engine/engine.js';
 import { type LinearMessage, type LinearRecord, linearCodecs } from './messages.js';
 
-/** Times and sizes of the linear engine. Replicas may differ in all of them. */
+/** The timeouts and sizes of the linear engine. They may differ among replicas. */
 export interface LinearSettings {
-  /** Milliseconds that the oldest operation may wait until another leader is wished for; 5,000. Doubles once f + 1 leaders have failed. */
+  /**
+   * The milliseconds that the oldest operation may wait before this replica wishes for the next view. Doubles
+   * once f + 1 leaders have failed. Default: 5,000.
+   */
   readonly timeout: number;
-  /** Milliseconds after which a replica says where it stands, and repeats what has had no effect; 1,000. */
+  /** The milliseconds between status messages and retransmissions. Default: 1,000. */
   readonly heartbeat: number;
-  /** Where votes go: to the `leader`, the default, or to `all`, which saves two of five delays and takes n² messages. */
+  /**
+   * The receivers of votes. `all` saves two of five message delays but takes O(n²) messages. Default:
+   * `leader`.
+   */
   readonly votes: 'leader' | 'all';
-  /** Most payloads that this replica puts into one block, 1 to 64; 32. All of them share the block's signatures. */
+  /**
+   * The most payloads that this replica puts in a block, 1 to 64. They share the block's signatures. Default:
+   * 32.
+   */
   readonly payloads: number;
-  /** Milliseconds that a leader waits, after a block of several payloads, for as many again; 10, and 0 for never. */
+  /**
+   * The milliseconds that a leader waits, after a block of several payloads, for as many again; 0 disables
+   * the wait. Default: 10.
+   */
   readonly gather: number;
-  /** Bytes of blocks before the stable checkpoint that stay in memory, for replicas that are a little behind; 1 MiB. */
+  /**
+   * The bytes of blocks before the stable checkpoint that stay in memory for slightly lagging replicas.
+   * Default: 1 MiB.
+   */
   readonly kept: number;
 }
 
-/** The public side of the linear engine's signatures. */
+/** The public keys and BLS backend that verify the linear engine's signatures. */
 export interface LinearKeys {
-  /** A manifest, or these three of it: the id, f, and the BLS key of each replica. */
+  /** A manifest, or just its consortium id, fault bound and BLS public keys. */
   readonly manifest: Pick<Manifest, 'consortiumId' | 'faults' | 'keys'>;
-  /** The backend: with blst a signature is checked in about a millisecond. */
+  /** The BLS backend. With blst, a verification takes about a millisecond. */
   readonly bls: Bls;
 }
 
-/** The replicas under an id of this engine's own: no vote for a height is one for the epoch of that number. */
+/**
+ * Returns the voters under an id derived for this engine, so that a vote for a height cannot be replayed for
+ * the epoch with that number.
+ */
 export function votersOf({ consortiumId, faults, keys }: LinearKeys['manifest']): Voters {
   return {
     consortiumId: hash('replication', consortiumId, utf8('linear/1')),
@@ -48,7 +66,7 @@ export function votersOf({ consortiumId, faults, keys }: LinearKeys['manifest'])
   };
 }
 
-/** What all parts of one replica's engine share: who it is, and the effects of the step. */
+/** The configuration and outbox that all parts of one replica's linear engine share. */
 export class LinearContext {
   readonly outbox = new Outbox<EngineOutput>();
   readonly others: readonly number[];
@@ -69,7 +87,7 @@ export class LinearContext {
     return view % this.voters.size;
   }
 
-  /** To those of these replicas that are others. */
+  /** Sends a message to the given replicas, skipping this one. */
   send(to: readonly number[], message: LinearMessage): void {
     const bytes = encode(this.codecs.message, message);
     for (const replica of to) if (replica !== this.self) this.outbox.send(replica, bytes);
@@ -83,7 +101,7 @@ export class LinearContext {
     this.outbox.output({ type: 'refused', from, code });
   }
 
-  /** Whether a quorum signed it. */
+  /** Returns whether a quorum signed the certificate. */
   verify(certificate: QuorumCertificate): boolean {
     return verifyCertificate(this.voters, this, certificate);
   }

@@ -1,21 +1,24 @@
 import { MAX_MESSAGE } from '../engine/engine.js';
 import type { HeightMessage } from './messages.js';
 
-/** Messages that are held of one replica. */
+/** The most future messages that are buffered per peer. */
 export const MAX_BUFFERED = 16;
 
-/** A message, who sent it, and its length in bytes. */
+/** A decoded message with its sender and its encoded length in bytes. */
 export interface ReceivedMessage {
   readonly from: number;
   readonly message: HeightMessage;
   readonly size: number;
 }
 
-/** Messages that have overtaken the end of the height or view before. The latest of each sender are held; what is lost is said again. */
+/**
+ * Buffers messages for a later height or round. It keeps each sender's latest; dropped ones will be
+ * retransmitted.
+ */
 export class FutureMessageBuffer {
   readonly #held = new Map<number, ReceivedMessage[]>();
 
-  /** Returns whether there was room without dropping an older one. */
+  /** Adds a message. Returns false if an older one had to be dropped. */
   add(received: ReceivedMessage): boolean {
     const held = this.#held.get(received.from) ?? [];
     this.#held.set(received.from, held);
@@ -25,7 +28,7 @@ export class FutureMessageBuffer {
     return held.length === count;
   }
 
-  /** All that are held; none is afterwards. */
+  /** Removes and returns all buffered messages. */
   take(): ReceivedMessage[] {
     const all = [...this.#held.values()].flat();
     this.#held.clear();

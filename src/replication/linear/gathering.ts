@@ -1,29 +1,28 @@
 import type { LinearContext } from './context.js';
 
-/** Runs out when a leader has waited enough for more payloads. */
 export const GATHER_TIMER = 'linear/gather';
-/** Steps in which the wait is taken, so that a process that was busy reads its links in between. */
+/** The wait is split into this many timers, so that a busy process reads its links in between. */
 const GATHER_STEPS = 5;
 
 /**
- * Group commit. Clients that a large block has answered come back a moment later; a leader that proposed the first of them alone would pay
- * for a block twice. So it waits a little, until it has as many payloads as were under way at the last decision. Where they come one by
- * one it never waits.
+ * Group commit for the leader. The clients that a large block answered submit again a moment later, and
+ * proposing the first of them alone would cost an extra block. So the leader briefly waits for as many
+ * payloads as were in flight at the last decision. It never waits when payloads arrive one at a time.
  */
 export class BlockBatcher {
   #expected = 0;
-  /** Steps that are left; null while no timer runs. */
+  /** The number of timer steps left, or null while no timer runs. */
   #left: number | null = null;
 
   constructor(private readonly context: LinearContext) {}
 
-  /** A block is decided, and so many payloads were in it or behind it. */
+  /** Records how many payloads were in a decided block, and how many were queued behind it. */
   onDecided(inBlock: number, queued: number): void {
     this.#expected = inBlock > 1 ? inBlock + queued : 0;
     this.#left = null;
   }
 
-  /** Whether so many payloads, with room for more, should wait. */
+  /** Returns whether the leader should wait for more payloads than are queued, and starts the timer if so. */
   shouldWait(queued: number): boolean {
     if (queued === 0 || queued >= this.#expected || this.context.settings.gather === 0) return false;
     if (this.#left === null) this.#step(GATHER_STEPS);

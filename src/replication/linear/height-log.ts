@@ -10,25 +10,26 @@ import type { BlockProposal, LinearRecord } from './messages.js';
 type HeightRecord = LinearRecord<'proposal' | 'signed' | 'locked'>;
 
 /**
- * The log of the open height, and the `Ledger` of its `Safety`: what was signed, the lock, and the blocks behind both. A timeout makes all
- * before it needless but the lock, so this holds two blocks at most however many rounds there are.
+ * The write-ahead log of the open height, through which its `Safety` signs: the signed statements, the lock,
+ * and their blocks. A timeout makes everything before it obsolete except the lock, so the log holds at most
+ * two blocks however many rounds pass.
  */
 export class HeightLog implements ConsensusLog {
   #records: HeightRecord[] = [];
 
   constructor(private readonly context: LinearContext) {}
 
-  /** What still binds, in the order in which it was written. */
+  /** The records that still bind this replica, in the order in which they were written. */
   get records(): readonly HeightRecord[] {
     return this.#records;
   }
 
-  /** The proposal that was taken in a round. */
+  /** Returns the proposal that was accepted in a round. */
   proposal(round: number): BlockProposal | undefined {
     return this.#proposals.find((proposal) => proposal.round === round);
   }
 
-  /** The block that a certificate is about, if it is here. */
+  /** Returns the block that a certificate names, if the log has it. */
   block(certificate: QuorumCertificate): Block | undefined {
     return this.#proposals.find(({ block }) => isCertificateFor(certificate, block))?.block;
   }
@@ -58,7 +59,7 @@ export class HeightLog implements ConsensusLog {
     return this.context.sign(statementDigest(this.context.voters.consortiumId, statement));
   }
 
-  /** The signature that was made in this place before a restart, if one was. */
+  /** Recreates the signature that was made for this type and round before a restart, if there was one. */
   signAgain(type: StatementType, height: number, round: number): Uint8Array | undefined {
     const place = { type, epoch: height, slot: { view: round, index: 0 } };
     const body = this.signed(place);
@@ -74,7 +75,7 @@ export class HeightLog implements ConsensusLog {
     this.restore(record);
   }
 
-  /** Takes over a record that is in the log. */
+  /** Applies a record that is already in the log. */
   restore(record: HeightRecord): void {
     if (record.type === 'signed' && record.statement.type === 'timeout') {
       const lock = this.#records.findLast((each) => each.type === 'locked');

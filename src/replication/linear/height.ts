@@ -24,43 +24,44 @@ import { isSigned, type LinearEvidencePool } from './evidence.js';
 import { HeightLog } from './height-log.js';
 import type { BlockProposal, HeightMessage, LinearMessage, LinearRecord } from './messages.js';
 
-/** What is known of the current round; none of it is needed after a restart. */
+/** The volatile state of the current round. None of it is needed after a restart. */
 interface RoundState {
   readonly number: number;
   readonly leader: number;
   readonly votes: VotePool;
   readonly timeouts: TimeoutCollector;
-  /** Leader: who has sent a timeout, and the lock in it. */
+  /** The lock in each replica's timeout message. Only the leader fills this. */
   readonly locks: Map<number, CertifiedBlock | null>;
-  /** Who has voted, and so has the proposal. */
+  /** The replicas that have voted, and so are known to have the proposal. */
   readonly voters: Set<number>;
-  /** What this replica has said, and to whom. */
+  /** The messages that this replica has sent and their receivers, for retransmission. */
   readonly sent: Map<
     VotePhase | 'timeout' | 'certificate',
     { readonly to: readonly number[]; readonly message: HeightMessage }
   >;
   justification: TimeoutCertificate | null;
   prepared: QuorumCertificate | null;
-  /** Whether the rules have refused the proposal. */
+  /** Whether the safety rules have refused the proposal. */
   refused: boolean;
 }
 
 /**
- * Agreement on one block. Every signature is made by the `Safety` of an epoch, with the height for the epoch, the round for the view, and
- * one slot in each; this class checks what that is shown, and moves the votes. It has no timer: it is told when a round begins.
+ * Consensus on one block. Every signature comes from the `Safety` rules of an epoch, with the height as the
+ * epoch, the round as the view, and one slot per round. This class verifies what `Safety` is shown and routes
+ * the votes. It has no timer: the engine tells it when a round begins.
  */
 export class HeightConsensus {
   readonly number: number;
   /** The view of round 0. */
   readonly base: number;
-  /** Index of the first payload. */
+  /** The index of the block's first payload. */
   readonly first: number;
   readonly log: HeightLog;
   readonly #safety: Safety;
   #round!: RoundState;
   #decision: QuorumCertificate | null = null;
 
-  /** @param before the block of the height before; none for height 1 */
+  /** @param before the decided block of the previous height; undefined at height 1 */
   constructor(
     private readonly context: LinearContext,
     private readonly evidence: LinearEvidencePool,
@@ -74,31 +75,33 @@ export class HeightConsensus {
     this.#safety = new Safety(this.number, context.voters.size, this.log);
   }
 
-  /** The current round; −1 before {@link enter}. */
+  /** The current round, or −1 before {@link enter}. */
   get round(): number {
     return this.#round?.number ?? -1;
   }
 
-  /** The commit certificate, once there is one; its block may be missing. */
+  /** The commit certificate, once there is one. Its block may still be missing. */
   get decision(): QuorumCertificate | null {
     return this.#decision;
   }
 
-  /** The proposal that was taken in the current round. */
+  /** The proposal that was accepted in the current round. */
   get proposal(): BlockProposal | undefined {
     return this.log.proposal(this.round);
   }
 
-  /** Takes over a record of this height from the log. */
+  /** Replays a write-ahead log record of this height. */
   restore(record: LinearRecord<'proposal' | 'signed' | 'locked'>): void {
     this.log.restore(record);
     this.#safety.restore(record);
   }
 
-  /** Gives up all rounds before that of this view, and tells its leader of the lock. */
+  /** Enters the round held in `view`: gives up all earlier rounds and reports the lock to the new leader. */
   enter(view: number): void {
     const { context } = this;
-    const [round, leader, { lock }] = [view - this.base, context.leaderOf(view), this.#safety];
+    const round = view - this.base;
+    const leader = context.leaderOf(view);
+    const { lock } = this.#safety;
     this.evidence.detector.clear();
     this.#round = {
       number: round,
@@ -124,7 +127,10 @@ export class HeightConsensus {
     if (leader === context.self) this.#onTimeout(leader, message);
   }
 
-  /** Takes a message of the current round, or a commit certificate of any. Returns why it is refused, or null. */
+  /**
+   * Handles a message of the current round, or a commit certificate of any round. Returns a refusal code, or
+   * null.
+   */
   onMessage(from: number, message: HeightMessage): string | null {
     if (message.type === 'proposal') return this.#onProposal(from, message);
     if (message.type === 'timeout') return this.#onTimeout(from, message);
@@ -137,8 +143,8 @@ export class HeightConsensus {
   }
 
   /**
-   * Proposes and votes as far as it can.
-   * @param queue payloads that wait at a leader; those that are proposed are taken out
+   * Proposes and votes as far as possible.
+   * @param queue the leader's pending payloads, from which the proposed ones are removed
    */
   advance(queue: Uint8Array[]): void {
     const round = this.#round;
@@ -155,14 +161,15 @@ export class HeightConsensus {
         before ?? this.#safety.prepare(ballot, proposal.justification, true),
       );
     }
-    // Nobody locks without the block: so whoever reports a lock can give it to the next leader.
+    // A replica locks only if it has the block, so whoever reports a lock can hand the block to the next
+    // leader.
     if (round.prepared && !round.sent.has('commit') && isCertificateFor(round.prepared, proposal.block)) {
       this.#reportPhase('prepared', proposal.block);
       this.#castVote('commit', proposal, this.#safety.commit(round.prepared));
     }
   }
 
-  /** Says again what may have been lost, or forgotten in a restart. */
+  /** Resends this round's messages, which peers may have missed or lost in a restart. */
   resend(): void {
     const { sent: said, voters } = this.#round;
     for (const { to, message } of said.values()) {
@@ -181,7 +188,10 @@ export class HeightConsensus {
     this.#acceptProposal({ height: this.number, round, block, justification });
   }
 
-  /** A new leader with nothing to propose has an empty payload decided: from then on its view is that of round 0. */
+  /**
+   * Builds a block from the queue. A new leader with nothing queued proposes an empty payload, which makes
+   * its view round 0 of the next height.
+   */
   #buildBlock(queue: Uint8Array[]): Block {
     const payloads = [queue.shift() ?? new Uint8Array()];
     while (queue[0] && sizeOf(payloads) + queue[0].length <= MAX_BLOCK) payloads.push(queue.shift()!);
@@ -193,7 +203,8 @@ export class HeightConsensus {
     if (from !== this.#round.leader) return 'not-the-leader';
     const value = digestOf(message.block);
     if (!proposal) {
-      // Links say who sent it. But without its signature a leader could propose two blocks, and leave no proof.
+      // The link already authenticates the sender, but only a signature makes an equivocating leader
+      // provable.
       const vote = {
         ...this.#ballot('prepare', value),
         attested: false,
@@ -209,7 +220,10 @@ export class HeightConsensus {
     return null;
   }
 
-  /** Whether a justification allows the block is for `Safety` to say; here, whether it holds, and whether a new block is in order. */
+  /**
+   * Validates a proposal's justification and, if the block is new, the block. Returns a refusal code, or
+   * null. `Safety` decides whether the justification permits the block.
+   */
   #faultOf({ round, block, justification }: BlockProposal): string | null {
     const { context } = this;
     const { payloads } = block;
@@ -240,7 +254,8 @@ export class HeightConsensus {
         return 'bad-lock';
     }
     round.locks.set(from, lock);
-    const [view, certificate] = [round.number - 1, lock?.certificate ?? null];
+    const view = round.number - 1;
+    const certificate = lock?.certificate ?? null;
     round.timeouts.add(from, { epoch: this.number, view, certificate, justification: null, signature });
     round.justification = round.timeouts.certify(view);
     return null;
@@ -262,7 +277,7 @@ export class HeightConsensus {
     this.#countVote(self, phase, value, signature);
   }
 
-  /** No vote is checked alone unless the sum of a quorum's fails. */
+  /** Counts a vote. Votes are verified individually only if a quorum's aggregate fails. */
   #countVote(from: number, phase: VotePhase, value: Uint8Array, signature: Uint8Array): void {
     const round = this.#round;
     const vote = { ...this.#ballot(phase, value), signature };
@@ -272,7 +287,8 @@ export class HeightConsensus {
     const certificate = round.votes.add(from, vote);
     if (!certificate) return;
     this.#onCertificate(certificate);
-    // Liars may have voted to this replica alone, which goes on to the next height and has no vote left for the leader.
+    // Byzantine replicas may have voted only to this replica. It now moves to the next height, so the leader
+    // needs the certificate from it.
     if (phase === 'commit') this.context.send([round.leader], { type: 'certificate', certificate });
   }
 

@@ -5,17 +5,21 @@ import { MAX_PAYLOADS } from './block.js';
 import { LinearContext, type LinearKeys, type LinearSettings, votersOf } from './context.js';
 import { LinearEngine } from './linear.js';
 
-/** What the linear engine of one replica is made with. */
+/** The options of {@link linear}. */
 export interface LinearOptions extends LinearKeys, Partial<LinearSettings> {
-  /** This replica's BLS signature (96 bytes) over 32 bytes, such as `(digest) => bls.sign(secretKey, digest)`. */
+  /**
+   * Returns this replica's 96-byte BLS signature over a 32-byte digest, such as `(digest) =>
+   * bls.sign(secretKey, digest)`.
+   */
   readonly sign: (digest: Uint8Array) => Uint8Array;
 }
 
 /**
- * The linear engine: for replicas of which f of 3f + 1 may lie. A block of payloads takes 5(n − 1) messages, and its certificate is one
- * aggregate BLS signature however many voted. Order holds whatever the network does; progress needs it to be timely in the end.
- * One consortium runs one order with it: votes of two would contradict each other.
- * @throws `EngineError` `ENGINE_OPTION` for a setting that no replica can run with, `QuorumError` unless n ≥ 3f + 1
+ * Creates the linear engine, which tolerates f Byzantine replicas out of 3f + 1. A block of payloads takes
+ * 5(n − 1) messages, and its certificate is one aggregate BLS signature. Safety holds under any network;
+ * liveness needs partial synchrony. A consortium must run only one log with this engine, because votes from
+ * two would look like equivocation.
+ * @throws `EngineError` `ENGINE_OPTION` for an invalid setting, `QuorumError` unless n ≥ 3f + 1
  */
 export function linear(options: LinearOptions): EngineFactory {
   const {
@@ -46,7 +50,7 @@ export function linear(options: LinearOptions): EngineFactory {
       const key = voters.keys[replica.index];
       expectOption('replicas', replica.replicas === voters.size);
       expectOption('index', key !== undefined);
-      // With another's key it would run, and none of its votes count.
+      // With the wrong key the replica would run, but none of its votes would count.
       expectOption('sign', bls.verify(key!, voters.consortiumId, sign(voters.consortiumId)));
       return new LinearEngine(new LinearContext(replica.index, voters, bls, sign, settings), replica);
     },

@@ -1,3 +1,21 @@
+/**
+ * The linear engine: leader-based BFT replication with O(n) messages per block and aggregate BLS
+ * certificates.
+ *
+ * Each height runs the two-phase consensus of an epoch (src/protocol/consensus) on one block, with votes
+ * routed through the leader as in HotStuff (Yin et al., PODC 2019). Views are synchronized independently of
+ * heights by the wish protocol of Bravo, Chockler and Gotsman ("Making Byzantine Consensus Live", DISC 2020).
+ * The combination is our own, and differs from HotStuff as follows:
+ *
+ * - There are two voting phases, not three. A new leader justifies its proposal with a timeout certificate,
+ * and a view change takes O(n²) unsigned wishes.
+ * - Heights are not pipelined. A block carries many payloads instead.
+ * - The leader stays until it fails to serve the oldest operation.
+ *
+ * height.ts decides one block, view-synchronizer.ts picks the leader, block-sync.ts serves lagging replicas,
+ * and checkpoints.ts decides what may be pruned. See docs/linear.md for the costs and the argument.
+ */
+
 import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import {
@@ -22,10 +40,12 @@ import { HeightConsensus } from './height.js';
 import { type BlockProposal, heightRoundOf, type LinearMessage, type LinearRecord } from './messages.js';
 import { LEADER_TIMER, ViewSynchronizer } from './view-synchronizer.js';
 
-/** Runs out at every heartbeat. */
 export const HEARTBEAT_TIMER = 'linear/beat';
 
-/** The linear engine of one replica: one height after the other, under a leader that stays. See docs/linear.md. */
+/**
+ * One replica's linear engine. It decides one height after another, and connects consensus with views,
+ * checkpoints and block sync.
+ */
 export class LinearEngine implements Engine {
   readonly maxByzantine: number;
   readonly #chain = new Chain();
@@ -39,13 +59,13 @@ export class LinearEngine implements Engine {
   #height: HeightConsensus;
   #committed: number;
   #isStarted = false;
-  /** Leader: payloads for the next block. */
+  /** The leader's payloads for the next block. */
   #queue: Uint8Array[] = [];
-  /** Index of the last checkpoint whose state was asked for, while one is. */
+  /** The index of the checkpoint whose state is being fetched, or null. */
   #fetching: number | null = null;
-  /** What the log above was told last. */
+  /** The view and leader that were last reported to the operations log. */
   #announced: { readonly view: number; readonly leader: number | null } = { view: -1, leader: null };
-  /** The wish that all were told last. */
+  /** The wish that was last broadcast. */
   #announcedWish = 0;
   #heartbeats = 0;
   /** Whether a round has begun since the last heartbeat. */
@@ -115,7 +135,7 @@ export class LinearEngine implements Engine {
     return records.map((record) => encode(this.context.codecs.record, record));
   }
 
-  /** Returns why the record cannot stand here, or null. */
+  /** Replays a write-ahead log record. Returns the reason why it cannot follow the earlier ones, or null. */
   #restore(record: LinearRecord): string | null {
     const height = this.#height;
     if (record.type === 'view') this.#views.restore(record);
@@ -179,13 +199,13 @@ export class LinearEngine implements Engine {
       case 'unavailable':
         this.#fetching = null;
         return;
-      // Leaders follow each other in the order of their indexes: none chooses the next.
+      // Leaders rotate by index, so a leader cannot choose its successor.
       case 'transfer':
       case 'start':
     }
   }
 
-  /** Returns why the message is refused, or null. */
+  /** Handles a decoded message. Returns a refusal code, or null. */
   #onMessage(from: number, message: LinearMessage, size: number): string | null {
     switch (message.type) {
       case 'status':
@@ -249,9 +269,10 @@ export class LinearEngine implements Engine {
     return null;
   }
 
-  /** Does what can be done at the open height. Returns whether that is decided. */
+  /** Makes all possible progress at the open height. Returns whether the height was decided. */
   #advance(): boolean {
-    const [height, views] = [this.#height, this.#views];
+    const height = this.#height;
+    const views = this.#views;
     if (this.#evidence.detector.isProven(views.leader)) views.wishNextView();
     if (views.view !== this.#announced.view) this.#queue = [];
     if (height.base + height.round < views.view) {
@@ -305,14 +326,18 @@ export class LinearEngine implements Engine {
     }
   }
 
-  /** Tells the others of a new wish, and the log of a new leader: once that is in its view, or it would drop what is passed on to it. */
+  /**
+   * Broadcasts a new wish, and reports a new leader to the operations log. The leader is reported only once
+   * it is known to be in its view, because until then it would drop forwarded batches.
+   */
   #announce(): void {
     const { self, others, outbox } = this.context;
     const { view, wish, leader } = this.#views;
     const { base, proposal } = this.#height;
     if (wish > this.#announcedWish) this.#sendStatus(others, false);
     this.#announcedWish = wish;
-    // The last leader may have told only some of its last decision, and timeouts add up only at one height.
+    // The old leader may have sent its last decision to only some replicas, and timeouts can be aggregated
+    // only within one height.
     if (view > this.#announced.view && base < view)
       this.#sendStatus(leader === self ? others : [leader], true);
     this.#views.updateTimer(base, this.#fetching !== null);
@@ -336,12 +361,16 @@ export class LinearEngine implements Engine {
         false,
       );
     if (!this.#hasMoved && proposal === this.#proposed) this.#height.resend();
-    [this.#hasMoved, this.#proposed] = [false, proposal];
+    this.#hasMoved = false;
+    this.#proposed = proposal;
     this.#checkpoints.onHeartbeat();
     this.#blockSync.onHeartbeat(this.#committed);
   }
 
-  /** The leader, and each of the others in turn: no leader can keep a replica in the dark. */
+  /**
+   * The peers that get this heartbeat's status: the leader and one other in rotation, so that a leader cannot
+   * isolate a replica.
+   */
   get #syncPeers(): number[] {
     const { self, others } = this.context;
     return [...new Set([this.#views.leader, others[(self + this.#heartbeats) % others.length] ?? self])];
@@ -349,16 +378,14 @@ export class LinearEngine implements Engine {
 
   #sendStatus(to: readonly number[], asks: boolean): void {
     const { view, wish } = this.#views;
-    const [height, committed, stable] = [
-      this.#height.number,
-      this.#fetching ?? this.#committed,
-      this.#checkpoints.index,
-    ];
+    const height = this.#height.number;
+    const committed = this.#fetching ?? this.#committed;
+    const stable = this.#checkpoints.index;
     this.context.send(to, { type: 'status', view, wish, height, committed, stable, asks });
   }
 }
 
-/** The value of these bytes, or the code of why they have none. */
+/** Returns the decoded value, or the error code if the bytes do not decode. */
 function decodeOrCode<T extends object>(codec: Codec<T>, encoded: Uint8Array): T | string {
   try {
     return decode(codec, encoded);

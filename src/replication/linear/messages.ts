@@ -22,32 +22,32 @@ import { type Statement, statementCodec } from '../../protocol/signing/statement
 import type { Checkpoint } from '../engine/engine.js';
 import { type Block, blockCodec, type CertifiedBlock } from './block.js';
 
-/** Most blocks in one answer to a replica that is behind. */
+/** The most blocks in one response to a lagging replica. */
 export const MAX_BLOCKS = 32;
 
-/** A round of a height. Round r is held in the view of the block before, plus r. */
+/** A round of a height. Round r is held in the previous block's view plus r. */
 export interface HeightRound {
   readonly height: number;
   readonly round: number;
 }
 
-/** What a leader wants decided. */
+/** A leader's proposal of a block. */
 export interface BlockProposal extends HeightRound {
   readonly block: Block;
-  /** What ended the round before; null in round 0. */
+  /** The timeout certificate that ended the previous round, or null in round 0. */
   readonly justification: TimeoutCertificate | null;
 }
 
-/** Where a replica stands. Not signed: it counts only for who hears it. */
+/** A replica's progress, sent at heartbeats. It is unsigned, so it means nothing to third parties. */
 export interface LinearStatus {
   readonly view: number;
-  /** The highest view that it wants to be in. */
+  /** The highest view that the sender wants to enter. */
   readonly wish: number;
-  /** The first height that it does not know to be decided. */
+  /** The first height that the sender does not know to be decided. */
   readonly height: number;
   readonly committed: number;
   readonly stable: number;
-  /** Whether it asks for all that it lacks, also for what may be under way. */
+  /** Whether the sender asks for everything that it lacks, including blocks that may still be in transit. */
   readonly asks: boolean;
 }
 
@@ -56,61 +56,64 @@ interface Signed {
 }
 
 type Messages = {
-  /** The signature is the leader's first vote. */
+  /** A proposal. Its signature is also the leader's prepare vote. */
   proposal: BlockProposal & Signed;
   vote: HeightRound & Signed & { readonly phase: VotePhase; readonly value: Uint8Array };
   certificate: { readonly certificate: QuorumCertificate };
-  /** To the leader of `round`: the sender has given up all rounds before, with this lock. */
+  /**
+   * Tells the leader of `round` that the sender has given up all earlier rounds, and reports the sender's
+   * lock.
+   */
   timeout: HeightRound & Signed & { readonly lock: CertifiedBlock | null };
   status: LinearStatus;
   /** Decided blocks, in order. */
   blocks: { readonly blocks: CertifiedBlock[] };
-  /** The sender has this state. */
+  /** A vote for a checkpoint that the sender has reached. */
   checkpoint: Signed & { readonly index: number; readonly root: Uint8Array };
-  /** A quorum has this state. `gone`: the sender no longer has the block that the receiver lacks. */
+  /**
+   * A certified checkpoint. `gone` says that the sender has pruned the block that the receiver needs next.
+   */
   stable: { readonly checkpoint: Checkpoint; readonly gone: boolean };
   proof: { readonly proof: Uint8Array };
 };
 
 type Records = {
-  /** Written before the first vote for it. */
+  /** An accepted proposal, written before the first vote for it. */
   proposal: BlockProposal;
   signed: { readonly statement: Statement };
   locked: { readonly certificate: QuorumCertificate };
-  /** Without the block where a `proposal` of the open height has it. */
+  /** A decision. `block` is null if a `proposal` record of the open height already holds it. */
   decided: { readonly certificate: QuorumCertificate; readonly block: Block | null };
   view: { readonly view: number; readonly wish: number };
   stable: { readonly checkpoint: Checkpoint };
   proven: { readonly replica: number; readonly proof: Uint8Array };
 };
 
-/** What replicas say to each other. */
+/** A message between replicas of the linear engine. */
 export type LinearMessage<T extends keyof Messages = keyof Messages> = {
   [K in T]: { readonly type: K } & Messages[K];
 }[T];
-/** What is said about one height. */
+/** A message that belongs to the consensus of one height. */
 export type HeightMessage = LinearMessage<'proposal' | 'vote' | 'certificate' | 'timeout'>;
-/** What a replica writes into its log. */
+/** A record in the linear engine's write-ahead log. */
 export type LinearRecord<T extends keyof Records = keyof Records> = {
   [K in T]: { readonly type: K } & Records[K];
 }[T];
 
-/** Height and round that a message is about. */
+/** Returns the height and round that a message belongs to. */
 export function heightRoundOf(message: HeightMessage): HeightRound {
   if (message.type !== 'certificate') return message;
   return { height: message.certificate.epoch, round: message.certificate.slot.view };
 }
 
-/** The encodings among so many replicas; every length is bounded. */
+/** Returns the message and record codecs for this number of replicas. Every length is bounded. */
 export function linearCodecs(replicas: number): {
   readonly message: Codec<LinearMessage>;
   readonly record: Codec<LinearRecord>;
 } {
-  const [digest, signature, proof] = [
-    fixed(32, 'digest'),
-    fixed(96, 'signature'),
-    bytes(512 + replicas, 'proof'),
-  ];
+  const digest = fixed(32, 'digest');
+  const signature = fixed(96, 'signature');
+  const proof = bytes(512 + replicas, 'proof');
   const certificate = certificateCodec(replicas);
   const certified = struct<CertifiedBlock>({ block: blockCodec, certificate });
   const checkpoint = struct<Checkpoint>({ index: varint, root: digest, proof });

@@ -2,21 +2,25 @@ import { deltaIn } from '../../protocol/consensus/pacemaker.js';
 import type { LinearContext } from './context.js';
 import type { LinearRecord } from './messages.js';
 
-/** Runs out when the leader has had its time. */
+/** The timer that expires when the leader has failed to make progress. */
 export const LEADER_TIMER = 'linear/leader';
 
 /**
- * Which view this replica is in, whatever its height: the synchroniser of Bravo, Chockler and Gotsman (DISC 2020). A replica that has waited
- * too long *wishes* for the next view, and goes on voting; it joins the wish of f + 1, and enters the view that a quorum wishes for.
- * One number is held of each replica. Nothing here bears on safety.
+ * The pacemaker: tracks this replica's view independently of its height, using the synchronizer of Bravo,
+ * Chockler and Gotsman (DISC 2020). A replica that has waited too long *wishes* for the next view and keeps
+ * voting. It joins a wish of f + 1 replicas, and enters a view that a quorum wishes for. It stores one number
+ * per replica. Safety does not depend on this class.
  */
 export class ViewSynchronizer {
   #view = 0;
   readonly #wishes: number[];
-  /** The last view in which nothing was owed, or something was delivered. */
+  /**
+   * The last view in which the leader served this replica or nothing was pending. The timeout grows with the
+   * distance from it.
+   */
   #lastServedView = 0;
   #isWaiting = false;
-  /** The view for which the timer is set; null when it is not, −1 when it has to be set anew. */
+  /** The view for which the timer is set; null if it is not set, and −1 if it must be restarted. */
   #timerView: number | null = null;
 
   constructor(private readonly context: LinearContext) {
@@ -40,11 +44,12 @@ export class ViewSynchronizer {
   }
 
   restore({ view, wish }: LinearRecord<'view'>): void {
-    [this.#view, this.#lastServedView] = [view, view];
+    this.#view = view;
+    this.#lastServedView = view;
     this.#wishes[this.context.self] = wish;
   }
 
-  /** A replica, perhaps this one, wishes for a view. */
+  /** Records that a replica, possibly this one, wishes for a view. */
   onWish(from: number, wish: number): void {
     if (wish <= this.#wishes[from]!) return;
     const { self, voters } = this.context;
@@ -55,12 +60,11 @@ export class ViewSynchronizer {
     if (this.#view > before.view || this.wish > before.wish) this.context.write(this.record);
   }
 
-  /** Wishes for the next leader. */
   wishNextView(): void {
     this.onWish(this.context.self, this.#view + 1);
   }
 
-  /** A block of this view is decided, so honest replicas were in it. */
+  /** Jumps to the view of a decided block, since honest replicas must have been in it. */
   catchUpTo(view: number): void {
     if (view <= this.#view) return;
     this.#view = view;
@@ -68,7 +72,10 @@ export class ViewSynchronizer {
     this.context.write(this.record);
   }
 
-  /** Another operation is the oldest that waits, or none. Only this gives a leader more time: deciding other things does not. */
+  /**
+   * Notes that the oldest pending operation has changed. Only this gives the leader more time; deciding other
+   * operations does not.
+   */
   onOldestChanged(isWaiting: boolean): void {
     if (this.#isWaiting) this.#lastServedView = this.#view;
     this.#isWaiting = isWaiting;
@@ -76,9 +83,10 @@ export class ViewSynchronizer {
   }
 
   /**
-   * Has the timer run while the leader owes something: the oldest operation, or the first block of its view.
-   * @param base the view of the last block
-   * @param isFetching whether this replica fetches a state, and cannot tell
+   * Keeps the timer running while the leader is expected to deliver the oldest operation or the first block
+   * of its view.
+   * @param base the view of the last decided block
+   * @param isFetching whether a state transfer is running, during which this replica cannot judge the leader
    */
   updateTimer(base: number, isFetching: boolean): void {
     const { outbox, voters, settings } = this.context;
@@ -90,7 +98,7 @@ export class ViewSynchronizer {
     outbox.timer(LEADER_TIMER, timed === null ? null : deltaIn(pace, timed - this.#lastServedView));
   }
 
-  /** The highest view that so many wish for, or for a later one. */
+  /** Returns the highest view for which at least `count` replicas wish, counting wishes for later views. */
   #wishedBy(count: number): number {
     return this.#wishes.toSorted((a, b) => b - a)[count - 1]!;
   }

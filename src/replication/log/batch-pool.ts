@@ -109,7 +109,7 @@ export class BatchPool {
   take(): SignedBatch[] {
     const taken: SignedBatch[] = [];
     let operations = 0;
-let bytes = ENTRY_OVERHEAD;
+    let bytes = ENTRY_OVERHEAD;
     for (;;) {
       const next = this.#next();
       if (!next) return taken;

@@ -60,10 +60,10 @@ export class StateTransfer {
     const all = Array.from({ length: this.replicas }, (_, replica) => replica);
     this.#sources = [...new Set([...sources, ...all])].filter((replica) => replica !== this.index);
     this.#checkpoint = checkpoint;
-this.#source = 0;
-this.#positions = [];
+    this.#source = 0;
+    this.#positions = [];
     this.#failedSources = 0;
-this.#isGone = false;
+    this.#isGone = false;
     this.effects.task({ type: 'fetch', checkpoint });
   }
 
@@ -73,7 +73,7 @@ this.#isGone = false;
     // Only verified parts count as progress. Otherwise two Byzantine peers could keep this replica asking for
     // a pruned checkpoint forever.
     this.#failedSources = 0;
-this.#isGone = false;
+    this.#isGone = false;
     this.#positions = positions;
     this.#ask();
   }
@@ -130,7 +130,7 @@ this.#isGone = false;
 
   #ask(): void {
     const requestId = ++this.#requestId;
-const { index } = this.#checkpoint!;
+    const { index } = this.#checkpoint!;
     this.effects.send(this.#sources[this.#source]!, {
       type: 'ask',
       requestId,

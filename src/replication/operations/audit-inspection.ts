@@ -37,13 +37,13 @@ export class AuditInspector {
       if (!this.#follows(previous, gapName(index)))
         storeCorrupt(name, 'it does not follow the record before');
       this.#from = index + 1;
-this.#head = auditHead(record);
+      this.#head = auditHead(record);
       this.#records++;
     }
     if (names.length === RECORDS_PER_STEP) return this.#records;
     if (!this.#follows(head, `gap/${END}`)) storeCorrupt('audit/', 'its last record is not that of its head');
     this.#from = 0;
-this.#head = null;
+    this.#head = null;
     return this.#records;
   }
 

@@ -1,8 +1,25 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { type Codec, decode, encode, fixed, list, nullable, oneOf, Reader, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
+import {
+  type Codec,
+  decode,
+  encode,
+  fixed,
+  list,
+  nullable,
+  oneOf,
+  Reader,
+  struct,
+  u16,
+  u53,
+} from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { ascending, CLASSIFICATIONS, labelCodec, type RequiredPermissions } from '../../protocol/config/roles.js';
+import {
+  ascending,
+  CLASSIFICATIONS,
+  labelCodec,
+  type RequiredPermissions,
+} from '../../protocol/config/roles.js';
 import { BATCH_SIZE } from './operation.js';
 
 /** An operation as the audit log records it. The payload is left out; the batch's digest commits to it. */
@@ -121,14 +138,14 @@ export function verifyAudit(
   to: Uint8Array,
 ): readonly AuditRecord[] {
   let head = from;
-let index = 0;
+  let index = 0;
   const records = encoded.map((bytes, i) => {
     const record = decodeOrThrow(bytes, i);
     if (!equalBytes(record.previous, head)) broken(i, 'it does not follow the one before');
     // The hash chain does not constrain the indexes, and a decreasing one would show readers a false order.
     if (record.index <= index) broken(i, 'its index does not ascend');
     head = auditHead(bytes);
-index = record.index;
+    index = record.index;
     return record;
   });
   if (!equalBytes(head, to))

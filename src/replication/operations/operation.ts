@@ -1,6 +1,25 @@
-import { bool, bytes, type Codec, decode, encode, encodingError, fixed, list, nullable, oneOf, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
+import {
+  bool,
+  bytes,
+  type Codec,
+  decode,
+  encode,
+  encodingError,
+  fixed,
+  list,
+  nullable,
+  oneOf,
+  struct,
+  u16,
+  u53,
+} from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { ascending, CLASSIFICATIONS, labelCodec, type RequiredPermissions } from '../../protocol/config/roles.js';
+import {
+  ascending,
+  CLASSIFICATIONS,
+  labelCodec,
+  type RequiredPermissions,
+} from '../../protocol/config/roles.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../engine/authenticator.js';
 
 /** A command for the replicated state machine. Every bank executes operations in the same order. */

@@ -5,10 +5,16 @@ import type { Ordering } from './ordering.js';
 import { certificateCodec, isSame, type PbftCertificate, type PbftVote } from './statements.js';
 import type { WithPayload } from './wal.js';
 
-/** Ticks for which a replica behind a checkpoint tries to get payloads in vain, before it asks for the state. */
+/**
+ * The ticks without progress after which a replica behind a checkpoint gives up on payloads and fetches the
+ * state.
+ */
 const TICKS_BEFORE_TRANSFER = 3;
 
-/** Where every entry ends in a checkpoint, one of so many is signed at once: they would be a third of all signatures. */
+/**
+ * Under load every entry ends in a checkpoint, and signing each would be a third of all signatures. Only one
+ * in this many is then signed at once.
+ */
 const STRIDE = 8;
 
 const checkpointOf = (certificate: PbftCertificate): Checkpoint => ({
@@ -17,16 +23,22 @@ const checkpointOf = (certificate: PbftCertificate): Checkpoint => ({
   proof: encode(certificateCodec, certificate),
 });
 
-/** Garbage collection (§4.3): a state that a quorum has signed moves the watermarks, and is where one who was away goes on. */
+/**
+ * Checkpoints and garbage collection (§4.3). A checkpoint that a quorum has signed moves the watermarks, and
+ * is where a lagging replica resumes.
+ */
 export class PbftCheckpoints {
-  /** The latest that is known to be certified, however far ahead. */
+  /** The latest known certified checkpoint, however far ahead. */
   highest: PbftCertificate | null;
-  /** Both by index, between the watermarks. */
+  /** The votes between the watermarks, by index and replica. */
   readonly #votes = new Map<number, Map<number, PbftVote>>();
   readonly #certified = new Map<number, PbftCertificate>();
-  /** The last decisions before the stable checkpoint, oldest first. */
+  /** The latest decisions before the stable checkpoint, oldest first, kept for lagging replicas. */
   readonly #past = new Map<number, WithPayload<PbftCertificate>>();
-  /** Roots by index that are signed when the order pauses, unless a later checkpoint is stable by then. */
+  /**
+   * Checkpoint roots by index that will be signed when ordering pauses, unless a later checkpoint is stable
+   * by then.
+   */
   readonly #deferred = new Map<number, Uint8Array>();
   #lastMade = -1;
   #pastBytes = 0;
@@ -40,22 +52,22 @@ export class PbftCheckpoints {
     this.highest = context.wal.checkpoint;
   }
 
-  /** Whether a quorum has executed what this replica has not committed. */
+  /** Whether a quorum has executed entries that this replica has not committed. */
   get isBehind(): boolean {
     return (this.highest?.index ?? 0) > this.ordering.committed;
   }
 
-  /** This replica's own votes that are not stable yet. */
+  /** This replica's votes for checkpoints that are not stable yet. */
   get pending(): PbftVote[] {
     return [...this.#votes.values()].flatMap((votes) => votes.get(this.context.committee.self) ?? []);
   }
 
-  /** What has settled an index, while it is kept. */
+  /** Returns the commit certificate and payload of an index, while they are kept. */
   decided(index: number): WithPayload<PbftCertificate> | undefined {
     return this.context.wal.slots.get(index)?.decided ?? this.#past.get(index);
   }
 
-  /** This replica has made a checkpoint. */
+  /** Signs a local checkpoint, or defers it under load. */
   onLocalCheckpoint(index: number, root: Uint8Array): void {
     const isBusy = index === this.#lastMade + 1 && this.ordering.last > index;
     const hasRoom = this.context.settings.window >= 4 * STRIDE;
@@ -83,7 +95,10 @@ export class PbftCheckpoints {
     if (context.collectVote(this.#votesFor(vote.index), from, vote)) this.#count(vote);
   }
 
-  /** A certificate that somebody shows. Returns whether a checkpoint at its index, or a later one, is known to be certified now. */
+  /**
+   * Handles an unverified certificate. Returns whether a checkpoint at its index, or a later one, is now
+   * known to be certified.
+   */
   onCertificate(from: number, certificate: PbftCertificate): boolean {
     const { context } = this;
     const { index } = certificate;
@@ -101,7 +116,7 @@ export class PbftCheckpoints {
     return true;
   }
 
-  /** A certificate that holds. */
+  /** Handles a verified certificate. */
   onCertified(certificate: PbftCertificate): void {
     const { index } = certificate;
     if (index > (this.highest?.index ?? 0)) this.highest = certificate;
@@ -110,7 +125,10 @@ export class PbftCheckpoints {
     this.#stabilize(index);
   }
 
-  /** Asks for a state when payloads will not do. The watermarks move at once, so the replica votes while the state is under way. */
+  /**
+   * Starts a state transfer if payloads cannot close the gap. The watermarks move at once, so the replica
+   * keeps voting during the transfer.
+   */
   tick(stalled: boolean): void {
     const { wal, outbox, committee } = this.context;
     if (stalled) {
@@ -129,9 +147,13 @@ export class PbftCheckpoints {
     outbox.output({ type: 'behind', checkpoint: checkpointOf(target), sources });
   }
 
-  /** The state that was asked for is here; null when nobody gives it, and the next tick asks for the latest. */
+  /**
+   * Ends a state transfer. Null means that no peer served the state, and a later tick asks for the latest
+   * checkpoint.
+   */
   onFetched(checkpoint: Checkpoint | null): void {
-    [this.#isFetching, this.#stalledTicks] = [false, 0];
+    this.#isFetching = false;
+    this.#stalledTicks = 0;
     if (!checkpoint) return;
     this.ordering.committed = checkpoint.index;
     this.context.outbox.output({ type: 'stable', checkpoint });
@@ -143,10 +165,14 @@ export class PbftCheckpoints {
     if (certificate) this.onCertified(certificate);
   }
 
-  /** A certified checkpoint is stable here when this replica has that state itself: until then it needs the payloads before it. */
+  /**
+   * Makes a certified checkpoint stable if this replica has reached the same state. Until then it still needs
+   * the earlier payloads.
+   */
   #stabilize(index: number): void {
     const { committee, outbox } = this.context;
-    const [certificate, votes] = [this.#certified.get(index)!, this.#votesFor(index)];
+    const certificate = this.#certified.get(index)!;
+    const votes = this.#votesFor(index);
     const own = votes.get(committee.self);
     if (!own) return;
     for (const vote of votes.values())

@@ -7,14 +7,14 @@ import type { PbftSettings } from './settings.js';
 import type { PbftCommittee, PbftVote } from './statements.js';
 import { PbftWal } from './wal.js';
 
-/** What one peer may cause between two ticks, of what costs far more than the message that asks for it. */
+/** Per-peer limits between two ticks, on work that costs far more than the message that triggers it. */
 const ALLOWANCES = { answers: 4, 'view-changes': 2, 'new-views': 2, 'payload-bytes': 16 * MAX_PAYLOAD };
 
-/** What the parts of one replica share: who it is, what is durable, and the way to the others. */
+/** The configuration, write-ahead log and outbox that all parts of one PBFT replica share. */
 export class PbftContext {
   readonly outbox = new Outbox<EngineOutput>();
   readonly wal: PbftWal;
-  /** Replicas that were proven faulty since the start. */
+  /** The replicas proven faulty since this engine started. */
   readonly convicted = new Set<number>();
   readonly #spent = new Map<string, number>();
 
@@ -28,7 +28,7 @@ export class PbftContext {
     this.wal = new PbftWal(log, (record) => this.outbox.persist(record));
   }
 
-  /** Of the view that this replica is in, or waits for. */
+  /** The primary of the view that this replica is in or is waiting for. */
   get primary(): number {
     return this.committee.primary(this.wal.view);
   }
@@ -37,12 +37,11 @@ export class PbftContext {
     return this.primary === this.committee.self;
   }
 
-  /** Whether an index is between the watermarks. Nothing is voted for, or kept, outside of them. */
+  /** Returns whether an index is between the watermarks. Nothing outside them is voted for or kept. */
   inWindow(index: number): boolean {
     return index > this.wal.stable && index <= this.wal.stable + this.settings.window;
   }
 
-  /** Some other replica, by chance. */
   randomPeer(): number {
     const { self, replicas } = this.committee;
     return (self + 1 + Math.floor(this.options.random() * (replicas - 1))) % replicas;
@@ -58,13 +57,13 @@ export class PbftContext {
       if (to !== this.committee.self) this.outbox.send(to, encoded);
   }
 
-  /** Returns `holds`; when it does not, the message of `from` is refused with this code. */
+  /** Returns `holds`. If it is false, also reports the message of `from` as refused with this code. */
   expect(holds: boolean, from: number, code: string): boolean {
     if (!holds) this.outbox.output({ type: 'refused', from, code });
     return holds;
   }
 
-  /** Takes from a peer's allowance, if there is enough of it. */
+  /** Charges a peer's allowance. Returns false, and refuses the message, if that exceeds it. */
   spendAllowance(from: number, what: keyof typeof ALLOWANCES, amount = 1): boolean {
     const key = `${what}/${from}`;
     const spent = (this.#spent.get(key) ?? 0) + amount;
@@ -76,7 +75,10 @@ export class PbftContext {
     this.#spent.clear();
   }
 
-  /** Puts a vote among those of its kind and index, where each replica has one: that of its highest view. Returns whether it did. */
+  /**
+   * Verifies a vote and stores it among those of its kind and index, keeping each replica's vote of the
+   * highest view. Detects equivocation. Returns whether the vote was stored.
+   */
   collectVote(votes: Map<number, PbftVote>, from: number, vote: PbftVote): boolean {
     const known = votes.get(vote.replica);
     if (known && areConflicting(known, vote) && !this.convicted.has(vote.replica))
@@ -87,7 +89,10 @@ export class PbftContext {
     return true;
   }
 
-  /** Tells the host and all others of the first proof against each replica. */
+  /**
+   * Verifies a proof of equivocation. The first one against each replica is reported to the host and
+   * broadcast.
+   */
   convict(from: number, proof: Uint8Array): void {
     const found = verifyPbftProof(proof, this.committee.keys);
     this.expect(found !== null, from, 'false-proof');

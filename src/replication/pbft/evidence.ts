@@ -4,25 +4,30 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import { type PbftVote, statementBytes, voteCodec } from './statements.js';
 
-/** What a proof of PBFT shows. */
+/** An equivocation that a PBFT proof establishes. */
 export interface PbftFault {
-  /** Index of the replica that signed two statements which contradict each other. */
+  /** The index of the replica that signed two conflicting statements. */
   readonly replica: number;
-  /** `two-prepares` (of a primary: two pre-prepares), `two-commits` or `two-checkpoints`. */
+  /**
+   * The kind of fault: `two-prepares` (for a primary, two pre-prepares), `two-commits` or `two-checkpoints`.
+   */
   readonly fault: string;
-  /** The view that both are of; 0 for checkpoints. */
+  /** The view of both statements; 0 for checkpoints. */
   readonly view: number;
-  /** The index that both are for. */
+  /** The index that both statements are for. */
   readonly index: number;
 }
 
 const proofCodec = struct({ first: voteCodec, second: voteCodec });
 
-/** The proof that two votes make, at most 230 bytes. */
+/** Encodes two conflicting votes as a proof of at most 230 bytes. */
 export const proofOf = (first: PbftVote, second: PbftVote): Uint8Array =>
   encode(proofCodec, { first, second });
 
-/** Whether no honest replica signs both. It may sign two view changes for one view: its checkpoint can move in between. */
+/**
+ * Returns whether no honest replica signs both votes. Two view changes for one view do not conflict, because
+ * the checkpoint may move between them.
+ */
 export function areConflicting(a: PbftVote, b: PbftVote): boolean {
   if (a.kind === 'view-change' || a.kind === 'new-view') return false;
   const sameSlot = a.kind === b.kind && a.view === b.view && a.index === b.index;
@@ -30,9 +35,9 @@ export function areConflicting(a: PbftVote, b: PbftVote): boolean {
 }
 
 /**
- * Checks the `proof` of a `proven` output of PBFT, offline: it takes nothing but the replicas' public keys.
- * Not shown: intent. A replica that came back without its log, or runs twice, signs such things too.
- * @returns null for anything that proves nothing; never throws
+ * Verifies the `proof` of PBFT's `proven` output offline, with only the replicas' public keys. A proof does
+ * not show intent: a replica that lost its log, or runs twice, may also equivocate.
+ * @returns the fault, or null if the bytes prove nothing; never throws
  */
 export function verifyPbftProof(proof: Uint8Array, keys: Pick<Authenticator, 'verify'>): PbftFault | null {
   const votes = unlessRefused(() => decode(proofCodec, proof));

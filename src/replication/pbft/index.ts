@@ -7,17 +7,21 @@ import { PbftEngine } from './pbft.js';
 import { PBFT_DEFAULTS, type PbftSettings } from './settings.js';
 import { MAX_REPLICAS, PbftCommittee } from './statements.js';
 
-/** What {@link pbft} takes. */
+/** The options of {@link pbft}. */
 export interface PbftOptions extends Partial<PbftSettings> {
-  /** Signs for this replica and checks all. Its purpose must be that of this one log: two logs under one look like equivocation. */
+  /**
+   * Signs for this replica and verifies all. Its purpose must be unique to this log, because two logs under
+   * one purpose look like equivocation.
+   */
   readonly authenticator: Authenticator;
 }
 
 /**
- * PBFT (Castro and Liskov, 1999) with signatures: 3f + 1 replicas bear f that lie. An entry takes three message delays and
- * 2n(n − 1) messages. The order holds whatever the network does; progress needs messages to arrive in time at last.
- * @throws `EngineError` `ENGINE_OPTION` for a setting that no replica can run with; from `create` also for a `window` that holds no
- * checkpoint, or with which a new view of so many replicas might not fit into a message
+ * Creates a PBFT engine (Castro and Liskov, 1999) with signatures, which tolerates f Byzantine replicas out
+ * of 3f + 1. An entry takes three message delays and 2n(n − 1) messages. Safety holds under any network;
+ * liveness needs partial synchrony.
+ * @throws `EngineError` `ENGINE_OPTION` for an invalid setting. `create` also throws it if `window` is
+ * shorter than the checkpoint interval, or so long that a new-view message might exceed the message limit.
  */
 export function pbft(options: PbftOptions): EngineFactory {
   const { authenticator, ...given } = { ...options };

@@ -20,53 +20,60 @@ import {
   voteCodec,
 } from './statements.js';
 
-/** Most indexes between the watermarks that a message can name. */
+/** The largest supported distance between the watermarks. */
 export const MAX_WINDOW = 4096;
 
-/** What a replica knows when it leaves its view. */
+/** The claims that a replica makes in a view change, without their proofs. */
 export interface ViewChangeClaims {
-  /** Index of its stable checkpoint. */
+  /** The index of the replica's stable checkpoint. */
   readonly stable: number;
-  /** For each later index that it has prepared, in rising order, the last view in which it did. */
+  /** Each later index that the replica has prepared, ascending, with the last view in which it did. */
   readonly prepared: readonly { readonly index: number; readonly view: number }[];
 }
 
-/** Claims as they were signed for a view change. */
+/** One replica's view-change claims with its signature. */
 export interface SignedClaims extends ViewChangeClaims, ReplicaSignature {}
 
-/** What bears claims out: those of one replica, or the highest of a quorum. */
+/** The certificates that prove claims: those of one replica, or the highest among a quorum. */
 export interface ClaimProofs {
-  /** Null before the first one. */
+  /** The stable checkpoint's certificate, or null before the first. */
   readonly checkpoint: PbftCertificate | null;
-  /** By rising index. */
+  /** The prepare certificates, by ascending index. */
   readonly prepared: readonly PbftCertificate[];
 }
 
-/** Why a view may begin, and with what. */
+/**
+ * The body of a new-view message: a quorum's signed claims, and the certificates that the view starts from.
+ */
 export interface PbftNewView extends ClaimProofs {
   readonly view: number;
   readonly viewChanges: readonly SignedClaims[];
 }
 
-/** With the signature of the view's primary, so that anybody can pass it on. */
+/** A new-view message with its primary's signature, so that any replica can relay it. */
 export interface SignedNewView extends PbftNewView {
   readonly signature: Uint8Array;
 }
 
-/** Where a replica stands, so that others send again what it lacks. Not signed, and binds to nothing. */
+/**
+ * A replica's progress, from which peers work out what to retransmit. It is unsigned and commits the sender
+ * to nothing.
+ */
 export interface PbftStatus {
   readonly view: number;
-  /** Whether the view has begun there. */
+  /** Whether the sender has entered that view. */
   readonly active: boolean;
-  /** Whether it would like the next view. */
+  /** Whether the sender wants the next view. */
   readonly complains: boolean;
   readonly stable: number;
   readonly committed: number;
-  /** The view of the last view change that it has of the receiver, 0 for none. */
+  /** The view of the last view change that the sender has from the receiver, or 0. */
   readonly lastViewChange: number;
-  /** Whether it has committed nothing lately: only then are votes sent again. */
+  /** Whether the sender has committed nothing lately. Votes are retransmitted only then. */
   readonly stalled: boolean;
-  /** Whether the receiver shall also send what anybody could: certificates, and the new view. */
+  /**
+   * Whether the receiver should also send what any replica could send: certificates and the new-view message.
+   */
   readonly helper: boolean;
 }
 
@@ -87,28 +94,29 @@ const newViewFields = {
   ),
   ...proofFields,
 };
-/** What the digest in a view change is of. */
+/** Encodes the claims whose digest a view change signs. */
 export const claimsCodec = struct<ViewChangeClaims>(claimsFields);
-/** What the digest in a new view is of. */
+/** Encodes the body whose digest a new-view message signs. */
 export const newViewCodec = struct<PbftNewView>(newViewFields);
-/** As it travels and is stored. */
 export const signedNewViewCodec = struct<SignedNewView>({
   ...newViewFields,
   signature: signatureFields.signature,
 });
-/** Empty for a null request. */
+/** Encodes a payload, which is empty for a null request. */
 export const payloadCodec = bytes(MAX_PAYLOAD, 'payload');
 
-/** What replicas say to each other. */
+/** A message between PBFT replicas. */
 export type PbftMessage = Decoded<typeof messageCodec>;
 
-/** See {@link PbftMessage}. */
 export const messageCodec = union<{
-  /** The primary's prepare, and what it is for. */
+  /** The primary's prepare, with its payload. */
   'pre-prepare': { readonly vote: PbftVote; readonly payload: Uint8Array };
-  /** A prepare, a commit or a checkpoint. */
+  /** A prepare, commit or checkpoint vote. */
   vote: { readonly vote: PbftVote };
-  /** The sender votes in no view before this one any more. Only the new primary is sent the backing, from which the claims follow. */
+  /**
+   * The sender has left all views before this one. Only the new primary is sent the proofs, from which it
+   * derives the claims.
+   */
   'view-change': {
     readonly view: number;
     readonly signature: Uint8Array;
@@ -116,12 +124,12 @@ export const messageCodec = union<{
   };
   'new-view': SignedNewView;
   status: PbftStatus;
-  /** Of commits or of a checkpoint, for who has missed the votes. */
+  /** A commit or checkpoint certificate, for a replica that missed the votes. */
   certificate: { readonly certificate: PbftCertificate };
-  /** Asks for a payload. */
+  /** Requests a payload by digest. */
   want: { readonly index: number; readonly digest: Uint8Array };
   payload: { readonly index: number; readonly payload: Uint8Array };
-  /** See `verifyPbftProof`. */
+  /** A proof of equivocation. See `verifyPbftProof`. */
   proof: { readonly proof: Uint8Array };
 }>({
   'pre-prepare': struct({ vote: voteCodec, payload: payloadCodec }),
@@ -148,7 +156,10 @@ export const messageCodec = union<{
   proof: struct({ proof: bytes(256, 'proof') }),
 });
 
-/** Bytes that a new view can have at most, with quorums of `signers` and every number as long as one can be. */
+/**
+ * Returns the maximum length in bytes of a new-view message, for quorums of `signers` and the longest
+ * encoding of every number.
+ */
 export function maxNewViewBytes(signers: number, window: number): number {
   const certificate = 51 + 66 * signers;
   const report = 76 + 16 * window;

@@ -1,3 +1,5 @@
+/** Pure functions that build and validate the contents of view-change and new-view messages (§4.4). */
+
 import { encode } from '../../crypto/encoding/encoding.js';
 import {
   type ClaimProofs,
@@ -10,18 +12,18 @@ import {
 } from './messages.js';
 import { digestOf, type PbftCertificate, type PbftCommittee, type PbftStatement } from './statements.js';
 
-/** What fills an index that nobody has prepared: it executes nothing. */
+/** The payload for an index that no replica has prepared. It executes nothing. */
 export const NULL_REQUEST = new Uint8Array(0);
 
-/** What a view has to order before anything new: the paper's set O. */
+/** The entries that a view must order before any new ones: the paper's set O. */
 export interface NewViewPlan {
-  /** The last index that the primary is not free to fill. */
+  /** The last index that the primary may not choose freely. */
   readonly end: number;
-  /** For each index after the view's checkpoint, up to `end`. */
+  /** The required digest for each index after the view's checkpoint, up to `end`. */
   readonly digests: ReadonlyMap<number, Uint8Array>;
 }
 
-/** The plan of a view that began with this backing; null for view 0. */
+/** Derives a view's plan from its new-view certificates. Pass null for view 0. */
 export function planOf(proofs: ClaimProofs | null): NewViewPlan {
   const start = proofs?.checkpoint?.index ?? 0;
   const prepared = proofs?.prepared ?? [];
@@ -33,13 +35,13 @@ export function planOf(proofs: ClaimProofs | null): NewViewPlan {
   return { end, digests };
 }
 
-/** What a replica with these certificates claims. */
+/** Returns the claims that these certificates prove. */
 export const claimsOf = ({ checkpoint, prepared }: ClaimProofs): ViewChangeClaims => ({
   stable: checkpoint?.index ?? 0,
   prepared: prepared.map(({ index, view }) => ({ index, view })),
 });
 
-/** What a replica signs when it leaves for `view`. */
+/** Builds the statement that a replica signs when it moves to `view`. */
 export const viewChangeStatement = (view: number, claims: ViewChangeClaims): PbftStatement => ({
   kind: 'view-change',
   view,
@@ -47,7 +49,7 @@ export const viewChangeStatement = (view: number, claims: ViewChangeClaims): Pbf
   digest: digestOf(encode(claimsCodec, claims)),
 });
 
-/** What a primary signs to begin its view. */
+/** Builds the statement that a primary signs to start its view. */
 export const newViewStatement = (newView: PbftNewView): PbftStatement => ({
   kind: 'new-view',
   view: newView.view,
@@ -55,14 +57,14 @@ export const newViewStatement = (newView: PbftNewView): PbftStatement => ({
   digest: digestOf(encode(newViewCodec, newView)),
 });
 
-/** Whether claims rise, lie between their watermarks, and are of views before `view`. */
+/** Returns whether the claims ascend, lie between their watermarks, and are from views before `view`. */
 export const areInOrder = ({ stable, prepared }: ViewChangeClaims, view: number, window: number): boolean =>
   prepared.every(
     (claim, i) =>
       claim.index > (prepared[i - 1]?.index ?? stable) && claim.index <= stable + window && claim.view < view,
   );
 
-/** Whether a report is in order, and its replica signed it for this view. */
+/** Returns whether the claims are well formed and their replica signed them for this view. */
 export function verifyClaims(
   report: SignedClaims,
   view: number,
@@ -76,7 +78,7 @@ export function verifyClaims(
   );
 }
 
-/** For each index after `start`, in rising order, the certificate of the highest view. */
+/** Returns the certificate of the highest view for each index after `start`, by ascending index. */
 export function highestCertificates(
   certificates: readonly PbftCertificate[],
   start: number,
@@ -89,8 +91,9 @@ export function highestCertificates(
 }
 
 /**
- * Why a new view must not be entered, null when it may: a quorum has left for it, and whatever one of them claims is behind its
- * checkpoint or met by a certificate of at least that view. Cheap checks come first.
+ * Validates a new-view message, with the cheap checks first. Returns a refusal code, or null. It is valid if
+ * a quorum has moved to its view, and each of their claims is covered by its checkpoint or by a certificate
+ * of at least the claimed view.
  */
 export function checkNewView(
   newView: SignedNewView,

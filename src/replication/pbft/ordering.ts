@@ -3,29 +3,32 @@ import type { PbftContext } from './context.js';
 import { type NewViewPlan, NULL_REQUEST, planOf } from './new-view.js';
 import { digestOf, isSame, type PbftCertificate, type PbftVote } from './statements.js';
 
-/** What is known of one index and need not outlast a crash. */
+/** The volatile state of one index. */
 interface IndexVotes {
   readonly prepare: Map<number, PbftVote>;
   readonly commit: Map<number, PbftVote>;
-  /** The commits of a quorum, perhaps before the payload is here. */
+  /** The commit certificate, which may arrive before the payload. */
   decision: PbftCertificate | null;
-  /** Whether a payload was asked for since the last tick. */
+  /** Whether the payload was requested since the last tick. */
   asked: boolean;
-  /** The last view whose primary proposed here what nobody may; −1 for none. */
+  /** The last view whose primary proposed an inadmissible payload for this index, or −1. */
   rejectedView: number;
 }
 
-/** A payload that has just come, with its digest. */
+/** A received payload with its digest. */
 export interface DigestedPayload {
   readonly digest: Uint8Array;
   readonly payload: Uint8Array;
 }
 
-/** The normal case (§4.2): pre-prepare, prepare and commit, for every index between the watermarks at once. */
+/**
+ * Normal-case operation (§4.2): pre-prepare, prepare and commit, concurrently for all indexes between the
+ * watermarks.
+ */
 export class Ordering {
-  /** Index of the last payload that the log above was given, or has in its state. */
+  /** The index of the last payload that was delivered to the operations log or is included in its state. */
   committed: number;
-  /** The highest index that this view has given out, as far as this replica knows. */
+  /** The highest index that this replica has prepared in the current view. */
   #last = 0;
   #plan: NewViewPlan;
   readonly #tallies = new Map<number, IndexVotes>();
@@ -47,7 +50,7 @@ export class Ordering {
     }
   }
 
-  /** The last index that is taken. */
+  /** The last index that is no longer free for a proposal. */
   get last(): number {
     return Math.max(this.#last, this.#plan.end, this.committed, this.context.wal.stable);
   }
@@ -63,7 +66,7 @@ export class Ordering {
     );
   }
 
-  /** What the next index waits for; null when nothing is under way. */
+  /** The phase or payload that the next index waits for, or null if nothing is in progress. */
   get awaited(): 'prePrepare' | 'prepare' | 'commit' | 'payload' | null {
     const { slots, view } = this.context.wal;
     const next = this.committed + 1;
@@ -73,7 +76,7 @@ export class Ordering {
     return this.last >= next ? 'prePrepare' : null;
   }
 
-  /** This replica's own votes for the indexes after `index`. */
+  /** Returns this replica's votes for the indexes after `index`. */
   votesAfter(index: number): PbftVote[] {
     const { self: own } = this.context.committee;
     return [...this.#tallies]
@@ -88,14 +91,17 @@ export class Ordering {
     this.advance(vote.index);
   }
 
-  /** A prepare or a commit, of any view: it may be early, and commits settle an index whatever view this replica is in. */
+  /**
+   * Handles a prepare or commit of any view. A prepare may be early, and commits decide an index whatever
+   * view this replica is in.
+   */
   onVote(from: number, vote: PbftVote, offer?: DigestedPayload): void {
     const { context } = this;
     if (vote.index <= context.wal.stable) return;
     if (!context.expect(context.inWindow(vote.index), from, 'above-watermark')) return;
     const tally = this.#tally(vote.index);
     const isCommit = vote.kind === 'commit';
-    // One more for what has its quorum is not worth a verification.
+    // A vote for a statement that already has its quorum is not worth verifying.
     const reached = isCommit ? tally.decision : context.wal.slots.get(vote.index)?.prepared?.statement;
     if (reached && isSame(reached, vote)) return;
     if (context.collectVote(isCommit ? tally.commit : tally.prepare, from, vote)) {
@@ -105,7 +111,7 @@ export class Ordering {
     this.advance(vote.index, offer, from);
   }
 
-  /** The commits of a quorum, from who has them. */
+  /** Verifies and applies a commit certificate from a peer. */
   onCommitCertificate(from: number, certificate: PbftCertificate): void {
     const { context } = this;
     if (!context.inWindow(certificate.index)) return;
@@ -120,7 +126,10 @@ export class Ordering {
     this.advance(certificate.index, undefined, from);
   }
 
-  /** A view has begun. `gathered` gives the payloads that its primary has fetched. */
+  /**
+   * Starts ordering in a new view. `fetched` looks up the payloads that its primary fetched during the view
+   * change.
+   */
   enterView(fetched: (digest: Uint8Array) => DigestedPayload | undefined): void {
     this.#plan = planOf(this.context.wal.newView);
     this.#last = 0;
@@ -129,7 +138,7 @@ export class Ordering {
     this.resume();
   }
 
-  /** Does all that has become possible without a message: after a start, or when the watermarks have moved. */
+  /** Makes the progress that needs no message, after a start or when the watermarks have moved. */
   resume(): void {
     const { stable } = this.context.wal;
     for (const index of this.#tallies.keys()) if (index <= stable) this.#tallies.delete(index);
@@ -138,7 +147,7 @@ export class Ordering {
     for (const index of this.#tallies.keys()) this.advance(index);
   }
 
-  /** Asks again for payloads that have not come. */
+  /** Repeats the requests for payloads that have not arrived. */
   tick(): void {
     for (const [index, tally] of this.#tallies) {
       if (!tally.asked) continue;
@@ -147,7 +156,10 @@ export class Ordering {
     }
   }
 
-  /** Takes an index as far as it can go. `source` is likely to have a payload that is committed. */
+  /**
+   * Advances an index as far as possible and delivers what is committed. `source` is a peer that probably has
+   * the committed payload.
+   */
   advance(index: number, offer: DigestedPayload = this.#nullRequest, source?: number): void {
     const { context } = this;
     const { wal } = context;
@@ -169,7 +181,10 @@ export class Ordering {
     }
   }
 
-  /** Once a view, for what the plan says, or after the plan for what the primary does; and never without the payload. */
+  /**
+   * Prepares at most once per view, and never without the payload: the digest in the view's plan, or beyond
+   * the plan the primary's proposal.
+   */
   #prepare(index: number, tally: IndexVotes, offer: DigestedPayload): void {
     const { wal, primary, options, outbox } = this.context;
     if (wal.slots.get(index)?.accepted?.statement.view === wal.view || tally.rejectedView === wal.view)
@@ -197,7 +212,10 @@ export class Ordering {
     return vote;
   }
 
-  /** When a quorum has prepared what this replica has. The certificate is durable first: every later view change shows it. */
+  /**
+   * Commits once a quorum has prepared the same digest as this replica. The certificate is made durable
+   * first, because every later view change must show it.
+   */
   #commit(index: number, tally: IndexVotes): void {
     const { wal, committee, outbox } = this.context;
     const { accepted, prepared } = wal.slots.get(index) ?? {};
@@ -214,7 +232,10 @@ export class Ordering {
     this.context.broadcast({ type: 'vote', vote });
   }
 
-  /** Shows a backup that prepares something else what the primary has signed here: if it is honest, it then has a proof. */
+  /**
+   * Sends the primary's prepare to a backup that prepared something else. If that backup is honest, it then
+   * has a proof of equivocation.
+   */
   #exposeEquivocation(tally: IndexVotes, vote: PbftVote): void {
     const proposal = tally.prepare.get(this.context.committee.primary(vote.view));
     if (proposal?.view === vote.view && !isSame(proposal, vote))

@@ -1,3 +1,19 @@
+/**
+ * PBFT: Castro and Liskov, "Practical Byzantine Fault Tolerance" (OSDI 1999), in the form with signatures of
+ * its §4. Section numbers in this folder refer to that paper. This engine departs from it as follows:
+ *
+ * - Replicas sign claims in a view change, and the new-view message carries only the highest certificate for
+ * each index.
+ * - A backup that times out complains first, and keeps voting until f + 1 replicas complain.
+ * - The pre-prepare is the primary's prepare, so a certificate is a quorum of signatures on one statement.
+ * - A quorum of commits from any view decides an index, even at a replica that has not prepared it.
+ * - Under load only every eighth checkpoint is signed at once.
+ * - Timeouts double every f + 1 failed views, not with each.
+ * - The optimizations of §5 are left out: MACs, tentative execution and read-only requests.
+ *
+ * Read statements.ts, ordering.ts, new-view.ts and view-change.ts first. See docs/pbft.md for the argument.
+ */
+
 import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -22,7 +38,10 @@ const TICK_TIMER = 'pbft/tick';
 const REQUEST_TIMER = 'pbft/request';
 const PHASE_TIMER = 'pbft/phase';
 
-/** One replica of PBFT: gives each input to the part that it is for, and then looks whether the primary still does its work. */
+/**
+ * One PBFT replica. It dispatches each input to the responsible part, and then checks whether the primary is
+ * still making progress.
+ */
 export class PbftEngine implements Engine {
   readonly maxByzantine: number;
   readonly #ordering: Ordering;
@@ -31,11 +50,11 @@ export class PbftEngine implements Engine {
   readonly #timers: PhaseTimers;
   readonly #retransmission: Retransmission;
   #isStarted = false;
-  /** The operation that waits longest, and how many have done so. */
+  /** The digest of the oldest pending operation. */
   #oldestOperation: Uint8Array | null = null;
   #oldestChanges = 0;
   #committedAtTick: number;
-  /** The view whose primary was judged last. */
+  /** The view in which the primary was last assessed. */
   #monitoredView = -1;
 
   constructor(
@@ -110,7 +129,7 @@ export class PbftEngine implements Engine {
       case 'unavailable':
         this.#checkpoints.onFetched(null);
         return;
-      // A primary does not choose who follows it.
+      // A primary cannot choose its successor.
       case 'transfer':
     }
   }
@@ -185,17 +204,21 @@ export class PbftEngine implements Engine {
     this.context.outbox.timer(TICK_TIMER, this.context.settings.retransmit);
   }
 
-  /** Complains of a primary that is late or proven faulty, and takes that back when it has done its work after all. */
+  /**
+   * Complains about a primary that is late or proven faulty, and withdraws the complaint if it makes progress
+   * after all.
+   */
   #monitorPrimary(): void {
     const { wal, committee, convicted, primary } = this.context;
     const { view } = wal;
     this.#setTimers();
-    // With more than f proven, passing over them all might never end.
+    // With more than f replicas proven faulty, skipping all of them might never end.
     const complains =
       this.#timers.isOverdue || (convicted.has(primary) && convicted.size <= this.maxByzantine);
     if (complains === this.#retransmission.complains && view === this.#monitoredView) return;
     const shouldBroadcast = complains || view === this.#monitoredView;
-    [this.#retransmission.complains, this.#monitoredView] = [complains, view];
+    this.#retransmission.complains = complains;
+    this.#monitoredView = view;
     this.#views.onWish(committee.self, complains ? view + 1 : view);
     if (wal.view !== view) this.#monitorPrimary();
     else if (shouldBroadcast) this.#retransmission.broadcastStatus(complains);
@@ -205,7 +228,8 @@ export class PbftEngine implements Engine {
     const { wal, isPrimary } = this.context;
     const { awaited, committed } = this.#ordering;
     const isBackup = wal.active && !isPrimary;
-    // The request timer runs whatever else is going on: a primary could keep a backup a little behind for ever.
+    // The request timer also runs while this replica is behind. Otherwise a primary could keep a backup
+    // slightly behind forever.
     this.#timers.set(
       REQUEST_TIMER,
       isBackup && this.#oldestOperation ? 'request' : null,

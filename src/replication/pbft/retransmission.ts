@@ -5,20 +5,20 @@ import type { PbftStatus } from './messages.js';
 import type { Ordering } from './ordering.js';
 import type { ViewChanger } from './view-change.js';
 
-/** Ticks between two questions of a replica that misses nothing it knows of, each to one other. */
+/** The ticks between status messages to one random peer, while a replica is not aware of missing anything. */
 const POLL_TICKS = 4;
-/** Ticks between two questions to all, once the first have not helped. */
+/** The ticks between status broadcasts, once the first ones have not helped. */
 const BROADCAST_TICKS = 8;
 
 /**
- * Recovery of lost messages by their receiver, as in §5.2 of Castro's thesis: a replica says where it stands, and others send what it
- * lacks. Payloads go only to who asks for them by digest.
+ * Receiver-driven recovery of lost messages, as in §5.2 of Castro's thesis. A replica sends its status, and
+ * its peers retransmit what it lacks. Payloads are sent only on request, by digest.
  */
 export class Retransmission {
-  /** See `Standing.complains`. */
+  /** Whether this replica wants the next view. */
   complains = false;
   #ticks = 0;
-  /** Ticks in a row in which this replica has waited in vain. */
+  /** The number of consecutive ticks in which this replica waited without progress. */
   #stuck = 0;
 
   constructor(
@@ -29,8 +29,9 @@ export class Retransmission {
   ) {}
 
   /**
+   * Sends status messages that are due.
    * @param stalled whether nothing was committed since the last tick
-   * @param waits whether an operation waits here
+   * @param waits whether an operation is pending here
    */
   tick(stalled: boolean, waits: boolean): void {
     const { context, ordering, checkpoints } = this;
@@ -41,13 +42,16 @@ export class Retransmission {
       checkpoints.isBehind ||
       checkpoints.pending.length > 0;
     this.#stuck = (stalled && expects) || this.complains ? this.#stuck + 1 : 0;
-    // At the first tick the wait may just have begun.
+    // The first tick does not count, because the wait may only just have begun.
     if (this.#stuck % BROADCAST_TICKS === 2 || this.#stuck === 4) this.broadcastStatus(stalled);
     else if (++this.#ticks % POLL_TICKS === 0 || this.#stuck > 1 || checkpoints.isBehind)
       this.#sendStatus(context.randomPeer(), stalled, true);
   }
 
-  /** Tells everybody where this replica stands. Two are asked for what anybody has: the primary, and one by chance. */
+  /**
+   * Sends this replica's status to all peers. Only the primary and one random peer are asked for what any
+   * replica could send.
+   */
   broadcastStatus(stalled: boolean): void {
     const { primary, committee } = this.context;
     const helper = this.context.randomPeer();
@@ -68,7 +72,7 @@ export class Retransmission {
     if (other.stalled) this.#resend(to, other);
   }
 
-  /** Gives a payload to who asks for it, if it is here. */
+  /** Sends a requested payload, if this replica has it and the peer's allowance permits. */
   onPayloadRequest(to: number, index: number, digest: Uint8Array): void {
     const decided = this.checkpoints.decided(index);
     const payload =
@@ -79,7 +83,10 @@ export class Retransmission {
       this.context.send(to, { type: 'payload', index, payload });
   }
 
-  /** Certificates as far as this replica has them and is asked to, and its own votes from there on. */
+  /**
+   * Retransmits commit certificates, if asked to help and as far as they are kept, and then this replica's
+   * later votes.
+   */
   #resend(to: number, { committed, stable, helper }: PbftStatus): void {
     const { context, checkpoints } = this;
     const high = stable + context.settings.window;

@@ -1,26 +1,35 @@
-/** What PBFT is set up with. Times are milliseconds; all but `retransmit` double with every f + 1 views that fail. */
+/**
+ * The timeouts and sizes of PBFT. Times are in milliseconds, and all except `retransmit` double with every f
+ * + 1 failed views.
+ */
 export interface PbftSettings {
-  /** How long the oldest operation may wait at a backup; 5,000 by default. */
+  /** The time that the oldest operation may wait at a backup. Default: 5,000. */
   readonly request: number;
-  /** How long the next index may lack its pre-prepare while a later one has one; 3,000 by default. */
+  /** The time that the next index may lack a pre-prepare while a later index has one. Default: 3,000. */
   readonly prePrepare: number;
-  /** How long the next index may take from pre-prepared to prepared; 2,000 by default. */
+  /** The time that the next index may take from pre-prepared to prepared. Default: 2,000. */
   readonly prepare: number;
-  /** How long it may take from prepared to committed; 2,000 by default. */
+  /** The time that the next index may take from prepared to committed. Default: 2,000. */
   readonly commit: number;
-  /** How long a view may take to begin once a quorum has come to it; 10,000 by default. */
+  /** The time that a view may take to start once a quorum has moved to it. Default: 10,000. */
   readonly viewChange: number;
-  /** How often a replica looks whether it has to ask for something again; 500 by default. */
+  /** The time between checks for lost messages. Default: 500. */
   readonly retransmit: number;
-  /** Indexes between the watermarks, the same at all replicas, and no fewer than operations between checkpoints; 200 by default. */
+  /**
+   * The distance between the watermarks. It must be equal at all replicas and at least the checkpoint
+   * interval. Default: 200.
+   */
   readonly window: number;
-  /** Payloads that a primary may have proposed and not committed; 32 by default. */
+  /** The most uncommitted payloads that a primary may have proposed. Default: 32. */
   readonly inflight: number;
-  /** Bytes of payloads before the stable checkpoint that stay in memory for replicas which are a little behind; 2^20 by default. */
+  /**
+   * The bytes of payloads before the stable checkpoint that stay in memory for slightly lagging replicas.
+   * Default: 1 MiB.
+   */
   readonly kept: number;
 }
 
-/** Times for a wide-area network, and the paper's window. */
+/** The default settings: timeouts for a wide-area network, and the paper's window. */
 export const PBFT_DEFAULTS: PbftSettings = {
   request: 5000,
   prePrepare: 3000,

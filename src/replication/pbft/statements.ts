@@ -1,76 +1,85 @@
+/** PBFT's signed statements, the votes and certificates made of them, and proofs of equivocation. */
+
 import { equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, list, oneOf, struct, u16, varint } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { maxFaults, quorum } from '../../protocol/config/quorum.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../engine/authenticator.js';
 
-/** What can be signed. The pre-prepare of a primary is signed as its `prepare`. */
+/** The kinds of signed statement. A primary's pre-prepare is signed as its `prepare`. */
 const KINDS = ['prepare', 'commit', 'checkpoint', 'view-change', 'new-view'] as const;
 
-/** The one shape of all that is signed. A checkpoint has view 0; a view change and a new view have index 0. */
+/**
+ * The common form of everything that PBFT signs. A checkpoint has view 0; a view change and a new view have
+ * index 0.
+ */
 export interface PbftStatement {
   readonly kind: (typeof KINDS)[number];
   readonly view: number;
   /** The paper's sequence number. */
   readonly index: number;
-  /** 32 bytes: of a payload, a state, or the body of a message. */
+  /** The 32-byte digest of a payload, a state or a message body. */
   readonly digest: Uint8Array;
 }
 
-/** Who signed, and the signature. */
+/** A signature with the index of its signer. */
 export interface ReplicaSignature {
   readonly replica: number;
   readonly signature: Uint8Array;
 }
 
-/** A statement of one replica; anybody may pass it on. */
+/** A statement signed by one replica. Any replica may relay it. */
 export interface PbftVote extends PbftStatement, ReplicaSignature {}
 
-/** A statement of a quorum. */
+/** A statement signed by a quorum. */
 export interface PbftCertificate extends PbftStatement {
-  /** Exactly q, by rising index of replica. */
+  /** Exactly a quorum of signatures, by ascending replica index. */
   readonly signers: readonly ReplicaSignature[];
 }
 
-/** Most replicas that a message can name. */
+/** The largest supported number of replicas. */
 export const MAX_REPLICAS = 1024;
 
-/** 32 bytes. */
 export const digestCodec = fixed(32, 'digest');
-/** The fields of an {@link ReplicaSignature}. */
 export const signatureFields = { replica: u16, signature: fixed(SIGNATURE_LENGTH, 'signature') };
 const statementFields = { kind: oneOf(KINDS, 'kind'), view: varint, index: varint, digest: digestCodec };
-/** About 100 bytes. */
+/** Encodes a vote in about 100 bytes. */
 export const voteCodec = struct<PbftVote>({ ...statementFields, ...signatureFields });
-/** 66 bytes a signer. */
+/** Encodes a certificate, at 66 bytes per signer. */
 export const certificateCodec = struct<PbftCertificate>({
   ...statementFields,
   signers: list(struct<ReplicaSignature>(signatureFields), MAX_REPLICAS, 'signers'),
 });
 
-/** Begins like a batch of a bank that cannot exist: one authenticator may sign both. */
+/**
+ * The domain separation tag. Its first two bytes would name an impossible bank in a batch, so one
+ * authenticator may sign both.
+ */
 const DOMAIN = Uint8Array.of(0xff, 0xff, ...utf8('pbft/1'));
 const signedCodec = struct<PbftStatement & { readonly tag: Uint8Array }>({
   tag: fixed(DOMAIN.length),
   ...statementFields,
 });
 
-/** What an authenticator signs for a statement. */
+/** Returns the bytes that an authenticator signs for a statement. */
 export const statementBytes = ({ kind, view, index, digest }: PbftStatement): Uint8Array =>
   encode(signedCodec, { tag: DOMAIN, kind, view, index, digest });
 
-/** 32 bytes that stand for a payload or a body in statements. */
+/** Returns the 32-byte digest by which statements name a payload or message body. */
 export const digestOf = (content: Uint8Array): Uint8Array => hash('replication', DOMAIN, content);
 
-/** Whether both say the same, whoever signed them. */
+/** Returns whether two statements are equal, ignoring their signers. */
 export const isSame = (a: PbftStatement, b: PbftStatement): boolean =>
   a.kind === b.kind && a.view === b.view && a.index === b.index && equalBytes(a.digest, b.digest);
 
-/** The replicas as one of them sees them: how many make a quorum, who leads, what they signed. */
+/**
+ * The replica set as one replica sees it: quorum size, primaries, and the signing and verification of
+ * statements.
+ */
 export class PbftCommittee {
-  /** f. */
+  /** The number of tolerated Byzantine replicas, f. */
   readonly faults: number;
-  /** q: any two sets of so many share an honest replica. */
+  /** The quorum size. Any two quorums share an honest replica. */
   readonly quorum: number;
 
   constructor(
@@ -104,13 +113,13 @@ export class PbftCommittee {
     );
   }
 
-  /** Whether these are q different replicas, in rising order. */
+  /** Returns whether the signers are exactly a quorum of distinct replicas, in ascending order. */
   isQuorum(signers: readonly ReplicaSignature[]): boolean {
     if (signers.length !== this.quorum) return false;
     return signers.every(({ replica }, i) => replica < (signers[i + 1]?.replica ?? this.replicas));
   }
 
-  /** Whether a quorum has signed it, and as a statement of this kind. */
+  /** Returns whether the certificate is of this kind and a quorum signed it. */
   verifyCertificate(certificate: PbftCertificate, kind: PbftStatement['kind']): boolean {
     if (certificate.kind !== kind || !this.isQuorum(certificate.signers)) return false;
     const signed = statementBytes(certificate);
@@ -119,7 +128,7 @@ export class PbftCommittee {
     );
   }
 
-  /** The certificate that verified votes, by replica, make for a statement; null while they are too few. */
+  /** Builds a certificate for a statement from verified votes, or returns null if too few match. */
   certify(statement: PbftStatement, votes: ReadonlyMap<number, PbftVote>): PbftCertificate | null {
     if (votes.size < this.quorum) return null;
     const matching = [...votes.values()].filter((vote) => isSame(vote, statement));
@@ -128,7 +137,7 @@ export class PbftCommittee {
     return { kind, view, index, digest, signers: this.firstQuorum(matching) };
   }
 
-  /** The first q, in the order that {@link PbftCommittee.isQuorum} wants. */
+  /** Takes the first quorum of signatures and sorts it as {@link PbftCommittee.isQuorum} requires. */
   firstQuorum<T extends ReplicaSignature>(all: readonly T[]): T[] {
     return all.slice(0, this.quorum).sort((a, b) => a.replica - b.replica);
   }

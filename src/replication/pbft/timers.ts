@@ -1,6 +1,6 @@
 import type { PbftContext } from './context.js';
 
-/** What can take too long, with the reason for which the primary is then suspected. */
+/** The timed phases, each with the reason that is reported against the primary when it times out. */
 const REASONS = {
   request: 'request-timeout',
   prePrepare: 'pre-prepare-timeout',
@@ -9,12 +9,12 @@ const REASONS = {
   viewChange: 'view-change-timeout',
 } as const;
 
-/** A phase that has a time of its own. */
+/** A phase with its own timeout setting. */
 export type TimedPhase = keyof typeof REASONS;
 
-/** Timeouts grow to 1,024 times their setting. */
+/** Timeouts grow to at most 1,024 times their setting. */
 const MAX_DOUBLINGS = 10;
-/** Milliseconds beyond which the timers of hosts overflow. */
+/** Longer delays overflow the timers of hosts. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 interface Wait {
@@ -24,25 +24,32 @@ interface Wait {
   hasExpired: boolean;
 }
 
-/** When a replica loses patience with its primary. A wait that is over counts until what was waited for has come. */
+/**
+ * The timeouts by which a replica monitors its primary. An expired one keeps counting as overdue until the
+ * awaited event happens.
+ */
 export class PhaseTimers {
   readonly #waits = new Map<string, Wait>();
-  /** One more for each view that was left, one less for each stable checkpoint. */
+  /** The backoff level: it rises with each view change and falls with each stable checkpoint. */
   #failures = 0;
   #view: number;
   #stable: number;
 
   constructor(private readonly context: PbftContext) {
-    [this.#view, this.#stable] = [context.wal.view, context.wal.stable];
+    this.#view = context.wal.view;
+    this.#stable = context.wal.stable;
   }
 
-  /** Whether something has taken too long, and still does. */
+  /** Whether a timeout has expired and its event is still outstanding. */
   get isOverdue(): boolean {
     for (const { hasExpired: isOver } of this.#waits.values()) if (isOver) return true;
     return false;
   }
 
-  /** Says what timer `id` is for now, null for nothing. It begins anew when phase, subject or view are others than before. */
+  /**
+   * Sets what timer `id` waits for; a null phase cancels it. The timer restarts when the phase, subject or
+   * view changes.
+   */
   set(id: string, phase: TimedPhase | null, subject: number): void {
     const { wal, outbox, settings, committee } = this.context;
     const { view, stable } = wal;
@@ -54,7 +61,8 @@ export class PhaseTimers {
     if (!phase) {
       if (this.#waits.delete(id)) outbox.timer(id, null);
     } else if (wait?.phase !== phase || wait.subject !== subject || wait.view !== view) {
-      // Of f + 1 primaries in a row one is honest: only then does it seem that the times are too short.
+      // One of any f + 1 consecutive primaries is honest, so only that many failures suggest that the
+      // timeouts are too short.
       const doublings = Math.min(Math.floor(this.#failures / (committee.faults + 1)), MAX_DOUBLINGS);
       this.#waits.set(id, { phase, subject, view, hasExpired: false });
       outbox.timer(id, Math.min(settings[phase] * 2 ** doublings, MAX_TIMEOUT_MS));

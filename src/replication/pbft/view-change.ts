@@ -15,24 +15,27 @@ import { isSame, type PbftCertificate } from './statements.js';
 
 type ViewChangeMessage = Extract<PbftMessage, { readonly type: 'view-change' }>;
 
-/** A view change that was checked by the primary of its view. */
+/** A view-change message that the primary of its view has verified. */
 interface VerifiedViewChange {
   readonly view: number;
   readonly claims: SignedClaims;
   readonly prepared: ReadonlyMap<number, PbftCertificate>;
 }
 
-/** View changes (§4.4): leaving a view, making the next as its primary, and entering it. */
+/**
+ * View changes (§4.4): leaving a view, building the new-view message as the next primary, and entering the
+ * new view.
+ */
 export class ViewChanger {
-  /** By replica: the highest view that it has left for. */
+  /** The highest view for which each replica has sent a view change. */
   readonly #left: number[];
-  /** By replica: the view that it would like, by its last status. */
+  /** The view that each replica wants, according to its latest status. */
   readonly #wishes: number[];
-  /** The last of each replica, for a view that this one is to lead. */
+  /** Each replica's latest view change, for a view that this replica is to lead. */
   readonly #viewChanges = new Map<number, VerifiedViewChange>();
-  /** Payloads of their certificates, by digest in hexadecimal, while this replica waits to lead. */
+  /** The payloads fetched for their certificates, by hexadecimal digest, while this replica waits to lead. */
   readonly #fetched = new Map<string, DigestedPayload>();
-  /** Digests that were asked for since the last tick. */
+  /** The digests that were requested since the last tick. */
   readonly #requested = new Set<string>();
   #own: (ViewChangeMessage & { readonly proofs: ClaimProofs }) | null = null;
 
@@ -45,17 +48,22 @@ export class ViewChanger {
     this.#wishes = [...this.#left];
   }
 
-  /** Whether a quorum has come to this view, or gone beyond: only then is its primary expected to begin it. */
+  /**
+   * Whether a quorum has reached or passed the current view. Only then is its primary expected to start it.
+   */
   get isDue(): boolean {
     return this.#left.filter((view) => view >= this.context.wal.view).length >= this.context.committee.quorum;
   }
 
-  /** See `Standing.heard`. */
+  /** Returns the view of the last view change from a replica, or 0. */
   lastViewChangeOf(replica: number): number {
     return this.#left[replica]!;
   }
 
-  /** Tells the host where this replica is; and all others, if it waits for a view. */
+  /**
+   * Reports the view to the host. If the view has not started, also signs and sends this replica's view
+   * change.
+   */
   announce(): void {
     const { wal, committee, outbox, primary } = this.context;
     const { view, checkpoint, active } = wal;
@@ -69,13 +77,13 @@ export class ViewChanger {
     this.onViewChange(committee.self, this.#own);
   }
 
-  /** Sends a replica this one's view change, while it waits for the view. */
+  /** Sends this replica's view change to a peer, if it is still waiting for the view. */
   sendViewChange(to: number): void {
     if (this.#own)
       this.context.send(to, to === this.context.primary ? this.#own : { ...this.#own, proofs: null });
   }
 
-  /** A replica, perhaps this one, is in this view or would like to be. */
+  /** Records that a replica, possibly this one, is in this view or wants to be. */
   onWish(replica: number, view: number): void {
     this.#wishes[replica] = view;
     if (view > this.context.wal.view) this.#joinViewChange();
@@ -91,7 +99,7 @@ export class ViewChanger {
     this.#tryNewView();
   }
 
-  /** A new view, from its primary or from anybody. */
+  /** Validates a new-view message, which any replica may have relayed, and enters its view. */
   onNewView(from: number, newView: SignedNewView): void {
     const { context } = this;
     if (!this.#isAhead(newView.view) || !context.spendAllowance(from, 'new-views')) return;
@@ -99,7 +107,7 @@ export class ViewChanger {
     if (context.expect(flaw === null, from, `new-view-${flaw}`)) this.#enter(newView);
   }
 
-  /** A payload has come. */
+  /** Keeps a payload that was requested for the new view. */
   onPayload(offer: DigestedPayload): void {
     const name = toHex(offer.digest);
     if (!this.#requested.delete(name)) return;
@@ -117,7 +125,7 @@ export class ViewChanger {
     return view > wal.view || (view === wal.view && !wal.active);
   }
 
-  /** Leaves for the highest view that f + 1 replicas want: one of them is honest. */
+  /** Moves to the highest view that f + 1 replicas want, since one of them is honest. */
   #joinViewChange(): void {
     const { wal, committee } = this.context;
     const wanted = this.#left.map((view, replica) => Math.max(view, this.#wishes[replica]!));
@@ -147,7 +155,10 @@ export class ViewChanger {
     return true;
   }
 
-  /** A certificate that holds and says the same as this one: most replicas show the same statements, which are verified once. */
+  /**
+   * Returns a valid certificate for the same statement, or null. Most replicas show the same statements, so
+   * each is verified only once.
+   */
   #verified(shown: PbftCertificate): PbftCertificate | null {
     const { wal, committee } = this.context;
     const others = [...this.#viewChanges.values()].map(({ prepared }) => prepared.get(shown.index));
@@ -157,7 +168,10 @@ export class ViewChanger {
     return known ?? (committee.verifyCertificate(shown, 'prepare') ? shown : null);
   }
 
-  /** Begins the view with a quorum of view changes whose payloads are all here: a liar may show a certificate for one that nobody has. */
+  /**
+   * Starts the view once a quorum of view changes have all their payloads here. A Byzantine replica may show
+   * a certificate whose payload nobody has.
+   */
   #tryNewView(): void {
     const { wal, committee, isPrimary } = this.context;
     if (wal.active || !isPrimary) return;
@@ -165,7 +179,7 @@ export class ViewChanger {
     if (all.length < committee.quorum) return;
     const checkpoint = this.checkpoints.highest;
     const start = checkpoint?.index ?? 0;
-    // A payload is asked of the first who shows it, and that must not always be the same.
+    // A payload is requested from the first replica that shows it, so the order must vary.
     const first = Math.floor(this.context.options.random() * all.length);
     const complete = [...all.slice(first), ...all.slice(0, first)].filter((each) =>
       this.#fetchPayloads(each, start),
@@ -177,14 +191,16 @@ export class ViewChanger {
       start,
     );
     const body = { view: wal.view, viewChanges, checkpoint, prepared };
-    // It could neither keep nor vote for what is beyond its own watermarks: they move first.
+    // The primary can neither keep nor vote for indexes beyond its watermarks, so it waits for them to move.
     if ((prepared.at(-1)?.index ?? 0) > wal.stable + this.context.settings.window) return;
     const newView = { ...body, signature: committee.sign(newViewStatement(body)).signature };
     this.context.broadcast({ type: 'new-view', ...newView });
     this.#enter(newView);
   }
 
-  /** Asks for the payloads after `start` that a view change names and that are not here. Returns whether all are. */
+  /**
+   * Requests the missing payloads after `start` that a view change names. Returns whether none is missing.
+   */
   #fetchPayloads({ claims: report, prepared }: VerifiedViewChange, start: number): boolean {
     let isComplete = true;
     for (const { index, digest } of prepared.values()) {

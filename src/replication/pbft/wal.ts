@@ -21,23 +21,23 @@ import {
   voteCodec,
 } from './statements.js';
 
-/** A statement, and the payload that its digest is of. */
+/** A statement, with the payload whose digest it names. */
 export interface WithPayload<S extends PbftStatement> {
   readonly statement: S;
   readonly payload: Uint8Array;
 }
 
-/** What is durable of one index: three payloads at most, however many views pass. */
+/** The durable state of one index. It holds at most three payloads, however many views pass. */
 export interface PbftSlot {
-  /** This replica's last prepare. */
+  /** This replica's latest prepare. */
   accepted?: WithPayload<PbftVote>;
-  /** The prepares on which it last sent a commit. */
+  /** The prepare certificate on which this replica last sent a commit. */
   prepared?: WithPayload<PbftCertificate>;
-  /** The commits that have settled it. */
+  /** The commit certificate. */
   decided?: WithPayload<PbftCertificate>;
 }
 
-/** `payload` is null where the slot has it already: it is written once. */
+/** A statement as logged. `payload` is null if the slot already has it, so each payload is written once. */
 interface StoredStatement<S> {
   readonly statement: S;
   readonly payload: Uint8Array | null;
@@ -46,9 +46,9 @@ interface StoredStatement<S> {
 const storedCodec = <S>(statement: Codec<S>) =>
   struct<StoredStatement<S>>({ statement, payload: nullable(payloadCodec) });
 const recordCodec = union<{
-  /** The replica votes in no view before this one. */
+  /** The replica no longer votes in any view before this one. */
   left: { readonly view: number };
-  /** Nor before this one, which has begun. */
+  /** The replica has entered the view that this new-view message starts. */
   entered: { readonly newView: SignedNewView };
   stable: { readonly certificate: PbftCertificate };
   accepted: StoredStatement<PbftVote>;
@@ -64,13 +64,16 @@ const recordCodec = union<{
 });
 type PbftRecord = Decoded<typeof recordCodec>;
 
-/** All that must outlast a crash. It changes by records only, so a log that is cut off anywhere is one that the replica could have had. */
+/**
+ * PBFT's write-ahead log, and the durable state that it describes. The state changes only through records, so
+ * any prefix of the log is a state that the replica could have been in.
+ */
 export class PbftWal {
   view = 0;
-  /** What began {@link PbftWal.view}; null in view 0, and while it has not begun. */
+  /** The message that started the current view; null in view 0 and during a view change. */
   newView: SignedNewView | null = null;
   checkpoint: PbftCertificate | null = null;
-  /** By index, above the stable checkpoint. */
+  /** The slots above the stable checkpoint, by index. */
   readonly slots = new Map<number, PbftSlot>();
 
   /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
@@ -90,7 +93,7 @@ export class PbftWal {
     }
   }
 
-  /** Whether the view has begun here: a replica votes only then. */
+  /** Whether the current view has started here. A replica votes only then. */
   get active(): boolean {
     return this.view === 0 || this.newView !== null;
   }
@@ -100,7 +103,7 @@ export class PbftWal {
     return this.checkpoint?.index ?? 0;
   }
 
-  /** The payload of this digest, if the slot holds it. */
+  /** Returns the payload with this digest, if the slot at this index holds it. */
   payload({ index, digest }: Pick<PbftStatement, 'index' | 'digest'>): Uint8Array | undefined {
     const slot = this.slots.get(index);
     return [slot?.accepted, slot?.prepared, slot?.decided].find(
@@ -114,7 +117,7 @@ export class PbftWal {
     this.#apply(record);
   }
 
-  /** See `Engine.compact`. */
+  /** Returns the shortest log that restores this state. */
   compact(): Uint8Array[] {
     const log: Uint8Array[] = [];
     const copy = new PbftWal([], (record) => log.push(record));
@@ -128,7 +131,7 @@ export class PbftWal {
     return log;
   }
 
-  /** Why a record that was read cannot stand where it does. */
+  /** Returns the reason why a replayed record cannot follow the earlier ones, or null. */
   #faultOf(record: PbftRecord): string | null {
     if (record.type === 'stable')
       return record.certificate.index > this.stable ? null : 'the checkpoint falls';
@@ -141,9 +144,13 @@ export class PbftWal {
   }
 
   #apply(record: PbftRecord): void {
-    if (record.type === 'left') [this.view, this.newView] = [record.view, null];
-    else if (record.type === 'entered') [this.view, this.newView] = [record.newView.view, record.newView];
-    else if (record.type === 'stable') {
+    if (record.type === 'left') {
+      this.view = record.view;
+      this.newView = null;
+    } else if (record.type === 'entered') {
+      this.view = record.newView.view;
+      this.newView = record.newView;
+    } else if (record.type === 'stable') {
       this.checkpoint = record.certificate;
       for (const index of this.slots.keys()) if (index <= this.stable) this.slots.delete(index);
     } else {

@@ -5,21 +5,27 @@ import type { Checkpoint, EngineOutput } from '../engine/engine.js';
 import type { RaftCheckpoint } from './record.js';
 import type { RaftWal } from './wal.js';
 
-/** The term of the last entry is all that a checkpoint needs for proof where nobody lies. */
+/**
+ * Converts a checkpoint for the operations log. Without Byzantine replicas, the last entry's term is proof
+ * enough.
+ */
 const toCheckpoint = ({ last, root }: RaftCheckpoint): Checkpoint => ({
   index: last.index,
   root,
   proof: encode(u53, last.term),
 });
 
-/** Gives committed entries to the log above, in order and each once, and sees to states that come in their place. */
+/**
+ * Delivers committed entries to the operations log, in order and once each, and tracks the checkpoints that
+ * replace them.
+ */
 export class EntryDelivery {
   #committed: number;
   #delivered: number;
-  /** Checkpoints whose state the log above was asked for. Until it has one of them nothing is given out. */
+  /** The checkpoints whose state was requested. Nothing is delivered until one of them is restored. */
   #missing: RaftCheckpoint[] = [];
 
-  /** @param applied index of the last entry whose execution is durable */
+  /** @param applied the index of the last entry whose execution is durable */
   constructor(
     applied: number,
     private readonly wal: RaftWal,
@@ -31,27 +37,32 @@ export class EntryDelivery {
     this.#delivered = applied;
   }
 
-  /** Index of the last committed entry. */
+  /** The index of the last committed entry. */
   get committed(): number {
     return this.#committed;
   }
 
-  /** Whether a state is being fetched: who waits for one must not lead, having nothing to go on from. */
+  /**
+   * Whether a state transfer is running. The replica must not lead meanwhile, because it has no state to
+   * continue from.
+   */
   get isBehind(): boolean {
     return this.#missing.length > 0;
   }
 
-  /** Entries up to this index are committed, as far as they are there. */
+  /** Raises the commit index to `index`, or to the end of the log if that is lower. */
   commit(index: number): void {
     this.#committed = Math.max(this.#committed, Math.min(index, this.wal.log.last.index));
   }
 
-  /** Whether entries are gone that were not given out: the state was lost, or was kept in memory only. */
+  /**
+   * Whether undelivered entries have been compacted away, because the state was lost or kept only in memory.
+   */
   get hasLostState(): boolean {
     return this.#delivered < this.wal.log.start.index;
   }
 
-  /** Nobody has a state that was asked for. Entries may have come in its place. */
+  /** Abandons the state transfer because no peer has the state. Entries may have arrived instead. */
   abortFetch(): void {
     this.#missing = [];
   }
@@ -64,7 +75,7 @@ export class EntryDelivery {
     }
   }
 
-  /** Asks for the state of a checkpoint, in the place of entries that nobody has any more. */
+  /** Requests the state of a checkpoint, to replace entries that are no longer available. */
   fetch(checkpoint: RaftCheckpoint, sources: readonly number[]): void {
     if (this.#missing.some(({ last }) => last.index === checkpoint.last.index)) return;
     this.#missing.push(checkpoint);
@@ -72,7 +83,7 @@ export class EntryDelivery {
     this.outbox.output({ type: 'behind', checkpoint: toCheckpoint(checkpoint), sources });
   }
 
-  /** The state of a checkpoint is there. Whether it is one that was asked for. */
+  /** Continues from a restored checkpoint. Returns false if it was not requested. */
   restored(checkpoint: Checkpoint): boolean {
     const restored = this.#missing.find(
       ({ last, root }) => last.index === checkpoint.index && equalBytes(root, checkpoint.root),
@@ -85,10 +96,10 @@ export class EntryDelivery {
     return true;
   }
 
-  /** This replica's own state after an entry is durable. Entries before it are kept up to so many bytes. */
+  /** Records a durable local checkpoint, and compacts the log before it down to `kept` bytes. */
   save(index: number, root: Uint8Array, kept: number): void {
     const term = this.wal.log.term(index);
-    // Told again after a restart, or overtaken by a state that came from others.
+    // The checkpoint was reported again after a restart, or a state transfer has overtaken it.
     if (term === null || index > this.#delivered || index <= (this.wal.checkpoint?.last.index ?? 0)) return;
     const checkpoint = { last: { index, term }, root };
     this.wal.saveCheckpoint(checkpoint);

@@ -2,13 +2,13 @@ import type { EntryDelivery } from './delivery.js';
 import type { RaftMessage } from './messages.js';
 import type { RaftWal } from './wal.js';
 
-/** What the leader of a term sends to who follows it. */
+/** A message from the leader of a term to its followers. */
 export type LeaderMessage = Extract<RaftMessage, { readonly type: 'append' | 'heartbeat' | 'snapshot' }>;
 
 /**
- * Takes what the leader of this replica's term says.
+ * Handles a message from the current term's leader, as a follower.
  * @param from the leader
- * @returns the answer, null for none yet
+ * @returns the response, or null if there is none yet
  */
 export function handleLeaderMessage(
   from: number,
@@ -23,7 +23,8 @@ export function handleLeaderMessage(
       delivery.commit(message.commit);
       return { type: 'heartbeat-answer', term };
     case 'snapshot':
-      // To go on from before its own log it would have to drop entries that it has acknowledged: it waits for a later state.
+      // Resuming from before its own log would drop entries that this replica has acknowledged, so it waits
+      // for a later checkpoint.
       if (delivery.hasLostState && message.last.index < log.start.index) return null;
       if (delivery.hasLostState || (message.last.index > delivery.committed && !log.has(message.last))) {
         delivery.fetch({ last: message.last, root: message.root }, [from]);
@@ -38,7 +39,7 @@ export function handleLeaderMessage(
         const hint = log.lastOfTerm(previous.index, previous.term);
         return { type: 'rejected', term, index: previous.index, hint };
       }
-      // What is the same stays: a late message must not cut off what a later one has brought.
+      // Matching entries stay, so that a delayed message cannot truncate what a later one appended.
       const conflict = entries.findIndex((entry, i) => log.term(previous.index + 1 + i) !== entry.term);
       if (conflict >= 0) wal.append(previous.index + conflict, entries.slice(conflict));
       const last = previous.index + entries.length;

@@ -2,7 +2,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { EngineError, EngineFactory } from '../engine/engine.js';
 import { RaftEngine, type RaftSettings } from './raft.js';
 
-/** Times for a wide-area network, and as much under way as one message of a megabyte a follower is worth. */
+/** The default settings. The timeouts suit a wide-area network. */
 const DEFAULTS: RaftSettings = {
   election: 5000,
   heartbeat: 2000,
@@ -15,8 +15,8 @@ const DEFAULTS: RaftSettings = {
 };
 
 /**
- * Raft: for replicas that crash, and do not lie. A majority has to run; 2f + 1 replicas bear f that do not.
- * @throws `EngineError` `ENGINE_OPTION` for a setting that no replica can run with
+ * Creates a Raft engine, which tolerates f crashed replicas out of 2f + 1, but no Byzantine ones.
+ * @throws `EngineError` `ENGINE_OPTION` for an invalid setting
  */
 export function raft(settings: Partial<RaftSettings> = {}): EngineFactory {
   const all = { ...DEFAULTS, ...settings };
@@ -29,7 +29,7 @@ export function raft(settings: Partial<RaftSettings> = {}): EngineFactory {
   for (const name of ['election', 'heartbeat', 'inflight', 'message', 'uncommitted'] as const)
     if (!Number.isSafeInteger(all[name]) || all[name] < 1) refuse(name);
   if (all.heartbeat >= all.election) refuse('heartbeat');
-  // With one entry more it has to fit into what links take.
+  // A message may exceed this by one entry, and must still fit the links' limit.
   if (all.message > 1 << 21) refuse('message');
   if (!(all.kept >= 0)) refuse('kept');
   return { name: 'raft', create: (options) => new RaftEngine(options, all) };

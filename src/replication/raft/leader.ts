@@ -22,10 +22,13 @@ export interface LeaderContext {
   commit(index: number): void;
 }
 
-/** What a replica does while it leads a term: it brings the others' logs to its own, and finds what is committed. */
+/** The leader's role for one term: it replicates its log to the followers and advances the commit index. */
 export class RaftLeader {
   readonly #followers = new Map<number, FollowerProgress>();
-  /** Whom leadership is being given to; nothing is proposed until it has it, or an election timeout has passed. */
+  /**
+   * The target of a leadership transfer. Nothing is proposed until it takes over or an election timeout
+   * passes.
+   */
   transferee: number | null = null;
 
   constructor(private readonly context: LeaderContext) {
@@ -34,36 +37,42 @@ export class RaftLeader {
       if (replica !== index) this.#followers.set(replica, new FollowerProgress(log.last.index, inflight));
   }
 
-  /** What it knows of a follower. */
+  /** Returns the replication progress of a follower. */
   progress(replica: number): FollowerProgress {
     return this.#followers.get(replica)!;
   }
 
-  /** Sends to all what they lack, or how far the log is committed. */
+  /** Sends every follower its missing entries, or at least the commit index. */
   broadcast(): void {
     for (const replica of this.#followers.keys()) this.#send(replica, true);
   }
 
   heartbeat(): void {
     const { term, committed } = this.context;
-    // A follower may have entries of another leader there: it must not take those for committed.
+    // Beyond `match` a follower may hold another leader's entries, which it must not commit.
     for (const [replica, { match }] of this.#followers)
       this.context.send(replica, { type: 'heartbeat', term, commit: Math.min(match, committed) });
   }
 
-  /** Whether a quorum was heard from since this was asked last. One that is alone must not go on as if it led. */
+  /**
+   * The quorum check: returns whether a majority has responded since the last call. An isolated leader must
+   * step down.
+   */
   hasQuorum(): boolean {
     let active = 1;
     for (const progress of this.#followers.values()) {
       if (progress.active) active++;
       progress.active = false;
-      // What it was sent, or was to fetch, may be lost: it is asked again where it stands.
+      // The snapshot message or the transfer may have failed, so the follower is probed again.
       if (progress.state === 'snapshot') progress.becomeProbe();
     }
     return active > this.context.replicas / 2;
   }
 
-  /** Commits what a majority has. Only an entry of one's own term: an older one could still be replaced by another leader. */
+  /**
+   * Commits what a majority holds, and returns whether the commit index rose. Only an entry of the current
+   * term counts, because another leader could still replace an older one.
+   */
   commit(): boolean {
     const { log, replicas, term, committed } = this.context;
     const matches = [log.last.index, ...[...this.#followers.values()].map(({ match }) => match)];
@@ -73,7 +82,7 @@ export class RaftLeader {
     return true;
   }
 
-  /** The logs are equal up to an index. */
+  /** Handles a follower's confirmation that its log matches up to `index`. */
   onAppended(from: number, index: number): void {
     const progress = this.progress(from);
     progress.active = true;
@@ -89,7 +98,7 @@ export class RaftLeader {
       this.#sendTimeoutNow(from);
   }
 
-  /** A follower has no such entry. */
+  /** Handles a follower's report that it has no matching entry at `index`. */
   onRejected(from: number, index: number, hint: RaftPosition): void {
     const progress = this.progress(from);
     progress.active = true;
@@ -99,22 +108,21 @@ export class RaftLeader {
     this.#send(from, true);
   }
 
-  /** A follower is there. */
   onHeartbeatAnswer(from: number): void {
     const progress = this.progress(from);
     progress.active = true;
     progress.paused = false;
-    // All that it was sent may be lost: an empty message finds out.
+    // All earlier appends may have been lost, and an append without entries reveals that.
     if (progress.match < this.context.log.last.index || progress.state === 'probe') this.#send(from, true);
   }
 
-  /** A follower that has the entries lacks the state. Entries go on to it meanwhile. */
+  /** Sends the latest checkpoint to a follower, which then fetches its state. */
   sendCheckpoint(to: number): void {
     const { checkpoint, term } = this.context;
     if (checkpoint) this.context.send(to, { type: 'snapshot', term, ...checkpoint });
   }
 
-  /** Begins to give leadership away: to a replica that has all that this one has. */
+  /** Starts a leadership transfer. The target is told to campaign once its log is up to date. */
   transfer(to: number): void {
     this.transferee = to;
     if (this.progress(to).match === this.context.log.last.index) this.#sendTimeoutNow(to);
@@ -125,7 +133,10 @@ export class RaftLeader {
     this.context.send(to, { type: 'timeout-now', term: this.context.term });
   }
 
-  /** Sends entries that a follower lacks; without any, only if `always`. Whether something was sent. */
+  /**
+   * Sends a follower its next entries. An append without entries is sent only if `always`. Returns whether
+   * anything was sent.
+   */
   #send(to: number, always: boolean): boolean {
     const { log, term, committed } = this.context;
     const progress = this.progress(to);

@@ -1,21 +1,24 @@
-/** One place in the order: the term of the leader that put something there, and what; the empty payload is a leader's own. */
+/**
+ * An entry of the Raft log: a payload and the term in which it was appended. A leader's first entry has an
+ * empty payload.
+ */
 export interface RaftEntry {
   readonly term: number;
   readonly payload: Uint8Array;
 }
 
-/** An index with the term of its entry: two logs that share it are equal up to there. */
+/** An entry's index and term. Two logs that share a position are equal up to it. */
 export interface RaftPosition {
   readonly index: number;
   readonly term: number;
 }
 
-/** An entry is more than its payload, and many are empty. */
+/** Estimates an entry's size, with a fixed overhead because many payloads are empty. */
 const sizeOf = ({ payload }: RaftEntry): number => payload.length + 64;
 
 /**
- * A replica's log from the last compaction on. What is committed stays; what is not may be replaced by what another leader has in
- * its place.
+ * The in-memory Raft log since the last compaction. Committed entries stay; uncommitted ones may be replaced
+ * by another leader's.
  */
 export class RaftLog {
   #start: RaftPosition;
@@ -26,37 +29,38 @@ export class RaftLog {
     this.#start = start;
   }
 
-  /** What the entries take, about. */
+  /** The approximate size of the entries in bytes. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Index and term of the last entry before those that are kept. */
+  /** The position of the last entry that was compacted away. */
   get start(): RaftPosition {
     return this.#start;
   }
 
-  /** Index and term of the last entry. */
+  /** The position of the last entry. */
   get last(): RaftPosition {
     const index = this.#start.index + this.#entries.length;
     return { index, term: this.#entries.at(-1)?.term ?? this.#start.term };
   }
 
-  /** The term of an entry; null for one that is not there yet, or no longer. */
+  /** Returns an entry's term, or null if the entry is compacted or not yet appended. */
   term(index: number): number | null {
     if (index === this.#start.index) return this.#start.term;
     return this.#entries[index - this.#start.index - 1]?.term ?? null;
   }
 
-  /** Whether an entry with this index and term is there. */
+  /** Returns whether the log has an entry with this index and term. */
   has({ index, term }: RaftPosition): boolean {
     return this.term(index) === term;
   }
 
-  /** Entries after `index`, at most so many bytes of payload, but one at least if there is one. */
+  /** Returns the entries after `index`, up to `bytes` of payload, but at least one if any exists. */
   after(index: number, bytes = Number.POSITIVE_INFINITY): readonly RaftEntry[] {
     const from = index - this.#start.index;
-    let [to, sum] = [from, 0];
+    let to = from;
+    let sum = 0;
     while (to < this.#entries.length) {
       sum += this.#entries[to]!.payload.length;
       if (to > from && sum > bytes) break;
@@ -65,7 +69,7 @@ export class RaftLog {
     return this.#entries.slice(from, to);
   }
 
-  /** Puts entries after `index`, which is there, in the place of all that come after it. */
+  /** Replaces everything after the existing entry at `index` with these entries. */
   replace(index: number, entries: readonly RaftEntry[]): void {
     for (const entry of this.#entries.splice(index - this.#start.index)) this.#bytes -= sizeOf(entry);
     for (const entry of entries) {
@@ -74,7 +78,7 @@ export class RaftLog {
     }
   }
 
-  /** Forgets the oldest entries, but none after `index`, until the others take at most `bytes`. */
+  /** Drops the oldest entries, but none after `index`, until the log takes at most `bytes`. */
   compact(index: number, bytes: number): void {
     let count = 0;
     while (this.#start.index + count < index && this.#bytes > bytes)
@@ -85,8 +89,8 @@ export class RaftLog {
   }
 
   /**
-   * The last index from `index` down whose entry has at most this term: no log in which a later entry belongs to that term agrees
-   * with this one further up. One question so passes over a whole term, not over one entry.
+   * Returns the last position at or before `index` whose term is at most `term`. A log that has `term` at
+   * `index` cannot match this one any further, so one probe skips a whole term instead of one entry.
    */
   lastOfTerm(index: number, term: number): RaftPosition {
     for (let at = Math.min(index, this.last.index); ; at--) {

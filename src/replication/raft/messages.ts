@@ -12,10 +12,12 @@ import {
 import { MAX_PAYLOAD } from '../engine/engine.js';
 import type { RaftEntry, RaftPosition } from './log.js';
 
-/** An index and a term. */
 export const positionCodec: Codec<RaftPosition> = struct<RaftPosition>({ index: u53, term: u53 });
 
-/** Most entries in one message or log record: each may be empty, so their bytes do not bound them. */
+/**
+ * The most entries in one message or log record. Entries may be empty, so a byte limit alone would not bound
+ * them.
+ */
 export const MAX_ENTRIES = 1024;
 
 export const entriesCodec = list(
@@ -24,35 +26,47 @@ export const entriesCodec = list(
   'entries',
 ) as Codec<readonly RaftEntry[]>;
 
-/** What replicas say to each other; `term` is the sender's, but in the two kinds of pre-votes, where it is the one asked for. */
+/**
+ * A message between Raft replicas. `term` is the sender's term, except in a pre-vote and a granted answer to
+ * it, where it is the proposed term.
+ */
 export type RaftMessage = Decoded<typeof messageCodec>;
 
 export const messageCodec = union<{
-  /** Would you vote for me in this term? Nobody's term changes by it. `last` is the last entry of who asks. */
+  /**
+   * Asks whether the receiver would vote for the sender, without changing any term. `last` is the sender's
+   * last entry.
+   */
   'pre-vote': { readonly term: number; readonly last: RaftPosition };
   'pre-vote-answer': { readonly term: number; readonly granted: boolean };
-  /** `transferred`: the leader itself wants it, so nobody needs to wait for that leader to be silent. */
+  /**
+   * RequestVote. `transferred` marks a leadership transfer, in which voters ignore the current leader's
+   * lease.
+   */
   vote: { readonly term: number; readonly last: RaftPosition; readonly transferred: boolean };
   'vote-answer': { readonly term: number; readonly granted: boolean };
-  /** The entries after `previous`, perhaps none, and how far the log is committed. */
+  /** AppendEntries: the entries after `previous`, possibly none, and the commit index. */
   append: {
     readonly term: number;
     readonly previous: RaftPosition;
     readonly commit: number;
     readonly entries: readonly RaftEntry[];
   };
-  /** The logs are equal up to `index`. */
+  /** The follower's log matches the leader's up to `index`. */
   appended: { readonly term: number; readonly index: number };
-  /** There is no such entry as that at `index`; the logs may be equal up to `hint`. */
+  /** The follower has no matching entry at `index`. The logs may match up to `hint`. */
   rejected: { readonly term: number; readonly index: number; readonly hint: RaftPosition };
-  /** The leader is there. `commit` is no further than what the receiver is known to have. */
+  /** The leader is alive. `commit` is capped at what the receiver is known to hold. */
   heartbeat: { readonly term: number; readonly commit: number };
   'heartbeat-answer': { readonly term: number };
-  /** What you lack is gone; go on from this checkpoint, whose state other replicas have. */
+  /**
+   * The entries that the follower needs are compacted. It should fetch this checkpoint's state from any
+   * replica.
+   */
   snapshot: { readonly term: number; readonly last: RaftPosition; readonly root: Uint8Array };
-  /** I have the log, but lost the state: which checkpoint can I go on from? */
+  /** The follower has its log but lost its state, and asks for a checkpoint to resume from. */
   'state-wanted': { readonly term: number };
-  /** Stand for election at once. */
+  /** TimeoutNow: the receiver should start an election at once. */
   'timeout-now': { readonly term: number };
 }>({
   'pre-vote': struct({ term: u53, last: positionCodec }),

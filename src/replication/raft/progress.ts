@@ -1,23 +1,24 @@
 /**
- * What a leader knows of one follower's log, and how it sends to it:
+ * The leader's view of one follower's log, as in etcd's `tracker.Progress`. The state decides how entries are
+ * sent:
  *
- * - `probe`: it does not know where the logs part; one message at a time asks;
- * - `replicate`: it does, and sends on without waiting for answers, up to a number of messages;
- * - `snapshot`: the follower lacks what the leader no longer has, and gets the state of a checkpoint first.
+ * - `probe`: the point of divergence is unknown, so the leader sends one append at a time.
+ * - `replicate`: the logs match, so the leader pipelines appends up to the in-flight limit.
+ * - `snapshot`: the follower needs compacted entries, and must fetch a checkpoint's state first.
  */
 export class FollowerProgress {
   #state: 'probe' | 'replicate' | 'snapshot' = 'probe';
-  /** The last index up to which the logs are known to be equal. */
+  /** The last index up to which the logs are known to match. */
   match = 0;
-  /** The next entry to send. */
+  /** The index of the next entry to send. */
   next: number;
   /** The commit index that was sent last. */
   sentCommit = 0;
-  /** Whether it was heard from since the leader last asked itself whether a quorum is there. */
+  /** Whether the follower has responded since the leader's last quorum check. */
   active = false;
-  /** Nothing is sent until an answer comes, or a heartbeat's. */
+  /** Whether appends are paused until the follower answers an append or a heartbeat. */
   paused = false;
-  /** The last index of each message with entries that has no answer, oldest first. */
+  /** The last index of each unacknowledged append, oldest first. */
   readonly #inflight: number[] = [];
 
   constructor(
@@ -31,12 +32,12 @@ export class FollowerProgress {
     return this.#state;
   }
 
-  /** Whether nothing may be sent but heartbeats. */
+  /** Whether only heartbeats may be sent. */
   get isPaused(): boolean {
     return this.#state === 'snapshot' || this.paused;
   }
 
-  /** Whether no more messages with entries may be under way. */
+  /** Whether the in-flight window is full. */
   get isFull(): boolean {
     return this.#inflight.length >= this.limit;
   }
@@ -62,7 +63,7 @@ export class FollowerProgress {
     this.#inflight.length = 0;
   }
 
-  /** A message with so many entries and this commit index goes out. */
+  /** Records a sent append with this many entries and this commit index. */
   onSent(entries: number, commit: number): void {
     this.sentCommit = commit;
     if (this.#state === 'probe') {
@@ -73,11 +74,12 @@ export class FollowerProgress {
       this.next += entries;
       this.#inflight.push(this.next - 1);
     }
-    // The one that fills the window asks like a probe: else, were all in it lost, nothing would ever tell.
+    // The append that fills the window acts as a probe. Otherwise the leader would never notice if the whole
+    // window were lost.
     this.paused = this.isFull;
   }
 
-  /** The follower's log is equal up to `index`. Whether that was not known. */
+  /** Records that the follower's log matches up to `index`. Returns whether `match` advanced. */
   updateMatch(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -86,14 +88,14 @@ export class FollowerProgress {
     return true;
   }
 
-  /** Messages up to this index are answered. */
+  /** Removes the appends up to `index` from the in-flight window. */
   freeInflight(index: number): void {
     while (this.#inflight.length > 0 && this.#inflight[0]! <= index) this.#inflight.shift();
   }
 
   /**
-   * The follower has no entry `rejected`, or another; they may agree at `hint`. Whether that is news: an answer to a message of long
-   * ago is none.
+   * Moves `next` back after the follower rejected the entry at `rejected`; the logs may match at `hint`.
+   * Returns false for a stale rejection.
    */
   onRejected(rejected: number, hint: number): boolean {
     if (this.#state === 'replicate') {

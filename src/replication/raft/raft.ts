@@ -1,3 +1,18 @@
+/**
+ * Raft: Ongaro, "Consensus: Bridging Theory and Practice" (PhD thesis, 2014), with the behavior of etcd's
+ * implementation: pre-vote, quorum checks, probing, an in-flight window, snapshots and leadership transfer.
+ * This engine departs from them as follows:
+ *
+ * - A snapshot message names only a checkpoint. The operations log fetches its state from any replica.
+ * - A follower that needs a snapshot is probed again after each election timeout, because no transport
+ * reports a lost one.
+ * - A follower logs a snapshot before it requests the state, because the store and the log are not written
+ * atomically.
+ * - A replica that kept its log but lost its state asks the leader for a checkpoint, and neither leads nor
+ * executes until then.
+ * - Read leases, learners and membership changes are left out.
+ */
+
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { Outbox } from '../../protocol/wire/outbox.js';
@@ -18,23 +33,29 @@ import { messageCodec, type RaftMessage } from './messages.js';
 import type { FollowerProgress } from './progress.js';
 import { RaftWal } from './wal.js';
 
-/** Settings of Raft, the same at all replicas. */
+/** The settings of Raft. They must be the same at all replicas. */
 export interface RaftSettings {
-  /** Milliseconds without a leader after which a replica stands for election, and up to twice as many: drawn each time. */
+  /** The election timeout in milliseconds. Each actual wait is drawn between this and twice this. */
   readonly election: number;
-  /** Milliseconds between heartbeats: well below `election`. */
+  /** The milliseconds between heartbeats, well below `election`. */
   readonly heartbeat: number;
-  /** Whether a replica asks if it would be elected before it raises its term: so one that comes back disturbs nobody. */
+  /**
+   * Whether a replica runs a pre-vote before it raises its term, so that a rejoining replica does not disrupt
+   * the others.
+   */
   readonly preVote: boolean;
-  /** Whether a leader that hears no quorum steps down, and who hears a leader helps nobody to replace it. */
+  /**
+   * Whether a leader steps down without a responsive majority, and followers with a live leader refuse to
+   * vote.
+   */
   readonly checkQuorum: boolean;
-  /** Messages with entries that may be under way to one follower. */
+  /** The most unacknowledged append messages to one follower. */
   readonly inflight: number;
-  /** Bytes of payload in one message, about; one entry may be longer. */
+  /** The approximate bytes of payload in one message. A single entry may be longer. */
   readonly message: number;
-  /** Entries that a leader may have proposed and not committed. */
+  /** The most uncommitted entries that a leader may have. */
   readonly uncommitted: number;
-  /** Bytes of entries before the last checkpoint that are kept, for followers that are a little behind. */
+  /** The bytes of entries before the last checkpoint that are kept for slightly lagging followers. */
   readonly kept: number;
 }
 
@@ -48,10 +69,8 @@ const ROLES = {
 } as const;
 
 /**
- * One replica of Raft (Ongaro, "Consensus: Bridging Theory and Practice", 2014), for replicas that crash and do not lie.
- *
- * Safe whatever is lost, late, repeated or out of order, and whoever crashes, as long as logs are kept. Makes progress while a majority
- * runs and can talk within an election timeout. The set of replicas is fixed.
+ * One Raft replica. It is safe under any message loss, delay, duplication or crash, as long as logs survive.
+ * It makes progress while a majority is up and can communicate within an election timeout.
  */
 export class RaftEngine implements Engine {
   readonly maxByzantine = 0;
@@ -61,11 +80,11 @@ export class RaftEngine implements Engine {
   #role: keyof typeof ROLES = 'follower';
   #leader: number | null = null;
   #leadership: RaftLeader | null = null;
-  /** Who answered this candidate, and whether with a vote. */
+  /** The answers to this replica's current election or pre-vote. */
   readonly #votes = new Map<number, boolean>();
-  /** Whether less than an election timeout has passed since the leader was heard. */
+  /** Whether the leader was heard from within the last election timeout. */
   #inLease = false;
-  /** Term and leader as they were told last. */
+  /** The term and leader that were last reported to the operations log. */
   #announced = '';
   #started = false;
 
@@ -75,7 +94,7 @@ export class RaftEngine implements Engine {
   ) {
     this.#wal = new RaftWal(options.log, this.#outbox);
     this.#delivery = new EntryDelivery(options.applied, this.#wal, this.#outbox);
-    // The store has what the log has not: entries were lost that others count on, and perhaps a vote.
+    // If the store is ahead of the log, entries that others rely on were lost, and perhaps a vote.
     if (options.applied > this.#wal.log.last.index)
       refuse({
         code: 'ENGINE_LOG_CORRUPT',
@@ -99,7 +118,7 @@ export class RaftEngine implements Engine {
     };
   }
 
-  /** What a leader knows of a follower's log; null for who does not lead. */
+  /** Returns a follower's replication progress, or null if this replica does not lead. */
   progress(
     replica: number,
   ): Pick<FollowerProgress, 'state' | 'match' | 'next' | 'isPaused' | 'isFull'> | null {
@@ -119,7 +138,8 @@ export class RaftEngine implements Engine {
       });
     this.#dispatch(input);
     this.#delivery.deliver();
-    const [view, leader] = [this.#wal.term, this.#leader];
+    const view = this.#wal.term;
+    const leader = this.#leader;
     if (this.#announced !== `${view}/${leader}`) this.#outbox.output({ type: 'leader', view, leader });
     this.#announced = `${view}/${leader}`;
     return this.#outbox.take();
@@ -160,7 +180,7 @@ export class RaftEngine implements Engine {
       case 'transfer':
         this.#transfer(input.to);
         return;
-      case 'waiting': // A leader that is heard from does not lie: nobody needs to suspect it.
+      case 'waiting': // Raft assumes an honest leader, so it does not watch for censorship.
     }
   }
 
@@ -172,14 +192,17 @@ export class RaftEngine implements Engine {
     this.#leadership!.broadcast();
   }
 
-  /** An entry of this leader's own. One that is alone has committed it at once: what it persists is durable before it is told. */
+  /**
+   * Appends an entry as leader. A lone replica commits it at once, which is safe because `persist` is durable
+   * before any output is handled.
+   */
   #append(payload: Uint8Array): void {
     const { log, term } = this.#wal;
     this.#wal.append(log.last.index, [{ term, payload }]);
     this.#leadership!.commit();
   }
 
-  /** To this replica itself: it keeps what it was about to give away. */
+  /** Starts a leadership transfer. Naming this replica itself cancels a running one. */
   #transfer(to: number): void {
     const { index, replicas } = this.options;
     const leadership = this.#leadership;
@@ -196,7 +219,10 @@ export class RaftEngine implements Engine {
     this.#outbox.timer(HEARTBEAT_TIMER, this.settings.heartbeat);
   }
 
-  /** At a leader: an election timeout has passed. At others one since the leader was heard, and then a part of another. */
+  /**
+   * Handles the election timer. A leader checks its quorum. Any other replica first lets its lease expire,
+   * and campaigns after a further random wait.
+   */
   #electionTimeout(): void {
     const { election, checkQuorum } = this.settings;
     if (this.#leadership) {
@@ -215,22 +241,25 @@ export class RaftEngine implements Engine {
     this.#outbox.timer(ELECTION_TIMER, this.settings.election);
   }
 
-  /** Follows a leader in a term, or waits for one. */
+  /** Becomes a follower in `term`. `leader` is null if not yet known. */
   #becomeFollower(term: number, leader: number | null): void {
     if (term > this.#wal.term) this.#wal.setHardState(term, null);
     if (this.#leadership) this.#outbox.timer(HEARTBEAT_TIMER, null);
-    [this.#role, this.#leader, this.#leadership] = ['follower', leader, null];
+    this.#role = 'follower';
+    this.#leader = leader;
+    this.#leadership = null;
     this.#resetElectionTimer();
   }
 
-  /** Asks for votes: for those in the next term without entering it, or in earnest. */
+  /** Starts a pre-vote for the next term, or a real election. */
   #campaign(role: 'pre-candidate' | 'candidate', transferred: boolean): void {
     this.#resetElectionTimer();
     const { isBehind, hasLostState } = this.#delivery;
     if (this.#leadership || isBehind || hasLostState) return;
     const { index } = this.options;
     if (role === 'candidate') this.#wal.setHardState(this.#wal.term + 1, index);
-    [this.#role, this.#leader] = [role, null];
+    this.#role = role;
+    this.#leader = null;
     this.#votes.clear();
     const { term, log } = this.#wal;
     if (role === 'candidate') this.#sendAll({ type: 'vote', term, last: log.last, transferred });
@@ -247,7 +276,10 @@ export class RaftEngine implements Engine {
     else if (this.#votes.size - votes >= half) this.#becomeFollower(this.#wal.term, null);
   }
 
-  /** The empty entry lets it commit at once what earlier leaders left, which it may not count by itself. */
+  /**
+   * Becomes leader and appends an empty entry. Committing it also commits earlier terms' entries, which may
+   * not be committed by counting replicas.
+   */
   #becomeLeader(): void {
     const self = this;
     const { index, replicas } = this.options;
@@ -271,7 +303,8 @@ export class RaftEngine implements Engine {
       commit: (to) => this.#delivery.commit(to),
       send: (to, message) => this.#send(to, message),
     });
-    [this.#role, this.#leader] = ['leader', index];
+    this.#role = 'leader';
+    this.#leader = index;
     this.#append(new Uint8Array(0));
     this.#leadership.broadcast();
     this.#outbox.timer(HEARTBEAT_TIMER, this.settings.heartbeat);
@@ -328,7 +361,10 @@ export class RaftEngine implements Engine {
     }
   }
 
-  /** Somebody is behind. If it leads, or waits for pre-votes, it has to learn the term, or it would never join the others. */
+  /**
+   * Answers a message from an older term. A stale leader or pre-candidate must learn the current term, or it
+   * would never rejoin.
+   */
   #onStaleTerm(from: number, { type }: RaftMessage): void {
     const { term } = this.#wal;
     const { preVote, checkQuorum } = this.settings;
@@ -337,12 +373,15 @@ export class RaftEngine implements Engine {
     else if (type === 'pre-vote') this.#send(from, { type: 'pre-vote-answer', term, granted: false });
   }
 
-  /** Comes to a later term, unless the message is no reason to. Whether it is to be handled. */
+  /**
+   * Adopts a message's higher term, unless it is a pre-vote or a disruptive vote request. Returns whether to
+   * handle the message.
+   */
   #onHigherTerm(from: number, message: RaftMessage): boolean {
     const { type, term } = message;
     const asksForVote = type === 'pre-vote' || type === 'vote';
     const transferred = type === 'vote' && message.transferred;
-    // One that was cut off asks again and again: who hears a leader does not let it be replaced.
+    // A partitioned replica campaigns repeatedly, so a replica with a live leader ignores vote requests.
     if (asksForVote && !transferred && this.settings.checkQuorum && this.#leader !== null && this.#inLease)
       return false;
     if (type === 'pre-vote' || (type === 'pre-vote-answer' && message.granted)) return true;
@@ -358,7 +397,7 @@ export class RaftEngine implements Engine {
     const { log, vote } = this.#wal;
     const free = vote === from || (vote === null && this.#leader === null) || term > this.#wal.term;
     const own = log.last;
-    // Whoever lacks an entry that a majority has gets no majority.
+    // The election restriction: a candidate that lacks an entry held by a majority cannot win.
     const upToDate = last.term > own.term || (last.term === own.term && last.index >= own.index);
     const granted = free && upToDate;
     if (type === 'pre-vote') {
@@ -373,7 +412,8 @@ export class RaftEngine implements Engine {
   }
 
   #onLeaderMessage(from: number, message: LeaderMessage): void {
-    // There is one leader a term, and this replica is it: the other lies, or its disk has forgotten its vote.
+    // A term has one leader, and it is this replica. The sender is Byzantine, or some replica has lost its
+    // vote.
     if (this.#leadership) {
       this.#outbox.output({ type: 'suspected', replica: from, reason: 'second-leader' });
       return;

@@ -15,23 +15,25 @@ import type { EngineError } from '../engine/engine.js';
 import { type RaftEntry, RaftLog, type RaftPosition } from './log.js';
 import { entriesCodec, MAX_ENTRIES, positionCodec } from './messages.js';
 
-/** A state that can be had in the place of all entries up to its last one. */
+/** A checkpoint that can replace all entries up to `last`. */
 export interface RaftCheckpoint {
   readonly last: RaftPosition;
-  /** 32 bytes. */
+  /** The 32-byte root of the state. */
   readonly root: Uint8Array;
 }
 
 const recordCodec = union<{
-  /** The replica has come to this term, and voted in it for this replica, or for none. It never goes back on either. */
+  /**
+   * The hard state: the current term, and the replica voted for in it, if any. Neither is ever taken back.
+   */
   promise: { readonly term: number; readonly vote: number | null };
-  /** These entries follow the one at `previous`, in the place of all that did. */
+  /** Replaces all entries after `previous` with these. */
   entries: { readonly previous: number; readonly entries: readonly RaftEntry[] };
-  /** Where the log begins. */
+  /** Sets the position after which the log begins. */
   start: { readonly start: RaftPosition };
   /** The state after this entry is durable. */
   checkpoint: RaftCheckpoint;
-  /** This state was asked for: the store may have it before this log says so. */
+  /** This checkpoint's state was requested, so the store may have it before this log records that. */
   fetching: RaftCheckpoint;
 }>({
   promise: struct({ term: u53, vote: nullable(u16) }),
@@ -41,7 +43,7 @@ const recordCodec = union<{
   fetching: struct({ last: positionCodec, root: fixed(32, 'root') }),
 });
 
-/** What a replica of Raft makes durable. */
+/** A record in Raft's write-ahead log. */
 export type RaftRecord = Decoded<typeof recordCodec>;
 
 /** The bytes of a record. */

@@ -13,8 +13,9 @@ import {
 } from './record.js';
 
 /**
- * What a replica has promised, its log and its last checkpoint. Every change is a record of the same step, in the order in which it was
- * made: a log that is cut off anywhere is one that this replica could have had.
+ * Raft's write-ahead log, and the durable state that it describes: term, vote, entries and last checkpoint.
+ * Each change is persisted as a record in the same step and in order, so any prefix of the log is a state
+ * that the replica could have been in.
  */
 export class RaftWal {
   readonly #durable: Durable;

@@ -106,7 +106,7 @@ class MemoryLog implements DurableEntries {
 /** Returns the index of the first name that does not sort before `name`. */
 function lowerBound(names: readonly string[], name: string): number {
   let low = 0;
-let high = names.length;
+  let high = names.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (names[middle]! < name) low = middle + 1;
