@@ -31,17 +31,15 @@ export {
 export { DecisionManager, type FaultyVoter } from './decisions/manager.js';
 export {
   byzantineRule,
-  type DecisionGuarantee,
-  type DecisionRule,
-  quorumRule,
-  raftRule,
-} from './decisions/rules.js';
-export {
   type DecisionCommittee,
   type DecisionError,
+  type DecisionGuarantee,
+  type DecisionRule,
   type DecisionTerms,
   type DecisionVoter,
   decisionVoter,
+  quorumRule,
+  raftRule,
 } from './decisions/terms.js';
 export type {
   DecisionInput,
@@ -78,7 +76,7 @@ export {
 } from './engine/engine.js';
 export type { LinearKeys, LinearSettings } from './linear/context.js';
 export { verifyLinearProof } from './linear/evidence.js';
-export { type LinearOptions, linear } from './linear/index.js';
+export { type LinearOptions, linear } from './linear/linear.js';
 export {
   Replica,
   type ReplicaInput,
@@ -130,11 +128,11 @@ export {
   type StateReader,
 } from './operations/state-machine.js';
 export type { BatchResult, ExecutorTask, TaskAnswer } from './operations/task.js';
-export { type PbftFault, verifyPbftProof } from './pbft/evidence.js';
-export { type PbftOptions, pbft } from './pbft/index.js';
-export type { PbftSettings } from './pbft/settings.js';
-export { raft } from './raft/index.js';
+export type { PbftSettings } from './pbft/context.js';
+export { type PbftOptions, pbft } from './pbft/pbft.js';
+export { type PbftFault, verifyPbftProof } from './pbft/statements.js';
 export type { RaftSettings } from './raft/raft.js';
+export { raft } from './raft/raft.js';
 export {
   ENGINE_NAMES,
   type EngineName,
@@ -143,5 +141,5 @@ export {
   type SetupOptions,
   verifyAuditDocument,
 } from './setup.js';
+export type { StoreError } from './state/store.js';
 export { type DurableEntries, MemoryStore, type OperationStore, type ReplicaStore } from './state/store.js';
-export type { StoreError } from './state/store-error.js';

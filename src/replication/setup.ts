@@ -14,12 +14,12 @@ import { type Authenticator, countedAuthenticator, identityAuthenticator } from 
 import type { EngineError, EngineFactory } from './engine/engine.js';
 import { isCertified } from './linear/checkpoints.js';
 import { votersOf } from './linear/context.js';
-import { linear } from './linear/index.js';
+import { linear } from './linear/linear.js';
 import { type AuditChecks, checkAudit, type VerifiedAudit } from './operations/audit-export.js';
-import { pbft } from './pbft/index.js';
-import { PBFT_DEFAULTS } from './pbft/settings.js';
+import { PBFT_DEFAULTS } from './pbft/context.js';
+import { pbft } from './pbft/pbft.js';
 import { certificateCodec, isSame, PbftCommittee } from './pbft/statements.js';
-import { raft } from './raft/index.js';
+import { raft } from './raft/raft.js';
 
 /** The names of the built-in engines. */
 export const ENGINE_NAMES = ['linear', 'pbft', 'raft'] as const;
@@ -127,7 +127,7 @@ export function replicaSetup(engine: EngineName, options: SetupOptions): Replica
   if (!ENGINE_NAMES.includes(engine))
     throw new ConcordatError<EngineError>(
       { code: 'ENGINE_OPTION', option: 'engine' },
-      `the engine is none of ${ENGINE_NAMES.join(', ')}`,
+      `the engine must be one of ${ENGINE_NAMES.join(', ')}`,
     );
   const { manifest, index, secrets, pace = 1 } = options;
   return {

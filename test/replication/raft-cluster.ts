@@ -5,10 +5,10 @@ import type {
   EngineInput,
   EngineStatus,
 } from '../../src/replication/engine/engine.js';
-import { raft } from '../../src/replication/raft/index.js';
 import { messageCodec, type RaftMessage } from '../../src/replication/raft/messages.js';
 import type { RaftEngine, RaftSettings } from '../../src/replication/raft/raft.js';
-import { encodeRecord, type RaftRecord, readRecords } from '../../src/replication/raft/record.js';
+import { raft } from '../../src/replication/raft/raft.js';
+import { type RaftRecord, RaftWal, recordCodec } from '../../src/replication/raft/wal.js';
 
 interface Mail {
   readonly from: number;
@@ -232,3 +232,8 @@ export class RaftCluster {
     return log.after(log.start.index).map(({ term }) => term);
   }
 }
+
+export const encodeRecord = (record: RaftRecord): Uint8Array => encode(recordCodec, record);
+
+/** Replays a write-ahead log. */
+export const readRecords = (log: readonly Uint8Array[]): RaftWal => new RaftWal(log, () => {});

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { utf8 } from '../../src/crypto/encoding/bytes.js';
-import type { RaftRecord } from '../../src/replication/raft/record.js';
+import type { RaftRecord } from '../../src/replication/raft/wal.js';
 import { RaftCluster } from './raft-cluster.js';
 
 /** What a replica has on its disk that has entries of these terms. */
 const withTerms = (...terms: readonly number[]): RaftRecord[] => [
-  { type: 'promise', term: terms.at(-1) ?? 0, vote: null },
+  { type: 'hard-state', term: terms.at(-1) ?? 0, vote: null },
   { type: 'entries', previous: 0, entries: terms.map((term) => ({ term, payload: utf8('x') })) },
 ];
 const roles = (cluster: RaftCluster): readonly string[] => cluster.standings.map(([role]) => role);
@@ -31,7 +31,7 @@ describe('an election of Raft, as etcd has published it', () => {
   it.each([false, true])(
     'lets an older entry of a majority replace a newer one (pre-vote: %s)',
     (preVote) => {
-      const voted: RaftRecord[] = [{ type: 'promise', term: 2, vote: 2 }];
+      const voted: RaftRecord[] = [{ type: 'hard-state', term: 2, vote: 2 }];
       const cluster = new RaftCluster([withTerms(1), withTerms(1), withTerms(2), voted, voted], { preVote });
       expect(cluster.campaign(1).settle().standings[0]).toEqual(['follower', 2, 1, 0]);
       expect(cluster.campaign(1).settle().standings).toEqual([

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../src/crypto/encoding/encoding.js';
 import { messageCodec, type RaftMessage } from '../../src/replication/raft/messages.js';
-import type { RaftRecord } from '../../src/replication/raft/record.js';
+import type { RaftRecord } from '../../src/replication/raft/wal.js';
 import { RaftCluster, type Standing } from './raft-cluster.js';
 
 const followers = (size: number, standing: Standing): readonly Standing[] =>
@@ -85,7 +85,7 @@ describe('commitment in Raft, as etcd has published it', () => {
 describe('a follower', () => {
   const records: RaftRecord[] = [
     { type: 'entries', previous: 0, entries: entriesOf(1, 2) },
-    { type: 'promise', term: 2, vote: null },
+    { type: 'hard-state', term: 2, vote: null },
   ];
   it.each([
     // previous entry, commit index, entries → last entry, commit index, whether it was taken
@@ -125,7 +125,11 @@ describe('a follower', () => {
       [3, 2, 0, false],
       [3, 3, 0, false],
     ] as const) {
-      const cluster = new RaftCluster([[...own, { type: 'promise', term: Math.max(2, term), vote }], [], []]);
+      const cluster = new RaftCluster([
+        [...own, { type: 'hard-state', term: Math.max(2, term), vote }],
+        [],
+        [],
+      ]);
       const request = {
         type: 'vote',
         term: Math.max(2, term),

@@ -1,9 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '../../src/crypto/encoding/bytes.js';
-import { headerRoot, type StoredHeader } from '../../src/replication/state/header.js';
-import { SnapshotInstaller } from '../../src/replication/state/installation.js';
-import { HEADER_POSITION, readSnapshotParts } from '../../src/replication/state/parts.js';
+import { headerRoot, type StoredHeader } from '../../src/replication/state/layout.js';
+import {
+  HEADER_POSITION,
+  readSnapshotParts,
+  SnapshotInstaller,
+} from '../../src/replication/state/snapshot.js';
 import { MemoryStore } from '../../src/replication/state/store.js';
 import { StateTree, type TreeRoot } from '../../src/replication/state/tree.js';
 import { codeOf } from '../code-of.js';

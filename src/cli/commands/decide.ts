@@ -2,8 +2,13 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { DECISION_TIMEOUT_MS } from '../../replication/decisions/decision.js';
 import { decisionDocument } from '../../replication/decisions/document.js';
-import { byzantineRule, quorumRule, raftRule } from '../../replication/decisions/rules.js';
-import { MAX_ROUNDS, MIN_ROUNDS } from '../../replication/decisions/terms.js';
+import {
+  byzantineRule,
+  MAX_ROUNDS,
+  MIN_ROUNDS,
+  quorumRule,
+  raftRule,
+} from '../../replication/decisions/terms.js';
 import type { DecisionOutcome } from '../../replication/decisions/types.js';
 import { DECISION_CHOICES } from '../../replication/decisions/votes.js';
 import { jsonText } from '../../report/artifacts.js';

@@ -52,7 +52,7 @@ export function expectSubmission({ operations }: Submission): void {
   const refuse = (what: string, limit: number, got: number): never => {
     throw new ConcordatError<ClientError>(
       { code: 'SUBMISSION_TOO_LARGE', what, limit, got },
-      `a submission has 1 to ${limit} ${what}, not ${got}`,
+      `a submission must have 1 to ${limit} ${what}, not ${got}`,
     );
   };
   if (operations.length < 1 || operations.length > BATCH_SIZE)

@@ -13,10 +13,17 @@
 import { expectObject } from '../../crypto/encoding/argument.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
-import { VoteStore } from './ballot-box.js';
+import { Outbox } from '../../protocol/wire/outbox.js';
 import { enterAttempt, INITIAL_STATE, nextRound, updateLock, type VoterState } from './lock.js';
-import { byzantineRule, guaranteeOf } from './rules.js';
-import { type DecisionVoter, decisionError, expectText, expectWithin, MIN_ROUNDS } from './terms.js';
+import {
+  byzantineRule,
+  type DecisionVoter,
+  decisionError,
+  expectText,
+  expectWithin,
+  guaranteeOf,
+  MIN_ROUNDS,
+} from './terms.js';
 import type {
   DecisionInput,
   DecisionOptions,
@@ -32,6 +39,7 @@ import {
   type DecisionMessage,
   type DecisionVote,
   MAX_REASON,
+  VoteStore,
 } from './votes.js';
 
 export const DECISION_TIMEOUT_MS = 30_000;
@@ -138,15 +146,16 @@ class DecisionMachine implements Decision {
   }
 
   step(input: DecisionInput): StepEffects<DecisionOutput> {
-    this.#asked = nothing();
+    // Discard the effects of replaying the log, which were carried out before the restart.
+    this.#outbox.take();
     if (input.type === 'vote') this.#vote(input);
     else if (input.type === 'message') this.#receive(input.from, input.bytes);
     else if (input.type === 'timer') this.#onTimer(input.id);
     else if (input.type === 'resume') this.#resend();
-    else decisionError('DECISION_INVALID', 'an input is a vote, a message, a timer or resume');
+    else decisionError('DECISION_INVALID', 'an input must be a vote, a message, a timer or resume');
     if (!this.#certificate) this.#advance();
     const outcome = this.#outcome();
-    if (outcome !== this.#reportedOutcome) this.#asked.output.push({ type: 'outcome', outcome });
+    if (outcome !== this.#reportedOutcome) this.#outbox.output({ type: 'outcome', outcome });
     this.#reportedOutcome = outcome;
     return this.#outbox.take();
   }
@@ -165,7 +174,7 @@ class DecisionMachine implements Decision {
         next.round !== round ||
         next.choice !== choice
       )
-        decisionError('DECISION_LOG_INVALID', 'this bank cannot have voted so after the entries before');
+        decisionError('DECISION_LOG_INVALID', 'this vote cannot follow the earlier entries');
       this.#recordOwnVote(next, vote);
     }
     this.#takeQuorum(quorum);
@@ -176,11 +185,11 @@ class DecisionMachine implements Decision {
     expectWithin('the attempt', attempt, 1, 2 ** 32 - 1);
     expectText('the reason', reason, 0, MAX_REASON);
     if (!DECISION_CHOICES.includes(choice))
-      decisionError('DECISION_INVALID', 'a vote is approve, reject or abstain');
+      decisionError('DECISION_INVALID', 'a vote must be approve, reject or abstain');
     if (this.#certificate) return;
     const next = enterAttempt(this.#state, attempt, choice);
     if (!next)
-      decisionError('DECISION_INVALID', `this bank has voted in attempt ${this.#state.attempt} already`);
+      decisionError('DECISION_INVALID', `this bank has already voted in attempt ${this.#state.attempt}`);
     this.#sign(
       next,
       next.choice === choice
@@ -214,7 +223,7 @@ class DecisionMachine implements Decision {
       this.#takeQuorum(quorum);
       if (votes.length > 0) this.#sendCertificate(from);
     });
-    if (reason !== null) this.#asked.output.push({ type: 'refused', from, reason });
+    if (reason !== null) this.#outbox.output({ type: 'refused', from, reason });
   }
 
   #takeVotes(votes: readonly DecisionVote[]): void {
@@ -261,7 +270,7 @@ class DecisionMachine implements Decision {
     this.#votes.proofs.set(proof.first.bank, proof);
     this.#persist({ proofs: [proof] });
     this.#broadcast({ proofs: [proof] });
-    this.#asked.output.push({ type: 'faulty', bank: proof.first.bank, proof });
+    this.#outbox.output({ type: 'faulty', bank: proof.first.bank, proof });
   }
 
   #advance(): void {
@@ -279,7 +288,7 @@ class DecisionMachine implements Decision {
     if (certificate) this.#certify(certificate);
     else if (attempt > Math.max(this.#invited, this.#state.attempt)) {
       this.#invited = attempt;
-      this.#asked.output.push({ type: 'invited', attempt });
+      this.#outbox.output({ type: 'invited', attempt });
     }
   }
 
@@ -314,11 +323,12 @@ class DecisionMachine implements Decision {
     if (!this.#certificate || to === this.#voter.bank || this.#answered.has(to)) return;
     if (this.#answered.size === 0) this.#setTimer();
     this.#answered.add(to);
-    this.#asked.send.push({ to, bytes: this.#context.encode({ quorum: this.#certificate }) });
+    this.#outbox.send(to, this.#context.encode({ quorum: this.#certificate }));
   }
 
   #onTimer(id: string): void {
-    if (id !== this.#context.terms.id) decisionError('DECISION_INVALID', 'the timer is of another decision');
+    if (id !== this.#context.terms.id)
+      decisionError('DECISION_INVALID', 'the timer belongs to another decision');
     this.#answered.clear();
     if (this.#certificate || this.#state.attempt === 0) return;
     this.#resends++;
@@ -356,17 +366,16 @@ class DecisionMachine implements Decision {
   }
 
   #setTimer(): void {
-    this.#asked.timers.push({ id: this.#context.terms.id, after: this.#resendMs });
+    this.#outbox.timer(this.#context.terms.id, this.#resendMs);
   }
 
   #persist(parts: Partial<DecisionMessage>): void {
-    this.#asked.persist.push(this.#context.encode(parts));
+    this.#outbox.persist(this.#context.encode(parts));
   }
 
   #broadcast(parts: Partial<DecisionMessage>): void {
     const bytes = this.#context.encode(parts);
-    for (let to = 0; to < this.#voter.size; to++)
-      if (to !== this.#voter.bank) this.#asked.send.push({ to, bytes });
+    for (let to = 0; to < this.#voter.size; to++) if (to !== this.#voter.bank) this.#outbox.send(to, bytes);
   }
 }
 

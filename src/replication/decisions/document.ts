@@ -3,8 +3,14 @@ import { decode, encode, fixed, nullable, struct } from '../../crypto/encoding/e
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { canonicalBytes, expectSummary } from '../../protocol/seal/documents.js';
 import { certifiedOutcome } from './decision.js';
-import { type DecisionGuarantee, guaranteeOf } from './rules.js';
-import { committeeOf, type DecisionTerms, decisionError, termsCodec } from './terms.js';
+import {
+  committeeOf,
+  type DecisionGuarantee,
+  type DecisionTerms,
+  decisionError,
+  guaranteeOf,
+  termsCodec,
+} from './terms.js';
 import type { DecisionRecord } from './types.js';
 import { changesCodec, DecisionContext, type DecisionVote, decisionVotesCodec } from './votes.js';
 

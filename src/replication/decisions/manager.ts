@@ -1,8 +1,15 @@
 import { expectObject } from '../../crypto/encoding/argument.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type Decision, proposeDecision } from './decision.js';
-import { byzantineRule, type DecisionRule, quorumRule, raftRule } from './rules.js';
-import { type DecisionTerms, type DecisionVoter, decisionError } from './terms.js';
+import {
+  byzantineRule,
+  type DecisionRule,
+  type DecisionTerms,
+  type DecisionVoter,
+  decisionError,
+  quorumRule,
+  raftRule,
+} from './terms.js';
 import type { DecisionOptions } from './types.js';
 import type { ChangedVote } from './votes.js';
 
@@ -62,7 +69,7 @@ export class DecisionManager {
   register(rule: DecisionRule): void {
     expectObject(rule, 'rule', 'threshold');
     if (this.#rules.has(rule.name))
-      decisionError('DECISION_INVALID', `there is a rule "${rule.name}" already`);
+      decisionError('DECISION_INVALID', `a rule named "${rule.name}" already exists`);
     this.#rules.set(rule.name, rule);
   }
 
@@ -126,7 +133,7 @@ export class DecisionManager {
       this.#rules.get(name) ??
       decisionError(
         'DECISION_RULE_UNKNOWN',
-        `no rule is called "${name}"; there are ${this.rules.join(', ')}`,
+        `there is no rule named "${name}"; the rules are ${this.rules.join(', ')}`,
       )
     );
   }

@@ -8,7 +8,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { expectTolerance } from '../../protocol/config/quorum.js';
+import { expectTolerance, quorum } from '../../protocol/config/quorum.js';
 
 /** An error in a decision's terms, inputs, log or proofs. */
 export interface DecisionError {
@@ -135,4 +135,69 @@ export function termsDigest(
   // With half of the banks or fewer, two disjoint groups of honest banks could certify different outcomes.
   expectWithin(`the threshold of "${terms.rule}"`, terms.threshold, Math.floor(size / 2) + 1, size);
   return hash('decision', consortiumId, encode(termsCodec, terms));
+}
+
+/**
+ * A voting rule: the number of equal votes that decide. {@link DecisionGuarantee} says what a threshold
+ * tolerates.
+ */
+export interface DecisionRule {
+  /** The rule's name, 1 to 64 bytes. */
+  readonly name: string;
+  /**
+   * Returns the threshold. Proposing fails unless it is an integer above half of `banks` and at most `banks`.
+   */
+  threshold(banks: number, faults: number): number;
+}
+
+/**
+ * The Byzantine quorum of ⌈(n + f + 1)/2⌉ votes. It is safe with f Byzantine banks and can decide without
+ * them.
+ */
+export const byzantineRule: DecisionRule = { name: 'byzantine', threshold: quorum };
+
+/**
+ * A simple majority, as in Raft, for banks that may crash but are never Byzantine. With an odd number of
+ * banks, one Byzantine bank can get both outcomes certified. Only the threshold comes from Raft: there is no
+ * leader or log.
+ */
+export const raftRule: DecisionRule = { name: 'raft', threshold: (banks) => Math.floor(banks / 2) + 1 };
+
+/**
+ * Returns a rule that requires a percentage of all banks, including absent ones. A threshold below the
+ * Byzantine quorum does not tolerate f Byzantine banks, and one above n − f lets them block the decision.
+ * @param percent an integer from 51 to 100
+ * @throws {@link DecisionError}
+ */
+export function quorumRule(percent = 67): DecisionRule {
+  expectWithin('the percentage', percent, 51, 100);
+  return { name: 'quorum', threshold: (banks) => Math.ceil((banks * percent) / 100) };
+}
+
+/** The faults that a threshold of t votes among n banks tolerates. */
+export interface DecisionGuarantee {
+  /** The most Byzantine banks with which no two certificates can conflict: 2t − n − 1. */
+  readonly maxByzantine: number;
+  /** The most banks that may be absent or dissent while the others can still decide: n − t. */
+  readonly maxAbsent: number;
+  /**
+   * Whether the threshold tolerates f Byzantine banks, at most f are proven faulty, and t banks remain.
+   * Undetected faults are not counted.
+   */
+  readonly byzantineSafe: boolean;
+}
+
+/** Computes a threshold's guarantee, given the number of banks proven faulty. */
+export function guaranteeOf(
+  { size, faults }: DecisionCommittee,
+  threshold: number,
+  proven: number,
+): DecisionGuarantee {
+  const maxByzantine = 2 * threshold - size - 1;
+  const maxAbsent = size - threshold;
+  return {
+    maxByzantine,
+    maxAbsent,
+    byzantineSafe: maxByzantine >= faults && proven <= faults && proven <= maxAbsent,
+  };
 }

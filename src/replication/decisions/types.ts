@@ -1,7 +1,6 @@
 /** The options, inputs, outputs and results that a decision exchanges with its host. */
 
-import type { DecisionGuarantee, DecisionRule } from './rules.js';
-import type { DecisionTerms } from './terms.js';
+import type { DecisionGuarantee, DecisionRule, DecisionTerms } from './terms.js';
 import type { ChangedVote, DecisionChoice, DecisionVote } from './votes.js';
 
 /** The question to decide. Each bank's host passes the same terms to its own bank. */

@@ -125,7 +125,8 @@ export class DecisionContext {
   /** Decodes a message of this decision without verifying its signatures. */
   decode(bytes: Uint8Array): DecisionMessage {
     const message = decode(messageCodec, bytes);
-    if (!equalBytes(message.decision, this.digest)) unproven('it is of another decision, or of other terms');
+    if (!equalBytes(message.decision, this.digest))
+      unproven('the message belongs to another decision or other terms');
     return message;
   }
 
@@ -133,7 +134,7 @@ export class DecisionContext {
     if (vote.attempt < 1 || vote.round < 1 || vote.round > this.terms.rounds)
       unproven('there is no such round');
     if (!this.committee.verify(vote.bank, this.#statement(vote), vote.signature))
-      unproven(`the signature of bank ${vote.bank} does not hold`);
+      unproven(`the signature of bank ${vote.bank} is invalid`);
   }
 
   /** Checks that enough banks, in ascending order, signed the same outcome in this round of one attempt. */
@@ -143,15 +144,16 @@ export class DecisionContext {
     if (choice === 'abstain') unproven('abstentions decide nothing');
     for (const [i, vote] of votes.entries()) {
       if (i > 0 && vote.bank <= votes[i - 1]!.bank) unproven('voters are repeated or out of order');
-      if (vote.round !== round) unproven(`a vote is not of round ${round}`);
-      if (vote.attempt !== attempt || vote.choice !== choice) unproven('the votes are not for one thing');
+      if (vote.round !== round) unproven(`a vote is not from round ${round}`);
+      if (vote.attempt !== attempt || vote.choice !== choice)
+        unproven('the votes differ in attempt or choice');
     }
     for (const vote of votes) this.checkVote(vote);
   }
 
   checkChange({ first, second }: ChangedVote): void {
-    if (first.bank !== second.bank) unproven('the votes are of two banks');
-    if (first.attempt !== second.attempt) unproven('a bank may vote otherwise in another attempt');
+    if (first.bank !== second.bank) unproven('the votes are from different banks');
+    if (first.attempt !== second.attempt) unproven('the votes are from different attempts');
     if (first.choice === second.choice) unproven('the votes agree');
     this.checkVote(first);
     this.checkVote(second);
@@ -159,5 +161,71 @@ export class DecisionContext {
 
   #statement(vote: Unsigned): Uint8Array {
     return joinBytes([this.digest, encode(unsignedCodec, vote)]);
+  }
+}
+
+/**
+ * Stores verified votes. For each bank it keeps only two attempts, the local one and that bank's latest, so
+ * it never holds more than 2 · n · rounds votes.
+ */
+export class VoteStore {
+  /** One proof for each bank that equivocated. Such a bank is not counted in any attempt. */
+  readonly proofs = new Map<number, ChangedVote>();
+  readonly #banks: Map<number, DecisionVote[]>[];
+  #attempt = 0;
+
+  constructor(size: number) {
+    this.#banks = Array.from({ length: size }, () => new Map());
+  }
+
+  enter(attempt: number): void {
+    this.#attempt = attempt;
+    for (const kept of this.#banks) this.#prune(kept);
+  }
+
+  /** Returns whether the vote adds nothing, so that its signature need not be verified. */
+  isStale({ bank, attempt, round, choice }: DecisionVote): boolean {
+    const kept = this.#banks[bank];
+    if (!kept) return false;
+    if (this.proofs.has(bank) || !this.#keeps(kept, attempt)) return true;
+    return kept.get(attempt)?.some((vote) => vote.round === round && vote.choice === choice) ?? false;
+  }
+
+  /**
+   * Stores a verified vote that is not stale. If it contradicts an earlier vote, returns the proof instead.
+   */
+  add(vote: DecisionVote): ChangedVote | null {
+    const kept = this.#banks[vote.bank]!;
+    const before = kept.get(vote.attempt) ?? [];
+    if (before[0] && before[0].choice !== vote.choice) return { first: before[0], second: vote };
+    kept.set(vote.attempt, [...before, vote]);
+    this.#prune(kept);
+    return null;
+  }
+
+  /**
+   * Returns one vote per counted bank in the local attempt, sorted by bank: from this round, or from any if
+   * none is given.
+   */
+  counted(round?: number): DecisionVote[] {
+    const votes: DecisionVote[] = [];
+    for (const [bank, kept] of this.#banks.entries()) {
+      const vote = kept.get(this.#attempt)?.find((each) => round === undefined || each.round === round);
+      if (vote && !this.proofs.has(bank)) votes.push(vote);
+    }
+    return votes;
+  }
+
+  /** Returns the latest attempt that this many banks have reached. */
+  reachedBy(banks: number): number {
+    return this.#banks.map((kept) => Math.max(0, ...kept.keys())).sort((a, b) => b - a)[banks - 1]!;
+  }
+
+  #keeps(kept: ReadonlyMap<number, unknown>, attempt: number): boolean {
+    return attempt === this.#attempt || attempt >= Math.max(...kept.keys());
+  }
+
+  #prune(kept: Map<number, unknown>): void {
+    for (const attempt of kept.keys()) if (!this.#keeps(kept, attempt)) kept.delete(attempt);
   }
 }

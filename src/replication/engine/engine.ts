@@ -2,6 +2,8 @@
  * The interface between a replication engine and the operations log, and the errors that all engines share.
  */
 
+import { type Codec, decode } from '../../crypto/encoding/encoding.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
 
 /**
@@ -228,4 +230,45 @@ export interface EngineStatus {
    * is true.
    */
   readonly accepts: boolean;
+}
+
+/** Throws `ENGINE_MISUSED` for an input that the host must not give now. */
+export function misused({ type }: Pick<EngineInput, 'type'>, reason: string): never {
+  throw new ConcordatError<EngineError>(
+    { code: 'ENGINE_MISUSED', input: type, reason },
+    `the engine cannot accept this "${type}" input: ${reason}`,
+  );
+}
+
+/** Throws `ENGINE_MISUSED` if a proposed payload is empty or too long. */
+export function expectPayload({ length }: Uint8Array): void {
+  if (length === 0 || length > MAX_PAYLOAD)
+    misused({ type: 'propose' }, `a payload must have 1 to ${MAX_PAYLOAD} bytes, not ${length}`);
+}
+
+/** Throws `ENGINE_OPTION` unless the option `isValid`. */
+export function expectOption(option: string, isValid: boolean): void {
+  if (!isValid)
+    throw new ConcordatError<EngineError>(
+      { code: 'ENGINE_OPTION', option },
+      `the engine option "${option}" is invalid`,
+    );
+}
+
+/** Throws `ENGINE_LOG_CORRUPT` for entry number `entry` of the write-ahead log. */
+export function corruptLog(entry: number, reason: string): never {
+  throw new ConcordatError<EngineError>(
+    { code: 'ENGINE_LOG_CORRUPT', entry, reason },
+    `entry ${entry} of the write-ahead log is corrupt: ${reason}`,
+  );
+}
+
+/** Returns the decoded message or record, or the error code if the bytes do not decode. */
+export function decodeOrCode<T extends object>(codec: Codec<T>, encoded: Uint8Array): T | string {
+  try {
+    return decode(codec, encoded);
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return error.code;
+  }
 }

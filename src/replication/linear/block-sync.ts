@@ -1,6 +1,6 @@
 import type { Checkpoint } from '../engine/engine.js';
+import type { Chain } from './block.js';
 import { type CertifiedBlock, lastIndexOf, MAX_BLOCK, weightOf } from './block.js';
-import type { Chain } from './chain.js';
 import type { LinearContext } from './context.js';
 import { type LinearStatus, MAX_BLOCKS } from './messages.js';
 

@@ -6,11 +6,11 @@ import {
 } from '../../crypto/bls/bls-certificate.js';
 import { equalBytes, equalOrAbsent, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Voters } from '../../protocol/consensus/certificate.js';
 import type { Checkpoint, EngineError } from '../engine/engine.js';
-import type { Chain } from './chain.js';
+import type { Chain } from './block.js';
 import type { LinearContext } from './context.js';
 import type { LinearMessage } from './messages.js';
 
@@ -158,11 +158,9 @@ export class LinearCheckpoints {
 
 /** Returns whether a quorum signed the checkpoint. Returns false for a malformed proof. */
 export function isCertified(voters: Voters, bls: Bls, checkpoint: Checkpoint): boolean {
-  try {
-    const aggregate = decode(signersCodec(voters.size), checkpoint.proof);
-    return verifySigners(bls, voters.keys, voters.quorum, checkpointDigest(voters, checkpoint), aggregate);
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    return false;
-  }
+  const aggregate = unlessRefused(() => decode(signersCodec(voters.size), checkpoint.proof));
+  return (
+    aggregate !== null &&
+    verifySigners(bls, voters.keys, voters.quorum, checkpointDigest(voters, checkpoint), aggregate)
+  );
 }

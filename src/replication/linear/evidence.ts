@@ -1,7 +1,7 @@
 import type { Bls } from '../../crypto/bls/bls.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, decode, encode, struct, varint } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import {
   certificateCodec,
   type QuorumCertificate,
@@ -12,7 +12,7 @@ import {
 import { EquivocationDetector } from '../../protocol/evidence/equivocation-detector.js';
 import { type LinearContext, type LinearKeys, votersOf } from './context.js';
 
-/** Two votes of one replica in one phase of one round, for different blocks: each alone, or within an aggregate. */
+/** Two votes of one replica for different blocks in the same phase and round. Each may be part of an aggregate. */
 interface Equivocation {
   readonly replica: number;
   readonly one: QuorumCertificate;
@@ -24,28 +24,26 @@ export function equivocationCodec(replicas: number): Codec<Equivocation> {
   return struct<Equivocation>({ replica: varint, one: votes, other: votes });
 }
 
-/** Whether all that it names signed it, however few they are. */
+/** Returns whether all listed signers signed the votes, even if they are fewer than a quorum. */
 export const isSigned = (voters: Voters, bls: Bls, votes: QuorumCertificate): boolean =>
   verifyCertificate({ ...voters, quorum: 1 }, { bls }, votes);
 
 function convicted(voters: Voters, bls: Bls, proof: Uint8Array): number | null {
-  try {
-    const { replica, one, other } = decode(equivocationCodec(voters.size), proof);
-    if (one.epoch !== other.epoch || roundKey(one) !== roundKey(other)) return null;
-    if (equalBytes(one.value, other.value)) return null;
-    return [one, other].every((votes) => votes.signers.includes(replica) && isSigned(voters, bls, votes))
-      ? replica
-      : null;
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    return null;
-  }
+  const equivocation = unlessRefused(() => decode(equivocationCodec(voters.size), proof));
+  if (!equivocation) return null;
+  const { replica, one, other } = equivocation;
+  if (one.epoch !== other.epoch || roundKey(one) !== roundKey(other)) return null;
+  if (equalBytes(one.value, other.value)) return null;
+  return [one, other].every((votes) => votes.signers.includes(replica) && isSigned(voters, bls, votes))
+    ? replica
+    : null;
 }
 
 /**
- * Checks the `proof` of a `proven` output of the linear engine, with public keys alone: that a replica voted for two blocks in one phase
- * of one round. A proposal is its leader's vote. Not guaranteed: ill will; a replica that lost its log may do the same.
- * @returns the index of that replica; null for any bytes that do not prove it
+ * Verifies the `proof` of the linear engine's `proven` output with public keys alone: that a replica voted for
+ * two blocks in one phase of one round. A proposal counts as its leader's vote. A proof does not show intent,
+ * since a replica that lost its log may also equivocate.
+ * @returns the index of the faulty replica, or null if the bytes prove nothing
  */
 export function verifyLinearProof({ manifest, bls }: LinearKeys, proof: Uint8Array): number | null {
   return convicted(votersOf(manifest), bls, proof);

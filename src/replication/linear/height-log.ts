@@ -54,7 +54,7 @@ export class HeightLog implements ConsensusLog {
   }
 
   signVote(statement: Statement): Uint8Array {
-    invariant(this.permits(statement), 'one statement is signed in a place');
+    invariant(this.permits(statement), 'at most one statement is signed for each type and round');
     if (!this.signed(statement)) this.write({ type: 'signed', statement });
     return this.context.sign(statementDigest(this.context.voters.consortiumId, statement));
   }

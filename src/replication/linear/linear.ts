@@ -16,29 +16,96 @@
  * and checkpoints.ts decides what may be pruned. See docs/linear.md for the costs and the argument.
  */
 
-import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { encode } from '../../crypto/encoding/encoding.js';
+import { expectTolerance } from '../../protocol/config/quorum.js';
 import {
+  corruptLog,
+  decodeOrCode,
   type Engine,
   type EngineEffects,
-  type EngineError,
+  type EngineFactory,
   type EngineInput,
   type EngineOptions,
   type EngineStatus,
+  expectOption,
+  expectPayload,
   MAX_MESSAGE,
+  misused,
 } from '../engine/engine.js';
-import { expectPayload, misused } from '../engine/misuse.js';
-import { type CertifiedBlock, isCertificateFor, lastIndexOf, MAX_BLOCK, sizeOf } from './block.js';
+import {
+  type CertifiedBlock,
+  Chain,
+  isCertificateFor,
+  lastIndexOf,
+  MAX_BLOCK,
+  MAX_PAYLOADS,
+  sizeOf,
+} from './block.js';
 import { BlockSync } from './block-sync.js';
-import { Chain } from './chain.js';
 import { LinearCheckpoints } from './checkpoints.js';
-import type { LinearContext } from './context.js';
-import { FutureMessageBuffer, type ReceivedMessage } from './early.js';
+import { LinearContext, type LinearKeys, type LinearSettings, votersOf } from './context.js';
 import { LinearEvidencePool } from './evidence.js';
-import { BlockBatcher, GATHER_TIMER } from './gathering.js';
 import { HeightConsensus } from './height.js';
-import { type BlockProposal, heightRoundOf, type LinearMessage, type LinearRecord } from './messages.js';
+import {
+  type BlockProposal,
+  type HeightMessage,
+  heightRoundOf,
+  type LinearMessage,
+  type LinearRecord,
+} from './messages.js';
 import { LEADER_TIMER, ViewSynchronizer } from './view-synchronizer.js';
+
+/** The options of {@link linear}. */
+export interface LinearOptions extends LinearKeys, Partial<LinearSettings> {
+  /**
+   * Returns this replica's 96-byte BLS signature over a 32-byte digest, such as `(digest) =>
+   * bls.sign(secretKey, digest)`.
+   */
+  readonly sign: (digest: Uint8Array) => Uint8Array;
+}
+
+/**
+ * Creates the linear engine, which tolerates f Byzantine replicas out of 3f + 1. A block of payloads takes
+ * 5(n − 1) messages, and its certificate is one aggregate BLS signature. Safety holds under any network;
+ * liveness needs partial synchrony. A consortium must run only one log with this engine, because votes from
+ * two would look like equivocation.
+ * @throws `EngineError` `ENGINE_OPTION` for an invalid setting, `QuorumError` unless n ≥ 3f + 1
+ */
+export function linear(options: LinearOptions): EngineFactory {
+  const {
+    manifest,
+    bls,
+    sign,
+    timeout = 5000,
+    heartbeat = 1000,
+    votes = 'leader',
+    payloads = 32,
+    gather = 10,
+    kept = 1 << 20,
+  } = options;
+  const settings = { timeout, heartbeat, votes, payloads, gather, kept };
+  for (const name of ['timeout', 'heartbeat', 'payloads'] as const)
+    expectOption(name, Number.isSafeInteger(settings[name]) && settings[name] >= 1);
+  expectOption('heartbeat', heartbeat < timeout);
+  expectOption('payloads', payloads <= MAX_PAYLOADS);
+  expectOption('votes', votes === 'leader' || votes === 'all');
+  expectOption('gather', gather >= 0 && gather < timeout);
+  expectOption('kept', kept >= 0);
+  expectOption('sign', typeof sign === 'function');
+  expectTolerance(manifest.keys.length, manifest.faults);
+  const voters = votersOf(manifest);
+  return {
+    name: 'linear',
+    create: (replica) => {
+      const key = voters.keys[replica.index];
+      expectOption('replicas', replica.replicas === voters.size);
+      expectOption('index', key !== undefined);
+      // With the wrong key the replica would run, but none of its votes would count.
+      expectOption('sign', bls.verify(key!, voters.consortiumId, sign(voters.consortiumId)));
+      return new LinearEngine(new LinearContext(replica.index, voters, bls, sign, settings), replica);
+    },
+  };
+}
 
 export const HEARTBEAT_TIMER = 'linear/beat';
 
@@ -90,11 +157,7 @@ export class LinearEngine implements Engine {
     for (const [entry, bytes] of log.entries()) {
       const record = decodeOrCode(context.codecs.record, bytes);
       const reason = typeof record === 'string' ? record : this.#restore(record);
-      if (reason)
-        throw new ConcordatError<EngineError>(
-          { code: 'ENGINE_LOG_CORRUPT', entry, reason },
-          `entry ${entry} of the log is none that the linear engine wrote there: ${reason}`,
-        );
+      if (reason) corruptLog(entry, reason);
     }
   }
 
@@ -115,7 +178,8 @@ export class LinearEngine implements Engine {
   }
 
   step(input: EngineInput): EngineEffects {
-    if (this.#isStarted === (input.type === 'start')) misused(input, 'start comes first, and once');
+    if (this.#isStarted === (input.type === 'start'))
+      misused(input, 'start must be the first input, and come only once');
     this.#isStarted = true;
     this.#dispatch(input);
     while (this.#advance());
@@ -143,17 +207,16 @@ export class LinearEngine implements Engine {
     else if (record.type === 'proven') this.#evidence.detector.adopt(record.replica, record.proof);
     else if (record.type === 'decided') {
       const block = record.block ?? height.log.block(record.certificate);
-      if (!block || !isCertificateFor(record.certificate, block)) return 'a decision without its block';
-      if (block.view > this.#views.view) return 'a decision of a later view';
+      if (!block || !isCertificateFor(record.certificate, block)) return 'a decision lacks its block';
+      if (block.view > this.#views.view) return 'a decision is from a later view';
       this.#append({ block, certificate: record.certificate });
     } else {
       const at =
         record.type === 'proposal'
           ? record.height
           : (record.type === 'signed' ? record.statement : record.certificate).epoch;
-      if (at !== height.number) return 'not of the open height';
-      if (record.type === 'locked' && !height.log.block(record.certificate))
-        return 'a lock without its block';
+      if (at !== height.number) return 'the record is not for the open height';
+      if (record.type === 'locked' && !height.log.block(record.certificate)) return 'a lock lacks its block';
       height.restore(record);
     }
     return null;
@@ -165,7 +228,7 @@ export class LinearEngine implements Engine {
     switch (input.type) {
       case 'message': {
         const { from, bytes } = input;
-        if (!context.others.includes(from)) misused(input, 'the sender is no other replica');
+        if (!context.others.includes(from)) misused(input, 'the sender is not another replica');
         const message = bytes.length > MAX_MESSAGE ? 'too-long' : decodeOrCode(context.codecs.message, bytes);
         const refusal = typeof message === 'string' ? message : this.#onMessage(from, message, bytes.length);
         if (refusal) context.refuse(from, refusal);
@@ -190,7 +253,7 @@ export class LinearEngine implements Engine {
         this.#checkpoints.onLocalCheckpoint(input.index, input.root, leader);
         return;
       case 'restored':
-        if (input.checkpoint.index <= this.#committed) misused(input, 'that state was not asked for');
+        if (input.checkpoint.index <= this.#committed) misused(input, 'that state was not requested');
         this.#fetching = null;
         this.#committed = input.checkpoint.index;
         this.#checkpoints.stabilize(input.checkpoint);
@@ -385,12 +448,77 @@ export class LinearEngine implements Engine {
   }
 }
 
-/** Returns the decoded value, or the error code if the bytes do not decode. */
-function decodeOrCode<T extends object>(codec: Codec<T>, encoded: Uint8Array): T | string {
-  try {
-    return decode(codec, encoded);
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    return error.code;
+/** The most future messages that are buffered per peer. */
+export const MAX_BUFFERED = 16;
+
+/** A decoded message with its sender and its encoded length in bytes. */
+export interface ReceivedMessage {
+  readonly from: number;
+  readonly message: HeightMessage;
+  readonly size: number;
+}
+
+/**
+ * Buffers messages for a later height or round. It keeps each sender's latest; dropped ones will be
+ * retransmitted.
+ */
+export class FutureMessageBuffer {
+  readonly #held = new Map<number, ReceivedMessage[]>();
+
+  /** Adds a message. Returns false if an older one had to be dropped. */
+  add(received: ReceivedMessage): boolean {
+    const held = this.#held.get(received.from) ?? [];
+    this.#held.set(received.from, held);
+    const count = held.push(received);
+    while (held.length > MAX_BUFFERED || held.reduce((sum, { size }) => sum + size, 0) > MAX_MESSAGE)
+      held.shift();
+    return held.length === count;
+  }
+
+  /** Removes and returns all buffered messages. */
+  take(): ReceivedMessage[] {
+    const all = [...this.#held.values()].flat();
+    this.#held.clear();
+    return all;
+  }
+}
+
+export const GATHER_TIMER = 'linear/gather';
+/** The wait is split into this many timers, so that a busy process reads its links in between. */
+const GATHER_STEPS = 5;
+
+/**
+ * Group commit for the leader. The clients that a large block answered submit again a moment later, and
+ * proposing the first of them alone would cost an extra block. So the leader briefly waits for as many
+ * payloads as were in flight at the last decision. It never waits when payloads arrive one at a time.
+ */
+export class BlockBatcher {
+  #expected = 0;
+  /** The number of timer steps left, or null while no timer runs. */
+  #left: number | null = null;
+
+  constructor(private readonly context: LinearContext) {}
+
+  /** Records how many payloads were in a decided block, and how many were queued behind it. */
+  onDecided(inBlock: number, queued: number): void {
+    this.#expected = inBlock > 1 ? inBlock + queued : 0;
+    this.#left = null;
+  }
+
+  /** Returns whether the leader should wait for more payloads than are queued, and starts the timer if so. */
+  shouldWait(queued: number): boolean {
+    if (queued === 0 || queued >= this.#expected || this.context.settings.gather === 0) return false;
+    if (this.#left === null) this.#step(GATHER_STEPS);
+    return true;
+  }
+
+  onTimer(): void {
+    if (this.#left === 1) this.#expected = 0;
+    else if (this.#left !== null) this.#step(this.#left - 1);
+  }
+
+  #step(left: number): void {
+    this.#left = left;
+    this.context.outbox.timer(GATHER_TIMER, Math.ceil(this.context.settings.gather / GATHER_STEPS));
   }
 }

@@ -18,7 +18,7 @@ import {
 import { labelCodec } from '../../protocol/config/roles.js';
 import { MAX_MESSAGE } from '../engine/engine.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
-import { MAX_POSITIONS } from '../state/installation.js';
+import { MAX_POSITIONS } from '../state/snapshot.js';
 
 /**
  * A message between the operations logs of two replicas. Engine messages share the link under another frame

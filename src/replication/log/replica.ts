@@ -21,10 +21,9 @@ import { type AdmissionOptions, isAdmissible } from '../operations/admission.js'
 import type { Executor } from '../operations/executor.js';
 import { BATCH_SIZE, batchDigest } from '../operations/operation.js';
 import type { BatchResult, ExecutorTask, TaskAnswer } from '../operations/task.js';
-import { SnapshotPins } from './lending.js';
 import { decodePeerFrame, frameEngineMessage, frameLogMessage, type LogMessage } from './messages.js';
 import { RequestAdmission } from './request-admission.js';
-import { StateTransfer } from './state-transfer.js';
+import { SnapshotPins, StateTransfer, TRANSFER_TIMER } from './state-transfer.js';
 
 /** The options of a {@link Replica}. */
 export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'index' | 'log' | 'random'> {
@@ -121,7 +120,7 @@ const INSPECTION_INTERVAL = 12;
 const DELAY_TIMER = 'log/delay';
 const SLOW_LEADER_TIMER = 'log/patience';
 const PIN_TIMER = 'log/lending';
-const TRANSFER_TIMER = 'log/transfer';
+
 /** A pinned checkpoint is released once its reader has been idle for this long. */
 const PIN_EXPIRY_MS = 30_000;
 

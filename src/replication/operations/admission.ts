@@ -1,5 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import { denialOf } from '../../protocol/config/roles.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import { previewEntry } from './entry.js';
@@ -56,13 +56,8 @@ export function isAdmissible(
   options: AdmissionOptions,
   known: (id: string) => SignedBatch | undefined,
 ): boolean {
-  let batches: readonly SignedBatch[];
-  try {
-    batches = previewEntry(payload);
-  } catch (error) {
-    if (isConcordatError(error)) return false;
-    throw error;
-  }
+  const batches = unlessRefused(() => previewEntry(payload));
+  if (!batches) return false;
   const ids = new Set(batches.map(({ batch }) => batchId(batch)));
   const operations = batches.reduce((sum, { batch }) => sum + batch.operations.length, 0);
   if (ids.size !== batches.length || operations > BATCH_SIZE) return false;

@@ -6,8 +6,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { hexOf } from '../../protocol/config/document-shapes.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import type { Checkpoint } from '../engine/engine.js';
-import { anchorCodec, anchorOf, checkpointOf } from '../state/anchor.js';
-import { auditName, gapName } from '../state/names.js';
+import { anchorCodec, anchorOf, auditName, checkpointOf, gapName } from '../state/layout.js';
 import type { OperationStore } from '../state/store.js';
 import { type AuditRecord, decodeAudit, emptyAudit, verifyAudit } from './audit.js';
 
@@ -140,7 +139,7 @@ export function checkAudit(
 ): VerifiedAudit {
   const parsed = v.safeParse(documentSchema, json, { abortEarly: true });
   if (!parsed.success)
-    return malformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'} is not as an audit log has it`);
+    return malformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'}  is not valid in an audit log`);
   const { engine, bank, signature } = parsed.output;
   const { authenticator, isProven } = checksOf(engine) ?? malformed(`there is no engine "${engine}"`);
   const encoded = parsed.output.records.map((record) => fromHex(record));

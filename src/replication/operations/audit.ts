@@ -148,8 +148,7 @@ export function verifyAudit(
     index = record.index;
     return record;
   });
-  if (!equalBytes(head, to))
-    broken(encoded.length, 'the log ends before or beyond the head that it should have');
+  if (!equalBytes(head, to)) broken(encoded.length, 'the log does not end at the expected head');
   return records;
 }
 

@@ -8,29 +8,31 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, fixed, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError, messageOf } from '../../crypto/encoding/error.js';
 import type { Checkpoint } from '../engine/engine.js';
-import { anchorOf, checkpointOf, storeAnchor } from '../state/anchor.js';
-import { headerRoot, type StoredHeader, storedHeaderCodec } from '../state/header.js';
-import { StateInspector } from '../state/inspection.js';
-import { SnapshotInstaller } from '../state/installation.js';
 import {
   APPLIED,
+  anchorOf,
   auditName,
   CONSORTIUM,
   checkpointName,
+  checkpointOf,
   END,
   garbageCodec,
   garbageName,
+  headerRoot,
   nodeName,
-} from '../state/names.js';
+  type StoredHeader,
+  storeAnchor,
+  storedHeaderCodec,
+} from '../state/layout.js';
 import { BATCH_RESULT_PREFIX } from '../state/node.js';
-import { readSnapshotParts } from '../state/parts.js';
+import { readSnapshotParts, SnapshotInstaller } from '../state/snapshot.js';
 import type { OperationStore } from '../state/store.js';
-import { decodeFromStore, storeForeign } from '../state/store-error.js';
+import { decodeFromStore, storeForeign } from '../state/store.js';
 import { StateTree, type TreeRoot } from '../state/tree.js';
 import { supportsSchema } from './admission.js';
 import { auditHead, emptyAudit, encodeAudit } from './audit.js';
-import { AuditInspector } from './audit-inspection.js';
 import { takeEntry } from './entry.js';
+import { AuditInspector, StateInspector } from './inspection.js';
 import { BATCH_WINDOW, batchDigest, type SignedBatch } from './operation.js';
 import { decodeOutcomes, type ExecutionRules, encodeOutcomes, executeBatch } from './outcome.js';
 import type { StateReader } from './state-machine.js';
@@ -103,8 +105,8 @@ const MAX_RELEASED = 1000;
  */
 export class Executor implements StateReader {
   readonly #store: OperationStore;
-  #applied: StoredHeader;
-  #tree: StateTree;
+  #applied!: StoredHeader;
+  #tree!: StateTree;
   #installer: SnapshotInstaller | null = null;
   readonly #stateInspector: StateInspector;
   #auditInspector: AuditInspector;
@@ -116,7 +118,7 @@ export class Executor implements StateReader {
     const owner = store.get(CONSORTIUM);
     if (owner && !equalBytes(owner, consortium)) storeForeign('it belongs to another consortium');
     if (!owner) store.transact(new Map([[CONSORTIUM, consortium]]));
-    [this.#applied, this.#tree] = this.#read();
+    this.#load();
     this.#stateInspector = new StateInspector(store);
     this.#auditInspector = new AuditInspector(store);
   }
@@ -188,7 +190,7 @@ export class Executor implements StateReader {
       return this.#perform(task);
     } catch (error) {
       // Discard changes in memory, or the next transaction would assume that they were stored.
-      [this.#applied, this.#tree] = this.#read();
+      this.#load();
       throw error;
     }
   }
@@ -334,19 +336,19 @@ export class Executor implements StateReader {
     if (positions.length > 0) return { type: 'wanted', index: checkpoint.index, positions };
     installation.finish();
     this.#installer = null;
-    [this.#applied, this.#tree] = this.#read();
+    this.#load();
     return { type: 'restored', checkpoint };
   }
 
   /** Discards an incomplete state transfer, which execution or a new transfer supersedes. */
   #abortInstallation(): void {
-    if (this.#installer) [this.#applied, this.#tree] = this.#read();
+    if (this.#installer) this.#load();
   }
 
   /**
    * Loads the stored header and tree, and deletes the nodes that an incomplete state transfer left behind.
    */
-  #read(): [StoredHeader, StateTree] {
+  #load(): void {
     this.#installer = null;
     const stored = this.#store.get(APPLIED);
     const applied = stored
@@ -358,7 +360,8 @@ export class Executor implements StateReader {
       this.#store.transact(new Map(orphans.map((name) => [name, null])));
     }
     const root = stored ? { digest: applied.header.state, index: applied.rootIndex } : null;
-    return [applied, new StateTree(this.#store, root)];
+    this.#applied = applied;
+    this.#tree = new StateTree(this.#store, root);
   }
 }
 

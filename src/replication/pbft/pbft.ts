@@ -17,22 +17,69 @@
 import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import type { Authenticator } from '../engine/authenticator.js';
 import {
   type Engine,
   type EngineEffects,
+  type EngineFactory,
   type EngineInput,
   type EngineStatus,
+  expectOption,
+  expectPayload,
   MAX_MESSAGE,
+  misused,
 } from '../engine/engine.js';
-import { expectPayload, misused } from '../engine/misuse.js';
 import { PbftCheckpoints } from './checkpoints.js';
-import type { PbftContext } from './context.js';
-import { messageCodec, type PbftMessage } from './messages.js';
+import { PBFT_DEFAULTS, PbftContext, type PbftSettings } from './context.js';
+import { MAX_WINDOW, maxNewViewBytes, messageCodec, type PbftMessage } from './messages.js';
 import { type DigestedPayload, Ordering } from './ordering.js';
 import { Retransmission } from './retransmission.js';
-import { digestOf, type PbftVote } from './statements.js';
+import { digestOf, MAX_REPLICAS, PbftCommittee, type PbftVote } from './statements.js';
 import { PhaseTimers } from './timers.js';
 import { ViewChanger } from './view-change.js';
+
+/** The options of {@link pbft}. */
+export interface PbftOptions extends Partial<PbftSettings> {
+  /**
+   * Signs for this replica and verifies all. Its purpose must be unique to this log, because two logs under
+   * one purpose look like equivocation.
+   */
+  readonly authenticator: Authenticator;
+}
+
+/**
+ * Creates a PBFT engine (Castro and Liskov, 1999) with signatures, which tolerates f Byzantine replicas out
+ * of 3f + 1. An entry takes three message delays and 2n(n − 1) messages. Safety holds under any network;
+ * liveness needs partial synchrony.
+ * @throws `EngineError` `ENGINE_OPTION` for an invalid setting. `create` also throws it if `window` is
+ * shorter than the checkpoint interval, or so long that a new-view message might exceed the message limit.
+ */
+export function pbft(options: PbftOptions): EngineFactory {
+  const { authenticator, ...given } = { ...options };
+  const settings = { ...PBFT_DEFAULTS, ...given };
+  expectOption(
+    'authenticator',
+    typeof authenticator?.sign === 'function' && typeof authenticator.verify === 'function',
+  );
+  for (const [name, value] of Object.entries(settings))
+    expectOption(
+      name,
+      Object.hasOwn(PBFT_DEFAULTS, name) && Number.isSafeInteger(value) && value >= (name === 'kept' ? 0 : 1),
+    );
+  expectOption('window', settings.window <= MAX_WINDOW);
+  return {
+    name: 'pbft',
+    create({ index, replicas, log, applied, interval = 1, accept, random }) {
+      expectOption('replicas', Number.isInteger(replicas) && replicas >= 1 && replicas <= MAX_REPLICAS);
+      expectOption('index', Number.isInteger(index) && index >= 0 && index < replicas);
+      expectOption('applied', Number.isSafeInteger(applied) && applied >= 0);
+      const committee = new PbftCommittee(index, replicas, authenticator);
+      expectOption('window', settings.window >= interval);
+      expectOption('window', maxNewViewBytes(committee.quorum, settings.window) <= MAX_MESSAGE);
+      return new PbftEngine(new PbftContext({ accept, random }, settings, committee, log), applied);
+    },
+  };
+}
 
 const TICK_TIMER = 'pbft/tick';
 const REQUEST_TIMER = 'pbft/request';
@@ -83,7 +130,8 @@ export class PbftEngine implements Engine {
   }
 
   step(input: EngineInput): EngineEffects {
-    if (this.#isStarted === (input.type === 'start')) misused(input, 'an engine is started first, and once');
+    if (this.#isStarted === (input.type === 'start'))
+      misused(input, 'start must be the first input, and come only once');
     this.#dispatch(input);
     this.#monitorPrimary();
     return this.context.outbox.take();
@@ -114,7 +162,7 @@ export class PbftEngine implements Engine {
         this.#oldestOperation = input.operation;
         return;
       case 'checkpoint':
-        if (input.index > this.#ordering.committed) misused(input, 'it is of what was not committed');
+        if (input.index > this.#ordering.committed) misused(input, 'that index is not committed');
         this.#checkpoints.onLocalCheckpoint(input.index, input.root);
         return;
       case 'restored':
@@ -122,7 +170,7 @@ export class PbftEngine implements Engine {
           input.checkpoint.index <= this.#ordering.committed ||
           input.checkpoint.index > this.context.wal.stable
         )
-          misused(input, 'that state was not asked for');
+          misused(input, 'that state was not requested');
         this.#checkpoints.onFetched(input.checkpoint);
         this.#retransmission.broadcastStatus(true);
         return;
@@ -137,14 +185,8 @@ export class PbftEngine implements Engine {
   #receive(from: number, received: Uint8Array): void {
     const { context } = this;
     const { self, replicas } = context.committee;
-    if (
-      !context.expect(
-        Number.isInteger(from) && from >= 0 && from < replicas && from !== self,
-        from,
-        'unknown-replica',
-      )
-    )
-      return;
+    const isPeer = Number.isInteger(from) && from >= 0 && from < replicas && from !== self;
+    if (!context.expect(isPeer, from, 'unknown-replica')) return;
     const message =
       received.length > MAX_MESSAGE ? null : unlessRefused(() => decode(messageCodec, received));
     if (context.expect(message !== null, from, 'malformed')) this.#handle(from, message!);

@@ -9,8 +9,8 @@ import {
   union,
   varint,
 } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
-import type { EngineError } from '../engine/engine.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { corruptLog } from '../engine/engine.js';
 import { payloadCodec, type SignedNewView, signedNewViewCodec } from './messages.js';
 import {
   certificateCodec,
@@ -84,11 +84,7 @@ export class PbftWal {
     for (const [entry, stored] of log.entries()) {
       const record = unlessRefused(() => decode(recordCodec, stored));
       const reason = record ? this.#faultOf(record) : 'it does not decode';
-      if (reason)
-        throw new ConcordatError<EngineError>(
-          { code: 'ENGINE_LOG_CORRUPT', entry, reason },
-          `entry ${entry} of the log is none that this replica wrote there: ${reason}`,
-        );
+      if (reason) corruptLog(entry, reason);
       this.#apply(record!);
     }
   }
@@ -134,13 +130,15 @@ export class PbftWal {
   /** Returns the reason why a replayed record cannot follow the earlier ones, or null. */
   #faultOf(record: PbftRecord): string | null {
     if (record.type === 'stable')
-      return record.certificate.index > this.stable ? null : 'the checkpoint falls';
+      return record.certificate.index > this.stable ? null : 'the checkpoint goes back';
     if (record.type === 'left' || record.type === 'entered')
-      return (record.type === 'left' ? record : record.newView).view >= this.view ? null : 'the view falls';
+      return (record.type === 'left' ? record : record.newView).view >= this.view
+        ? null
+        : 'the view goes back';
     const { statement, payload } = record;
     if (statement.index <= this.stable) return 'it is before the checkpoint';
     const fits = payload ? equalBytes(digestOf(payload), statement.digest) : this.payload(statement);
-    return fits ? null : 'its payload is missing or another';
+    return fits ? null : 'its payload is missing or does not match';
   }
 
   #apply(record: PbftRecord): void {

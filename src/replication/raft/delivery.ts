@@ -2,8 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { encode, u53 } from '../../crypto/encoding/encoding.js';
 import type { Outbox } from '../../protocol/wire/outbox.js';
 import type { Checkpoint, EngineOutput } from '../engine/engine.js';
-import type { RaftCheckpoint } from './record.js';
-import type { RaftWal } from './wal.js';
+import type { RaftCheckpoint, RaftWal } from './wal.js';
 
 /**
  * Converts a checkpoint for the operations log. Without Byzantine replicas, the last entry's term is proof

@@ -1,25 +1,16 @@
-import type { RaftEntry, RaftLog, RaftPosition } from './log.js';
+import type { EngineOptions } from '../engine/engine.js';
+import type { EntryDelivery } from './delivery.js';
+import type { RaftEntry, RaftPosition } from './log.js';
 import { MAX_ENTRIES, type RaftMessage } from './messages.js';
 import { FollowerProgress } from './progress.js';
-import type { RaftCheckpoint } from './record.js';
+import type { RaftWal } from './wal.js';
 
-/** What a leader needs of its replica. */
-export interface LeaderContext {
-  readonly index: number;
-  readonly replicas: number;
-  readonly term: number;
-  readonly log: RaftLog;
-  /** Index of the last committed entry. */
-  readonly committed: number;
-  /** The last checkpoint, for who lacks what is no longer in the log. */
-  readonly checkpoint: RaftCheckpoint | null;
-  /** Messages with entries that may be under way to one follower. */
+/** The configuration of a {@link RaftLeader}. */
+interface LeaderOptions extends Pick<EngineOptions, 'index' | 'replicas'> {
+  /** The most unacknowledged append messages to one follower. */
   readonly inflight: number;
-  /** Bytes of payload in one message, about. */
+  /** The approximate bytes of payload in one message. */
   readonly message: number;
-  send(to: number, message: RaftMessage): void;
-  /** Commits up to this index. */
-  commit(index: number): void;
 }
 
 /** The leader's role for one term: it replicates its log to the followers and advances the commit index. */
@@ -31,10 +22,15 @@ export class RaftLeader {
    */
   transferee: number | null = null;
 
-  constructor(private readonly context: LeaderContext) {
-    const { index, replicas, log, inflight } = context;
+  constructor(
+    private readonly options: LeaderOptions,
+    private readonly wal: RaftWal,
+    private readonly delivery: EntryDelivery,
+    private readonly send: (to: number, message: RaftMessage) => void,
+  ) {
+    const { index, replicas, inflight } = options;
     for (let replica = 0; replica < replicas; replica++)
-      if (replica !== index) this.#followers.set(replica, new FollowerProgress(log.last.index, inflight));
+      if (replica !== index) this.#followers.set(replica, new FollowerProgress(wal.log.last.index, inflight));
   }
 
   /** Returns the replication progress of a follower. */
@@ -48,10 +44,11 @@ export class RaftLeader {
   }
 
   heartbeat(): void {
-    const { term, committed } = this.context;
+    const { term } = this.wal;
+    const { committed } = this.delivery;
     // Beyond `match` a follower may hold another leader's entries, which it must not commit.
     for (const [replica, { match }] of this.#followers)
-      this.context.send(replica, { type: 'heartbeat', term, commit: Math.min(match, committed) });
+      this.send(replica, { type: 'heartbeat', term, commit: Math.min(match, committed) });
   }
 
   /**
@@ -66,7 +63,7 @@ export class RaftLeader {
       // The snapshot message or the transfer may have failed, so the follower is probed again.
       if (progress.state === 'snapshot') progress.becomeProbe();
     }
-    return active > this.context.replicas / 2;
+    return active > this.options.replicas / 2;
   }
 
   /**
@@ -74,11 +71,12 @@ export class RaftLeader {
    * term counts, because another leader could still replace an older one.
    */
   commit(): boolean {
-    const { log, replicas, term, committed } = this.context;
+    const { log, term } = this.wal;
+    const { replicas } = this.options;
     const matches = [log.last.index, ...[...this.#followers.values()].map(({ match }) => match)];
     const index = matches.sort((a, b) => b - a)[Math.floor(replicas / 2)]!;
-    if (index <= committed || log.term(index) !== term) return false;
-    this.context.commit(index);
+    if (index <= this.delivery.committed || log.term(index) !== term) return false;
+    this.delivery.commit(index);
     return true;
   }
 
@@ -89,20 +87,19 @@ export class RaftLeader {
     const hasAdvanced = progress.updateMatch(index);
     if (!hasAdvanced && !(progress.state === 'probe' && progress.match === index)) return;
     if (progress.state === 'replicate') progress.freeInflight(index);
-    else if (progress.state === 'probe' || index >= this.context.log.start.index) progress.becomeReplicate();
+    else if (progress.state === 'probe' || index >= this.wal.log.start.index) progress.becomeReplicate();
     if (this.commit()) this.broadcast();
-    else if (this.context.committed > progress.sentCommit && progress.sentCommit < progress.next - 1)
+    else if (this.delivery.committed > progress.sentCommit && progress.sentCommit < progress.next - 1)
       this.#send(from, true);
     while (this.#send(from, false));
-    if (from === this.transferee && progress.match === this.context.log.last.index)
-      this.#sendTimeoutNow(from);
+    if (from === this.transferee && progress.match === this.wal.log.last.index) this.#sendTimeoutNow(from);
   }
 
   /** Handles a follower's report that it has no matching entry at `index`. */
   onRejected(from: number, index: number, hint: RaftPosition): void {
     const progress = this.progress(from);
     progress.active = true;
-    const agreed = this.context.log.lastOfTerm(hint.index, hint.term).index;
+    const agreed = this.wal.log.lastOfTerm(hint.index, hint.term).index;
     if (!progress.onRejected(index, agreed)) return;
     if (progress.state === 'replicate') progress.becomeProbe();
     this.#send(from, true);
@@ -113,24 +110,24 @@ export class RaftLeader {
     progress.active = true;
     progress.paused = false;
     // All earlier appends may have been lost, and an append without entries reveals that.
-    if (progress.match < this.context.log.last.index || progress.state === 'probe') this.#send(from, true);
+    if (progress.match < this.wal.log.last.index || progress.state === 'probe') this.#send(from, true);
   }
 
   /** Sends the latest checkpoint to a follower, which then fetches its state. */
   sendCheckpoint(to: number): void {
-    const { checkpoint, term } = this.context;
-    if (checkpoint) this.context.send(to, { type: 'snapshot', term, ...checkpoint });
+    const { checkpoint, term } = this.wal;
+    if (checkpoint) this.send(to, { type: 'snapshot', term, ...checkpoint });
   }
 
   /** Starts a leadership transfer. The target is told to campaign once its log is up to date. */
   transfer(to: number): void {
     this.transferee = to;
-    if (this.progress(to).match === this.context.log.last.index) this.#sendTimeoutNow(to);
+    if (this.progress(to).match === this.wal.log.last.index) this.#sendTimeoutNow(to);
     else this.#send(to, true);
   }
 
   #sendTimeoutNow(to: number): void {
-    this.context.send(to, { type: 'timeout-now', term: this.context.term });
+    this.send(to, { type: 'timeout-now', term: this.wal.term });
   }
 
   /**
@@ -138,7 +135,8 @@ export class RaftLeader {
    * anything was sent.
    */
   #send(to: number, always: boolean): boolean {
-    const { log, term, committed } = this.context;
+    const { log, term } = this.wal;
+    const { committed } = this.delivery;
     const progress = this.progress(to);
     if (progress.isPaused) return false;
     const index = progress.next - 1;
@@ -147,16 +145,16 @@ export class RaftLeader {
     const entries: readonly RaftEntry[] =
       progress.state === 'replicate' && progress.isFull
         ? []
-        : log.after(index, this.context.message).slice(0, MAX_ENTRIES);
+        : log.after(index, this.options.message).slice(0, MAX_ENTRIES);
     if (entries.length === 0 && !always) return false;
     const previous = { index, term: previousTerm };
-    this.context.send(to, { type: 'append', term, previous, commit: committed, entries });
+    this.send(to, { type: 'append', term, previous, commit: committed, entries });
     progress.onSent(entries.length, committed);
     return true;
   }
 
   #sendSnapshot(to: number, progress: FollowerProgress): boolean {
-    if (!progress.active || !this.context.checkpoint) return false;
+    if (!progress.active || !this.wal.checkpoint) return false;
     this.sendCheckpoint(to);
     progress.becomeSnapshot();
     return true;

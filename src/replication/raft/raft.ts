@@ -14,24 +14,53 @@
  */
 
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import { Outbox } from '../../protocol/wire/outbox.js';
-import type {
-  Engine,
-  EngineEffects,
-  EngineError,
-  EngineInput,
-  EngineOptions,
-  EngineOutput,
-  EngineStatus,
+import {
+  corruptLog,
+  type Engine,
+  type EngineEffects,
+  type EngineFactory,
+  type EngineInput,
+  type EngineOptions,
+  type EngineOutput,
+  type EngineStatus,
+  expectOption,
+  expectPayload,
+  misused,
 } from '../engine/engine.js';
-import { expectPayload } from '../engine/misuse.js';
 import { EntryDelivery } from './delivery.js';
-import { handleLeaderMessage, type LeaderMessage } from './follower.js';
 import { RaftLeader } from './leader.js';
 import { messageCodec, type RaftMessage } from './messages.js';
 import type { FollowerProgress } from './progress.js';
 import { RaftWal } from './wal.js';
+
+/** The default settings. The timeouts suit a wide-area network. */
+const DEFAULTS: RaftSettings = {
+  election: 5000,
+  heartbeat: 2000,
+  preVote: true,
+  checkQuorum: true,
+  inflight: 256,
+  message: 1 << 20,
+  uncommitted: 256,
+  kept: 1 << 20,
+};
+
+/**
+ * Creates a Raft engine, which tolerates f crashed replicas out of 2f + 1, but no Byzantine ones.
+ * @throws `EngineError` `ENGINE_OPTION` for an invalid setting
+ */
+export function raft(settings: Partial<RaftSettings> = {}): EngineFactory {
+  const all = { ...DEFAULTS, ...settings };
+  for (const name of ['election', 'heartbeat', 'inflight', 'message', 'uncommitted'] as const)
+    expectOption(name, Number.isSafeInteger(all[name]) && all[name] >= 1);
+  expectOption('heartbeat', all.heartbeat < all.election);
+  // A message may exceed this by one entry, and must still fit the links' limit.
+  expectOption('message', all.message <= 1 << 21);
+  expectOption('kept', all.kept >= 0);
+  return { name: 'raft', create: (options) => new RaftEngine(options, all) };
+}
 
 /** The settings of Raft. They must be the same at all replicas. */
 export interface RaftSettings {
@@ -92,15 +121,11 @@ export class RaftEngine implements Engine {
     private readonly options: EngineOptions,
     private readonly settings: RaftSettings,
   ) {
-    this.#wal = new RaftWal(options.log, this.#outbox);
+    this.#wal = new RaftWal(options.log, (record) => this.#outbox.persist(record));
     this.#delivery = new EntryDelivery(options.applied, this.#wal, this.#outbox);
     // If the store is ahead of the log, entries that others rely on were lost, and perhaps a vote.
     if (options.applied > this.#wal.log.last.index)
-      refuse({
-        code: 'ENGINE_LOG_CORRUPT',
-        entry: options.log.length,
-        reason: 'it ends before what was executed',
-      });
+      corruptLog(options.log.length, 'the log ends before the last executed entry');
   }
 
   get status(): EngineStatus {
@@ -131,11 +156,7 @@ export class RaftEngine implements Engine {
 
   step(input: EngineInput): EngineEffects {
     if (this.#started === (input.type === 'start'))
-      refuse({
-        code: 'ENGINE_MISUSED',
-        input: input.type,
-        reason: this.#started ? 'started before' : 'not started',
-      });
+      misused(input, 'start must be the first input, and come only once');
     this.#dispatch(input);
     this.#delivery.deliver();
     const view = this.#wal.term;
@@ -165,8 +186,7 @@ export class RaftEngine implements Engine {
         this.#delivery.save(input.index, input.root, this.settings.kept);
         return;
       case 'restored':
-        if (!this.#delivery.restored(input.checkpoint))
-          refuse({ code: 'ENGINE_MISUSED', input: 'restored', reason: 'this checkpoint was not asked for' });
+        if (!this.#delivery.restored(input.checkpoint)) misused(input, 'that state was not requested');
         if (this.#leader !== null)
           this.#send(this.#leader, {
             type: 'appended',
@@ -281,28 +301,14 @@ export class RaftEngine implements Engine {
    * not be committed by counting replicas.
    */
   #becomeLeader(): void {
-    const self = this;
     const { index, replicas } = this.options;
-    this.#leadership = new RaftLeader({
-      index,
-      replicas,
-      inflight: this.settings.inflight,
-      message: this.settings.message,
-      get term() {
-        return self.#wal.term;
-      },
-      get log() {
-        return self.#wal.log;
-      },
-      get checkpoint() {
-        return self.#wal.checkpoint;
-      },
-      get committed() {
-        return self.#delivery.committed;
-      },
-      commit: (to) => this.#delivery.commit(to),
-      send: (to, message) => this.#send(to, message),
-    });
+    const { inflight, message } = this.settings;
+    this.#leadership = new RaftLeader(
+      { index, replicas, inflight, message },
+      this.#wal,
+      this.#delivery,
+      (to, sent) => this.#send(to, sent),
+    );
     this.#role = 'leader';
     this.#leader = index;
     this.#append(new Uint8Array(0));
@@ -434,6 +440,49 @@ export class RaftEngine implements Engine {
   }
 }
 
-function refuse(detail: EngineError): never {
-  throw new ConcordatError<EngineError>(detail, `the engine refuses: ${Object.values(detail).join(', ')}`);
+/** A message from the leader of a term to its followers. */
+export type LeaderMessage = Extract<RaftMessage, { readonly type: 'append' | 'heartbeat' | 'snapshot' }>;
+
+/**
+ * Handles a message from the current term's leader, as a follower.
+ * @param from the leader
+ * @returns the response, or null if there is none yet
+ */
+export function handleLeaderMessage(
+  from: number,
+  message: LeaderMessage,
+  wal: RaftWal,
+  delivery: EntryDelivery,
+): RaftMessage | null {
+  const { term, log } = wal;
+  const appended = (index: number): RaftMessage => ({ type: 'appended', term, index });
+  switch (message.type) {
+    case 'heartbeat':
+      delivery.commit(message.commit);
+      return { type: 'heartbeat-answer', term };
+    case 'snapshot':
+      // Resuming from before its own log would drop entries that this replica has acknowledged, so it waits
+      // for a later checkpoint.
+      if (delivery.hasLostState && message.last.index < log.start.index) return null;
+      if (delivery.hasLostState || (message.last.index > delivery.committed && !log.has(message.last))) {
+        delivery.fetch({ last: message.last, root: message.root }, [from]);
+        return null;
+      }
+      delivery.commit(message.last.index);
+      return appended(delivery.committed);
+    case 'append': {
+      const { previous, entries, commit } = message;
+      if (previous.index < delivery.committed) return appended(delivery.committed);
+      if (!log.has(previous)) {
+        const hint = log.lastOfTerm(previous.index, previous.term);
+        return { type: 'rejected', term, index: previous.index, hint };
+      }
+      // Matching entries stay, so that a delayed message cannot truncate what a later one appended.
+      const conflict = entries.findIndex((entry, i) => log.term(previous.index + 1 + i) !== entry.term);
+      if (conflict >= 0) wal.append(previous.index + conflict, entries.slice(conflict));
+      const last = previous.index + entries.length;
+      delivery.commit(Math.min(commit, last));
+      return appended(last);
+    }
+  }
 }

@@ -1,16 +1,47 @@
-import type { Outbox } from '../../protocol/wire/outbox.js';
-import type { EngineOutput } from '../engine/engine.js';
-import type { RaftEntry, RaftLog } from './log.js';
-import { MAX_ENTRIES } from './messages.js';
 import {
-  apply,
-  type Durable,
-  encodeRecord,
-  type RaftCheckpoint,
-  type RaftRecord,
-  readRecords,
-  shortest,
-} from './record.js';
+  type Decoded,
+  encode,
+  fixed,
+  nullable,
+  struct,
+  u16,
+  u53,
+  union,
+} from '../../crypto/encoding/encoding.js';
+import { corruptLog, decodeOrCode } from '../engine/engine.js';
+import { type RaftEntry, RaftLog, type RaftPosition } from './log.js';
+import { entriesCodec, MAX_ENTRIES, positionCodec } from './messages.js';
+
+/** A checkpoint that can replace all entries up to `last`. */
+export interface RaftCheckpoint {
+  readonly last: RaftPosition;
+  /** The 32-byte root of the state. */
+  readonly root: Uint8Array;
+}
+
+export const recordCodec = union<{
+  /**
+   * The hard state: the current term, and the replica voted for in it, if any. Neither is ever taken back.
+   */
+  'hard-state': { readonly term: number; readonly vote: number | null };
+  /** Replaces all entries after `previous` with these. */
+  entries: { readonly previous: number; readonly entries: readonly RaftEntry[] };
+  /** Sets the position after which the log begins. */
+  start: { readonly start: RaftPosition };
+  /** The state after this entry is durable. */
+  checkpoint: RaftCheckpoint;
+  /** This checkpoint's state was requested, so the store may have it before this log records that. */
+  fetching: RaftCheckpoint;
+}>({
+  'hard-state': struct({ term: u53, vote: nullable(u16) }),
+  entries: struct({ previous: u53, entries: entriesCodec }),
+  start: struct({ start: positionCodec }),
+  checkpoint: struct({ last: positionCodec, root: fixed(32, 'root') }),
+  fetching: struct({ last: positionCodec, root: fixed(32, 'root') }),
+});
+
+/** A record in Raft's write-ahead log. */
+export type RaftRecord = Decoded<typeof recordCodec>;
 
 /**
  * Raft's write-ahead log, and the durable state that it describes: term, vote, entries and last checkpoint.
@@ -18,68 +49,103 @@ import {
  * that the replica could have been in.
  */
 export class RaftWal {
-  readonly #durable: Durable;
+  term = 0;
+  /** The replica that this one voted for in the current term, or null. */
+  vote: number | null = null;
+  log = new RaftLog({ index: 0, term: 0 });
+  /** The last checkpoint whose state is durable, or null. */
+  checkpoint: RaftCheckpoint | null = null;
+  /** The later checkpoints whose state was requested. */
+  #fetching: RaftCheckpoint[] = [];
 
   /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
   constructor(
     records: readonly Uint8Array[],
-    private readonly outbox: Outbox<EngineOutput>,
+    private readonly persist: (record: Uint8Array) => void,
   ) {
-    this.#durable = readRecords(records);
+    for (const [entry, bytes] of records.entries()) {
+      const record = decodeOrCode(recordCodec, bytes);
+      const reason = typeof record === 'string' ? record : this.#apply(record);
+      if (reason) corruptLog(entry, reason);
+    }
   }
 
-  get term(): number {
-    return this.#durable.term;
-  }
-
-  /** For whom this replica voted in its term, null for nobody. */
-  get vote(): number | null {
-    return this.#durable.vote;
-  }
-
-  get log(): RaftLog {
-    return this.#durable.log;
-  }
-
-  /** The last state that is durable as a whole, null for none. */
-  get checkpoint(): RaftCheckpoint | null {
-    return this.#durable.checkpoint;
-  }
-
-  /** Comes to a term, or votes in it. */
+  /** Persists a new term or vote. */
   setHardState(term: number, vote: number | null): void {
     if (term === this.term && vote === this.vote) return;
-    this.#write({ type: 'promise', term, vote });
+    this.#write({ type: 'hard-state', term, vote });
   }
 
-  /** Puts entries after `previous`, in the place of all that come after it. */
+  /** Replaces all entries after `previous` with these. */
   append(previous: number, entries: readonly RaftEntry[]): void {
     for (let i = 0; i < entries.length; i += MAX_ENTRIES)
       this.#write({ type: 'entries', previous: previous + i, entries: entries.slice(i, i + MAX_ENTRIES) });
   }
 
-  /** The state after an entry is durable: the log begins there if it has no such entry. */
+  /** Records that a checkpoint's state is durable. If the log lacks its last entry, the log restarts there. */
   saveCheckpoint({ last, root }: RaftCheckpoint): void {
     this.#write({ type: 'checkpoint', last, root });
   }
 
-  /** A state is asked for. Store and log are not written at once: a crash may come between the state and {@link RaftWal.saveCheckpoint}. */
+  /**
+   * Records that a checkpoint's state was requested. The store and this log are not written atomically, so a
+   * crash may fall between installing the state and {@link RaftWal.saveCheckpoint}.
+   */
   markFetching({ last, root }: RaftCheckpoint): void {
     if (!this.fetching(last.index)) this.#write({ type: 'fetching', last, root });
   }
 
-  /** The state at this index if it was asked for and not saved since. */
+  /** Returns the checkpoint at this index, if its state was requested and has not been saved since. */
   fetching(index: number): RaftCheckpoint | undefined {
-    return this.#durable.fetching.find(({ last }) => last.index === index);
+    return this.#fetching.find(({ last }) => last.index === index);
   }
 
-  /** See `Engine.compact`. */
+  /** Returns the shortest log that restores this state. */
   compact(): Uint8Array[] {
-    return shortest(this.#durable);
+    const { term, vote, log, checkpoint } = this;
+    const records: RaftRecord[] = [
+      { type: 'hard-state', term, vote },
+      { type: 'start', start: log.start },
+    ];
+    for (let previous = log.start.index; previous < log.last.index; ) {
+      const entries = log.after(previous, 1 << 20).slice(0, MAX_ENTRIES);
+      records.push({ type: 'entries', previous, entries });
+      previous += entries.length;
+    }
+    if (checkpoint) records.push({ type: 'checkpoint', ...checkpoint });
+    for (const requested of this.#fetching) records.push({ type: 'fetching', ...requested });
+    return records.map((record) => encode(recordCodec, record));
   }
 
   #write(record: RaftRecord): void {
-    this.outbox.persist(encodeRecord(record));
-    apply(this.#durable, record);
+    this.persist(encode(recordCodec, record));
+    this.#apply(record);
+  }
+
+  /** Applies a record. Returns the reason why it cannot follow the earlier ones, or null. */
+  #apply(record: RaftRecord): string | null {
+    const { log } = this;
+    switch (record.type) {
+      case 'hard-state':
+        if (record.term < this.term) return 'the term goes back';
+        this.term = record.term;
+        this.vote = record.vote;
+        return null;
+      case 'entries':
+        if (log.term(record.previous) === null) return 'entries do not follow the log';
+        log.replace(record.previous, record.entries);
+        return null;
+      case 'start':
+        this.log = new RaftLog(record.start);
+        return null;
+      case 'checkpoint':
+        if (!log.has(record.last)) this.log = new RaftLog(record.last);
+        this.checkpoint = { last: record.last, root: record.root };
+        this.#fetching = this.#fetching.filter(({ last }) => last.index > record.last.index);
+        return null;
+      case 'fetching':
+        this.#fetching.push({ last: record.last, root: record.root });
+        return null;
+    }
   }
 }

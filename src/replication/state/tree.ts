@@ -6,7 +6,7 @@
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { nodeName } from './names.js';
+import { nodeName } from './layout.js';
 import {
   decodeStored,
   encodeNode,
@@ -22,7 +22,7 @@ import {
   type StateItem,
 } from './node.js';
 import type { OperationStore } from './store.js';
-import { storeCorrupt } from './store-error.js';
+import { storeCorrupt } from './store.js';
 
 /** The root of a stored tree: its digest, and the index of the entry that wrote it. */
 export interface TreeRoot {

@@ -1,7 +1,6 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { VerifiedDecision } from '../../replication/decisions/document.js';
-import type { DecisionGuarantee } from '../../replication/decisions/rules.js';
-import type { DecisionTerms } from '../../replication/decisions/terms.js';
+import type { DecisionGuarantee, DecisionTerms } from '../../replication/decisions/terms.js';
 import type { Paint } from '../terminal/paint.js';
 import { label } from '../terminal/table.js';
 import { counted } from './amount.js';

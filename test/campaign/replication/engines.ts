@@ -1,4 +1,4 @@
-import { raft } from '../../../src/replication/raft/index.js';
+import { raft } from '../../../src/replication/raft/raft.js';
 import type { CampaignEngine } from '../../../src/sim/replication/adversary.js';
 import { LINEAR } from './linear/engine.js';
 import { PBFT } from './pbft-adversaries.js';

@@ -4,8 +4,7 @@ import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { frameEngineMessage } from '../../../src/replication/log/messages.js';
-import { proofOf, verifyPbftProof } from '../../../src/replication/pbft/evidence.js';
-import { pbft } from '../../../src/replication/pbft/index.js';
+import { PBFT_DEFAULTS } from '../../../src/replication/pbft/context.js';
 import {
   type ClaimProofs,
   messageCodec,
@@ -20,14 +19,16 @@ import {
   newViewStatement,
   viewChangeStatement,
 } from '../../../src/replication/pbft/new-view.js';
-import { PBFT_DEFAULTS } from '../../../src/replication/pbft/settings.js';
+import { pbft } from '../../../src/replication/pbft/pbft.js';
 import {
   digestOf,
   type PbftCertificate,
   PbftCommittee,
   type PbftStatement,
   type PbftVote,
+  proofOf,
   statementBytes,
+  verifyPbftProof,
 } from '../../../src/replication/pbft/statements.js';
 import {
   type CampaignEngine,

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type Decision, proposeDecision } from '../../../src/replication/decisions/decision.js';
 import { DecisionManager } from '../../../src/replication/decisions/manager.js';
-import { quorumRule, raftRule } from '../../../src/replication/decisions/rules.js';
+import { quorumRule, raftRule } from '../../../src/replication/decisions/terms.js';
 import type { DecisionOptions, DecisionResult } from '../../../src/replication/decisions/types.js';
 import {
   type DecisionChoice,

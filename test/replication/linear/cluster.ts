@@ -6,8 +6,7 @@ import type {
   EngineOutput,
   EngineStatus,
 } from '../../../src/replication/engine/engine.js';
-import { type LinearOptions, linear } from '../../../src/replication/linear/index.js';
-import { HEARTBEAT_TIMER } from '../../../src/replication/linear/linear.js';
+import { HEARTBEAT_TIMER, type LinearOptions, linear } from '../../../src/replication/linear/linear.js';
 import type { LinearMessage } from '../../../src/replication/linear/messages.js';
 import { LEADER_TIMER } from '../../../src/replication/linear/view-synchronizer.js';
 import { simulatedAuthenticators } from '../../campaign/replication/authenticators.js';

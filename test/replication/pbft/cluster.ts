@@ -1,9 +1,9 @@
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Engine, EngineInput, EngineOutput } from '../../../src/replication/engine/engine.js';
-import { pbft } from '../../../src/replication/pbft/index.js';
+import type { PbftSettings } from '../../../src/replication/pbft/context.js';
 import { messageCodec, type PbftMessage } from '../../../src/replication/pbft/messages.js';
-import type { PbftSettings } from '../../../src/replication/pbft/settings.js';
+import { pbft } from '../../../src/replication/pbft/pbft.js';
 import {
   digestOf,
   type PbftCertificate,

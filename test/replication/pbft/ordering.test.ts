@@ -2,11 +2,15 @@ import { describe, expect, it } from 'vitest';
 import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { MAX_PAYLOAD } from '../../../src/replication/engine/engine.js';
-import { proofOf, verifyPbftProof } from '../../../src/replication/pbft/evidence.js';
-import { pbft } from '../../../src/replication/pbft/index.js';
 import { messageCodec } from '../../../src/replication/pbft/messages.js';
 import { NULL_REQUEST } from '../../../src/replication/pbft/new-view.js';
-import { digestOf, type PbftCommittee } from '../../../src/replication/pbft/statements.js';
+import { pbft } from '../../../src/replication/pbft/pbft.js';
+import {
+  digestOf,
+  type PbftCommittee,
+  proofOf,
+  verifyPbftProof,
+} from '../../../src/replication/pbft/statements.js';
 import { A, B, BAD, Cluster, ROOT, said, standing } from './cluster.js';
 
 describe('the normal case of PBFT', () => {

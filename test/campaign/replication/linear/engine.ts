@@ -3,7 +3,7 @@ import { decode } from '../../../../src/crypto/encoding/encoding.js';
 import { maxFaults } from '../../../../src/protocol/config/quorum.js';
 import { digestOf } from '../../../../src/replication/linear/block.js';
 import { verifyLinearProof } from '../../../../src/replication/linear/evidence.js';
-import { linear } from '../../../../src/replication/linear/index.js';
+import { linear } from '../../../../src/replication/linear/linear.js';
 import type { LinearMessage } from '../../../../src/replication/linear/messages.js';
 import type { CampaignEngine, CastVote } from '../../../../src/sim/replication/adversary.js';
 import { LINEAR_ADVERSARIES } from './adversaries.js';

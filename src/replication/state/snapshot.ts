@@ -5,21 +5,81 @@
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Checkpoint } from '../engine/engine.js';
-import { headerCodec, headerRoot, type StoredHeader, storedHeaderCodec } from './header.js';
-import { APPLIED, checkpointName, gapName, garbageCodec, garbageName, nodeName } from './names.js';
+import {
+  APPLIED,
+  checkpointName,
+  gapName,
+  garbageCodec,
+  garbageName,
+  headerCodec,
+  headerRoot,
+  nodeName,
+  type StoredHeader,
+  storedHeaderCodec,
+} from './layout.js';
 import {
   decodeNode,
+  encodeNode,
   encodeStored,
   type InnerNode,
   type LeafNode,
   type NodeLink,
   nodeDigest,
 } from './node.js';
-import { HEADER_POSITION } from './parts.js';
 import type { OperationStore } from './store.js';
-import type { StateTree } from './tree.js';
+import { StateTree } from './tree.js';
+
+/** The position that addresses a checkpoint's header. All others are tree positions in hexadecimal. */
+export const HEADER_POSITION = 'header';
+
+/**
+ * The size at which a response is cut off. One more part may add half a megabyte, which still fits in a
+ * message.
+ */
+const RESPONSE_BYTES = 1 << 20;
+
+/**
+ * Reads the parts of a stored state in the order of `positions`. Stops at the size limit, or at a position
+ * that does not exist.
+ */
+export function readSnapshotParts(
+  store: OperationStore,
+  stored: StoredHeader,
+  positions: readonly string[],
+): Uint8Array[] {
+  const tree = new StateTree(store, { digest: stored.header.state, index: stored.rootIndex });
+  const parts: Uint8Array[] = [];
+  for (let i = 0, length = 0; i < positions.length && length < RESPONSE_BYTES; i++) {
+    const part =
+      positions[i] === HEADER_POSITION ? encode(headerCodec, stored.header) : nodeAt(tree, positions[i]!);
+    if (!part) break;
+    parts.push(part);
+    length += part.length;
+  }
+  return parts;
+}
+
+/**
+ * Returns whether a response is as long as an honest one from {@link readSnapshotParts}, in parts or in
+ * bytes.
+ */
+export const isFullAnswer = (parts: readonly Uint8Array[], positions: readonly string[]): boolean =>
+  parts.length >= positions.length || parts.reduce((sum, { length }) => sum + length, 0) >= RESPONSE_BYTES;
+
+function nodeAt(tree: StateTree, position: string): Uint8Array | null {
+  // A position becomes part of a store name. If a peer could spell it differently, the lookup would fail and
+  // look like corruption.
+  if (!/^[0-9a-f]*$/.test(position)) return null;
+  let link: NodeLink | null = tree.top;
+  for (let depth = 0; depth < position.length; depth++) {
+    const node = tree.read(link, position.slice(0, depth));
+    link = (node.type === 'inner' && node.children[Number.parseInt(position[depth]!, 16)]) || null;
+    if (!link) return null;
+  }
+  return encodeNode(tree.read(link, position));
+}
 
 /** A node that has yet to be fetched: its expected digest, and the local node at the same position. */
 interface MissingNode {
@@ -99,18 +159,13 @@ export class SnapshotInstaller {
   }
 
   #installHeader(part: Uint8Array): boolean {
-    try {
-      const header = decode(headerCodec, part);
-      if (!equalBytes(headerRoot(header), this.checkpoint.root)) return false;
-      const top: NodeLink = { digest: header.state, index: -1, node: null };
-      const own = this.tree.top.digest ? this.tree.top : null;
-      this.#reuseOrRequest(top, own, '');
-      this.#stored = { header, rootIndex: top.index };
-      return true;
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      return false;
-    }
+    const header = unlessRefused(() => decode(headerCodec, part));
+    if (!header || !equalBytes(headerRoot(header), this.checkpoint.root)) return false;
+    const top: NodeLink = { digest: header.state, index: -1, node: null };
+    const own = this.tree.top.digest ? this.tree.top : null;
+    this.#reuseOrRequest(top, own, '');
+    this.#stored = { header, rootIndex: top.index };
+    return true;
   }
 
   /** Resolves the children of a fetched node, and collects the local nodes that it makes obsolete. */

@@ -1,9 +1,51 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { auditName, END, gapName } from '../state/names.js';
-import type { OperationStore } from '../state/store.js';
-import { storeCorrupt } from '../state/store-error.js';
+import { auditName, END, gapName } from '../state/layout.js';
+import type { NodeLink } from '../state/node.js';
+import { type OperationStore, storeCorrupt } from '../state/store.js';
+import { StateTree, type TreeRoot } from '../state/tree.js';
 import { auditHead, auditPosition } from './audit.js';
+
+const NODES_PER_STEP = 64;
+
+/**
+ * Scrubs the stored state, a few nodes at a time and in an endless cycle. Each node is checked against its
+ * digest, so that disk corruption is found before the node is needed.
+ */
+export class StateInspector {
+  /** The tree position at which to resume. The state may have changed in the meantime. */
+  #from = '';
+  #nodes = 0;
+
+  constructor(private readonly store: OperationStore) {}
+
+  /**
+   * Checks the next few nodes of the tree with this root.
+   * @returns the total number of nodes checked so far
+   * @throws `STORE_CORRUPT`
+   */
+  step(root: TreeRoot): number {
+    const tree = new StateTree(this.store, root);
+    const until = this.#nodes + NODES_PER_STEP;
+    if (this.#visit(tree, tree.top, '', until)) this.#from = '';
+    return this.#nodes;
+  }
+
+  /** Walks a subtree depth first. Returns false if it stopped because the count reached `until`. */
+  #visit(tree: StateTree, link: NodeLink, position: string, until: number): boolean {
+    if (position < this.#from && !this.#from.startsWith(position)) return true;
+    if (this.#nodes === until) {
+      this.#from = position;
+      return false;
+    }
+    const node = tree.read(link, position);
+    this.#nodes++;
+    if (node.type === 'leaf') return true;
+    return node.children.every(
+      (child, i) => !child || this.#visit(tree, child, position + i.toString(16), until),
+    );
+  }
+}
 
 const RECORDS_PER_STEP = 16;
 /** The most state transfers that are considered between two consecutive audit records. */
@@ -41,7 +83,7 @@ export class AuditInspector {
       this.#records++;
     }
     if (names.length === RECORDS_PER_STEP) return this.#records;
-    if (!this.#follows(head, `gap/${END}`)) storeCorrupt('audit/', 'its last record is not that of its head');
+    if (!this.#follows(head, `gap/${END}`)) storeCorrupt('audit/', 'its last record does not match its head');
     this.#from = 0;
     this.#head = null;
     return this.#records;

@@ -1,0 +1,118 @@
+/**
+ * The layout of a replica's store: the names under which things are kept, and the header of each state. Both
+ * are part of the on-disk format.
+ */
+
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { bytes, type Codec, encode, fixed, list, struct, text, u53 } from '../../crypto/encoding/encoding.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { type Checkpoint, MAX_MESSAGE } from '../engine/engine.js';
+import { decodeFromStore, type OperationStore } from './store.js';
+
+/** Formats an index so that text order equals numeric order. */
+const sortable = (index: number): string => String(index).padStart(16, '0');
+
+/** A suffix that sorts after every name in a folder, for range queries. */
+export const END = '~';
+
+/** The name of the header after the last executed entry. */
+export const APPLIED = 'meta/applied';
+/** The name of the last stable checkpoint's header and proof. */
+export const ANCHOR = 'meta/anchor';
+/** The name of the id of the consortium that owns the store. */
+export const CONSORTIUM = 'meta/consortium';
+/** Names a tree node by the entry that wrote it and its position. */
+export const nodeName = (index: number, position: string): string => `node/${sortable(index)}/${position}`;
+/** Names the header of a retained checkpoint. */
+export const checkpointName = (index: number): string => `checkpoint/${sortable(index)}`;
+/** Names the audit record of an entry. */
+export const auditName = (index: number): string => `audit/${sortable(index)}`;
+/**
+ * Names the audit log's head after a state transfer up to `index`. The records of the skipped entries are
+ * missing.
+ */
+export const gapName = (index: number): string => `gap/${sortable(index)}`;
+/** Names the list of nodes that states from this entry on no longer use. */
+export const garbageName = (index: number): string => `garbage/${sortable(index)}`;
+
+/** Encodes the list that is stored under a {@link garbageName}. */
+export const garbageCodec = list(text(200, 'name'), 1 << 24, 'names') as Codec<readonly string[]>;
+
+/**
+ * A summary of a replica's state after an entry. It is equal at all replicas that have executed the same
+ * entries.
+ */
+export interface StateHeader {
+  /** The index of the last executed entry. */
+  readonly index: number;
+  /** The number of operations ordered so far, whatever their outcome. */
+  readonly operations: number;
+  /** The number of operations since the last checkpoint. An entry without any counts as one. */
+  readonly sinceCheckpoint: number;
+  /** The root digest of the state tree. */
+  readonly state: Uint8Array;
+  /** The head of the audit log. */
+  readonly audit: Uint8Array;
+}
+
+export const headerCodec: Codec<StateHeader> = struct<StateHeader>({
+  index: u53,
+  operations: u53,
+  sinceCheckpoint: u53,
+  state: fixed(32, 'state'),
+  audit: fixed(32, 'audit'),
+});
+
+/** Returns the 32-byte checkpoint root, which commits to the index, the state and the audit log. */
+export const headerRoot = (header: StateHeader): Uint8Array =>
+  hash('state', Uint8Array.of(2), encode(headerCodec, header));
+
+/** A header, with the index of the entry that wrote its tree's root node. */
+export interface StoredHeader {
+  readonly header: StateHeader;
+  readonly rootIndex: number;
+}
+
+export const storedHeaderCodec: Codec<StoredHeader> = struct<StoredHeader>({
+  header: headerCodec,
+  rootIndex: u53,
+});
+
+/** A stable checkpoint's header and proof. It authenticates the head of an exported audit log. */
+export interface AuditAnchor {
+  readonly header: StateHeader;
+  readonly proof: Uint8Array;
+}
+
+export const anchorCodec: Codec<AuditAnchor> = struct<AuditAnchor>({
+  header: headerCodec,
+  proof: bytes(MAX_MESSAGE, 'proof'),
+});
+
+/** Converts an anchor into the engine's form of a checkpoint. */
+export const checkpointOf = ({ header, proof }: AuditAnchor): Checkpoint => ({
+  index: header.index,
+  root: headerRoot(header),
+  proof,
+});
+
+/** Reads the latest anchor from a store, or returns null. */
+export function anchorOf(store: OperationStore): AuditAnchor | null {
+  const stored = store.get(ANCHOR);
+  return stored && decodeFromStore(anchorCodec, ANCHOR, stored);
+}
+
+/**
+ * Adds a stable checkpoint's anchor to a transaction. If the store lacks that state, the earlier anchor
+ * stays.
+ */
+export function storeAnchor(
+  store: OperationStore,
+  { index, root, proof }: Checkpoint,
+  changes: Map<string, Uint8Array | null>,
+): void {
+  const stored = store.get(checkpointName(index));
+  const header = stored && decodeFromStore(storedHeaderCodec, checkpointName(index), stored).header;
+  if (header && equalBytes(headerRoot(header), root))
+    changes.set(ANCHOR, encode(anchorCodec, { header, proof }));
+}
