@@ -1,71 +1,82 @@
-/** What the literature expects of a figure without faults. Never a measurement. */
+/** The value that the literature predicts for a figure without faults. It is never a measurement. */
 export interface Expectation {
-  /** In n, the banks; q, a quorum; e, the entries; P, their bytes; D, the bytes of a bank's records; d, those that differ. */
+  /**
+   * The formula, in terms of n banks, a quorum q, e entries of P bytes in total, D bytes of records per bank,
+   * and d differing records.
+   */
   readonly formula: string;
-  /** For this row; null for a formula that gives an order of growth only. */
+  /** The formula's value for this row, or null if it gives only an order of growth. */
   readonly value: number | null;
 }
 
-/** One run of one protocol. All figures but `textbook` are measured. */
+/** One run of one protocol. All figures except `textbook` are measured. */
 export interface ComparisonRow {
-  /** Its name. */
+  /** The protocol's name. */
   readonly protocol: string;
-  /** n. */
+  /** The number of banks, n. */
   readonly banks: number;
-  /** Faulty banks that it bears: crashed ones for Raft. */
+  /** The number of faulty banks that the protocol tolerates; for Raft, crashed ones. */
   readonly faults: number;
-  /** What went wrong; `none` for nothing. */
+  /** The name of the injected fault, or `none`. */
   readonly fault: string;
-  /** Sent between banks. */
+  /** The number of messages between banks. */
   readonly messages: number;
-  /** Of those messages, without headers of a transport. */
+  /** The bytes of those messages, without transport headers. */
   readonly bytes: number;
-  /** Reconciliation: message delays to the commit. Operations: whole link delays until the first batch was answered, or given up. */
+  /**
+   * The latency in message delays: to the commit for reconciliation, and to the first batch's result (or the
+   * end of the run) for operations.
+   */
   readonly delays: number;
-  /** What convinces an outsider: a commit certificate, or the proof of a stable checkpoint; 0 where there is none. */
+  /**
+   * The size of the proof for third parties: a commit certificate or a stable checkpoint's proof. 0 if there
+   * is none.
+   */
   readonly certificateBytes: number;
-  /** Whether honest banks have one result, or one order and state. */
+  /** Whether the honest banks have the same result, or the same order and state. */
   readonly agreement: boolean;
-  /** What the oracle found; of operations, the first of each guarantee. */
+  /** The invariant checker's findings. For operations, only the first for each guarantee. */
   readonly violations: readonly string[];
-  /** Whether the protocol claims to bear this fault. */
+  /** Whether the protocol claims to tolerate this fault. */
   readonly promised: boolean;
-  /** By the name of a figure; empty under a fault. */
+  /** The textbook values by the name of the figure. Empty under a fault. */
   readonly textbook: Readonly<Record<string, Expectation>>;
 }
 
-/** One run of an engine. */
+/** One run of a replication engine. */
 export interface OperationsRow extends ComparisonRow {
-  /** Operations whose clients were answered. */
+  /** The number of operations whose clients got a result. */
   readonly answered: number;
-  /** Simulated milliseconds from the first submission to the last answer, or until the run was given up. */
+  /**
+   * The simulated milliseconds from the first submission to the last result, or until the run was abandoned.
+   */
   readonly durationMs: number;
-  /** Operations a simulated second: links take time, computing takes none. */
+  /** The operations per simulated second. Links take time, but computation does not. */
   readonly throughput: number;
-  /** Entries with operations that were ordered. */
+  /** The number of ordered entries that contain operations. */
   readonly entries: number;
-  /** Their bytes, once. */
+  /** The total bytes of those entries, counted once. */
   readonly payloadBytes: number;
-  /** Requests and replies, which `messages` leaves out. */
+  /** The number of client requests and replies, which `messages` excludes. */
   readonly clientMessages: number;
-  /** Their bytes. */
+  /** The bytes of client requests and replies. */
   readonly clientBytes: number;
-  /** Views or terms that the furthest honest bank went on by. */
+  /** The most views or terms by which an honest bank advanced. */
   readonly viewChanges: number;
-  /** Banks against which an honest one has a proof. */
+  /** The number of banks that an honest bank proved faulty. */
   readonly proven: number;
 }
 
-/** What `concordat compare --json` prints. */
+/** The result of `compare`, as `concordat compare --json` prints it. */
 export interface Comparison {
-  /** Of the format. */
+  /** The version of the format. */
   readonly version: 1;
-  /** What decided the runs; latency and uplink are those of the operations. */
+  /** The parameters of the runs. Latency and uplink apply to the engines' runs. */
   readonly parameters: Readonly<
     Record<'operations' | 'batch' | 'records' | 'faultsUpTo' | 'latencyMs' | 'uplinkBytesPerMs', number>
   >;
-  /** Concordat and naive broadcast on one data set. */
+  /** The runs of Concordat and naive broadcast on one dataset. */
   readonly reconciliation: readonly ComparisonRow[];
-  /** The engines on one workload. */
+  /** The runs of the engines on one workload. */
   readonly operations: readonly OperationsRow[];
 }

@@ -1,3 +1,9 @@
+/**
+ * Compares protocols in the simulator, with and without faults: one workload on each replication engine, and
+ * one dataset through reconciliation and naive broadcast. Measurements are shown next to the textbook
+ * formulas.
+ */
+
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
 import { expectKnownOptions, integerOption, optionError } from '../../protocol/local/option-error.js';
@@ -12,28 +18,29 @@ import { FAULTS } from './faults.js';
 import { engineTextbook, reconciliationTextbook } from './textbook.js';
 import { dryRunConsortium, spreadOverClients } from './workload.js';
 
-/** Options of {@link compare}. */
+/** The options of {@link compare}. */
 export interface CompareOptions {
-  /** Sizes of the consortium, each 4 to 100; 4, 7, 10 and 31 by default. */
+  /** The consortium sizes to run, each 4 to 100. Default: 4, 7, 10 and 31. */
   readonly banks?: readonly number[];
-  /** Operations in a batch, 1 to 100; 100 by default. */
+  /** The number of operations in a batch, 1 to 100. Default: 100. */
   readonly batch?: number;
-  /** Operations in all; 1,000 by default. */
+  /** The total number of operations. Default: 1,000. */
   readonly operations?: number;
-  /** Records of each bank; 1,000 by default. With 0 nothing is reconciled. */
+  /** The number of records per bank; 0 skips reconciliation. Default: 1,000. */
   readonly records?: number;
-  /** The largest size that is run under faults too; 7 by default. */
+  /** The largest size that is also run under faults. Default: 7. */
   readonly faultsUpTo?: number;
-  /** Told what is going on. */
+  /** Called with a description of each run as it starts. */
   readonly onProgress?: (text: string) => void;
 }
 
-/** Those that naive broadcast can be run under too; f banks have them. */
+/** The reconciliation faults that also apply to naive broadcast. Each affects f banks. */
 const RECONCILIATION_FAULTS = ['none', 'silent', 'falsify'];
 
 /**
- * Runs every protocol in the simulator, with real signatures and an oracle watching. The same options give the same figures.
- * One run under a fault shows what can happen, not that nothing else can: campaigns search for that.
+ * Runs every protocol in the simulator, with real signatures and invariant checkers. The same options give
+ * the same figures. One run under a fault shows what can happen, not that nothing else can; campaigns search
+ * for that.
  * @throws `OPTION_INVALID`
  */
 export async function compare(options: CompareOptions = {}): Promise<Comparison> {
@@ -58,9 +65,11 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
     latencyMs: LATENCY_MS,
     uplinkBytesPerMs: UPLINK_BYTES_PER_MS,
   };
-  // One batch has no two orders, and no second bank to pass over: a liar would have nothing to do, and Raft would seem to bear it.
+  // With a single batch a Byzantine leader has nothing to reorder or censor, and Raft would appear to
+  // tolerate it.
   const shared = spreadOverClients(parameters);
-  const [reconciliation, operations]: [ComparisonRow[], OperationsRow[]] = [[], []];
+  const reconciliation: ComparisonRow[] = [];
+  const operations: OperationsRow[] = [];
   for (const banks of sizes) {
     const among = (faults: readonly string[]) => (banks <= parameters.faultsUpTo ? faults : ['none']);
     const suite = memoisedSuite(defaultSuite(await loadBls()));
@@ -79,7 +88,7 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
       for (const fault of among(RECONCILIATION_FAULTS)) {
         onProgress?.(`${banks} banks, ${protocol}, fault: ${fault}`);
         const adversaries = fault === 'none' ? [] : [fault];
-        // Naive broadcast hides nothing, so it has no secret sums to set those of statistics against.
+        // Statistics are off because naive broadcast has no secret sums to compare them with.
         const report = await simulate({
           protocol,
           banks,

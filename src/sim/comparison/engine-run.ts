@@ -17,26 +17,28 @@ import { drawReplicationScenario } from '../replication/scenario.js';
 import { FAULTS } from './faults.js';
 import { CLIENTS, LoadNode, type Workload } from './workload.js';
 
-/** Every link takes exactly this long, so that a time is a number of delays. */
+/** The exact latency of every link, so that a duration is a count of message delays. */
 export const LATENCY_MS = 50;
-/** 100 Mbit/s for each bank. */
+/** Each bank's uplink: 100 Mbit/s. */
 export const UPLINK_BYTES_PER_MS = 12_500;
-/** By then a leader is there. What it took is not counted. */
+/**
+ * The time at which the workload starts. A leader exists by then, and the cost of electing it is not counted.
+ */
 export const BEGIN_MS = 15_000;
-/** A run is given up when nobody was answered for so long. */
+/** A run is abandoned when no client has had a result for this long. */
 export const GIVE_UP_MS = 120_000;
-/** After the last answer: for the last replicas to execute, and for the last checkpoint. */
+/** The time after the last result for the remaining replicas to execute and for the last checkpoint. */
 const TAIL_MS = 8 * LATENCY_MS;
 const maxEvents = Number.MAX_SAFE_INTEGER;
 
-/** Who looks on at a run. Nodes after the replicas are clients. */
+/** Callbacks that observe a run. Nodes after the replicas are clients. */
 export interface EngineRunObserver {
   readonly onTrace: (event: TraceEvent) => void;
-  /** An honest replica has committed an entry, in the event last told of. */
+  /** Called when an honest replica commits an entry, during the most recently traced event. */
   readonly onCommit: (replica: number, index: number, payload: Uint8Array) => void;
 }
 
-/** The oracle, which also weighs what is ordered. */
+/** An invariant checker that also counts the ordered entries and their bytes. */
 class MeasuringChecker extends ReplicationChecker {
   entries = 0;
   bytes = 0;
@@ -55,10 +57,13 @@ class MeasuringChecker extends ReplicationChecker {
   }
 }
 
-/** The replicas of a consortium on one engine, with its default settings; every run begins anew. */
+/**
+ * Runs a workload on a consortium's replicas with one engine and its default settings. Each run starts from
+ * scratch.
+ */
 export class EngineRuns {
   readonly #setups: readonly ReplicaSetup[];
-  /** How things stand when the workload begins, which is the same in every run. */
+  /** The engine's status when the workload starts, which is the same in every run. */
   readonly #initial: { readonly leader: number; readonly view: number; readonly maxByzantine: number };
 
   constructor(
@@ -74,12 +79,15 @@ export class EngineRuns {
     this.#initial = { leader: status.leader ?? 0, view: status.view, maxByzantine };
   }
 
-  /** Who leads when the workload begins. */
+  /** The leader when the workload starts. */
   get leader(): number {
     return this.#initial.leader;
   }
 
-  /** Runs the workload under one of {@link FAULTS}. The first batch goes alone, the others when it is answered. */
+  /**
+   * Runs the workload under one of {@link FAULTS}. The first batch is sent alone to measure latency, and the
+   * rest once it is answered.
+   */
   run(fault: string, observer?: EngineRunObserver): Omit<OperationsRow, 'textbook'> {
     const { down, cutOffMs, adversary } = FAULTS[fault]!;
     const { leader, view, maxByzantine } = this.#initial;
@@ -205,7 +213,7 @@ export class EngineRuns {
   }
 }
 
-/** A world at the moment at which the workload begins. */
+/** Creates a world and runs it to the time at which the workload starts. */
 function startWorld(
   nodes: readonly SimNode[],
   partitions: readonly Partition[],
@@ -225,7 +233,7 @@ function startWorld(
     label: () => 'message',
     ...(observer && { onTrace: observer.onTrace }),
   });
-  // The clock of a world in which nothing happens stands still.
+  // An idle world's clock stands still, so an empty event moves it forward.
   world.after(BEGIN_MS, () => {});
   world.run({ maxTimeMs: BEGIN_MS, maxEvents });
   return world;

@@ -2,25 +2,30 @@ import { maxFaults } from '../../protocol/config/quorum.js';
 import { engineBytes, type ReplicaAdversary } from '../replication/adversary.js';
 import { GENERIC_ADVERSARIES } from '../replication/neutral-adversaries.js';
 
-/** What goes wrong from the moment at which the first batch is submitted. */
+/** A fault that begins when the first batch is submitted. */
 export interface ComparisonFault {
-  /** For people. */
+  /** The description that reports show. */
   readonly description: string;
-  /** Who crashes and stays down. */
+  /** Picks the replicas that crash and stay down. */
   readonly down?: (leader: number, followers: readonly number[]) => readonly number[];
-  /** Milliseconds for which the leader reaches no other replica. */
+  /** The milliseconds for which the leader is cut off from the other replicas. */
   readonly cutOffMs?: number;
-  /** How the leader lies. */
+  /** Makes the leader Byzantine. */
   readonly adversary?: ReplicaAdversary;
 }
 
-/** Runs twice under one key. Each twin serves one client and half of the others, and counts the votes of all. */
+/**
+ * Runs twins under one key. Each serves one client and half of the replicas, and receives the engine messages
+ * of all.
+ */
 const equivocation: ReplicaAdversary = ({ scenario: { replicas }, index }) => ({
   twin: (node) => ((node >= replicas ? node - replicas : node > index ? node - 1 : node) % 2) as 0 | 1,
   bothTwinsReceive: (from, bytes) => from < replicas && engineBytes(bytes) !== null,
 });
 
-/** The faults that engines are compared under. None knows anything of an engine, so all get the same. */
+/**
+ * The faults under which engines are compared. None depends on an engine, so all engines face the same ones.
+ */
 export const FAULTS: Readonly<Record<string, ComparisonFault>> = {
   none: { description: 'nothing goes wrong' },
   'followers-down': {

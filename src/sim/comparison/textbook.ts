@@ -8,8 +8,9 @@ const is = (formula: string, value: number | null = null): Expectation => ({ for
 const aggregate = (n: number): Expectation => is('96 + ⌈n/8⌉', 96 + Math.ceil(n / 8));
 
 /**
- * The normal case as papers count it, without checkpoints, heartbeats or framing: Ongaro and Ousterhout 2014, Castro and Liskov 1999,
- * Malkhi and Nayak 2023 (two phases through a leader). Delays have the request and the reply in them.
+ * Returns an engine's normal-case costs as papers count them, without checkpoints, heartbeats or framing:
+ * Ongaro and Ousterhout 2014, Castro and Liskov 1999, Malkhi and Nayak 2023 (two phases through a leader).
+ * Delays include the request and the reply.
  */
 export function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
   const { banks: n, entries: e, payloadBytes } = row;
@@ -43,7 +44,10 @@ export function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
   };
 }
 
-/** The same for reconciliation, by docs/analysis.md and docs/complexity.md: records that banks lack come on top. */
+/**
+ * Returns the costs of reconciliation from docs/analysis.md and docs/complexity.md, without the records that
+ * banks lack.
+ */
 export function reconciliationTextbook(protocol: string, n: number): Textbook {
   if (protocol === 'naive')
     return {

@@ -13,7 +13,7 @@ import { payment, tally } from '../replication/payments.js';
 
 const ACCOUNTS = 100;
 
-/** Small payments among a hundred accounts: the same for the same number, whoever runs them. */
+/** Returns small payments among a hundred accounts. They depend only on the batch number and size. */
 export function paymentsOf(batch: number, size: number): Operation[] {
   const next = xoshiro128(
     Uint32Array.of(0x9e3779b9, batch + 1, 0x85ebca6b, Math.imul(batch + 1, 0xc2b2ae35)),
@@ -22,7 +22,7 @@ export function paymentsOf(batch: number, size: number): Operation[] {
   return Array.from({ length: size }, () => payment({ from: account(), to: account(), amount: 1 }));
 }
 
-/** So many banks with keys that everybody can derive, and the most faults that they bear. */
+/** Creates a consortium of this size with publicly derivable keys, tolerating as many faults as possible. */
 export function dryRunConsortium(banks: number, suite: Suite): Consortium {
   const ids = Array.from({ length: banks }, (_, i) => `bank-${i + 1}`);
   return createConsortium({
@@ -35,32 +35,35 @@ export function dryRunConsortium(banks: number, suite: Suite): Consortium {
   });
 }
 
-/** What is submitted. */
+/** The total number of operations to submit, and how they are batched. */
 export interface Workload {
   readonly operations: number;
-  /** Operations in a batch. */
+  /** The number of operations in a batch. */
   readonly batch: number;
 }
 
-/** Banks that submit, in turn. */
+/** The number of banks that submit. They take batches in turn. */
 export const CLIENTS = 2;
 
-/** The workload itself where every client gets a batch of it; else divided among them, and one operation for each at least. */
+/**
+ * Returns the workload unchanged if every client gets a batch. Otherwise divides it so that each gets at
+ * least one operation.
+ */
 export function spreadOverClients(workload: Workload): Workload {
   if (workload.operations > (CLIENTS - 1) * workload.batch) return workload;
   const operations = Math.max(CLIENTS, workload.operations);
   return { operations, batch: Math.floor(operations / CLIENTS) };
 }
 
-/** Batches that each has under way. */
+/** The number of batches that each client keeps in flight. */
 const MAX_IN_FLIGHT = 16;
 
-/** The client of a bank, which submits its share of a workload as fast as it is answered. */
+/** A closed-loop client that submits its share of a workload as fast as results arrive. */
 export class LoadNode implements SimNode {
   readonly #client: Client;
   #next: number;
   #window = 0;
-  /** Operations of which it was told what became. */
+  /** The number of operations with a result. */
   answered = 0;
 
   constructor(
@@ -71,7 +74,7 @@ export class LoadNode implements SimNode {
   ) {
     this.#client = new Client({ ...options, home: null, log: [], delay: 0 });
     this.#next = options.bank;
-    // It knows who leads, as a client does from its first answer on.
+    // Tell the client who leads, as its first reply would.
     this.message(
       leader,
       encodeReply({ bank: options.bank, number: 0, leader, answer: { type: 'forwarded' } }),
@@ -90,7 +93,7 @@ export class LoadNode implements SimNode {
     return this.#after(this.#client.step({ type: 'timer', id }));
   }
 
-  /** From now on it keeps so many batches under way. */
+  /** Starts to keep this many batches in flight. */
   open(window = MAX_IN_FLIGHT): NodeEffects {
     this.#window = window;
     return this.#after({ persist: [], send: [], timers: [], output: [] });
@@ -110,7 +113,7 @@ export class LoadNode implements SimNode {
     const steps = [step];
     for (; this.#client.waiting < this.#window && this.#size(this.#next) > 0; this.#next += CLIENTS) {
       const ticket = this.#next;
-      // By the tally the oracle knows how often a batch was done.
+      // The tally lets the invariant checker count how often a batch was executed.
       const operations = [tally(`batch-${ticket}`), ...paymentsOf(ticket, this.#size(ticket) - 1)];
       steps.push(this.#client.step({ type: 'submit', ticket, operations, atomic: false }));
     }

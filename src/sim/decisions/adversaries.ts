@@ -1,13 +1,17 @@
-import type { Random } from '../../protocol/local/random.js';
-import type { DecisionVoter } from '../../replication/decisions/terms.js';
-import type { DecisionContext, DecisionMessage, DecisionVote } from '../../replication/decisions/votes.js';
-import type { NodeEffects, SimNode } from '../network/world.js';
-import { NO_EFFECTS, SILENT_NODE } from '../network/world.js';
+import { type Random } from '../../protocol/local/random.js';
+import { type DecisionVoter } from '../../replication/decisions/terms.js';
+import { type DecisionContext, type DecisionMessage, type DecisionVote } from '../../replication/decisions/votes.js';
+import { type NodeEffects, type SimNode, NO_EFFECTS, SILENT_NODE } from '../network/world.js';
 
 /**
- * What a faulty voter does. `silent`: nothing. `change-vote`: approves in round 1 and rejects after. `two-faced`: agrees with every
- * bank, whatever it votes. `hoard`: helps some banks to the last round, keeps the certificate to itself, and shows old locks.
- * `forge`: sends false quorums and accusations. `flood`: sends noise, and votes of far attempts.
+ * The strategies of a Byzantine voter.
+ *
+ * - `silent` sends nothing.
+ * - `change-vote` approves in round 1 and rejects in round 2.
+ * - `two-faced` echoes each bank's own vote.
+ * - `hoard` helps some banks to the last round, withholds the certificate, and shows old locks.
+ * - `forge` sends false quorums and accusations.
+ * - `flood` sends noise and votes for distant attempts.
  */
 export const DECISION_ADVERSARIES = [
   'silent',
@@ -21,11 +25,14 @@ export const DECISION_ADVERSARIES = [
 /** One of {@link DECISION_ADVERSARIES}. */
 export type DecisionAdversary = (typeof DECISION_ADVERSARIES)[number];
 
-/** The liars of a run. They share their keys, and hear at once all that honest banks send to anybody. */
+/**
+ * The Byzantine voters of a run. They share their keys, and instantly see every vote that an honest bank
+ * sends.
+ */
 export class ByzantineVoters {
   readonly #observed = new Map<string, DecisionVote>();
 
-  /** @param voteInOtherDecision the vote that a bank gave in another decision */
+  /** @param voteInOtherDecision returns the same vote as its bank would sign it in another decision */
   constructor(
     readonly context: DecisionContext,
     readonly voters: readonly DecisionVoter[],
@@ -37,7 +44,7 @@ export class ByzantineVoters {
     this.#observed.set(`${vote.bank}/${vote.attempt}/${vote.round}`, vote);
   }
 
-  /** A liar that answers each bank's latest vote. */
+  /** Returns a Byzantine node that responds to each bank's latest vote. */
   node(voter: DecisionVoter, adversary: DecisionAdversary): SimNode {
     const message = (to: number, bytes: Uint8Array): NodeEffects => {
       const vote = this.context.decode(bytes).votes.findLast(({ bank }) => bank === to);
@@ -81,7 +88,9 @@ export class ByzantineVoters {
     }
   }
 
-  /** All votes like this one that they have heard or can sign. */
+  /**
+   * Returns all votes for the same attempt, round and choice that the Byzantine voters have seen or can sign.
+   */
   #assemble(like: DecisionVote): DecisionVote[] {
     const observed = [...this.#observed.values()].filter(
       ({ attempt, round, choice }) =>

@@ -3,16 +3,17 @@ import type { DecisionOutcome, DecisionOutput, DecisionResult } from '../../repl
 import type { DecisionChoice, DecisionVote } from '../../replication/decisions/votes.js';
 
 /**
- * Judges a decision by what honest banks sent and reported, using none of the protocol's checks or counting. Liars are taken to have
- * heard everything and to sign anything: a certificate exists as soon as they could assemble it, whether or not anybody does.
+ * Checks a decision's invariants from what honest banks send and report, without using the protocol's own
+ * checks or counting. It assumes that Byzantine banks see everything and sign anything, so a certificate
+ * exists as soon as they could assemble it.
  */
 export class DecisionChecker {
   readonly violations = new Set<string>();
   /** Whether a lock made a bank vote against its opinion. */
   overruled = false;
-  /** Honest signers by attempt, round and choice. */
+  /** The honest signers, by attempt, round and choice. */
   readonly #signers = new Map<string, Set<number>>();
-  /** By bank and attempt. */
+  /** The hosts' opinions, by bank and attempt. */
   readonly #opinions = new Map<string, DecisionChoice>();
   readonly #choices = new Map<string, DecisionChoice>();
   /** The last attempt in which each choice can be certified. */
@@ -26,20 +27,21 @@ export class DecisionChecker {
     readonly byzantine: ReadonlySet<number>,
   ) {}
 
-  /** Whether liars could assemble a certificate and no honest bank has one. */
+  /** Whether Byzantine banks could assemble a certificate that no honest bank has. */
   get isHidden(): boolean {
     return this.#certifiable.size > 0 && this.#final.size === 0;
   }
 
-  /** A host gave its bank an opinion. */
+  /** Records the opinion that a host gave its bank. */
   onOpinion(bank: number, attempt: number, choice: DecisionChoice): void {
     this.#attempts = Math.max(this.#attempts, attempt);
     this.#opinions.set(`${bank}/${attempt}`, choice);
   }
 
-  /** An honest bank's own vote has left its memory, for the disk or the network. */
+  /** Checks a vote that an honest bank has persisted or sent. */
   onSigned({ bank, attempt, round, choice }: DecisionVote): void {
-    const [voter, place] = [`${bank}/${attempt}`, `${attempt}/${round}/${choice}`];
+    const voter = `${bank}/${attempt}`;
+    const place = `${attempt}/${round}/${choice}`;
     if (this.#signers.get(place)?.has(bank)) return;
     if ((this.#choices.get(voter) ?? choice) !== choice)
       this.violations.add(`integrity: honest bank ${bank} signed two choices in attempt ${attempt}`);
@@ -57,7 +59,7 @@ export class DecisionChecker {
     if (!this.#wasWanted(choice)) this.violations.add(`validity: no quorum ever wanted to ${choice}`);
   }
 
-  /** What an honest bank tells its host. */
+  /** Checks an output of an honest bank. */
   onOutput(bank: number, output: DecisionOutput): void {
     if (output.type === 'invited' && output.attempt > this.#attempts)
       this.violations.add(`attempts: bank ${bank} is invited to an attempt that no honest bank has reached`);
@@ -65,7 +67,7 @@ export class DecisionChecker {
       this.violations.add(`integrity: bank ${bank} refused honest bank ${output.from}: ${output.reason}`);
   }
 
-  /** Where an honest bank stands. */
+  /** Checks an honest bank's current result. */
   onResult(bank: number, { outcome, certificate, proofs, votes }: DecisionResult): void {
     if ((this.#final.get(bank) ?? outcome) !== outcome)
       this.violations.add(`finality: bank ${bank} went from ${this.#final.get(bank)} to ${outcome}`);

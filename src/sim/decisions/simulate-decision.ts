@@ -1,3 +1,8 @@
+/**
+ * Simulates a decision among banks in one process, for `concordat decide`: honest hosts, Byzantine voters and
+ * an invariant checker on a simulated network.
+ */
+
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { defineSchema } from '../../data/schema/schema-json.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
@@ -17,47 +22,53 @@ import { DecisionSimulation } from './simulation.js';
 
 /** A bank in a simulated decision. */
 export interface SimulatedVoter {
-  /** Its name. */
+  /** The bank's name. */
   readonly id: string;
-  /** Its opinion in each attempt; `absent`, or none, when its host does not vote. It hears the others all the same. */
+  /**
+   * The bank's opinion in each attempt. With `absent`, or no entry, its host does not vote, but the bank
+   * still receives messages.
+   */
   readonly votes: readonly (DecisionChoice | 'absent')[];
-  /** Its reason in each attempt; none by default. */
+  /** The bank's reason in each attempt. Default: none. */
   readonly reasons?: readonly string[] | undefined;
-  /** Makes it a liar, whose `votes` play no part. */
+  /** Makes the bank Byzantine, in which case `votes` is ignored. */
   readonly adversary?: DecisionAdversary | undefined;
 }
 
-/** What {@link simulateDecision} runs. */
+/** The options of {@link simulateDecision}. */
 export interface SimulateDecisionOptions extends Omit<DecisionOptions, 'log'> {
-  /** 1 to 100 banks, at least one of them honest. */
+  /** The banks, 1 to 100 of them. At least one must be honest. */
   readonly banks: readonly SimulatedVoter[];
-  /** f; ⌊(n − 1)/3⌋ by default. */
+  /** The number of tolerated faults, f. Default: ⌊(n − 1)/3⌋. */
   readonly faults?: number | undefined;
-  /** `synchronous` by default. */
+  /** The network preset. Default: `synchronous`. */
   readonly network?: NetworkPreset | undefined;
-  /** Decides keys, network and liars; 1 by default. */
+  /** The seed for keys, network and adversaries. Default: 1. */
   readonly seed?: number | undefined;
 }
 
-/** What came of a simulated decision. */
+/** The result of {@link simulateDecision}. */
 export interface SimulatedDecision {
-  /** Marked as a rehearsal: its keys follow from the seed. */
+  /** The manifest. It is marked as a dry run, because its keys follow from the seed. */
   readonly manifest: Manifest;
-  /** That of an honest bank: one with a certificate if there is one, and in the latest attempt. */
+  /**
+   * The result at the most advanced honest bank: one with a certificate if any has one, and in the latest
+   * attempt.
+   */
   readonly result: DecisionResult;
-  /** Of each bank; null for a liar. */
+  /** The result at each bank, or null for a Byzantine one. */
   readonly results: readonly (DecisionResult | null)[];
-  /** The outcome after each attempt, as `result` would have had it. */
+  /** The outcome at the most advanced honest bank after each attempt. */
   readonly attempts: readonly DecisionOutcome[];
-  /** The oracle's; empty when all guarantees held. */
+  /** The invariant checker's findings. Empty if all guarantees held. */
   readonly violations: readonly string[];
-  /** All that was sent. */
+  /** The messages and bytes that were sent. */
   readonly traffic: Traffic;
 }
 
 /**
- * Runs a decision among banks in this process, with real keys and signatures on a simulated network, attempt after attempt until
- * all have a certificate or no opinions are left.
+ * Runs a decision among banks in this process, with real keys and signatures on a simulated network. Attempts
+ * continue until all honest banks have a certificate or no opinions are left.
  * @throws `OptionError`, `DecisionError`, `TOO_MANY_FAULTS`
  */
 export async function simulateDecision(options: SimulateDecisionOptions): Promise<SimulatedDecision> {
@@ -83,7 +94,7 @@ export async function simulateDecision(options: SimulateDecisionOptions): Promis
       optionError('adversary', `"${name}" is none of ${DECISION_ADVERSARIES.join(', ')}`);
   if (byzantine.size === banks.length) optionError('adversary', 'leaves no honest bank');
   const random = new Random(seed);
-  // A manifest has a schema, which a decision does not look at.
+  // A manifest needs a schema, although a decision ignores it.
   const schema = defineSchema({
     name: 'none',
     version: 1,

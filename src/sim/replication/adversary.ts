@@ -1,3 +1,8 @@
+/**
+ * Byzantine behavior for simulated replicas: the hooks through which an adversary controls a replica, and the
+ * engine-independent adversaries that `compare` uses. Campaigns have more, in test/campaign/replication.
+ */
+
 import type { Random } from '../../protocol/local/random.js';
 import type { Authenticator } from '../../replication/engine/authenticator.js';
 import type { EngineFactory } from '../../replication/engine/engine.js';
@@ -36,50 +41,58 @@ export interface CastVote {
   readonly settles?: number;
 }
 
-/** A message that a replica is about to send; `to` is a client from the number of replicas on. */
+/** A message that a replica is about to send. Node indexes from the number of replicas on are clients. */
 export interface OutboundMessage {
   readonly to: number;
   readonly bytes: Uint8Array;
-  /** Milliseconds for which it is held back. */
+  /** The milliseconds for which the message is delayed. */
   readonly afterMs?: number;
 }
 
-/** What a faulty replica knows and has. */
+/** The knowledge and keys that a Byzantine replica has. */
 export interface ReplicaAdversaryContext {
   readonly scenario: ReplicationScenario;
-  /** Its own index. */
+  /** The replica's own index. */
   readonly index: number;
-  /** The keys of all faulty replicas, its own among them, and of no other. */
+  /** The keys of all Byzantine replicas, including this one, and of no honest replica. */
   readonly keys: ReadonlyMap<number, Authenticator>;
-  /** Its own chance. */
+  /** The replica's own source of randomness. */
   readonly random: Random;
-  /** Simulated milliseconds since the beginning. */
+  /** Returns the simulated time in milliseconds. */
   now(): number;
 }
 
-/** How a faulty replica differs from the honest one that runs inside it. It goes on after the network has healed. */
+/**
+ * The ways in which a Byzantine replica deviates from the honest core that runs inside it. They continue
+ * after the network has healed.
+ */
 export interface ReplicaBehavior {
-  /** What it sends in the place of a message: perhaps nothing, or the very letter. */
+  /** Returns the messages to send instead of this one: none, others, or the same. */
   send?(outbound: OutboundMessage): readonly OutboundMessage[];
-  /** What it sends, beside what its core does, on a message of a replica or client. */
+  /** Returns extra messages to send on receiving one from a replica or client. */
   onMessage?(from: number, bytes: Uint8Array): readonly OutboundMessage[];
-  /** Whether its core is kept from a message. */
+  /** Returns whether to hide a received message from the core. */
   ignores?(from: number, bytes: Uint8Array): boolean;
-  /** What its engine proposes in the place of a payload; null for nothing. */
+  /** Returns the payload to propose instead of this one, or null to propose nothing. */
   propose?(payload: Uint8Array): Uint8Array | null;
-  /** When given it runs twice under one key: which of the two has to do with this node now. */
+  /**
+   * Makes the replica run two cores under one key, and returns which of them currently talks to this node.
+   */
   twin?(node: number): 0 | 1;
-  /** Whether the other twin hears this message too. */
+  /** Returns whether both twins receive this message. */
   bothTwinsReceive?(from: number, bytes: Uint8Array): boolean;
 }
 
-/** A way to be faulty. */
+/** A Byzantine strategy for a replica. */
 export type ReplicaAdversary = (context: ReplicaAdversaryContext) => ReplicaBehavior;
 
-/** What the engine says in a message between replicas; null when it is one of the log. */
+/** Returns the engine message in a frame between replicas, or null if the frame holds a log message. */
 export const engineBytes = (bytes: Uint8Array): Uint8Array | null => (bytes[0] === 0 ? bytes.slice(1) : null);
 
-/** A {@link ReplicaBehavior.send} that replaces messages of the engine and leaves all others; `change` returns null to leave one, too. */
+/**
+ * Builds a {@link ReplicaBehavior.send} hook that rewrites engine messages and passes all others. `change`
+ * returns null to keep a message.
+ */
 export function rewriteEngineMessages(
   { scenario }: ReplicaAdversaryContext,
   change: (message: Uint8Array, to: number) => readonly Uint8Array[] | null,

@@ -2,25 +2,30 @@ import type { EngineFactory } from '../../replication/engine/engine.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
 import type { OutboundMessage, ReplicaBehavior } from './adversary.js';
 
-/** What a faulty replica is made of. */
+/** The options of a {@link ByzantineReplica}. */
 export interface ByzantineReplicaOptions {
   readonly index: number;
-  /** By the names of their adversaries, in the order in which they act. */
+  /** The behaviors by adversary name, in the order in which they apply. */
   readonly behaviors: ReadonlyMap<string, ReplicaBehavior>;
   readonly engine: EngineFactory;
-  /** An honest replica with this engine, which does not crash. */
+  /** Creates an honest replica with this engine that never crashes. */
   readonly core: (engine: EngineFactory) => SimNode;
-  /** The replicas that run twice. */
+  /** The replicas that run as twins. */
   readonly twins: ReadonlySet<number>;
-  /** Takes the names of adversaries that did something. */
+  /** Collects the names of the adversaries that deviated at least once. */
   readonly acted: Set<string>;
 }
 
 const HELD = 'held/';
-/** Which twin sent a message to another pair of twins: the one on its side gets it. */
+/**
+ * The side of the twin that sent a message to another pair of twins. The twin on the same side receives it.
+ */
 const sides = new WeakMap<Uint8Array, number>();
 
-/** An honest replica, or two under one key, behind adversaries that decide what it hears, proposes and sends. */
+/**
+ * A Byzantine replica: one honest core, or two under one key, behind adversaries that control what it
+ * receives, proposes and sends.
+ */
 export class ByzantineReplica implements SimNode {
   readonly #cores: readonly SimNode[];
   readonly #twin: ReplicaBehavior['twin'];
@@ -99,7 +104,7 @@ export class ByzantineReplica implements SimNode {
     return { send, timers };
   }
 
-  /** The engine, but for what it is asked to propose. */
+  /** Wraps an engine so that the adversaries can rewrite its proposals. */
   #wrapEngine(factory: EngineFactory): EngineFactory {
     return {
       name: factory.name,

@@ -1,3 +1,8 @@
+/**
+ * Simulated replicas for `compare`, the playground and campaigns: honest and Byzantine hosts, a payment state
+ * machine to replicate, and the invariant checkers that observe a run.
+ */
+
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, u53 } from '../../crypto/encoding/encoding.js';
 import { decodeEntry } from '../../replication/operations/entry.js';
@@ -8,26 +13,26 @@ import type { BatchResult } from '../../replication/operations/task.js';
 import { outcomesText, PaymentModel } from './model.js';
 
 /**
- * Watches every honest replica and client of a run, and finds what may never be: two orders, an operation done twice, an answer that is
- * not true, something left of what failed, two states at one checkpoint.
+ * Checks the invariants of the operations log at every honest replica and client: one order, exactly-once
+ * execution, correct replies, complete rollbacks, and one state per checkpoint.
  */
 export class ReplicationChecker {
   readonly violations: string[] = [];
   readonly #model = new PaymentModel();
-  /** The payloads, in order, as the first replica had them committed. */
+  /** The payloads in order, as the first replica to commit each had it. */
   readonly #order: Uint8Array[] = [];
-  /** What became of the batches of each entry, by the model. */
+  /** The model's outcomes for the batches of each entry. */
   readonly #expected: (readonly string[])[] = [];
   /** The entry in which each batch was executed. */
   readonly #executedIn = new Map<string, number>();
   readonly #roots = new Map<number, string>();
 
-  /** Index of the last entry that any replica has committed. */
+  /** The index of the last entry that any replica has committed. */
   get last(): number {
     return this.#order.length;
   }
 
-  /** A replica has committed an entry. */
+  /** Checks an entry that a replica has committed. */
   committed(replica: number, index: number, payload: Uint8Array): void {
     const known = this.#order[index - 1];
     if (known) {
@@ -46,7 +51,10 @@ export class ReplicationChecker {
       if (!this.#executedIn.has(batchId(batch))) this.#executedIn.set(batchId(batch), index);
   }
 
-  /** A replica has executed an entry; `root` is that of the checkpoint after it, if there is one. */
+  /**
+   * Checks the results of an entry that a replica has executed. `root` is that of the checkpoint after it, if
+   * any.
+   */
   executed(replica: number, index: number, results: readonly BatchResult[], root: Uint8Array | null): void {
     for (const [i, result] of results.entries()) {
       const first = this.#executedIn.get(batchId(result)) === index;
@@ -64,7 +72,7 @@ export class ReplicationChecker {
     if (root) this.checkpoint(replica, index, root);
   }
 
-  /** A replica takes this for the root of the state after an entry. */
+  /** Checks a replica's root for the state after an entry. */
   checkpoint(replica: number, index: number, root: Uint8Array): void {
     const name = toHex(root);
     const known = this.#roots.get(index) ?? name;
@@ -73,7 +81,7 @@ export class ReplicationChecker {
       this.#violated('checkpoint', `${replica} has another state after entry ${index} than others`);
   }
 
-  /** A client was told that operations were done, of which the first counts `tally`. */
+  /** Checks the outcomes that a client accepted for the submission that starts with `tally`. */
   acknowledged(client: number, tally: string, outcomes: readonly OperationOutcome[]): void {
     const done = outcomes[0]?.type === 'done';
     const count = this.#model.tally(tally);
@@ -89,7 +97,7 @@ export class ReplicationChecker {
       );
   }
 
-  /** The state of a replica that has executed all entries. */
+  /** Checks the state of a replica that has executed all entries. */
   state(replica: number, state: StateReader): void {
     for (const [key, value] of this.#model.state()) {
       const stored = state.get(key);

@@ -7,11 +7,12 @@ import { type CampaignEngine, engineBytes, type OutboundMessage } from './advers
 import type { ReplicationScenario } from './scenario.js';
 
 /**
- * The part of the oracle that watches what honest replicas say, and remembers it through their crashes: none votes twice, goes back
- * to an earlier view, commits what no bank signed, or is proven faulty; and every proof holds before a stranger.
+ * Checks the invariants of the engine's protocol across crashes. No honest replica votes twice, returns to an
+ * earlier view, commits an unsigned batch or is proven faulty, and every proof verifies with public keys
+ * alone.
  */
 export class EngineChecker {
-  /** Replicas against which there is a proof. */
+  /** The replicas that have been proven faulty. */
   readonly proven = new Set<number>();
   readonly #votes = new Map<string, string>();
   readonly #views = new Map<number, number>();
@@ -25,7 +26,7 @@ export class EngineChecker {
     private readonly violations: string[],
   ) {}
 
-  /** These messages have left an honest replica for other replicas. */
+  /** Checks the messages that an honest replica has sent to its peers. */
   onSent(replica: number, messages: readonly OutboundMessage[]): void {
     for (const [i, { bytes }] of messages.entries()) {
       if (i > 0 && messages[i - 1]!.bytes === bytes) continue;
@@ -55,7 +56,7 @@ export class EngineChecker {
     this.#settled.set(index, value);
   }
 
-  /** An honest replica has told its host this. */
+  /** Checks an output of an honest replica. */
   onOutput(replica: number, output: ReplicaOutput): void {
     if (output.type === 'leader') {
       if (output.view < (this.#views.get(replica) ?? 0))

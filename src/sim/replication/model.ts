@@ -3,26 +3,29 @@ import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import { OPENING_BALANCE, readPayment, readTally } from './payments.js';
 
 /**
- * What the ledger must be after an order of batches, by code of its own: it shares nothing with the executor, and remembers every
- * batch for ever.
+ * A reference model of the payment state machine. It shares no code with the executor and remembers every
+ * batch forever.
  */
 export class PaymentModel {
   #accounts = new Map<string, number>();
   #tallies = new Map<string, number>();
-  /** What became of each batch, as text. */
+  /** The outcomes of each batch as text, by batch id. */
   readonly #done = new Map<string, string>();
-  /** By tally: what became of it and of the payments after it in its batch. */
+  /** The outcomes of each submission, by the name of the tally that starts it. */
   readonly #answers = new Map<string, string[]>();
-  /** Accounts that any payment has named, done or not. */
+  /** The accounts that any payment has named, whether or not it succeeded. */
   readonly #named = new Set<string>();
 
-  /** Takes the batches of the next entry. Returns what became of each, as {@link outcomesText} writes it. */
+  /**
+   * Applies the batches of the next entry. Returns each one's outcomes in the form of {@link outcomesText}.
+   */
   apply(batches: readonly SignedBatch[]): readonly string[] {
     return batches.map(({ batch }) => {
       const id = `${batch.bank}/${batch.number}`;
       const known = this.#done.get(id);
       if (known !== undefined) return known;
-      const before = [new Map(this.#accounts), new Map(this.#tallies)] as const;
+      const accounts = new Map(this.#accounts);
+      const tallies = new Map(this.#tallies);
       const results = batch.operations.map((operation): string => {
         if (operation.kind === 'tally') {
           const name = readTally(operation);
@@ -31,7 +34,7 @@ export class PaymentModel {
         }
         const { from, to, amount } = readPayment(operation);
         this.#named.add(from).add(to);
-        // Money that somebody pays himself has to be there only once it has come.
+        // A payment to the same account always succeeds, because the credit comes first.
         if (this.account(from) + (from === to ? amount : 0) < amount) return 'failed';
         this.#accounts.set(from, this.account(from) - amount);
         this.#accounts.set(to, this.account(to) + amount);
@@ -39,7 +42,8 @@ export class PaymentModel {
       });
       const failed = results.indexOf('failed');
       if (batch.atomic && failed >= 0) {
-        [this.#accounts, this.#tallies] = before;
+        this.#accounts = accounts;
+        this.#tallies = tallies;
         for (const i of results.keys()) results[i] = i === failed ? 'failed' : 'rolled-back';
       }
       let answer: string[] = [];
@@ -55,33 +59,33 @@ export class PaymentModel {
     });
   }
 
-  /** What is on an account. */
+  /** Returns an account's balance. */
   account(name: string): number {
     return this.#accounts.get(name) ?? OPENING_BALANCE;
   }
 
-  /** How often a tally was done. */
+  /** Returns how often a tally was executed. */
   tally(name: string): number {
     return this.#tallies.get(name) ?? 0;
   }
 
-  /** What became of a batch, undefined when it was not ordered. */
-  fate(id: string): string | undefined {
-    return this.#done.get(id);
-  }
-
-  /** What became of the submission that begins with this tally, undefined when it was not ordered. */
+  /**
+   * Returns the outcomes of the submission that starts with this tally, or undefined if it was not ordered.
+   */
   answer(tally: string): string | undefined {
     return this.#answers.get(tally)?.join();
   }
 
-  /** Every key that an operation has named, with its value; null where all of them failed or were rolled back. */
+  /**
+   * Yields every key that an operation has named with its value, which is null if no operation on it
+   * succeeded.
+   */
   *state(): Generator<readonly [string, number | null]> {
     for (const name of this.#named) yield [`account/${name}`, this.#accounts.get(name) ?? null];
     for (const name of this.#answers.keys()) yield [`tally/${name}`, this.#tallies.get(name) ?? null];
   }
 }
 
-/** Outcomes as the model tells them. */
+/** Formats outcomes as the model does. */
 export const outcomesText = (outcomes: readonly OperationOutcome[]): string =>
   outcomes.map(({ type }) => type).join();

@@ -12,8 +12,9 @@ import type { OutboundMessage, ReplicaAdversary } from './adversary.js';
 import { tally } from './payments.js';
 
 /**
- * Two honest replicas under one key, each with a part of the others, in changing parts (Bano and others, "Twins", 2020): they equivocate
- * and forget in whatever protocol they run. All twins of a run part the nodes alike, and along a partition while there is one.
+ * Runs two honest replicas under one key, each connected to a changing subset of the nodes (Bano et al.,
+ * "Twins", 2020). They equivocate and forget in whatever protocol they run. All twins of a run split the
+ * nodes alike, and follow the partition while there is one.
  */
 const twins: ReplicaAdversary = ({ scenario, now }) => {
   const { seed, replicas, clients, pace, partitions } = scenario;
@@ -32,26 +33,26 @@ const twins: ReplicaAdversary = ({ scenario, now }) => {
   };
 };
 
-/** Says nothing, from the beginning or from some moment on. */
+/** Falls silent, at the start or at a random time. */
 const mute: ReplicaAdversary = ({ scenario, random, now }) => {
   const fromMs = random.pick([0, random.int(scenario.healsAtMs + 1)]);
   return { send: (outbound) => (now() < fromMs ? [outbound] : []), ignores: () => now() >= fromMs };
 };
 
-/** Leaves some nodes in the dark, and loses a share of what is for the others. */
+/** Sends nothing to some nodes, and drops a share of the messages to the others. */
 const selective: ReplicaAdversary = ({ scenario, random }) => {
   const dark = Array.from({ length: scenario.replicas + scenario.clients }, () => random.chance(0.35));
   const loss = random.pick([0, 0.1, 0.4]);
   return { send: (outbound) => (dark[outbound.to] || random.chance(loss) ? [] : [outbound]) };
 };
 
-/** Holds messages back for about as long as timers run. */
+/** Delays messages for about as long as the timeouts. */
 const slow: ReplicaAdversary = ({ scenario, random }) => {
   const mostMs = Math.ceil(random.pick([1000, 4000, 12_000]) * scenario.pace);
   return { send: (outbound) => [{ ...outbound, afterMs: random.int(mostMs) }] };
 };
 
-/** Sends messages with a byte changed, cut short, or made of noise, before the true ones or in their place. */
+/** Sends corrupted, truncated or random messages, before the real ones or instead of them. */
 const garbage: ReplicaAdversary = ({ random }) => ({
   send(outbound) {
     if (!random.chance(0.25)) return [outbound];
@@ -63,7 +64,7 @@ const garbage: ReplicaAdversary = ({ random }) => ({
   },
 });
 
-/** Sends what it and others have said again, later, and to whom it was not meant. */
+/** Replays its own and others' messages, later and to other receivers. */
 const replay: ReplicaAdversary = ({ scenario: { replicas }, random }) => {
   const kept: Uint8Array[] = [];
   const again = (node: number, bytes: Uint8Array): OutboundMessage[] => {
@@ -75,7 +76,7 @@ const replay: ReplicaAdversary = ({ scenario: { replicas }, random }) => {
   return { onMessage: again, send: (outbound) => [outbound, ...again(outbound.to, outbound.bytes)] };
 };
 
-/** Leads well for all banks but one. */
+/** Leaves one bank's batches out of its proposals. */
 const censor: ReplicaAdversary = ({ scenario, random }) => {
   const victim = random.int(scenario.clients);
   return {
@@ -102,7 +103,7 @@ const impostor: ReplicaAdversary = ({ scenario, index, keys, random }) => ({
   },
 });
 
-/** Tells clients that nothing was done, and that it leads. */
+/** Tells clients that their operations failed, and that this replica leads. */
 const falseReplies: ReplicaAdversary = ({ scenario, index }) => ({
   send(outbound) {
     if (outbound.to < scenario.replicas) return [outbound];
@@ -115,7 +116,7 @@ const falseReplies: ReplicaAdversary = ({ scenario, index }) => ({
   },
 });
 
-/** Gives false states to replicas that are behind. */
+/** Serves corrupted parts in state transfers. */
 const falseState: ReplicaAdversary = ({ scenario, random }) => ({
   send(outbound) {
     if (outbound.to >= scenario.replicas) return [outbound];
@@ -127,8 +128,8 @@ const falseState: ReplicaAdversary = ({ scenario, random }) => ({
 });
 
 /**
- * Adversaries that know nothing of any engine. Where a replica is several they act in this order, after those of its engine: so none
- * has to read what another has garbled.
+ * The adversaries that work against any engine. If a replica has several, they apply in this order and after
+ * the engine's own, so that none has to parse what another has garbled.
  */
 export const GENERIC_ADVERSARIES: Readonly<Record<string, ReplicaAdversary>> = {
   twins,

@@ -1,3 +1,5 @@
+/** A small payment system: the state machine that simulations and benchmarks replicate. */
+
 import { type Codec, decode, encode, struct, text, u53 } from '../../crypto/encoding/encoding.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import {
@@ -7,7 +9,7 @@ import {
   type StateMachine,
 } from '../../replication/operations/state-machine.js';
 
-/** Money from one account to another. */
+/** A transfer between two accounts. */
 export interface Payment {
   readonly from: string;
   readonly to: string;
@@ -21,27 +23,28 @@ const paymentCodec: Codec<Payment> = struct<Payment>({
 });
 const amountOf = (value: Uint8Array | null): number => (value ? decode(u53, value) : 0);
 
-/** What every account begins with. */
 export const OPENING_BALANCE = 100;
 
-/** An operation that moves money. */
+/** Returns an operation that transfers money. */
 export function payment(payment: Payment): Operation {
   const payload = encode(paymentCodec, payment);
   return { kind: 'payment', schema: 1, classification: 'internal', compliance: [], access: null, payload };
 }
 
-/** An operation that counts how often it was done. */
+/** Returns an operation that increments a named counter, which shows how often it was executed. */
 export function tally(name: string): Operation {
   const payload = encode(text(64, 'name'), name);
   return { kind: 'tally', schema: 1, classification: 'public', compliance: [], access: null, payload };
 }
 
-/** What a payment says. */
 export const readPayment = ({ payload }: Operation): Payment => decode(paymentCodec, payload);
-/** What a tally counts. */
+/** Returns the name of the counter that a tally operation increments. */
 export const readTally = ({ payload }: Operation): string => decode(text(64, 'name'), payload);
 
-/** Accounts that cannot be overdrawn, and tallies: what a campaign has replicated, since mistakes show in both. */
+/**
+ * A state machine of accounts that cannot be overdrawn, and of counters. Errors in ordering or execution show
+ * up in both.
+ */
 export const PAYMENT_MACHINE: StateMachine = {
   kinds: { payment: [1], tally: [1] },
   validate: (operation) => {
@@ -56,7 +59,7 @@ export const PAYMENT_MACHINE: StateMachine = {
       return undefined;
     }
     const { from, to, amount } = readPayment(operation);
-    // The receiver first: what a failure leaves behind would be money.
+    // The receiver is credited first, so that an incomplete rollback would visibly create money.
     add(state, to, amount);
     return add(state, from, -amount);
   },

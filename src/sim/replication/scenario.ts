@@ -3,14 +3,14 @@ import type { CrashPoint } from '../hosts/host.js';
 import type { Instability, NetworkModel, Partition } from '../network/network.js';
 import { drawInstability, networkPreset } from '../network/presets.js';
 
-/** A run of replication, as data. */
+/** The parameters of one simulated run of replication. */
 export interface ReplicationScenario {
   readonly seed: number;
-  /** Replicas; clients are nodes after them. */
+  /** The number of replicas. Clients are the nodes after them. */
   readonly replicas: number;
-  /** Each in the name of another bank. */
+  /** The number of clients, each for a different bank. */
   readonly clients: number;
-  /** Submissions of each client. */
+  /** The number of submissions per client. */
   readonly submissions: number;
   readonly latencyMs: number;
   readonly loss: number;
@@ -19,29 +19,32 @@ export interface ReplicationScenario {
   readonly partitions: readonly Partition[];
   readonly unstable: Instability | null;
   readonly crashes: readonly CrashPoint[];
-  /** Replicas that lie, each in the ways of these names, to the end. They do not crash. */
+  /**
+   * The Byzantine replicas with the names of their adversaries. They stay Byzantine to the end and never
+   * crash.
+   */
   readonly byzantine: readonly { readonly replica: number; readonly adversaries: readonly string[] }[];
-  /** From then on nobody crashes, and the network keeps its promises. */
+  /** The time from which no replica crashes and the network is synchronous. */
   readonly healsAtMs: number;
-  /** Milliseconds that a store takes for a task. */
+  /** The milliseconds that a store takes for a task. */
   readonly taskMs: number;
-  /** Operations between checkpoints. */
+  /** The number of operations between checkpoints. */
   readonly interval: number;
-  /** Bytes of entries that an engine keeps before its last checkpoint. */
+  /** The bytes of entries that an engine keeps before its last checkpoint. */
   readonly kept: number;
-  /** Bytes of entries that an engine puts into one message, about: with few, a log comes in many parts. */
+  /** The approximate bytes of entries in one message. A small value splits a log into many messages. */
   readonly message: number;
-  /** Messages with entries that an engine may have under way to one replica. */
+  /** The most messages with entries that an engine may have in flight to one replica. */
   readonly window: number;
-  /** Factor on an engine's own times: with smaller ones it changes its leader more often. */
+  /** A factor on the engine's timeouts. Smaller values cause more leader changes. */
   readonly pace: number;
 }
 
 const SECOND = 1000;
 
 /**
- * The scenario of a seed. Times are those of elections and client retries: seconds.
- * @param fixed what is not drawn
+ * Draws the scenario of a seed. Its times are on the scale of elections and client retries: seconds.
+ * @param fixed the parameters to use instead of drawing them
  */
 export function drawReplicationScenario(
   seed: number,
@@ -80,8 +83,8 @@ export function drawReplicationScenario(
 }
 
 /**
- * The network falls apart in ever new ways, about as often as leaders are elected: so one has entries that others lack, and another
- * comes before it is back. Who is in no group reaches everybody.
+ * Draws partitions that change about as often as leaders are elected, so that a leader is cut off with
+ * entries that others lack and is replaced before it returns. A replica in no group reaches everybody.
  */
 function drawPartitions(replicas: number, healsAtMs: number, pace: number, random: Random): Partition[] {
   const partitions: Partition[] = [];
@@ -100,7 +103,10 @@ function drawPartitions(replicas: number, healsAtMs: number, pace: number, rando
   return partitions;
 }
 
-/** Any replica may crash, all at once too. One of them, always the same, may come back without its state. */
+/**
+ * Draws crashes. Any replicas may crash, even all at once, but only one particular replica may lose its
+ * state.
+ */
 function drawReplicaCrashes(replicas: number, random: Random): CrashPoint[] {
   const count = random.pick([0, 1, 3, 8, 16]);
   const forgetful = random.int(replicas);
@@ -117,7 +123,7 @@ function drawReplicaCrashes(replicas: number, random: Random): CrashPoint[] {
   });
 }
 
-/** The network of a scenario; clients are as far from replicas as these from each other. */
+/** Returns the network of a scenario. Clients have the same latency as replicas. */
 export function replicationNetworkOf(scenario: ReplicationScenario): NetworkModel {
   const { replicas, clients, latencyMs, loss, duplicate, reorder, partitions, unstable } = scenario;
   const calm = networkPreset('synchronous', { banks: replicas + clients, latencyMs });
@@ -125,7 +131,10 @@ export function replicationNetworkOf(scenario: ReplicationScenario): NetworkMode
   return { ...calm, loss, duplicate, reorder, reorderMs, partitions, ...(unstable && { unstable }) };
 }
 
-/** Fewer liars, crashes, partitions, faults of the network, submissions, clients: scenarios that are a little simpler. */
+/**
+ * Yields slightly simpler scenarios for shrinking: fewer adversaries, crashes, partitions, network faults,
+ * clients or submissions.
+ */
 export function* smallerReplicationScenarios(scenario: ReplicationScenario): Generator<ReplicationScenario> {
   const { crashes, partitions, submissions, clients, byzantine } = scenario;
   for (const [i, { replica, adversaries }] of byzantine.entries()) {

@@ -7,33 +7,39 @@ import { DecisionSimulation } from '../../../src/sim/decisions/simulation.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { simulatedAuthenticators } from '../replication/authenticators.js';
 
-/** A run of a decision, as data. */
+/** The parameters of one simulated decision. */
 export interface DecisionScenario {
   readonly seed: number;
   readonly banks: number;
   readonly rounds: number;
-  /** One for each liar. */
+  /** The strategy of each Byzantine bank. */
   readonly adversaries: readonly DecisionAdversary[];
-  /** Attempts under faults, in which opinions swing. Then all heals, and honest hosts are of one opinion. */
+  /**
+   * The number of attempts under faults and changing opinions. Afterwards the network heals and honest hosts
+   * agree.
+   */
   readonly attempts: number;
-  /** Chances: that a message is lost for good, that it is late by up to two attempts, that a step ends in a crash. */
+  /**
+   * The probabilities that a message is lost, that it is up to two attempts late, and that a step ends in a
+   * crash.
+   */
   readonly drop: number;
   readonly late: number;
   readonly crash: number;
-  /** Chance that the network is split during an attempt. */
+  /** The probability that the network is partitioned during an attempt. */
   readonly split: number;
 }
 
-/** What came of a run. */
+/** The result of one run. */
 export interface DecisionVerdict {
   readonly violations: readonly string[];
-  /** What happened in it, by which a campaign tells whether it shows anything. */
+  /** The situations that occurred, from which a campaign measures its coverage. */
   readonly facts: Readonly<Record<string, boolean>>;
 }
 
 const ATTEMPT_MS = 1000;
 
-/** Seats with the simulator's fast signatures, which prove nothing outside of it. */
+/** Returns voters with fast simulated signatures, which prove nothing outside a simulation. */
 export function simulatedVoters(size: number, faults = maxFaults(size)): DecisionVoter[] {
   return simulatedAuthenticators(size).map(({ sign, verify }, bank) => ({
     consortiumId: new Uint8Array(32),
@@ -46,8 +52,8 @@ export function simulatedVoters(size: number, faults = maxFaults(size)): Decisio
 }
 
 /**
- * The scenario of a seed.
- * @param given what is not drawn
+ * Draws the scenario of a seed.
+ * @param given the parameters to use instead of drawing them
  */
 export function drawDecisionScenario(seed: number, given: Partial<DecisionScenario> = {}): DecisionScenario {
   const random = new Random(seed).fork('decision');
@@ -69,7 +75,7 @@ export function drawDecisionScenario(seed: number, given: Partial<DecisionScenar
   };
 }
 
-/** Scenarios that are a little simpler. */
+/** Yields slightly simpler scenarios for shrinking. */
 export function* smallerDecisionScenarios(scenario: DecisionScenario): Generator<DecisionScenario> {
   const { attempts, adversaries } = scenario;
   if (attempts > 1) yield { ...scenario, attempts: attempts - 1 };
@@ -85,7 +91,7 @@ function simulationOf(
   const voters = simulatedVoters(banks);
   const places = random.shuffle([...voters.keys()]);
   const untilMs = attempts * ATTEMPT_MS;
-  // Liars are in no group: they reach both sides.
+  // Byzantine banks are in no group, so they reach both sides.
   const partitions = Array.from({ length: attempts }, (_, i) => {
     const groups: number[][] = [[], []];
     for (const bank of places.slice(adversaries.length)) random.pick(groups).push(bank);
@@ -106,30 +112,31 @@ function simulationOf(
   });
 }
 
-/** Runs a scenario. What is thrown inside is a violation, too. */
+/** Runs a scenario. An exception during the run counts as a violation. */
 export function runDecision(scenario: DecisionScenario): DecisionVerdict {
   const random = new Random(scenario.seed);
   const simulation = simulationOf(scenario, random);
   const { checker, world, decisions } = simulation;
   const honest = [...decisions.keys()];
   const sides = random.shuffle(['approve', 'reject'] as const);
-  let [attempt, hidden] = [1, false];
+  let attempt = 1;
+  let hidden = false;
   try {
     for (; attempt <= scenario.attempts && !simulation.isFinal; attempt++) {
       const now = attempt;
-      // Mostly just so many are of one opinion that it is up to the liars.
+      // Usually just enough honest banks agree that the Byzantine ones decide whether there is a quorum.
       const many = checker.terms.threshold - checker.byzantine.size + random.pick([0, 0, 0, 0, 1, -1]);
       for (const [i, bank] of random.shuffle(honest).entries()) {
         const opinion = i < many ? sides[now % 2]! : random.pick([sides[(now + 1) % 2]!, 'abstain'] as const);
         world.after(random.int(50), () => simulation.vote(bank, now, opinion));
-        // A host that was down asks again, and may have changed its mind.
+        // A host that was down tries again, possibly with another opinion.
         world.after(600, () => simulation.vote(bank, now, random.pick(DECISION_CHOICES)));
       }
       simulation.wait(ATTEMPT_MS);
       hidden ||= checker.isHidden;
     }
     simulation.wait((scenario.attempts + 3) * ATTEMPT_MS);
-    // One attempt spreads the locks, one decides, and each lock that liars kept back can spoil one.
+    // One attempt spreads the locks, one decides, and each withheld lock can spoil one more.
     const opinion = sides[attempt % 2]!;
     for (const last = attempt + scenario.attempts + 1; attempt <= last && !simulation.isFinal; attempt++) {
       for (const bank of honest) simulation.vote(bank, attempt, opinion);

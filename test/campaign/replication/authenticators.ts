@@ -2,9 +2,10 @@ import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../../../src/replication/engine/authenticator.js';
 
 /**
- * Signatures for campaigns, as long as real ones and far cheaper: a checksum of 128 bits over statement and signer. Nobody in a simulation
- * makes one for another, having only his own authenticator, and one that is moved to another statement or signer does not verify. Outside
- * of a simulation they prove nothing.
+ * Returns fake signatures for simulations: as long as real ones, but only a cheap 128-bit checksum over the
+ * statement and the signer. Simulated replicas cannot forge them, because each has only its own
+ * authenticator, and a signature fails for any other statement or signer. They prove nothing outside a
+ * simulation.
  */
 export function simulatedAuthenticators(replicas: number): readonly Authenticator[] {
   const expected = new Uint8Array(SIGNATURE_LENGTH);

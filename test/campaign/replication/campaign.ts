@@ -23,32 +23,35 @@ import {
 import { simulatedAuthenticators } from './authenticators.js';
 import { ClientNode, type ScheduledSubmission } from './client-node.js';
 
-/** What came of a run. */
+/** The result of one run. */
 export interface ReplicationVerdict {
   readonly violations: readonly string[];
-  /** The highest view that a replica has come to. */
+  /** The highest view that a replica reached. */
   readonly views: number;
   readonly crashes: number;
   readonly torn: number;
-  /** States that replicas took over from others. */
+  /** The number of completed state transfers. */
   readonly restored: number;
-  /** Entries in the order. */
+  /** The number of ordered entries. */
   readonly entries: number;
-  /** Replicas against which an honest one has a proof. */
+  /** The replicas that an honest replica proved faulty. */
   readonly proven: readonly number[];
-  /** The adversaries that were there. */
+  /** The adversaries in the scenario. */
   readonly strategies: readonly string[];
-  /** Those that did something which an honest replica would not have. */
+  /** The adversaries that actually deviated from the protocol. */
   readonly acted: ReadonlySet<string>;
 }
 
-/** Milliseconds that may pass after everything has healed, until all is done everywhere: several rounds of elections and retries. */
+/**
+ * The time allowed after healing for everything to finish everywhere: several rounds of elections and
+ * retries.
+ */
 const LIVENESS_TIMEOUT_MS = 300_000;
 const MAX_EVENTS = 200_000;
 const ACCOUNTS = ['a', 'b', 'c', 'd'];
 
 /**
- * Runs a scenario on an engine. What is thrown during the run is a violation, too.
+ * Runs a scenario on an engine. An exception during the run counts as a violation.
  * @throws `EngineError` `ENGINE_OPTION` for an adversary that the engine does not have
  */
 export function runReplication(scenario: ReplicationScenario, engine: CampaignEngine): ReplicationVerdict {
@@ -59,7 +62,8 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
   const engineChecker = new EngineChecker(scenario, engine, authenticators[0]!, checker.violations);
   const byzantine = new Set(scenario.byzantine.map(({ replica }) => replica));
   const keys = new Map([...byzantine].map((index) => [index, authenticators[index]!]));
-  const [twins, acted] = [new Set<number>(), new Set<string>()];
+  const twins = new Set<number>();
+  const acted = new Set<string>();
   const honest = new Map<number, ReplicaNode>();
   const nodes = authenticators.map((authenticator, index) => {
     const chance = random.fork(`replica/${index}`);
@@ -108,7 +112,7 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
   try {
     const end = world.run({ until: done, maxTimeMs: healsAtMs + LIVENESS_TIMEOUT_MS, maxEvents: MAX_EVENTS });
     if (end !== 'done') checker.violations.push(`termination: ${end} after ${checker.last} entries`);
-    // What is under way may still make somebody go back on something.
+    // Messages still in flight may yet cause a violation.
     world.run({ maxTimeMs: world.now + 20_000 * scenario.pace, maxEvents: MAX_EVENTS });
     for (const [i, node] of honest)
       if (node.replica.status.applied === checker.last) checker.state(i, node.executor);
@@ -147,8 +151,10 @@ function behaviorsOf(engine: CampaignEngine, context: ReplicaAdversaryContext): 
 }
 
 /**
- * The scenario of a seed for an engine: with faulty replicas where it bears any, mostly as many as it does.
- * @param fixed what is not drawn; with `adversaries`, as many replicas as may be are faulty, each in all of these ways
+ * Draws a seed's scenario for an engine. If the engine tolerates Byzantine replicas, there are usually as
+ * many as it tolerates.
+ * @param fixed the parameters to use instead of drawing them; with `adversaries`, every possible Byzantine
+ * replica runs all of them
  */
 export function drawScenarioFor(
   engine: CampaignEngine,
@@ -172,7 +178,10 @@ export function drawScenarioFor(
   return drawReplicationScenario(seed, { replicas, byzantine, submissions, ...fixed });
 }
 
-/** A client of a bank with errands over the whole time: payments of which some fail, alone, together or all or none. */
+/**
+ * Creates a client whose submissions spread over the whole run. They are atomic or not, and some payments
+ * fail.
+ */
 function clientOf(
   { submissions, healsAtMs, replicas }: ReplicationScenario,
   options: Pick<ClientOptions, 'bank' | 'replicas' | 'maxByzantine' | 'authenticator'>,
@@ -183,7 +192,8 @@ function clientOf(
   const schedule = Array.from({ length: submissions }, (_, ticket): ScheduledSubmission => {
     const name = `${options.bank}/${ticket}`;
     const payments = Array.from({ length: random.int(4) }, (): Operation => {
-      const [from, to] = [random.pick(ACCOUNTS), random.pick(ACCOUNTS)];
+      const from = random.pick(ACCOUNTS);
+      const to = random.pick(ACCOUNTS);
       return payment({ from, to, amount: 1 + random.int(random.pick([20, 200])) });
     });
     const submission = { ticket, operations: [tally(name), ...payments], atomic: random.chance(0.5) };

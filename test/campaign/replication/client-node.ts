@@ -4,21 +4,21 @@ import { DurableLog } from '../../../src/sim/hosts/durable-log.js';
 import type { NodeEffects, SimNode } from '../../../src/sim/network/world.js';
 import type { ReplicationChecker } from '../../../src/sim/replication/checker.js';
 
-/** Something to submit at a time. */
+/** A submission with the time at which to make it. */
 export interface ScheduledSubmission {
-  /** Milliseconds after the start. */
+  /** The milliseconds after the start. */
   readonly atMs: number;
-  /** The name that its first operation counts. */
+  /** The name of the tally that the first operation increments. */
   readonly tally: string;
   readonly submission: Submission;
 }
 
-/** A client with its host, which keeps its log, and has a list of errands. */
+/** A simulated client host. It keeps the client's log and submits on a schedule. */
 export class ClientNode implements SimNode {
   readonly #log = new DurableLog();
   readonly #open = new Map<number, string>();
   #client!: Client;
-  /** Submissions of which it knows what became. */
+  /** The number of submissions with a known result. */
   settled = 0;
 
   constructor(
@@ -27,7 +27,7 @@ export class ClientNode implements SimNode {
     private readonly checker: ReplicationChecker,
   ) {}
 
-  /** Whether everything was done, or refused. */
+  /** Whether every submission was executed or refused. */
   get isDone(): boolean {
     return this.settled === this.schedule.length;
   }

@@ -3,7 +3,7 @@ import type { CampaignEngine } from '../../../src/sim/replication/adversary.js';
 import { LINEAR } from './linear/engine.js';
 import { PBFT } from './pbft-adversaries.js';
 
-/** Raft in a campaign. */
+/** Raft as campaigns configure it. */
 export const RAFT: CampaignEngine = {
   create: ({ kept, pace, window, message }) =>
     raft({ kept, message, inflight: window, election: 5000 * pace, heartbeat: 2000 * pace }),
@@ -11,7 +11,7 @@ export const RAFT: CampaignEngine = {
   firstView: 1,
 };
 
-/** The engines that campaigns and planted mistakes run, by name. */
+/** The engines that campaigns and mutation tests run, by name. */
 export const ENGINES: Readonly<Record<string, CampaignEngine>> = {
   pbft: PBFT,
   raft: RAFT,

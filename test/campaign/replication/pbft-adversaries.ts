@@ -40,7 +40,7 @@ import {
 } from '../../../src/sim/replication/adversary.js';
 import type { ReplicationScenario } from '../../../src/sim/replication/scenario.js';
 
-/** A faulty replica that speaks PBFT, with the keys of all faulty ones. */
+/** Forges PBFT messages with the keys of all Byzantine replicas. */
 class PbftForger {
   readonly committee: PbftCommittee;
 
@@ -52,7 +52,7 @@ class PbftForger {
     );
   }
 
-  /** Replaces messages of the engine; `change` returns null to leave one. */
+  /** Returns a behavior that rewrites engine messages. `change` returns null to keep a message. */
   rewrite(change: (message: PbftMessage, to: number) => readonly PbftMessage[] | null): ReplicaBehavior {
     const send = rewriteEngineMessages(
       this.context,
@@ -61,7 +61,7 @@ class PbftForger {
     return { send };
   }
 
-  /** A signature in any name: a true one where it has the key. */
+  /** Signs in any replica's name. The signature is valid only if that replica is Byzantine. */
   signature(replica: number, statement: PbftStatement): Uint8Array {
     return (this.context.keys.get(replica) ?? this.committee.keys).sign(statementBytes(statement));
   }
@@ -70,7 +70,7 @@ class PbftForger {
     return { type: 'vote', vote: { ...statement, replica, signature: this.signature(replica, statement) } };
   }
 
-  /** What looks like a certificate: with false signatures, with its own q times, or with its own alone. */
+  /** Forges a certificate: with invalid signatures, with its own repeated, or with its own alone. */
   certificate(statement: PbftStatement): PbftCertificate {
     const { index, random } = this.context;
     const names = [...Array(this.committee.quorum).keys()];
@@ -86,7 +86,7 @@ class PbftForger {
   }
 }
 
-/** From the shortest that holds a checkpoint to one that holds many. */
+/** Picks a window by seed, from the shortest that holds a checkpoint to one that holds many. */
 const windowOf = ({ seed, interval }: ReplicationScenario): number =>
   [interval, 2 * interval, interval + 32][seed % 3]!;
 
@@ -94,13 +94,16 @@ const pbftAdversary =
   (behavior: (forger: PbftForger, context: ReplicaAdversaryContext) => ReplicaBehavior): ReplicaAdversary =>
   (context) =>
     behavior(new PbftForger(context), context);
-/** The same statement for a null request, which every backup would take. */
+/** Returns the same statement for a null request, which every backup would accept. */
 const nulled = (statement: PbftStatement): PbftStatement => ({
   ...statement,
   digest: digestOf(NULL_REQUEST),
 });
 
-/** Proposes and votes one thing to some replicas and another to the rest; sometimes both, as to one that may have forgotten. */
+/**
+ * Proposes and votes one value to some replicas and another to the rest. Sometimes it sends both to one,
+ * which may have restarted.
+ */
 const equivocator = pbftAdversary((forger, { scenario, index, random }) => {
   const misled = new Random(scenario.seed)
     .fork('misled')
@@ -115,7 +118,10 @@ const equivocator = pbftAdversary((forger, { scenario, index, random }) => {
   });
 });
 
-/** Lets an index get as far as it can at a few replicas, and passes nothing on: the next view has to find out what they did. */
+/**
+ * Lets an index progress as far as possible at only a few replicas, so that the next view must recover what
+ * they did.
+ */
 const halfCommit = pbftAdversary((forger, { scenario, random }) => {
   const [favoured, dark] = random.shuffle([...Array(scenario.replicas).keys()]);
   return forger.rewrite((message, to) => {
@@ -125,7 +131,7 @@ const halfCommit = pbftAdversary((forger, { scenario, random }) => {
   });
 });
 
-/** As primary leaves gaps, and gives out indexes at the high watermark and far beyond. */
+/** As primary, leaves gaps and assigns indexes at the high watermark and far beyond. */
 const exhauster = pbftAdversary((forger, { scenario, random }) => {
   const leap = random.pick([1, 3, Math.min(windowOf(scenario) - 1, 20), windowOf(scenario), 2 ** 40]);
   return forger.rewrite((message) => {
@@ -155,7 +161,10 @@ const falseViewChange = pbftAdversary((forger, { index, random }) =>
   }),
 );
 
-/** Begins its view without what was prepared, in each way that a backup has to notice, and votes for null requests in its place. */
+/**
+ * Starts its view without the prepared entries, in each way that a backup must detect, and votes for null
+ * requests instead.
+ */
 const falseNewView = pbftAdversary((forger, { index, random }) => {
   const empty = { stable: 0, prepared: [] };
   const falsify = random.pick<(honest: PbftNewView) => Partial<PbftNewView>>([
@@ -178,7 +187,7 @@ const falseNewView = pbftAdversary((forger, { index, random }) => {
   });
 });
 
-/** Signs states that never were, and shows certificates of them. */
+/** Signs checkpoints of states that never existed, and forges certificates for them. */
 const falseCheckpoint = pbftAdversary((forger, { random }) =>
   forger.rewrite((message) => {
     if (message.type !== 'vote' || message.vote.kind !== 'checkpoint') return null;
@@ -192,7 +201,10 @@ const falseCheckpoint = pbftAdversary((forger, { random }) =>
   }),
 );
 
-/** Says that something else was committed: by false certificates, by votes in the names of others, by other payloads. */
+/**
+ * Claims that something else was committed, by forged certificates, votes in others' names, or substituted
+ * payloads.
+ */
 const falseCommit = pbftAdversary((forger, { scenario, random }) =>
   forger.rewrite((message) => {
     if (message.type === 'payload') return [{ ...message, payload: NULL_REQUEST }];
@@ -206,7 +218,7 @@ const falseCommit = pbftAdversary((forger, { scenario, random }) =>
   }),
 );
 
-/** Always wants another view, the next or one far away. */
+/** Always asks for another view, the next or a distant one. */
 const agitator = pbftAdversary((forger, { random }) =>
   forger.rewrite((message) =>
     message.type === 'status'
@@ -215,7 +227,7 @@ const agitator = pbftAdversary((forger, { random }) =>
   ),
 );
 
-/** Offers as proofs what honest replicas have signed in different places, or never. */
+/** Presents as proofs pairs of honest votes that do not conflict or were never signed. */
 const slanderer: ReplicaAdversary = ({ scenario, random }) => {
   const last = new Map<string, PbftVote>();
   return {
@@ -237,7 +249,7 @@ const slanderer: ReplicaAdversary = ({ scenario, random }) => {
   };
 };
 
-/** PBFT in a campaign, with the adversaries that speak it. */
+/** PBFT as campaigns configure it, with its own adversaries. */
 export const PBFT: CampaignEngine = {
   create(scenario, _, authenticator) {
     const { pace, window, kept } = scenario;
@@ -248,7 +260,7 @@ export const PBFT: CampaignEngine = {
       prepare: Math.ceil(PBFT_DEFAULTS.prepare * pace),
       commit: Math.ceil(PBFT_DEFAULTS.commit * pace),
       viewChange: Math.ceil(PBFT_DEFAULTS.viewChange * pace),
-      // Later than by default: views then change while replicas still differ.
+      // Slower than the default, so that views change while the replicas still differ.
       retransmit: Math.max(700, Math.ceil(1500 * pace)),
       window: windowOf(scenario),
       inflight: window,

@@ -7,7 +7,10 @@ import { equivocationCodec } from '../../../../src/replication/linear/evidence.j
 import type { ReplicaAdversary } from '../../../../src/sim/replication/adversary.js';
 import { linearAdversary } from './forger.js';
 
-/** Proposes two blocks in one round: each to some, or one after the other to the same, which may have restarted in between. */
+/**
+ * Proposes two blocks in one round: to different replicas, or in turn to the same one, which may have
+ * restarted in between.
+ */
 const equivocate = linearAdversary((forger, { random }) => {
   const misled = forger.all.map(() => random.chance(0.4));
   const wavers = random.chance(0.5);
@@ -19,7 +22,9 @@ const equivocate = linearAdversary((forger, { random }) => {
   };
 });
 
-/** Votes for something else as well, or with a signature that spoils every sum which it is in. */
+/**
+ * Also votes for another value, or sends an invalid signature that spoils every aggregate that includes it.
+ */
 const falseVotes = linearAdversary((forger, { random }) => ({
   send(message) {
     if (!('signature' in message) || random.chance(0.3)) return null;
@@ -30,8 +35,8 @@ const falseVotes = linearAdversary((forger, { random }) => ({
 }));
 
 /**
- * Leads until a block is decided, and keeps that to itself. It then helps the next leader to decide whatever that proposes at the same
- * height, and shows the first decision to one replica.
+ * Leads until a block is decided, and hides that decision. It then helps the next leader decide its own
+ * proposal at the same height, and shows the first decision to one replica.
  */
 const secretDecision = linearAdversary((forger, { random, index, keys }) => {
   let secret: QuorumCertificate | null = null;
@@ -57,7 +62,10 @@ const secretDecision = linearAdversary((forger, { random, index, keys }) => {
   };
 });
 
-/** As a new leader proposes a block of its own where it must repeat one: with the true justification, or one without the lock. */
+/**
+ * As a new leader, proposes its own block instead of the locked one, with the real justification or one
+ * stripped of the lock.
+ */
 const usurper = linearAdversary((forger, { random }) => {
   const strips = random.chance(0.6);
   let view = 0;
@@ -76,7 +84,7 @@ const usurper = linearAdversary((forger, { random }) => {
   };
 });
 
-/** Tells the next leader of no lock, of one that nobody certified, or of a true one with another block. */
+/** Reports to the next leader no lock, an uncertified one, or a real one with another block. */
 const falseLock = linearAdversary((forger, { random }) => ({
   send(message) {
     if (message.type !== 'timeout') return null;
@@ -90,7 +98,7 @@ const falseLock = linearAdversary((forger, { random }) => ({
   },
 }));
 
-/** Gives one replica a block of its own, and certificates for it that only liars have signed. */
+/** Sends a replica a rival block, with certificates that only Byzantine replicas have signed. */
 const falseCertificate = linearAdversary((forger, { random }) => ({
   send(message) {
     if (message.type !== 'proposal' || random.chance(0.7)) return null;
@@ -107,7 +115,7 @@ const falseCertificate = linearAdversary((forger, { random }) => ({
   },
 }));
 
-/** Proposes blocks that leave a gap in the order, or name a far view that it would lead. */
+/** Proposes blocks that leave a gap in the order, or name a distant view that it would lead. */
 const misplaced = linearAdversary((forger, { random }) => {
   const [gap, leap] = random.pick([
     [1, 0],
@@ -127,7 +135,7 @@ const misplaced = linearAdversary((forger, { random }) => {
   };
 });
 
-/** Has blocks without any operation decided, one after the other, for as long as it is left to. */
+/** Keeps proposing blocks without operations, for as long as it stays leader. */
 const filibuster = linearAdversary((forger, { index, scenario, now }) => {
   let dueMs = 0;
   return {
@@ -144,7 +152,7 @@ const filibuster = linearAdversary((forger, { index, scenario, now }) => {
   };
 });
 
-/** Answers replicas that are behind with other blocks: under the true certificates, or its own. */
+/** Answers lagging replicas with other blocks, under the real certificates or forged ones. */
 const falseHistory = linearAdversary((forger, { random }) => ({
   send(message) {
     if (message.type !== 'blocks') return null;
@@ -165,7 +173,10 @@ const falseHistory = linearAdversary((forger, { random }) => ({
   },
 }));
 
-/** Signs states that nobody has and calls them stable; keeps true ones to itself, or says that all before them is gone. */
+/**
+ * Signs false states and calls them stable. It withholds real checkpoints, or claims that the blocks before
+ * them are pruned.
+ */
 const falseCheckpoint = linearAdversary((forger, { random }) => ({
   send(message) {
     if (message.type === 'stable') return random.chance(0.7) ? [] : [{ ...message, gone: true }];
@@ -180,7 +191,7 @@ const falseCheckpoint = linearAdversary((forger, { random }) => ({
   },
 }));
 
-/** Wishes for the next view, or a far one, to some or to all; asks for all that ever was; and votes at heights to come. */
+/** Wishes for the next or a distant view, requests the whole history, and votes at future heights. */
 const restless = linearAdversary((forger, { random }) => {
   const leap = random.pick([1, 1, 2 ** 40]);
   const told = forger.all.map(() => random.chance(0.7));
@@ -195,7 +206,10 @@ const restless = linearAdversary((forger, { random }) => {
   };
 });
 
-/** Accuses honest replicas: with two true certificates of different places, or a true one and a changed one. */
+/**
+ * Accuses honest replicas with two real certificates from different rounds, or with a real and an altered
+ * one.
+ */
 const slander = linearAdversary((forger, { random }) => {
   let before: QuorumCertificate | undefined;
   return {
@@ -215,7 +229,7 @@ const slander = linearAdversary((forger, { random }) => {
   };
 });
 
-/** Adversaries that speak the linear protocol. */
+/** The adversaries that are specific to the linear engine. */
 export const LINEAR_ADVERSARIES: Readonly<Record<string, ReplicaAdversary>> = {
   filibuster,
   'secret-decision': secretDecision,

@@ -10,7 +10,7 @@ import { LINEAR_ADVERSARIES } from './adversaries.js';
 import { wireOf } from './forger.js';
 import { simulatedKeys, simulatedVote } from './keys.js';
 
-/** The linear engine in a campaign; with one seed of five, votes go to all. */
+/** The linear engine as campaigns configure it. For one seed in five, votes go to all replicas. */
 export const LINEAR: CampaignEngine = {
   create: ({ seed, replicas, kept, pace, window }, _, authenticator) =>
     linear({
@@ -28,7 +28,10 @@ export const LINEAR: CampaignEngine = {
   convicts: (proof, { replicas }) => verifyLinearProof(simulatedKeys(replicas), proof),
 };
 
-/** A timeout says that there is no second vote in the rounds after its lock, and never will be: all of safety across rounds rests on that. */
+/**
+ * Extracts the votes in a message. A timeout counts as a promise of no commit vote in the rounds after its
+ * lock, on which safety across rounds rests.
+ */
 function votesIn(message: LinearMessage): CastVote[] {
   switch (message.type) {
     case 'proposal':

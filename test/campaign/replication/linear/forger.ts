@@ -36,18 +36,18 @@ import { simulatedKeys, simulatedVote } from './keys.js';
 
 const codecs = new Map<number, Codec<LinearMessage>>();
 
-/** The encoding of messages among so many replicas. */
+/** Returns the message codec for this number of replicas. */
 export function wireOf(replicas: number): Codec<LinearMessage> {
   if (!codecs.has(replicas)) codecs.set(replicas, linearCodecs(replicas).message);
   return codecs.get(replicas)!;
 }
 
-/** Reads and writes the linear protocol with the keys of all faulty replicas. */
+/** Reads and forges messages of the linear engine with the keys of all Byzantine replicas. */
 export class LinearForger {
   readonly all: readonly number[];
   readonly voters: Voters;
   readonly #keys: LinearKeys;
-  /** Signatures for the blocks that it has proposed behind the back of its core. */
+  /** The votes collected for the blocks that it proposed without its honest core. */
   readonly #tallies = new Map<string, Map<number, Uint8Array>>();
 
   constructor(
@@ -63,7 +63,10 @@ export class LinearForger {
     return simulatedVote(this.context.keys.get(replica)!, digest);
   }
 
-  /** Another block that is as valid in the same place: with an empty batch of its own bank, under a number that no client comes to. */
+  /**
+   * Returns an equally valid block for the same height. It adds an empty batch of its own bank, under a
+   * number that no client reaches.
+   */
   rivalOf(block: Block): Block {
     const { index, keys } = this.context;
     const batch = signBatch(
@@ -74,7 +77,7 @@ export class LinearForger {
     return { ...block, payloads: payloads.slice(0, MAX_PAYLOADS) };
   }
 
-  /** The sum of what all its keys sign. */
+  /** Returns the aggregate signature of all Byzantine replicas. */
   signAll(digest: Uint8Array): Pick<QuorumCertificate, 'signers' | 'signature'> {
     return this.#sum(this.#signatures(digest));
   }
@@ -90,7 +93,7 @@ export class LinearForger {
     };
   }
 
-  /** The votes of all its keys, enough or not. */
+  /** Returns a certificate of the Byzantine replicas' votes, whether or not they are a quorum. */
   certificate(phase: VotePhase, place: HeightRound, value: Uint8Array): QuorumCertificate {
     const slot = { view: place.round, index: 0 };
     return {
@@ -114,7 +117,7 @@ export class LinearForger {
     };
   }
 
-  /** Signs a proposal, whose votes {@link LinearForger.count} then gathers. */
+  /** Signs a proposal, whose votes {@link LinearForger.count} then collects. */
   propose(proposal: BlockProposal): LinearMessage<'proposal'> {
     const value = digestOf(proposal.block);
     for (const phase of VOTE_PHASES) {
@@ -124,7 +127,7 @@ export class LinearForger {
     return { ...proposal, type: 'proposal', signature: this.vote('prepare', proposal, value).signature };
   }
 
-  /** The certificate that a message completes, for all. */
+  /** Counts a vote. If it completes a certificate, returns messages that broadcast that. */
   count(from: number, vote: LinearMessage): OutboundMessage[] {
     if (vote.type !== 'vote' || this.#tallies.size === 0 || this.context.keys.has(from)) return [];
     const votes = this.#tallies.get(toHex(this.#digest(vote.phase, vote, vote.value)));
@@ -138,7 +141,10 @@ export class LinearForger {
     return receivers.map((to) => ({ to, bytes }));
   }
 
-  /** What the engine says in a message between replicas; null for anything else, and for what other liars have garbled. */
+  /**
+   * Decodes the engine message in a frame. Returns null for any other frame, or one that another adversary
+   * garbled.
+   */
   read(node: number, bytes: Uint8Array): LinearMessage | null {
     const inner = node < this.all.length && engineBytes(bytes);
     try {
@@ -172,15 +178,15 @@ export class LinearForger {
   }
 }
 
-/** A conduct in the words of the linear protocol. */
+/** A Byzantine behavior in terms of decoded linear messages. */
 export interface LinearBehavior {
-  /** What it sends in the place of a message; null to leave it. */
+  /** Returns the messages to send instead of this one, or null to keep it. */
   send?(message: LinearMessage, to: number): readonly LinearMessage[] | null;
-  /** What it sends on a message, beside what its core does. */
+  /** Returns extra messages to send on receiving one. */
   onMessage?(message: LinearMessage, from: number): readonly OutboundMessage[];
 }
 
-/** An adversary that leads whatever it proposes to a decision, if the honest ones let it. */
+/** Builds an adversary that drives its own proposals to a decision, if the honest replicas vote for them. */
 export const linearAdversary =
   (behavior: (forger: LinearForger, context: ReplicaAdversaryContext) => LinearBehavior): ReplicaAdversary =>
   (context) => {

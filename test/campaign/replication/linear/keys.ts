@@ -8,13 +8,13 @@ import { simulatedAuthenticators } from '../authenticators.js';
 const publicKeys: ProvenKey[] = [];
 const known = new Map<number, LinearKeys>();
 
-/** A simulated signature, as long as one of BLS. */
+/** Returns a simulated signature with the length of a BLS signature. */
 export const simulatedVote = (authenticator: Authenticator, digest: Uint8Array): Uint8Array =>
   sum([authenticator.sign(digest)]);
 
 /**
- * Keys under which {@link simulatedVote} verifies; an aggregate is the sum of its parts, byte by byte. Outside of a simulation they prove
- * nothing. The backend has only what the engine calls.
+ * Returns keys under which {@link simulatedVote} verifies. An aggregate is the bytewise sum of its parts, and
+ * the backend has only the methods that the engine calls. They prove nothing outside a simulation.
  */
 export function simulatedKeys(replicas: number): LinearKeys {
   if (known.has(replicas)) return known.get(replicas)!;
