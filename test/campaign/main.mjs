@@ -12,7 +12,6 @@ import { parseArgs } from 'node:util';
 import { loadBls } from '../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
-import { smallerReplicationScenarios } from '../../src/sim/replication/scenario.js';
 import { drawEngineScenario, EngineCampaign } from './consensus/run.js';
 import { drawDecisionScenario, runDecision, smallerDecisionScenarios } from './decisions/campaign.js';
 import { drawScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
@@ -20,6 +19,7 @@ import { Campaign } from './epochs/run.js';
 import { shrink, smallerEngineScenarios, smallerScenarios } from './epochs/shrink.js';
 import { drawScenarioFor, runReplication } from './replication/campaign.js';
 import { ENGINES } from './replication/engines.js';
+import { smallerReplicationScenarios } from './replication/scenario.js';
 
 /** Shares of the runs that must have had this, or the campaign shows too little. */
 const LEAST = {

@@ -4,9 +4,9 @@ import { localTransports } from '../../src/node/replication/local-transports.js'
 import { ReplicaHost } from '../../src/node/replication/replica-host.js';
 import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
 import { PAYMENT_MACHINE, tally } from '../../src/sim/replication/payments.js';
-import { drawReplicationScenario } from '../../src/sim/replication/scenario.js';
 import { simulatedAuthenticators } from '../campaign/replication/authenticators.js';
 import { ENGINES } from '../campaign/replication/engines.js';
+import { drawReplicationScenario } from '../campaign/replication/scenario.js';
 
 /** What the process of the replicas says. */
 export type ReplicasSaid =

@@ -6,9 +6,9 @@ import { messageCodec } from '../../src/replication/raft/messages.js';
 import { Network } from '../../src/sim/network/network.js';
 import { ReplicationChecker } from '../../src/sim/replication/checker.js';
 import { payment, tally } from '../../src/sim/replication/payments.js';
-import { drawReplicationScenario, replicationNetworkOf } from '../../src/sim/replication/scenario.js';
 import { drawScenarioFor, runReplication } from '../campaign/replication/campaign.js';
 import { RAFT } from '../campaign/replication/engines.js';
+import { drawReplicationScenario, replicationNetworkOf } from '../campaign/replication/scenario.js';
 import { entry, executorOn, signed } from '../replication/operations-fixture.js';
 import { RaftCluster } from '../replication/raft-cluster.js';
 

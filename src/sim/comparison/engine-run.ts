@@ -13,7 +13,6 @@ import { ByzantineReplica } from '../replication/byzantine-replica.js';
 import { ReplicationChecker } from '../replication/checker.js';
 import { EngineChecker } from '../replication/engine-checker.js';
 import { ReplicaNode, type ReplicaNodeOptions } from '../replication/replica-node.js';
-import { drawReplicationScenario } from '../replication/scenario.js';
 import { FAULTS } from './faults.js';
 import { CLIENTS, LoadNode, type Workload } from './workload.js';
 
@@ -29,7 +28,7 @@ export const BEGIN_MS = 15_000;
 export const GIVE_UP_MS = 120_000;
 /** The time after the last result for the remaining replicas to execute and for the last checkpoint. */
 const TAIL_MS = 8 * LATENCY_MS;
-const maxEvents = Number.MAX_SAFE_INTEGER;
+const MAX_EVENTS = Number.MAX_SAFE_INTEGER;
 
 /** Callbacks that observe a run. Nodes after the replicas are clients. */
 export interface EngineRunObserver {
@@ -95,11 +94,11 @@ export class EngineRuns {
     const followers = [...this.#setups.keys()].filter((index) => index !== leader);
     const checker = new MeasuringChecker(observer);
     const byzantine = adversary ? [{ replica: leader, adversaries: [fault] }] : [];
-    const scenario = drawReplicationScenario(1, { replicas, clients: CLIENTS, byzantine });
+    const scenario = { replicas, clients: CLIENTS, byzantine };
     const { engine, authenticator } = this.#setups[leader]!;
     const engineChecker = new EngineChecker(
       scenario,
-      { create: () => engine, maxByzantine: () => maxByzantine },
+      { maxByzantine: () => maxByzantine },
       authenticator,
       checker.violations,
     );
@@ -182,8 +181,11 @@ export class EngineRuns {
     const nextAnswer = (): boolean => {
       const known = answered();
       return (
-        world.run({ until: () => answered() > known, maxTimeMs: world.now + GIVE_UP_MS, maxEvents }) ===
-        'done'
+        world.run({
+          until: () => answered() > known,
+          maxTimeMs: world.now + GIVE_UP_MS,
+          maxEvents: MAX_EVENTS,
+        }) === 'done'
       );
     };
     const first = this.#setups.length;
@@ -193,7 +195,7 @@ export class EngineRuns {
     for (const [i, client] of clients.entries()) world.inject(first + i, client.open());
     while (answered() < this.workload.operations) if (!nextAnswer()) break;
     const figures = { answered: answered(), firstMs, durationMs: world.now - BEGIN_MS };
-    world.run({ maxTimeMs: world.now + TAIL_MS, maxEvents });
+    world.run({ maxTimeMs: world.now + TAIL_MS, maxEvents: MAX_EVENTS });
     return figures;
   }
 
@@ -235,6 +237,6 @@ function startWorld(
   });
   // An idle world's clock stands still, so an empty event moves it forward.
   world.after(BEGIN_MS, () => {});
-  world.run({ maxTimeMs: BEGIN_MS, maxEvents });
+  world.run({ maxTimeMs: BEGIN_MS, maxEvents: MAX_EVENTS });
   return world;
 }

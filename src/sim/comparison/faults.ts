@@ -1,6 +1,11 @@
 import { maxFaults } from '../../protocol/config/quorum.js';
-import { engineBytes, type ReplicaAdversary } from '../replication/adversary.js';
-import { GENERIC_ADVERSARIES } from '../replication/neutral-adversaries.js';
+import {
+  censor,
+  engineBytes,
+  falseReplies,
+  impostor,
+  type ReplicaAdversary,
+} from '../replication/adversary.js';
 
 /** A fault that begins when the first batch is submitted. */
 export interface ComparisonFault {
@@ -35,16 +40,16 @@ export const FAULTS: Readonly<Record<string, ComparisonFault>> = {
   'leader-down': { description: 'the leader crashes', down: (leader) => [leader] },
   partition: { description: 'the leader is cut off from the other banks for 20 s', cutOffMs: 20_000 },
   equivocation: {
-    description: 'the leader tells two halves of the banks two orders',
+    description: 'the leader sends different orders to two halves of the banks',
     adversary: equivocation,
   },
-  censorship: { description: 'the leader passes over one bank', adversary: GENERIC_ADVERSARIES.censor! },
+  censorship: { description: 'the leader censors one bank', adversary: censor },
   forgery: {
     description: 'the leader proposes an operation in the name of another bank',
-    adversary: GENERIC_ADVERSARIES.impostor!,
+    adversary: impostor,
   },
   'false-replies': {
     description: 'the leader tells clients that nothing was done',
-    adversary: GENERIC_ADVERSARIES['false-replies']!,
+    adversary: falseReplies,
   },
 };

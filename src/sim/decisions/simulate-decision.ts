@@ -84,14 +84,14 @@ export async function simulateDecision(options: SimulateDecisionOptions): Promis
     seed: true,
   });
   const { banks, faults = maxFaults(banks.length), network = 'synchronous', seed = 1, ...question } = options;
-  if (banks.length > 100) optionError('banks', 'are more than 100');
+  if (banks.length > 100) optionError('banks', 'must be at most 100');
   expectTolerance(banks.length, faults);
   const byzantine = new Map(
     banks.flatMap(({ adversary }, bank) => (adversary ? [[bank, adversary] as const] : [])),
   );
   for (const name of byzantine.values())
     if (!DECISION_ADVERSARIES.includes(name))
-      optionError('adversary', `"${name}" is none of ${DECISION_ADVERSARIES.join(', ')}`);
+      optionError('adversary', `"${name}" is not one of ${DECISION_ADVERSARIES.join(', ')}`);
   if (byzantine.size === banks.length) optionError('adversary', 'leaves no honest bank');
   const random = new Random(seed);
   // A manifest needs a schema, although a decision ignores it.

@@ -5,40 +5,20 @@
 
 import type { Random } from '../../protocol/local/random.js';
 import type { Authenticator } from '../../replication/engine/authenticator.js';
-import type { EngineFactory } from '../../replication/engine/engine.js';
-import { frameEngineMessage } from '../../replication/log/messages.js';
-import type { ReplicationScenario } from './scenario.js';
+import { decodeReply, encodeReply, frameEngineMessage } from '../../replication/log/messages.js';
+import { decodeEntry, encodeEntry } from '../../replication/operations/entry.js';
+import { signBatch } from '../../replication/operations/operation.js';
+import { encodeOutcomes } from '../../replication/operations/outcome.js';
+import { tally } from './payments.js';
 
-/** An engine in a campaign: see `ENGINES`. */
-export interface CampaignEngine {
-  /** The engine of one replica; its authenticator signs for that replica alone. */
-  create(scenario: ReplicationScenario, replica: number, authenticator: Authenticator): EngineFactory;
-  /** How many of so many replicas may lie: see `Engine.liars`. */
-  maxByzantine(replicas: number): number;
-  /** The view in which it begins to order: a later one counts as a view change. 0 by default. */
-  readonly firstView?: number;
-  /** Those that speak its protocol, by name. The neutral ones are there for every engine. */
-  readonly adversaries?: Readonly<Record<string, ReplicaAdversary>>;
-  /** What an honest replica binds itself to by sending this message of its engine. */
-  votes?(message: Uint8Array, replica: number, scenario: ReplicationScenario): readonly CastVote[];
-  /** Whom the proof of a `proven` output convicts before somebody who has nothing but the keys; null for nobody. */
-  convicts?(
-    proof: Uint8Array,
-    scenario: ReplicationScenario,
-    keys: Pick<Authenticator, 'verify'>,
-  ): number | null;
-}
-
-/** An honest replica has one value for a slot, however often it crashes. */
-export interface CastVote {
-  /** Such as `prepare/3/17`. */
-  readonly slot: string;
-  readonly value: string;
-  /**
-   * The index that a quorum of such votes settles. Two values that the faulty replicas could complete a quorum for are an alarm, whether
-   * or not anybody has collected the votes.
-   */
-  readonly settles?: number;
+/** The nodes of a simulated run. */
+export interface ReplicaCluster {
+  /** The number of replicas. Clients are the nodes after them. */
+  readonly replicas: number;
+  /** The number of clients, each for a different bank. */
+  readonly clients: number;
+  /** The Byzantine replicas with the names of their adversaries. They stay Byzantine and never crash. */
+  readonly byzantine: readonly { readonly replica: number; readonly adversaries: readonly string[] }[];
 }
 
 /** A message that a replica is about to send. Node indexes from the number of replicas on are clients. */
@@ -50,8 +30,8 @@ export interface OutboundMessage {
 }
 
 /** The knowledge and keys that a Byzantine replica has. */
-export interface ReplicaAdversaryContext {
-  readonly scenario: ReplicationScenario;
+export interface ReplicaAdversaryContext<S = ReplicaCluster> {
+  readonly scenario: S;
   /** The replica's own index. */
   readonly index: number;
   /** The keys of all Byzantine replicas, including this one, and of no honest replica. */
@@ -84,7 +64,7 @@ export interface ReplicaBehavior {
 }
 
 /** A Byzantine strategy for a replica. */
-export type ReplicaAdversary = (context: ReplicaAdversaryContext) => ReplicaBehavior;
+export type ReplicaAdversary<S = ReplicaCluster> = (context: ReplicaAdversaryContext<S>) => ReplicaBehavior;
 
 /** Returns the engine message in a frame between replicas, or null if the frame holds a log message. */
 export const engineBytes = (bytes: Uint8Array): Uint8Array | null => (bytes[0] === 0 ? bytes.slice(1) : null);
@@ -103,3 +83,43 @@ export function rewriteEngineMessages(
     return changed ? changed.map((bytes) => ({ ...outbound, bytes: frameEngineMessage(bytes) })) : [outbound];
   };
 }
+
+/** Leaves one bank's batches out of its proposals. */
+export const censor: ReplicaAdversary = ({ scenario, random }) => {
+  const victim = random.int(scenario.clients);
+  return {
+    propose(payload) {
+      const batches = decodeEntry(payload);
+      const served = batches.filter(({ batch }) => batch.bank !== victim);
+      if (served.length === batches.length) return payload;
+      return served.length > 0 ? encodeEntry(served) : null;
+    },
+  };
+};
+
+/** Proposes an operation in the name of a bank that has not signed it. */
+export const impostor: ReplicaAdversary = ({ scenario, index, keys, random }) => ({
+  propose(payload) {
+    if (random.chance(0.5)) return payload;
+    const batch = {
+      bank: (index + 1) % scenario.replicas,
+      number: 63,
+      atomic: false,
+      operations: [tally('forged')],
+    };
+    return encodeEntry([signBatch(batch, keys.get(index)!)]);
+  },
+});
+
+/** Tells clients that their operations failed, and that this replica leads. */
+export const falseReplies: ReplicaAdversary = ({ scenario, index }) => ({
+  send(outbound) {
+    if (outbound.to < scenario.replicas) return [outbound];
+    const reply = decodeReply(outbound.bytes);
+    if (reply.answer.type !== 'executed') return [outbound];
+    const outcomes = encodeOutcomes([{ type: 'failed', code: 'never-happened' }]);
+    return [
+      { ...outbound, bytes: encodeReply({ ...reply, leader: index, answer: { ...reply.answer, outcomes } }) },
+    ];
+  },
+});

@@ -3,8 +3,29 @@ import type { Authenticator } from '../../replication/engine/authenticator.js';
 import { MAX_MESSAGE } from '../../replication/engine/engine.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';
 import { decodeEntry } from '../../replication/operations/entry.js';
-import { type CampaignEngine, engineBytes, type OutboundMessage } from './adversary.js';
-import type { ReplicationScenario } from './scenario.js';
+import { engineBytes, type OutboundMessage, type ReplicaCluster } from './adversary.js';
+
+/** The knowledge about an engine that {@link EngineChecker} needs. */
+export interface CheckedEngine {
+  /** Returns the number of Byzantine replicas that the engine tolerates among this many. */
+  maxByzantine(replicas: number): number;
+  /** Returns the votes to which an honest replica commits itself by sending this engine message. */
+  votes?(message: Uint8Array, replica: number, cluster: ReplicaCluster): readonly CastVote[];
+  /** Verifies the proof of a `proven` output with public keys alone. Returns the faulty replica, or null. */
+  convicts?(proof: Uint8Array, cluster: ReplicaCluster, keys: Pick<Authenticator, 'verify'>): number | null;
+}
+
+/** A vote of an honest replica, which must have only one value per slot however often it crashes. */
+export interface CastVote {
+  /** The subject of the vote, such as `prepare/3/17`. */
+  readonly slot: string;
+  readonly value: string;
+  /**
+   * The index that a quorum of such votes decides. It is a violation if the Byzantine replicas could complete
+   * quorums for two values, whether or not anybody has collected the votes.
+   */
+  readonly settles?: number;
+}
 
 /**
  * Checks the invariants of the engine's protocol across crashes. No honest replica votes twice, returns to an
@@ -20,8 +41,8 @@ export class EngineChecker {
   #checked = 0;
 
   constructor(
-    private readonly scenario: ReplicationScenario,
-    private readonly engine: CampaignEngine,
+    private readonly cluster: ReplicaCluster,
+    private readonly engine: CheckedEngine,
     private readonly keys: Pick<Authenticator, 'verify'>,
     private readonly violations: string[],
   ) {}
@@ -33,12 +54,11 @@ export class EngineChecker {
       if (bytes.length > MAX_MESSAGE + 1)
         this.violations.push(`size: ${replica} sends ${bytes.length} bytes`);
       const message = this.engine.votes && engineBytes(bytes);
-      for (const { slot, value, settles } of message
-        ? this.engine.votes!(message, replica, this.scenario)
-        : []) {
+      if (!message) continue;
+      for (const { slot, value, settles } of this.engine.votes!(message, replica, this.cluster)) {
         const key = `${replica}/${slot}`;
         if ((this.#votes.get(key) ?? value) !== value)
-          this.violations.push(`double-vote: ${replica} says two things for ${slot}`);
+          this.violations.push(`double-vote: ${replica} votes for two values in ${slot}`);
         this.#votes.set(key, value);
         if (settles !== undefined) this.#count(slot, value, settles);
       }
@@ -47,7 +67,7 @@ export class EngineChecker {
 
   #count(slot: string, value: string, index: number): void {
     if (this.#settled.get(index) === value) return;
-    const { replicas, byzantine } = this.scenario;
+    const { replicas, byzantine } = this.cluster;
     let votes = byzantine.length;
     for (let replica = 0; replica < replicas; replica++)
       if (this.#votes.get(`${replica}/${slot}`) === value) votes++;
@@ -64,15 +84,15 @@ export class EngineChecker {
       this.#views.set(replica, output.view);
     } else if (output.type === 'proven') {
       this.proven.add(output.replica);
-      if (this.scenario.byzantine.every((each) => each.replica !== output.replica))
+      if (this.cluster.byzantine.every((each) => each.replica !== output.replica))
         this.violations.push(
           `accusation: ${replica} has a proof of ${output.fault} against honest ${output.replica}`,
         );
       if (
         this.engine.convicts &&
-        this.engine.convicts(output.proof, this.scenario, this.keys) !== output.replica
+        this.engine.convicts(output.proof, this.cluster, this.keys) !== output.replica
       )
-        this.violations.push(`evidence: the proof of ${replica} against ${output.replica} does not hold`);
+        this.violations.push(`evidence: the proof of ${replica} against ${output.replica} is invalid`);
     } else if (
       output.type === 'task' &&
       output.task.type === 'execute' &&

@@ -154,7 +154,7 @@ export function runDecision(scenario: DecisionScenario): DecisionVerdict {
       'a crash and restart': [...simulation.hosts.values()].some((host) => host.crashes > 0),
       'a torn log': [...simulation.hosts.values()].some((host) => host.tornWrites > 0),
       'a vote bound by a lock': checker.overruled,
-      'a certificate that only byzantine had': hidden,
+      'a certificate that only Byzantine banks had': hidden,
       'a changed vote proven': [...decisions.values()].some(({ result }) => result.proofs.length > 0),
     },
   };

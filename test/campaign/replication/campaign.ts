@@ -4,24 +4,17 @@ import type { ClientOptions } from '../../../src/replication/client/client.js';
 import type { EngineError, EngineFactory } from '../../../src/replication/engine/engine.js';
 import type { Operation } from '../../../src/replication/operations/operation.js';
 import { World } from '../../../src/sim/network/world.js';
-import type {
-  CampaignEngine,
-  ReplicaAdversaryContext,
-  ReplicaBehavior,
-} from '../../../src/sim/replication/adversary.js';
+import type { ReplicaBehavior } from '../../../src/sim/replication/adversary.js';
 import { ByzantineReplica } from '../../../src/sim/replication/byzantine-replica.js';
 import { ReplicationChecker } from '../../../src/sim/replication/checker.js';
 import { EngineChecker } from '../../../src/sim/replication/engine-checker.js';
-import { GENERIC_ADVERSARIES } from '../../../src/sim/replication/neutral-adversaries.js';
 import { payment, tally } from '../../../src/sim/replication/payments.js';
 import { ReplicaNode } from '../../../src/sim/replication/replica-node.js';
-import {
-  drawReplicationScenario,
-  type ReplicationScenario,
-  replicationNetworkOf,
-} from '../../../src/sim/replication/scenario.js';
 import { simulatedAuthenticators } from './authenticators.js';
 import { ClientNode, type ScheduledSubmission } from './client-node.js';
+import { GENERIC_ADVERSARIES } from './generic-adversaries.js';
+import type { CampaignContext, CampaignEngine } from './scenario.js';
+import { drawReplicationScenario, type ReplicationScenario, replicationNetworkOf } from './scenario.js';
 
 /** The result of one run. */
 export interface ReplicationVerdict {
@@ -135,7 +128,7 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
   };
 }
 
-function behaviorsOf(engine: CampaignEngine, context: ReplicaAdversaryContext): Map<string, ReplicaBehavior> {
+function behaviorsOf(engine: CampaignEngine, context: CampaignContext): Map<string, ReplicaBehavior> {
   const known = { ...engine.adversaries, ...GENERIC_ADVERSARIES };
   const { adversaries } = context.scenario.byzantine.find(({ replica }) => replica === context.index)!;
   for (const option of adversaries)

@@ -61,7 +61,7 @@ export class ClientNode implements SimNode {
       if (event.type === 'executed') this.checker.acknowledged(this.options.bank, tally, event.outcomes);
       else
         this.checker.violations.push(
-          `termination: client ${this.options.bank} was told "${event.type}" of ${tally}`,
+          `termination: client ${this.options.bank} got "${event.type}" for ${tally}`,
         );
     }
     return { send, timers };

@@ -1,7 +1,7 @@
 import { raft } from '../../../src/replication/raft/raft.js';
-import type { CampaignEngine } from '../../../src/sim/replication/adversary.js';
 import { LINEAR } from './linear/engine.js';
 import { PBFT } from './pbft-adversaries.js';
+import type { CampaignEngine } from './scenario.js';
 
 /** Raft as campaigns configure it. */
 export const RAFT: CampaignEngine = {

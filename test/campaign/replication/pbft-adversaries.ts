@@ -31,20 +31,17 @@ import {
   verifyPbftProof,
 } from '../../../src/replication/pbft/statements.js';
 import {
-  type CampaignEngine,
   engineBytes,
-  type ReplicaAdversary,
-  type ReplicaAdversaryContext,
   type ReplicaBehavior,
   rewriteEngineMessages,
 } from '../../../src/sim/replication/adversary.js';
-import type { ReplicationScenario } from '../../../src/sim/replication/scenario.js';
+import type { CampaignAdversary, CampaignContext, CampaignEngine, ReplicationScenario } from './scenario.js';
 
 /** Forges PBFT messages with the keys of all Byzantine replicas. */
 class PbftForger {
   readonly committee: PbftCommittee;
 
-  constructor(readonly context: ReplicaAdversaryContext) {
+  constructor(readonly context: CampaignContext) {
     this.committee = new PbftCommittee(
       context.index,
       context.scenario.replicas,
@@ -91,7 +88,7 @@ const windowOf = ({ seed, interval }: ReplicationScenario): number =>
   [interval, 2 * interval, interval + 32][seed % 3]!;
 
 const pbftAdversary =
-  (behavior: (forger: PbftForger, context: ReplicaAdversaryContext) => ReplicaBehavior): ReplicaAdversary =>
+  (behavior: (forger: PbftForger, context: CampaignContext) => ReplicaBehavior): CampaignAdversary =>
   (context) =>
     behavior(new PbftForger(context), context);
 /** Returns the same statement for a null request, which every backup would accept. */
@@ -228,7 +225,7 @@ const agitator = pbftAdversary((forger, { random }) =>
 );
 
 /** Presents as proofs pairs of honest votes that do not conflict or were never signed. */
-const slanderer: ReplicaAdversary = ({ scenario, random }) => {
+const slanderer: CampaignAdversary = ({ scenario, random }) => {
   const last = new Map<string, PbftVote>();
   return {
     onMessage(from, heard) {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { GENERIC_ADVERSARIES } from '../../../src/sim/replication/neutral-adversaries.js';
 import { drawScenarioFor, runReplication } from '../../campaign/replication/campaign.js';
+import { GENERIC_ADVERSARIES } from '../../campaign/replication/generic-adversaries.js';
 import { PBFT } from '../../campaign/replication/pbft-adversaries.js';
 
 describe('PBFT with a faulty replica, under crashes, partitions and bad links', () => {

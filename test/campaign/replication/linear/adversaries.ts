@@ -4,7 +4,7 @@ import { type QuorumCertificate, VOTE_PHASES } from '../../../../src/protocol/co
 import { digestOf } from '../../../../src/replication/linear/block.js';
 import { checkpointDigest } from '../../../../src/replication/linear/checkpoints.js';
 import { equivocationCodec } from '../../../../src/replication/linear/evidence.js';
-import type { ReplicaAdversary } from '../../../../src/sim/replication/adversary.js';
+import type { CampaignAdversary } from '../scenario.js';
 import { linearAdversary } from './forger.js';
 
 /**
@@ -230,7 +230,7 @@ const slander = linearAdversary((forger, { random }) => {
 });
 
 /** The adversaries that are specific to the linear engine. */
-export const LINEAR_ADVERSARIES: Readonly<Record<string, ReplicaAdversary>> = {
+export const LINEAR_ADVERSARIES: Readonly<Record<string, CampaignAdversary>> = {
   filibuster,
   'secret-decision': secretDecision,
   usurper,

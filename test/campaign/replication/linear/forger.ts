@@ -1,6 +1,6 @@
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { type Codec, decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { unlessRefused } from '../../../../src/crypto/encoding/error.js';
 import {
   ballotStatement,
   type QuorumCertificate,
@@ -26,12 +26,8 @@ import {
 import { frameEngineMessage } from '../../../../src/replication/log/messages.js';
 import { encodeEntry } from '../../../../src/replication/operations/entry.js';
 import { BATCH_WINDOW, signBatch } from '../../../../src/replication/operations/operation.js';
-import {
-  engineBytes,
-  type OutboundMessage,
-  type ReplicaAdversary,
-  type ReplicaAdversaryContext,
-} from '../../../../src/sim/replication/adversary.js';
+import { engineBytes, type OutboundMessage } from '../../../../src/sim/replication/adversary.js';
+import type { CampaignAdversary, CampaignContext } from '../scenario.js';
 import { simulatedKeys, simulatedVote } from './keys.js';
 
 const codecs = new Map<number, Codec<LinearMessage>>();
@@ -51,7 +47,7 @@ export class LinearForger {
   readonly #tallies = new Map<string, Map<number, Uint8Array>>();
 
   constructor(
-    private readonly context: Pick<ReplicaAdversaryContext, 'index' | 'keys'>,
+    private readonly context: Pick<CampaignContext, 'index' | 'keys'>,
     replicas: number,
   ) {
     this.#keys = simulatedKeys(replicas);
@@ -147,12 +143,7 @@ export class LinearForger {
    */
   read(node: number, bytes: Uint8Array): LinearMessage | null {
     const inner = node < this.all.length && engineBytes(bytes);
-    try {
-      return inner ? decode(wireOf(this.all.length), inner) : null;
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      return null;
-    }
+    return inner ? unlessRefused(() => decode(wireOf(this.all.length), inner)) : null;
   }
 
   #digest(phase: VotePhase, { height, round }: HeightRound, value: Uint8Array): Uint8Array {
@@ -188,7 +179,7 @@ export interface LinearBehavior {
 
 /** Builds an adversary that drives its own proposals to a decision, if the honest replicas vote for them. */
 export const linearAdversary =
-  (behavior: (forger: LinearForger, context: ReplicaAdversaryContext) => LinearBehavior): ReplicaAdversary =>
+  (behavior: (forger: LinearForger, context: CampaignContext) => LinearBehavior): CampaignAdversary =>
   (context) => {
     const forger = new LinearForger(context, context.scenario.replicas);
     const { send, onMessage } = behavior(forger, context);

@@ -1,22 +1,15 @@
-import { Random } from '../../protocol/local/random.js';
-import {
-  decodePeerFrame,
-  decodeReply,
-  encodeReply,
-  frameLogMessage,
-} from '../../replication/log/messages.js';
-import { decodeEntry, encodeEntry } from '../../replication/operations/entry.js';
-import { signBatch } from '../../replication/operations/operation.js';
-import { encodeOutcomes } from '../../replication/operations/outcome.js';
-import type { OutboundMessage, ReplicaAdversary } from './adversary.js';
-import { tally } from './payments.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { decodePeerFrame, frameLogMessage } from '../../../src/replication/log/messages.js';
+import type { OutboundMessage } from '../../../src/sim/replication/adversary.js';
+import { censor, falseReplies, impostor } from '../../../src/sim/replication/adversary.js';
+import type { CampaignAdversary } from './scenario.js';
 
 /**
  * Runs two honest replicas under one key, each connected to a changing subset of the nodes (Bano et al.,
  * "Twins", 2020). They equivocate and forget in whatever protocol they run. All twins of a run split the
  * nodes alike, and follow the partition while there is one.
  */
-const twins: ReplicaAdversary = ({ scenario, now }) => {
+const twins: CampaignAdversary = ({ scenario, now }) => {
   const { seed, replicas, clients, pace, partitions } = scenario;
   const common = new Random(seed).fork('twins');
   const periodMs = common.pick([3000, 20_000, 1e9]) * pace;
@@ -34,26 +27,26 @@ const twins: ReplicaAdversary = ({ scenario, now }) => {
 };
 
 /** Falls silent, at the start or at a random time. */
-const mute: ReplicaAdversary = ({ scenario, random, now }) => {
+const mute: CampaignAdversary = ({ scenario, random, now }) => {
   const fromMs = random.pick([0, random.int(scenario.healsAtMs + 1)]);
   return { send: (outbound) => (now() < fromMs ? [outbound] : []), ignores: () => now() >= fromMs };
 };
 
 /** Sends nothing to some nodes, and drops a share of the messages to the others. */
-const selective: ReplicaAdversary = ({ scenario, random }) => {
+const selective: CampaignAdversary = ({ scenario, random }) => {
   const dark = Array.from({ length: scenario.replicas + scenario.clients }, () => random.chance(0.35));
   const loss = random.pick([0, 0.1, 0.4]);
   return { send: (outbound) => (dark[outbound.to] || random.chance(loss) ? [] : [outbound]) };
 };
 
 /** Delays messages for about as long as the timeouts. */
-const slow: ReplicaAdversary = ({ scenario, random }) => {
+const slow: CampaignAdversary = ({ scenario, random }) => {
   const mostMs = Math.ceil(random.pick([1000, 4000, 12_000]) * scenario.pace);
   return { send: (outbound) => [{ ...outbound, afterMs: random.int(mostMs) }] };
 };
 
 /** Sends corrupted, truncated or random messages, before the real ones or instead of them. */
-const garbage: ReplicaAdversary = ({ random }) => ({
+const garbage: CampaignAdversary = ({ random }) => ({
   send(outbound) {
     if (!random.chance(0.25)) return [outbound];
     const at = random.int(outbound.bytes.length);
@@ -65,7 +58,7 @@ const garbage: ReplicaAdversary = ({ random }) => ({
 });
 
 /** Replays its own and others' messages, later and to other receivers. */
-const replay: ReplicaAdversary = ({ scenario: { replicas }, random }) => {
+const replay: CampaignAdversary = ({ scenario: { replicas }, random }) => {
   const kept: Uint8Array[] = [];
   const again = (node: number, bytes: Uint8Array): OutboundMessage[] => {
     if (node >= replicas) return [];
@@ -76,48 +69,8 @@ const replay: ReplicaAdversary = ({ scenario: { replicas }, random }) => {
   return { onMessage: again, send: (outbound) => [outbound, ...again(outbound.to, outbound.bytes)] };
 };
 
-/** Leaves one bank's batches out of its proposals. */
-const censor: ReplicaAdversary = ({ scenario, random }) => {
-  const victim = random.int(scenario.clients);
-  return {
-    propose(payload) {
-      const batches = decodeEntry(payload);
-      const served = batches.filter(({ batch }) => batch.bank !== victim);
-      if (served.length === batches.length) return payload;
-      return served.length > 0 ? encodeEntry(served) : null;
-    },
-  };
-};
-
-/** Proposes an operation in the name of a bank that has not signed it. */
-const impostor: ReplicaAdversary = ({ scenario, index, keys, random }) => ({
-  propose(payload) {
-    if (random.chance(0.5)) return payload;
-    const batch = {
-      bank: (index + 1) % scenario.replicas,
-      number: 63,
-      atomic: false,
-      operations: [tally('forged')],
-    };
-    return encodeEntry([signBatch(batch, keys.get(index)!)]);
-  },
-});
-
-/** Tells clients that their operations failed, and that this replica leads. */
-const falseReplies: ReplicaAdversary = ({ scenario, index }) => ({
-  send(outbound) {
-    if (outbound.to < scenario.replicas) return [outbound];
-    const reply = decodeReply(outbound.bytes);
-    if (reply.answer.type !== 'executed') return [outbound];
-    const outcomes = encodeOutcomes([{ type: 'failed', code: 'never-happened' }]);
-    return [
-      { ...outbound, bytes: encodeReply({ ...reply, leader: index, answer: { ...reply.answer, outcomes } }) },
-    ];
-  },
-});
-
 /** Serves corrupted parts in state transfers. */
-const falseState: ReplicaAdversary = ({ scenario, random }) => ({
+const falseState: CampaignAdversary = ({ scenario, random }) => ({
   send(outbound) {
     if (outbound.to >= scenario.replicas) return [outbound];
     const message = decodePeerFrame(outbound.bytes);
@@ -131,7 +84,7 @@ const falseState: ReplicaAdversary = ({ scenario, random }) => ({
  * The adversaries that work against any engine. If a replica has several, they apply in this order and after
  * the engine's own, so that none has to parse what another has garbled.
  */
-export const GENERIC_ADVERSARIES: Readonly<Record<string, ReplicaAdversary>> = {
+export const GENERIC_ADVERSARIES: Readonly<Record<string, CampaignAdversary>> = {
   twins,
   censor,
   impostor,

@@ -1,15 +1,15 @@
-import { Random } from '../../protocol/local/random.js';
-import type { CrashPoint } from '../hosts/host.js';
-import type { Instability, NetworkModel, Partition } from '../network/network.js';
-import { drawInstability, networkPreset } from '../network/presets.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { type CrashPoint } from '../hosts/host.js';
+import { type Instability, type NetworkModel, type Partition } from '../../../src/sim/network/network.js';
+import { drawInstability, networkPreset } from '../../../src/sim/network/presets.js';
+import { type Authenticator } from '../../../src/replication/engine/authenticator.js';
+import { type EngineFactory } from '../../../src/replication/engine/engine.js';
+import { type ReplicaAdversary, type ReplicaAdversaryContext, type ReplicaCluster } from '../../../src/sim/replication/adversary.js';
+import { type CheckedEngine } from '../../../src/sim/replication/engine-checker.js';
 
 /** The parameters of one simulated run of replication. */
-export interface ReplicationScenario {
+export interface ReplicationScenario extends ReplicaCluster {
   readonly seed: number;
-  /** The number of replicas. Clients are the nodes after them. */
-  readonly replicas: number;
-  /** The number of clients, each for a different bank. */
-  readonly clients: number;
   /** The number of submissions per client. */
   readonly submissions: number;
   readonly latencyMs: number;
@@ -19,11 +19,7 @@ export interface ReplicationScenario {
   readonly partitions: readonly Partition[];
   readonly unstable: Instability | null;
   readonly crashes: readonly CrashPoint[];
-  /**
-   * The Byzantine replicas with the names of their adversaries. They stay Byzantine to the end and never
-   * crash.
-   */
-  readonly byzantine: readonly { readonly replica: number; readonly adversaries: readonly string[] }[];
+
   /** The time from which no replica crashes and the network is synchronous. */
   readonly healsAtMs: number;
   /** The milliseconds that a store takes for a task. */
@@ -38,6 +34,20 @@ export interface ReplicationScenario {
   readonly window: number;
   /** A factor on the engine's timeouts. Smaller values cause more leader changes. */
   readonly pace: number;
+}
+
+/** The context of an adversary in a campaign, which knows the whole scenario. */
+export type CampaignContext = ReplicaAdversaryContext<ReplicationScenario>;
+export type CampaignAdversary = ReplicaAdversary<ReplicationScenario>;
+
+/** An engine as campaigns run it. To add one, list it in `ENGINES`. */
+export interface CampaignEngine extends CheckedEngine {
+  /** Configures the engine of one replica. The authenticator signs for that replica alone. */
+  create(scenario: ReplicationScenario, replica: number, authenticator: Authenticator): EngineFactory;
+  /** The first view in which the engine orders entries. A later one counts as a view change. Default: 0. */
+  readonly firstView?: number;
+  /** The adversaries that are specific to this engine, by name. The generic ones apply to every engine. */
+  readonly adversaries?: Readonly<Record<string, CampaignAdversary>>;
 }
 
 const SECOND = 1000;
