@@ -128,7 +128,7 @@ const aggregate = (n: number): Expectation => is('96 + ⌈n/8⌉', 96 + Math.cei
  * Ongaro and Ousterhout 2014, Castro and Liskov 1999, Malkhi and Nayak 2023 (two phases through a leader).
  * Delays include the request and the reply.
  */
-export function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
+function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
   const { banks: n, entries: e, payloadBytes } = row;
   const copies = (n - 1) * payloadBytes;
   const throughput = is(
@@ -164,7 +164,7 @@ export function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
  * Returns the costs of reconciliation from docs/analysis.md and docs/complexity.md, without the records that
  * banks lack.
  */
-export function reconciliationTextbook(protocol: string, n: number): Textbook {
+function reconciliationTextbook(protocol: string, n: number): Textbook {
   if (protocol === 'naive')
     return {
       messages: is('2n(n − 1)', 2 * n * (n - 1)),

@@ -1,7 +1,7 @@
-import { type Random } from '../../protocol/local/random.js';
-import { type DecisionVoter } from '../../replication/decisions/terms.js';
-import { type DecisionContext, type DecisionMessage, type DecisionVote } from '../../replication/decisions/votes.js';
-import { type NodeEffects, type SimNode, NO_EFFECTS, SILENT_NODE } from '../network/world.js';
+import type { Random } from '../../protocol/local/random.js';
+import type { DecisionVoter } from '../../replication/decisions/terms.js';
+import type { DecisionContext, DecisionMessage, DecisionVote } from '../../replication/decisions/votes.js';
+import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode } from '../network/world.js';
 
 /**
  * The strategies of a Byzantine voter.

@@ -3,9 +3,10 @@ import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { CrashPoint } from '../../../src/sim/hosts/host.js';
 import type { Instability, NetworkModel, Partition } from '../../../src/sim/network/network.js';
-import { drawInstability, networkPreset } from '../../../src/sim/network/presets.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
 import { drawPartitions } from '../epochs/draw-scenario.js';
 import { drawCrashes } from '../epochs/recovery.js';
+import { drawInstability } from '../instability.js';
 import { farNetwork } from '../worst-case-networks.js';
 
 /** What a bank of the engine campaign that is not honest does. */

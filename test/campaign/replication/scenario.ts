@@ -1,11 +1,16 @@
 import { Random } from '../../../src/protocol/local/random.js';
-import { type CrashPoint } from '../hosts/host.js';
-import { type Instability, type NetworkModel, type Partition } from '../../../src/sim/network/network.js';
-import { drawInstability, networkPreset } from '../../../src/sim/network/presets.js';
-import { type Authenticator } from '../../../src/replication/engine/authenticator.js';
-import { type EngineFactory } from '../../../src/replication/engine/engine.js';
-import { type ReplicaAdversary, type ReplicaAdversaryContext, type ReplicaCluster } from '../../../src/sim/replication/adversary.js';
-import { type CheckedEngine } from '../../../src/sim/replication/engine-checker.js';
+import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
+import type { EngineFactory } from '../../../src/replication/engine/engine.js';
+import type { CrashPoint } from '../../../src/sim/hosts/host.js';
+import type { Instability, NetworkModel, Partition } from '../../../src/sim/network/network.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
+import type {
+  ReplicaAdversary,
+  ReplicaAdversaryContext,
+  ReplicaCluster,
+} from '../../../src/sim/replication/adversary.js';
+import type { CheckedEngine } from '../../../src/sim/replication/engine-checker.js';
+import { drawInstability } from '../instability.js';
 
 /** The parameters of one simulated run of replication. */
 export interface ReplicationScenario extends ReplicaCluster {
