@@ -3,7 +3,7 @@ import { enterAttempt } from '../../src/replication/decisions/lock.js';
 import { IS_LONG } from '../sweep.js';
 import { type LockRules, searchDecisions } from './decisions/search.js';
 
-const FOUR = { honest: 3, liars: 1, threshold: 3, attempts: 2, rounds: 3 };
+const FOUR = { honest: 3, byzantine: 1, threshold: 3, attempts: 2, rounds: 3 };
 /** Two rounds are the fewest that lock; an older lock takes three attempts to do harm. */
 const LONGER = { ...FOUR, attempts: 3, rounds: 2 };
 
@@ -35,8 +35,8 @@ describe('the locking rule of decisions, in every state', () => {
       { ...FOUR, attempts: 1 },
       { enterAttempt: (state, attempt, opinion) => enterAttempt({ ...state, attempt: 0 }, attempt, opinion) },
     ],
-    ['there is one liar too many', { ...FOUR, honest: 2, liars: 2 }, {}],
-    ['a majority of three has a liar among it', { ...FOUR, honest: 2, threshold: 2 }, {}],
+    ['there is one Byzantine bank too many', { ...FOUR, honest: 2, byzantine: 2 }, {}],
+    ['a majority of three includes a Byzantine bank', { ...FOUR, honest: 2, threshold: 2 }, {}],
   ])('fails where %s', (_, bounds, spoiled) => {
     expect(searchDecisions(bounds, spoiled).certified).toBe(2);
   });

@@ -58,7 +58,7 @@ describe('a transfer among seven replicas', () => {
     return { asked: asked.map(({ to }) => to).join(''), givenUp };
   }
 
-  it('gives up a checkpoint that is gone, though two liars answer with false parts', () => {
+  it('gives up a checkpoint that is gone, though two Byzantine peers answer with false parts', () => {
     expect(transfer((source) => (source % 3 === 1 ? [FALSE, FALSE] : null))).toEqual({
       asked: '123456',
       givenUp: true,

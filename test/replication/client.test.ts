@@ -20,7 +20,7 @@ import { AUTHENTICATORS } from './operations-fixture.js';
 const DONE: OperationOutcome = { type: 'done', value: new Uint8Array(0) };
 const FAILED: OperationOutcome = { type: 'failed', code: 'overdrawn' };
 
-/** A client of bank 0 among four replicas, of which one may lie, with all that it has sent and told. */
+/** A client of bank 0 among four replicas, of which one may be Byzantine, with everything that it has sent and reported. */
 class Harness {
   readonly log: Uint8Array[] = [];
   readonly sent: { readonly to: number; readonly request: ClientRequest }[] = [];

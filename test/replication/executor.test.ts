@@ -22,8 +22,8 @@ const pay = (from: string, to: string, amount: number) => payment({ from, to, am
 describe('the executor', () => {
   it('does an atomic batch whole or not at all, and tells which operation was in the way', () => {
     const executor = executorOn();
-    const { results: fates } = entry(executor, signed([pay('a', 'b', 60), pay('a', 'c', 60), tally('x')]));
-    expect(told(fates[0]!)).toEqual([
+    const { results } = entry(executor, signed([pay('a', 'b', 60), pay('a', 'c', 60), tally('x')]));
+    expect(told(results[0]!)).toEqual([
       'rolled-back: overdrawn',
       'failed: overdrawn',
       'rolled-back: overdrawn',
@@ -55,13 +55,13 @@ describe('the executor', () => {
     };
     const executor = executorOn({ machine });
     const gift = { ...tally('x'), kind: 'gift' };
-    const { results: fates } = entry(
+    const { results } = entry(
       executor,
       signed([tally('y')]),
       signed([tally('z'), gift], { bank: 1 }),
       signed([gift], { bank: 2, atomic: false }),
     );
-    expect(fates.map(told)).toEqual([
+    expect(results.map(told)).toEqual([
       ['done'],
       ['rolled-back: money was made', 'rolled-back: money was made'],
       ['failed: money was made'],
@@ -79,11 +79,11 @@ describe('the executor', () => {
         const executor = executorOn();
         const done = new Set<number>();
         for (const number of numbers) {
-          const [fate] = entry(executor, signed([tally(`${number}`)], { number })).results;
+          const [result] = entry(executor, signed([tally(`${number}`)], { number })).results;
           // The slot of a number may have gone to one that is a whole window later: then nobody knows any more.
           const later = done.has(number + BATCH_WINDOW);
-          expect(fate!.status).toBe(later ? 'expired' : done.has(number) ? 'repeated' : 'executed');
-          expect(told(fate!)).toEqual(later ? null : ['done']);
+          expect(result!.status).toBe(later ? 'expired' : done.has(number) ? 'repeated' : 'executed');
+          expect(told(result!)).toEqual(later ? null : ['done']);
           if (!later) done.add(number);
         }
         for (const number of done) expect(numberAt(executor, `tally/${number}`)).toBe(1);
@@ -224,7 +224,7 @@ describe('the audit log', () => {
       ['tally', 'rolled-back', 'overdrawn'],
     ]);
     expect(
-      read[1]!.batches.map(({ number, status: fate, operations }) => [number, fate, operations.length]),
+      read[1]!.batches.map(({ number, status: result, operations }) => [number, result, operations.length]),
     ).toEqual([
       [2, 'executed', 1],
       [1, 'repeated', 0],

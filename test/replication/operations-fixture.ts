@@ -23,7 +23,7 @@ export const signed = (
   return signBatch(batch, AUTHENTICATORS[batch.bank]!);
 };
 
-/** An executor with a ledger on a store of its own. */
+/** An executor with the payment state machine and its own store. */
 export const executorOn = (changes: Partial<ExecutorOptions> = {}): Executor =>
   new Executor({
     store: new MemoryStore(),

@@ -194,7 +194,7 @@ describe('a replica that follows', () => {
   });
 
   it('suspects a leader that lets a batch wait, and one that passes it over', () => {
-    const harness = following().submit(one(1)).timer('log/patience');
+    const harness = following().submit(one(1)).timer('log/slow-leader');
     expect(harness.suspicions).toEqual(['2 late']);
     for (let number = 2; number <= 14; number++) {
       harness.submit(one(number));

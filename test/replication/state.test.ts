@@ -131,7 +131,7 @@ describe('taking over a state', () => {
     const stored = { ...from.stored, header };
     const checkpoint = { index, root: headerRoot(header), proof: new Uint8Array(0) };
     const installation = new SnapshotInstaller(to.store, to.tree, checkpoint);
-    // Places as only a liar spells them are places that there are not.
+    // A position that only a Byzantine peer would spell this way does not exist.
     for (const place of 'ABCDEFg/') expect(readSnapshotParts(from.store, stored, [place])).toEqual([]);
     let parts = 0;
     while (installation.positions.length > 0) {

@@ -13,8 +13,8 @@ describe('the campaign of decisions', () => {
       ).toBe(true);
   });
 
-  it('has an oracle that finds two certificates which nobody assembled, and not one vote earlier', () => {
-    const oracle = new DecisionChecker(
+  it('has an invariant checker that finds two certificates which nobody assembled, and not one vote earlier', () => {
+    const checker = new DecisionChecker(
       { id: 'q', subject: '', rule: 'byzantine', threshold: 3, rounds: 3 },
       4,
       new Set([3]),
@@ -25,10 +25,10 @@ describe('the campaign of decisions', () => {
     ] as const)
       for (const round of [1, 2, 3])
         for (const bank of [0, attempt]) {
-          expect([...oracle.violations]).toEqual([]);
-          oracle.onOpinion(bank, attempt, choice);
-          oracle.onSigned({ bank, attempt, round, choice, reason: '', signature: new Uint8Array(64) });
+          expect([...checker.violations]).toEqual([]);
+          checker.onOpinion(bank, attempt, choice);
+          checker.onSigned({ bank, attempt, round, choice, reason: '', signature: new Uint8Array(64) });
         }
-    expect([...oracle.violations]).toEqual([expect.stringMatching(/^agreement: /)]);
+    expect([...checker.violations]).toEqual([expect.stringMatching(/^agreement: /)]);
   });
 });

@@ -10,7 +10,7 @@ import { drawScenarioFor, runReplication } from '../campaign/replication/campaig
 import { RAFT } from '../campaign/replication/engines.js';
 import { drawReplicationScenario, replicationNetworkOf } from '../campaign/replication/scenario.js';
 import { entry, executorOn, signed } from '../replication/operations-fixture.js';
-import { RaftCluster } from '../replication/raft-cluster.js';
+import { RaftCluster } from '../replication/raft/cluster.js';
 
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 
@@ -47,8 +47,8 @@ describe('Raft under crashes, partitions and bad links', () => {
     expect(verdicts.filter(({ views }) => views > 1).length).toBeGreaterThan(10);
   });
 
-  it('lets a replica that lies in its answers mislead neither clients nor those that are behind', () => {
-    const engine = { ...RAFT, liars: () => 1 };
+  it('lets a replica that gives false answers mislead neither clients nor those that are behind', () => {
+    const engine = { ...RAFT, maxByzantine: () => 1 };
     const verdicts = seeds(15).map((seed) =>
       runReplication(
         drawScenarioFor(engine, seed, { replicas: 4, adversaries: ['false-replies', 'false-state'] }),
@@ -60,7 +60,7 @@ describe('Raft under crashes, partitions and bad links', () => {
   });
 
   it('commits two orders when one replica runs twice', () => {
-    const engine = { ...RAFT, liars: () => 1 };
+    const engine = { ...RAFT, maxByzantine: () => 1 };
     const run = (seed: number) =>
       runReplication(drawScenarioFor(engine, seed, { replicas: 3, adversaries: ['twins'] }), engine);
     expect(seeds(60).some((seed) => run(seed).violations[0]?.startsWith('order:'))).toBe(true);
@@ -71,10 +71,10 @@ describe('Raft under crashes, partitions and bad links', () => {
     expect(run()).toEqual(run());
   });
 
-  it('loses agreement to one replica that lies: it is for those that only crash', () => {
+  it('loses agreement to one Byzantine replica, since it tolerates only crashes', () => {
     // Replica 3 votes for whoever asks, and says that it has whatever it was sent.
     const cluster = RaftCluster.of(3).cut(1, 2);
-    const lie = (to: number): void => {
+    const misbehave = (to: number): void => {
       for (let asked = cluster.asked(3, to); asked.length > 0; asked = cluster.asked(3, to))
         for (const bytes of asked) {
           const message = decode(messageCodec, bytes);
@@ -88,50 +88,50 @@ describe('Raft under crashes, partitions and bad links', () => {
     };
     for (const id of [1, 2]) {
       cluster.campaign(id);
-      lie(id);
+      misbehave(id);
       cluster.propose(id);
-      lie(id);
+      misbehave(id);
     }
-    const oracle = new ReplicationChecker();
+    const checker = new ReplicationChecker();
     for (const id of [1, 2]) {
-      expect(cluster.standings[id - 1]).toEqual(['leader', 1, 2, 2]);
+      expect(cluster.statuses[id - 1]).toEqual(['leader', 1, 2, 2]);
       // What each has committed, as the log above would have it.
-      oracle.committed(id, 1, new Uint8Array(0));
-      oracle.committed(id, 2, encodeEntry([signed([tally(`${id}`)])]));
+      checker.committed(id, 1, new Uint8Array(0));
+      checker.committed(id, 2, encodeEntry([signed([tally(`${id}`)])]));
     }
-    expect(oracle.violations).toEqual(['order: 2 has another entry 2 than others']);
+    expect(checker.violations).toEqual(['order: 2 disagrees with the others on entry 2']);
   });
 });
 
-describe('the oracle of replication', () => {
-  /** An oracle, and an executor that has done the same. */
+describe('the invariant checker of replication', () => {
+  /** Returns an invariant checker and an executor that have seen the same entries. */
   const watched = (...batches: Parameters<typeof signed>[]) => {
-    const [oracle, executor] = [new ReplicationChecker(), executorOn({ interval: 1 })];
+    const [checker, executor] = [new ReplicationChecker(), executorOn({ interval: 1 })];
     for (const [i, batch] of batches.entries()) {
       const one = signed(...batch);
-      oracle.committed(0, i + 1, encodeEntry([one]));
-      const { results: fates, root } = entry(executor, one);
-      oracle.executed(0, i + 1, fates, root);
+      checker.committed(0, i + 1, encodeEntry([one]));
+      const { results, root } = entry(executor, one);
+      checker.executed(0, i + 1, results, root);
     }
-    return { oracle, executor };
+    return { checker, executor };
   };
   const pay = payment({ from: 'a', to: 'b', amount: 60 });
 
   it('is quiet when all is well', () => {
-    const { oracle, executor } = watched([[pay, tally('x')]], [[pay, tally('y')], { number: 2 }], [[pay]]);
-    oracle.state(0, executor);
-    oracle.acknowledged(0, 'x', [{ type: 'done', value: new Uint8Array(0) }]);
-    oracle.acknowledged(0, 'y', [{ type: 'rolled-back', code: 'overdrawn' }]);
-    expect(oracle.violations).toEqual([]);
+    const { checker, executor } = watched([[pay, tally('x')]], [[pay, tally('y')], { number: 2 }], [[pay]]);
+    checker.state(0, executor);
+    checker.acknowledged(0, 'x', [{ type: 'done', value: new Uint8Array(0) }]);
+    checker.acknowledged(0, 'y', [{ type: 'rolled-back', code: 'overdrawn' }]);
+    expect(checker.violations).toEqual([]);
   });
 
   it('sees a gap, another state at a checkpoint, what is left of a failure, and an answer that is not true', () => {
-    const { oracle } = watched([[pay, tally('x')]]);
-    oracle.committed(1, 3, new Uint8Array(0));
-    oracle.checkpoint(1, 1, new Uint8Array(32));
-    oracle.state(1, { get: () => null });
-    oracle.acknowledged(0, 'z', [{ type: 'done', value: new Uint8Array(0) }]);
-    expect(oracle.violations.map((violation) => violation.split(':')[0])).toEqual([
+    const { checker } = watched([[pay, tally('x')]]);
+    checker.committed(1, 3, new Uint8Array(0));
+    checker.checkpoint(1, 1, new Uint8Array(32));
+    checker.state(1, { get: () => null });
+    checker.acknowledged(0, 'z', [{ type: 'done', value: new Uint8Array(0) }]);
+    expect(checker.violations.map((violation) => violation.split(':')[0])).toEqual([
       'order',
       'checkpoint',
       'state',
@@ -142,26 +142,26 @@ describe('the oracle of replication', () => {
   });
 
   it('sees a key that only a batch which was rolled back has written', () => {
-    const { oracle } = watched([[tally('x'), pay, pay]]);
-    oracle.state(1, watched([[tally('x')]]).executor);
-    expect(oracle.violations).toEqual(['state: 1 has 1 for tally/x, not null']);
+    const { checker } = watched([[tally('x'), pay, pay]]);
+    checker.state(1, watched([[tally('x')]]).executor);
+    expect(checker.violations).toEqual(['state: 1 has 1 for tally/x, not null']);
   });
 
   it('sees a false outcome of a later operation, and a failure of what was never ordered', () => {
-    const { oracle } = watched([[tally('x'), pay]]);
+    const { checker } = watched([[tally('x'), pay]]);
     const failed = { type: 'failed', code: 'overdrawn' } as const;
-    oracle.acknowledged(0, 'x', [{ type: 'done', value: new Uint8Array(0) }, failed]);
-    oracle.acknowledged(0, 'y', [failed]);
-    expect(oracle.violations).toHaveLength(2);
+    checker.acknowledged(0, 'x', [{ type: 'done', value: new Uint8Array(0) }, failed]);
+    checker.acknowledged(0, 'y', [failed]);
+    expect(checker.violations).toHaveLength(2);
   });
 
   it('sees a batch that is executed again, or not at all', () => {
-    const { oracle } = watched([[tally('x')]]);
+    const { checker } = watched([[tally('x')]]);
     const again = signed([tally('x')]);
-    oracle.committed(0, 2, encodeEntry([again]));
-    const { results: fates } = entry(executorOn(), again);
-    oracle.executed(0, 2, fates, null);
-    oracle.executed(1, 1, [{ ...fates[0]!, status: 'repeated' }], null);
-    expect(oracle.violations.map((violation) => violation.split(':')[0])).toEqual(['once', 'once']);
+    checker.committed(0, 2, encodeEntry([again]));
+    const { results } = entry(executorOn(), again);
+    checker.executed(0, 2, results, null);
+    checker.executed(1, 1, [{ ...results[0]!, status: 'repeated' }], null);
+    expect(checker.violations.map((violation) => violation.split(':')[0])).toEqual(['once', 'once']);
   });
 });

@@ -137,7 +137,7 @@ export class LinearCheckpoints {
     if (this.#own.some((vote) => vote.index === index && !equalBytes(vote.root, root)))
       throw new ConcordatError<EngineError>(
         { code: 'ENGINE_MISUSED', input: 'checkpoint', reason: 'diverged' },
-        `a quorum has another state after entry ${index}: the state machine is not deterministic, or the store is damaged`,
+        `a quorum has a different state after entry ${index}: the state machine is not deterministic, or the store is damaged`,
       );
     this.stable = checkpoint;
     if (this.#ahead && this.#ahead.index <= index) this.#ahead = null;

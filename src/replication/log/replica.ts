@@ -118,8 +118,8 @@ export const MAX_UNEXECUTED = 64;
  */
 const INSPECTION_INTERVAL = 12;
 const DELAY_TIMER = 'log/delay';
-const SLOW_LEADER_TIMER = 'log/patience';
-const PIN_TIMER = 'log/lending';
+const SLOW_LEADER_TIMER = 'log/slow-leader';
+const PIN_TIMER = 'log/pins';
 
 /** A pinned checkpoint is released once its reader has been idle for this long. */
 const PIN_EXPIRY_MS = 30_000;

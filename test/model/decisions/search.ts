@@ -6,16 +6,16 @@ export type LockRules = Pick<typeof real, 'enterAttempt' | 'updateLock' | 'nextR
 /** How small the world is; 2 · attempts · rounds is at most 30. */
 export interface Bounds {
   readonly honest: number;
-  readonly liars: number;
+  readonly byzantine: number;
   readonly threshold: number;
   readonly attempts: number;
   readonly rounds: number;
 }
 
-/** An honest bank: its stance, a bit for each vote that it ever signed, and where it can go if there is the quorum that it `needs`. */
+/** An honest bank: its state, a bit for each vote that it ever signed, and where it can go if there is the quorum that it `needs`. */
 interface Local {
   readonly id: number;
-  readonly stance: real.VoterState;
+  readonly voterState: real.VoterState;
   readonly signed: number;
   moves?: { readonly needs: number; readonly to: Local }[];
 }
@@ -23,7 +23,7 @@ interface Local {
 const SIDES = ['approve', 'reject'] as const;
 
 /**
- * Visits every state that honest banks can reach, up to their order. Hosts have any opinion at any time, liars have signed
+ * Visits every state that honest banks can reach, up to their order. Hosts have any opinion at any time, Byzantine banks have signed
  * everything, and any quorum that exists may be shown to any bank at any time, or never. Abstaining is left out: it only takes moves away.
  * @returns the states visited, and the most outcomes that had a certificate in one of them; it stops at 2
  */
@@ -31,7 +31,7 @@ export function searchDecisions(
   bounds: Bounds,
   spoiled: Partial<LockRules> = {},
 ): { states: number; certified: number } {
-  const { honest, liars, threshold, rounds } = bounds;
+  const { honest, byzantine, threshold, rounds } = bounds;
   const rules = { ...real, ...spoiled };
   const places = Array.from({ length: bounds.attempts }, (_, i) =>
     SIDES.map((choice) => ({ attempt: i + 1, choice })),
@@ -39,20 +39,23 @@ export function searchDecisions(
   const bit = ({ attempt, choice }: real.DecisionLock, round: number): number =>
     round === 0 ? 0 : 1 << (2 * ((attempt - 1) * rounds + round - 1) + Number(choice === 'reject'));
   const locals = new Map<string, Local>();
-  const localOf = (stance: real.VoterState, before: number): Local => {
-    const signed = before | bit(stance, stance.round);
-    const key = JSON.stringify([stance, signed]);
-    if (!locals.has(key)) locals.set(key, { id: locals.size, stance, signed });
+  const localOf = (voterState: real.VoterState, before: number): Local => {
+    const signed = before | bit(voterState, voterState.round);
+    const key = JSON.stringify([voterState, signed]);
+    if (!locals.has(key)) locals.set(key, { id: locals.size, voterState, signed });
     return locals.get(key)!;
   };
-  const movesOf = ({ stance, signed }: Local) =>
+  const movesOf = ({ voterState, signed }: Local) =>
     [
       ...places.map(({ attempt, choice }) => ({
         needs: 0,
-        next: rules.enterAttempt(stance, attempt, choice),
+        next: rules.enterAttempt(voterState, attempt, choice),
       })),
-      ...places.map((held) => ({ needs: bit(held, rounds - 1), next: rules.updateLock(stance, held) })),
-      { needs: bit(stance, stance.round), next: stance.round > 0 && rules.nextRound(stance, rounds) },
+      ...places.map((held) => ({ needs: bit(held, rounds - 1), next: rules.updateLock(voterState, held) })),
+      {
+        needs: bit(voterState, voterState.round),
+        next: voterState.round > 0 && rules.nextRound(voterState, rounds),
+      },
     ].flatMap(({ needs, next }) => (next ? [{ needs, to: localOf(next, signed) }] : []));
 
   const open = [Array.from({ length: honest }, () => localOf(real.INITIAL_STATE, 0))];
@@ -61,7 +64,7 @@ export function searchDecisions(
   for (; open.length > 0 && certified < 2; states++) {
     const banks = open.pop()!;
     const exists = (vote: number): boolean =>
-      banks.reduce((sum, { signed }) => (signed & vote ? sum + 1 : sum), liars) >= threshold;
+      banks.reduce((sum, { signed }) => (signed & vote ? sum + 1 : sum), byzantine) >= threshold;
     const outcomes = SIDES.filter((side) =>
       places.some((held) => held.choice === side && exists(bit(held, rounds))),
     );

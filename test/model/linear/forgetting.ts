@@ -18,10 +18,10 @@ export function exploreForgetting(
   const asked = Array.from({ length: rounds }, (_, round) => questionsOf(round));
   const logs = new Map<string, Written>([['[]', []]]);
   for (const whole of logs.values()) {
-    const { promises, safety } = restored(whole);
+    const { heightLog, safety } = restored(whole);
     for (const [round, questions] of asked.entries())
       for (const question of questions) {
-        const [all, few] = [restored(whole), restored(spoil(promises.records))];
+        const [all, few] = [restored(whole), restored(spoil(heightLog.records))];
         const [one, other] = [all, few].map(({ safety }) =>
           JSON.stringify([question(safety), safety.lock?.slot, safety.reported?.slot]),
         );
@@ -37,17 +37,17 @@ export function exploreForgetting(
   return { logs: logs.size, same: true };
 }
 
-function restored(log: Written): { promises: HeightLog; safety: Safety; written: Written } {
+function restored(log: Written): { heightLog: HeightLog; safety: Safety; written: Written } {
   const written: Written[number][] = [];
   const context = {
     voters: { consortiumId: new Uint8Array(32) },
     sign: (digest: Uint8Array) => digest,
     write: (record: Written[number]) => written.push(record),
   };
-  const promises = new HeightLog(context as unknown as LinearContext);
-  const safety = new Safety(1, 4, promises);
-  for (const record of log) for (const each of [promises, safety]) each.restore(record);
-  return { promises, safety, written };
+  const heightLog = new HeightLog(context as unknown as LinearContext);
+  const safety = new Safety(1, 4, heightLog);
+  for (const record of log) for (const each of [heightLog, safety]) each.restore(record);
+  return { heightLog, safety, written };
 }
 
 /** Giving the round up, then both votes for both values. */

@@ -1,15 +1,15 @@
 import type { LinearContext } from '../../../src/replication/linear/context.js';
 import { ViewSynchronizer } from '../../../src/replication/linear/view-synchronizer.js';
 
-/** What one honest replica has heard, from itself first, then from the two after it, then from the liar; and where that took it. */
+/** What one honest replica has heard, from itself first, then from the two after it, then from the Byzantine replica; and where that took it. */
 interface Local {
   readonly heard: readonly number[];
   readonly view: number;
 }
 
 /**
- * Every run of the real `ViewSynchronizer` of three honest replicas and a liar, up to view `last`. Any replica's timer may run out at any time, any
- * wish up to the latest may arrive at any time, and the liar tells anybody anything.
+ * Every run of the real `ViewSynchronizer` of three honest replicas and a Byzantine one, up to view `last`. Any replica's timer may run out at any time, any
+ * wish up to the latest may arrive at any time, and the Byzantine replica tells anybody anything.
  * @param rules f and the quorum, as the replicas take them
  * @returns the states seen, and what is broken: `unprovoked`, a wish for a view that no honest timer called for; `apart`, replicas that stay
  * in different views once they have heard each other

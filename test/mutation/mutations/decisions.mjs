@@ -136,7 +136,7 @@ export const decisions = [
     breaks: 'agreement: both outcomes are certified',
     edits: [
       {
-        file: 'replication/decisions/rules.ts',
+        file: 'replication/decisions/terms.ts',
         find: 'threshold: quorum }',
         replace: 'threshold: (banks) => (banks >> 1) + 1 }',
       },
@@ -151,7 +151,7 @@ export const decisions = [
     breaks: 'counting: a proven liar has a say',
     edits: [
       {
-        file: 'replication/decisions/ballot-box.ts',
+        file: 'replication/decisions/votes.ts',
         find: 'vote && !this.proofs.has(bank)',
         replace: 'vote',
       },

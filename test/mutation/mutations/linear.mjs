@@ -35,14 +35,14 @@ export const linear = [
       replicas: 7,
       healsAtMs: 0,
       submissions: 3,
-      faulty: [
+      byzantine: [
         { replica: 0, adversaries: ['secret-decision'] },
         { replica: 1, adversaries: ['usurper'] },
       ],
     },
     rings: /^(order)/,
   }),
-  inLinear('promises.ts', {
+  inLinear('height-log.ts', {
     name: 'linear-lock-not-persisted',
     does: 'does not write its lock into the log',
     breaks: 'a timeout denies a second vote',
@@ -58,7 +58,7 @@ export const linear = [
     find: '    records.push(...this.#height.log.records);\n',
     replace: '',
     settings: { interval: 3, taskMs: 50, healsAtMs: 20000, crashes: 60, steps: 400 },
-    rings: /^(double-vote|error: .*of the log is none)/,
+    rings: /^(double-vote|error: .*write-ahead log is corrupt)/,
   }),
   inLinear('height.ts', {
     name: 'linear-payload-unchecked',
@@ -94,18 +94,18 @@ export const linear = [
     find: 'voters.keys, voters.quorum,',
     replace: 'voters.keys, 1,',
     settings: { adversaries: ['false-checkpoint'] },
-    rings: /^(termination|error: .*another state)/,
+    rings: /^(termination|error: .*different state)/,
   }),
   inLinear('linear.ts', {
     name: 'linear-any-block-is-progress',
     does: 'gives the leader more time with every block',
     breaks: 'progress: a leader that decides nothing of use stays',
     find: 'this.#views.catchUpTo(block.view);',
-    replace: '    this.#views.onLocalCheckpoint(block.view);\n    this.#views.onOldestChanged(true);\n',
+    replace: '    this.#views.catchUpTo(block.view);\n    this.#views.onOldestChanged(true);\n',
     settings: { adversaries: ['filibuster'], healsAtMs: 0, pace: 1, loss: 0 },
     rings: /^(termination)/,
   }),
-  inLinear('views.ts', {
+  inLinear('view-synchronizer.ts', {
     name: 'linear-one-wish-joined',
     does: 'joins the wish of a single replica',
     breaks: 'progress: a liar ends every view',
@@ -121,7 +121,7 @@ export const linear = [
     },
     rings: /^(termination)/,
   }),
-  inLinear('views.ts', {
+  inLinear('view-synchronizer.ts', {
     name: 'linear-view-not-persisted',
     does: 'enters views without writing it into its log',
     breaks: 'a replica goes back to an earlier view',

@@ -64,10 +64,10 @@ export const pbft = [
     name: 'pbft-prepare-forgotten',
     does: 'does not read its prepares back after a crash',
     breaks: 'an honest primary gives out one index twice',
-    settings: { faulty: [], crashes: 60, steps: 600, healsAtMs: 15000, pace: 0.1, submissions: 15 },
+    settings: { byzantine: [], crashes: 60, steps: 600, healsAtMs: 15000, pace: 0.1, submissions: 15 },
     edits: [
       {
-        file: 'disk.ts',
+        file: 'wal.ts',
         find: '      this.#apply(record!);\n    }\n',
         replace:
           '      this.#apply(record!);\n    }\n    for (const slot of this.slots.values()) delete slot.accepted;\n',
@@ -91,7 +91,7 @@ export const pbft = [
     },
     edits: [
       {
-        file: 'disk.ts',
+        file: 'wal.ts',
         find: '      this.#apply(record!);\n    }\n',
         replace:
           '      this.#apply(record!);\n    }\n    for (const slot of this.slots.values()) delete slot.prepared;\n',
@@ -113,7 +113,7 @@ export const pbft = [
     },
     edits: [
       {
-        file: 'disk.ts',
+        file: 'wal.ts',
         find: '    this.persist(encode(',
         replace: "    if (record.type !== 'left') this.persist(encode(",
       },
@@ -132,9 +132,7 @@ export const pbft = [
       submissions: 8,
       interval: 100,
     },
-    edits: [
-      { file: 'view-change.ts', find: 'highestCertificates(certificates, disk.stable)', replace: '[]' },
-    ],
+    edits: [{ file: 'view-change.ts', find: 'highestCertificates(certificates, wal.stable)', replace: '[]' }],
     rings: /^order:/,
   },
   {
@@ -142,7 +140,7 @@ export const pbft = [
     does: 'enters a new view that leaves out what its own reports claim',
     breaks: 'total order: a primary drops what was committed',
     settings: {
-      faulty: [{ replica: 1, adversaries: ['false-new-view'] }],
+      byzantine: [{ replica: 1, adversaries: ['false-new-view'] }],
       pace: 0.1,
       latencyMs: 200,
       healsAtMs: 10000,
@@ -157,7 +155,7 @@ export const pbft = [
     does: 'does not verify the view changes in a new view',
     breaks: 'total order: a primary reports for all that nothing was prepared',
     settings: {
-      faulty: [{ replica: 1, adversaries: ['false-new-view'] }],
+      byzantine: [{ replica: 1, adversaries: ['false-new-view'] }],
       pace: 0.1,
       latencyMs: 200,
       healsAtMs: 10000,
@@ -174,7 +172,7 @@ export const pbft = [
     does: 'does not verify the certificates in a new view',
     breaks: 'total order: a primary replaces what was committed',
     settings: {
-      faulty: [{ replica: 1, adversaries: ['false-new-view'] }],
+      byzantine: [{ replica: 1, adversaries: ['false-new-view'] }],
       pace: 0.1,
       latencyMs: 200,
       healsAtMs: 10000,
@@ -237,7 +235,7 @@ export const pbft = [
     does: 'takes votes for two indexes for a contradiction',
     breaks: 'an honest replica is proven faulty',
     settings: { adversaries: ['slanderer'] },
-    edits: [{ file: 'evidence.ts', find: ' && a.index === b.index', replace: '' }],
+    edits: [{ file: 'statements.ts', find: ' && a.index === b.index;', replace: ';' }],
     rings: /^accusation:/,
   },
 ].map(inPbft);

@@ -8,27 +8,27 @@ const inReplication = (file, mistake) => ({
 const raft = (file, mistake) => inReplication(`raft/${file}`, mistake);
 
 export const replication = [
-  raft('disk.ts', {
+  raft('wal.ts', {
     name: 'raft-vote-not-persisted',
     settings: { replicas: 3, latencyMs: 200, pace: 0.1, healsAtMs: 60_000, crashes: 200, steps: 1000 },
     does: 'votes, and comes to terms, without writing it into its log',
     breaks: 'total order: two leaders in one term',
     edits: [
       {
-        find: '    this.outbox.persist(encodeRecord(record));\n',
-        replace: "    if (record.type !== 'setHardState') this.outbox.persist(encodeRecord(record));\n",
+        find: '    this.persist(encode(recordCodec, record));\n',
+        replace: "    if (record.type !== 'hard-state') this.persist(encode(recordCodec, record));\n",
       },
     ],
     rings: /^view:/,
   }),
-  raft('disk.ts', {
+  raft('wal.ts', {
     name: 'raft-entries-not-persisted',
     does: 'says that it has entries which are not in its log',
     breaks: 'an acknowledged operation is lost',
     edits: [
       {
-        find: '    this.outbox.persist(encodeRecord(record));\n',
-        replace: "    if (record.type !== 'entries') this.outbox.persist(encodeRecord(record));\n",
+        find: '    this.persist(encode(recordCodec, record));\n',
+        replace: "    if (record.type !== 'entries') this.persist(encode(recordCodec, record));\n",
       },
     ],
     rings: /^(order|error|acknowledged):/,
@@ -71,7 +71,7 @@ export const replication = [
     ],
     rings: /^(order|acknowledged):/,
   }),
-  raft('follower.ts', {
+  raft('raft.ts', {
     name: 'raft-gap-taken',
     settings: { replicas: 3, clients: 3, submissions: 60, pace: 0.1, healsAtMs: 20_000 },
     does: 'takes entries without having the one before them',
@@ -81,7 +81,7 @@ export const replication = [
     ],
     rings: /^(order|acknowledged):/,
   }),
-  raft('follower.ts', {
+  raft('raft.ts', {
     name: 'raft-late-message-cuts',
     does: 'replaces all after the previous entry by what a message brings, be it the same and shorter',
     breaks: 'termination: a late message cuts off what a later one has brought, again and again',
@@ -101,7 +101,7 @@ export const replication = [
     edits: [{ find: '.map(({ match }) => match)]', replace: '.map(({ next }) => next - 1)]' }],
     rings: /^(order|acknowledged):/,
   }),
-  raft('record.ts', {
+  raft('wal.ts', {
     name: 'raft-vote-compacted-away',
     settings: {
       replicas: 3,
@@ -114,7 +114,7 @@ export const replication = [
     },
     does: 'leaves its term and vote out of the log when it is compacted',
     breaks: 'total order: two leaders in one term',
-    edits: [{ find: "    { type: 'promise', term, vote },\n", replace: '' }],
+    edits: [{ find: "[{ type: 'hard-state', term, vote },", replace: '[' }],
     rings: /^view:/,
   }),
   raft('leader.ts', {
@@ -158,7 +158,7 @@ export const replication = [
     ],
     rings: /^once:/,
   }),
-  inReplication('state/installation.ts', {
+  inReplication('state/snapshot.ts', {
     name: 'own-part-not-compared',
     does: 'keeps its own part of the state wherever it has one, be it the same or not',
     breaks: 'state transfer: a replica that was away goes on from a state that never was',

@@ -65,13 +65,13 @@ describe.each(ENGINE_NAMES)('hosts on %s', (engine) => {
     const { stdout } = await verify(audit, '--json', ...(engine === 'raft' ? ['--trust-exporter'] : []));
     expect(JSON.parse(stdout)).toMatchObject({
       valid: true,
-      whole: true,
+      complete: true,
       certified: engine !== 'raft',
       operations: { done: 3 },
     });
     const second = check(audit).records[1]!;
     expect(check(hosts[1]!.exportAudit(second.index))).toMatchObject({
-      whole: false,
+      complete: false,
       previous: second.previous,
     });
     expect((await verify(hosts[1]!.exportAudit(second.index), '--trust-exporter')).stdout).toContain(

@@ -17,29 +17,29 @@ import { codeOf } from '../../code-of.js';
 
 const QUESTION = { id: 'q', subject: 'whether' };
 const LETTERS: Record<string, DecisionChoice> = { a: 'approve', r: 'reject', o: 'abstain' };
-const LIES: Record<string, DecisionAdversary> = { C: 'change-vote', T: 'two-faced' };
+const ADVERSARIES: Record<string, DecisionAdversary> = { C: 'change-vote', T: 'two-faced' };
 
 /** Attempts between spaces, a letter a bank; `-` is absent. Gives the results of the honest banks. */
 function sat(attempts: string, options: Partial<DecisionOptions> = {}): DecisionResult[] {
   const rows = attempts.split(' ').map((row) => [...row]);
   const banks = rows[0]!.length;
-  const liars = new Map(
-    rows[0]!.flatMap((letter, bank) => (LIES[letter] ? [[bank, LIES[letter]] as const] : [])),
+  const byzantine = new Map(
+    rows[0]!.flatMap((letter, bank) => (ADVERSARIES[letter] ? [[bank, ADVERSARIES[letter]] as const] : [])),
   );
-  const sitting = new DecisionSimulation({
+  const simulation = new DecisionSimulation({
     voters: simulatedVoters(banks),
     question: { ...QUESTION, ...options },
-    byzantine: liars,
+    byzantine,
     network: networkPreset('synchronous', { banks }),
     random: new Random(1),
   });
   for (const [i, row] of rows.entries()) {
     for (const [bank, letter] of row.entries())
-      if (LETTERS[letter]) sitting.vote(bank, i + 1, LETTERS[letter]);
-    sitting.wait(30_000);
+      if (LETTERS[letter]) simulation.vote(bank, i + 1, LETTERS[letter]);
+    simulation.wait(30_000);
   }
-  expect([...sitting.checker.violations]).toEqual([]);
-  return [...sitting.decisions.values()].map(({ result }) => result);
+  expect([...simulation.checker.violations]).toEqual([]);
+  return [...simulation.decisions.values()].map(({ result }) => result);
 }
 
 describe('the published cases', () => {
@@ -89,20 +89,25 @@ describe('the published cases', () => {
     [quorumRule(51), 4, 0, false],
     [quorumRule(), 5, 2, true],
     [quorumRule(100), 7, 6, true],
-  ])('a rule is worth what its threshold is: %o, %i of 7', (rule, threshold, liars, byzantineSafe) => {
+  ])('a rule is worth what its threshold is: %o, %i of 7', (rule, threshold, maxByzantine, byzantineSafe) => {
     const by = (count: number) => sat('a'.repeat(count).padEnd(7, 'o'), { rule })[0];
-    expect(by(threshold)).toMatchObject({ outcome: 'approved', liars, absent: 7 - threshold, byzantineSafe });
+    expect(by(threshold)).toMatchObject({
+      outcome: 'approved',
+      maxByzantine,
+      maxAbsent: 7 - threshold,
+      byzantineSafe,
+    });
     expect(by(threshold - 1)?.outcome).toBe('undecided');
   });
 });
 
-const seats = simulatedVoters(4);
-const open = (log: readonly Uint8Array[] = []) => proposeDecision(seats[0]!, { ...QUESTION, log });
-const poll = new DecisionContext(seats[0]!, open().result.terms);
+const voters = simulatedVoters(4);
+const open = (log: readonly Uint8Array[] = []) => proposeDecision(voters[0]!, { ...QUESTION, log });
+const context = new DecisionContext(voters[0]!, open().result.terms);
 const others = (attempt: number, round: number, choice: DecisionChoice) =>
-  seats.slice(1).map((seat) => poll.sign(seat, { attempt, round, choice }, ''));
+  voters.slice(1).map((voter) => context.sign(voter, { attempt, round, choice }, ''));
 const hear = (decision: Decision, parts: Partial<DecisionMessage>) =>
-  decision.step({ type: 'message', from: 1, bytes: poll.encode(parts) });
+  decision.step({ type: 'message', from: 1, bytes: context.encode(parts) });
 const vote = (decision: Decision, attempt: number, choice: DecisionChoice) =>
   decision.step({ type: 'vote', attempt, choice, reason: '' });
 
@@ -114,7 +119,7 @@ describe('a voter', () => {
     { timeoutMs: 0 },
     ...[2, 5, Number.NaN].map((t) => ({ rule: { name: `${t}`, threshold: () => t } })),
   ])('refuses the terms %j', (wrong) => {
-    expect(codeOf(() => proposeDecision(seats[0]!, { ...QUESTION, ...wrong }))).toBe('DECISION_INVALID');
+    expect(codeOf(() => proposeDecision(voters[0]!, { ...QUESTION, ...wrong }))).toBe('DECISION_INVALID');
   });
 
   it.each([-1, 2])('refuses f = %i among 6', (faults) => {
@@ -165,8 +170,8 @@ describe('a voter', () => {
   it('refuses the log of another bank, of other terms, or out of order', () => {
     const logOf = (decision: Decision, attempt = 1) => vote(decision, attempt, 'approve').persist;
     for (const log of [
-      logOf(proposeDecision(seats[1]!, QUESTION)),
-      logOf(proposeDecision(seats[0]!, { ...QUESTION, rounds: 5 })),
+      logOf(proposeDecision(voters[1]!, QUESTION)),
+      logOf(proposeDecision(voters[0]!, { ...QUESTION, rounds: 5 })),
       [...logOf(open(), 2), ...logOf(open())],
     ])
       expect(codeOf(() => open(log))).toBe('DECISION_LOG_INVALID');
@@ -190,7 +195,7 @@ describe('a voter', () => {
   });
 
   it('refuses a certificate that is cut or changed at any byte, and says so', () => {
-    const [decision, whole] = [open(), poll.encode({ quorum: others(1, 3, 'approve') })];
+    const [decision, whole] = [open(), context.encode({ quorum: others(1, 3, 'approve') })];
     for (const [i, byte] of whole.entries())
       for (const bytes of [whole.subarray(0, i), whole.with(i, byte ^ 1)])
         expect(decision.step({ type: 'message', from: 1, bytes })).toMatchObject({
@@ -202,7 +207,7 @@ describe('a voter', () => {
 
 describe('a manager', () => {
   it('has rules by name, a default, and one machine for an id', () => {
-    const manager = new DecisionManager(seats[0]!);
+    const manager = new DecisionManager(voters[0]!);
     manager.register({ name: 'all', threshold: (banks) => banks });
     expect([manager.defaultRule, manager.rules]).toEqual([
       'byzantine',
@@ -212,16 +217,16 @@ describe('a manager', () => {
     expect(codeOf(() => manager.setDefault('none'))).toBe('DECISION_RULE_UNKNOWN');
     manager.setDefault('all');
     expect(manager.propose(QUESTION).result.terms.threshold).toBe(4);
-    expect(manager.route(poll.encode({}))).toBeNull();
+    expect(manager.route(context.encode({}))).toBeNull();
     expect([manager.close('q'), manager.get('q')]).toEqual([true, null]);
     expect(codeOf(() => manager.propose(QUESTION, 'raft'))).toBe('DECISION_INVALID');
   });
 
   it('remembers faulty voters beyond their decision, until it is cleared, which pardons nobody', () => {
-    const manager = new DecisionManager(seats[0]!);
+    const manager = new DecisionManager(voters[0]!);
     const decision = manager.propose(QUESTION);
     const change = (i: number) =>
-      hear(manager.route(poll.encode({}))!, {
+      hear(manager.route(context.encode({}))!, {
         votes: [others(1, 1, 'approve')[i]!, others(1, 2, 'reject')[i]!],
       });
     change(0);

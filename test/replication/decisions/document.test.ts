@@ -21,11 +21,11 @@ const suite = defaultSuite(await loadBls());
 const named = (name: string) =>
   createConsortium({ name, ids: [...'abcd'], faults: 1, schema, suite, random: new Random(1) });
 const { manifest, secrets } = named('one');
-const seats = secrets.map((secret) => decisionVoter(manifest, secret.identity));
+const voters = secrets.map((secret) => decisionVoter(manifest, secret.identity));
 const terms = { id: 'q', subject: 'whether', rule: 'byzantine', threshold: 3, rounds: 3 };
-const poll = new DecisionContext(seats[0]!, terms);
+const context = new DecisionContext(voters[0]!, terms);
 const vote = (bank: number, changes: Partial<DecisionVote> = {}) =>
-  poll.sign(seats[bank]!, { attempt: 1, round: 3, choice: 'approve', ...changes }, 'why');
+  context.sign(voters[bank]!, { attempt: 1, round: 3, choice: 'approve', ...changes }, 'why');
 const three = (changes: Partial<DecisionVote> = {}) => [0, 1, 2].map((bank) => vote(bank, changes));
 const proof = { first: vote(3), second: vote(3, { choice: 'reject' }) };
 const record = { terms, certificate: three(), proofs: [proof] };
@@ -40,7 +40,7 @@ describe('a decision, offline', () => {
       outcome: 'approved',
       faulty: ['d'],
       byzantineSafe: true,
-      rehearsal: true,
+      dryRun: true,
     });
     expect(check({ certificate: null })).toMatchObject({ outcome: null, faulty: ['d'] });
   });

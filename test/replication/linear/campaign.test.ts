@@ -9,7 +9,7 @@ describe('the linear engine in the simulator', () => {
       expect(runReplication(drawScenarioFor(LINEAR, seed), LINEAR).violations, `seed ${seed}`).toEqual([]);
   });
 
-  it.each(Object.keys(LINEAR_ADVERSARIES))('bears %s, which does act', (name) => {
+  it.each(Object.keys(LINEAR_ADVERSARIES))('tolerates %s, which does deviate', (name) => {
     const acted = Array.from({ length: 30 }).some((_, seed) => {
       const fixed = { adversaries: [name], replicas: 4, submissions: 3, interval: 3, pace: 0.1 };
       const verdict = runReplication(drawScenarioFor(LINEAR, seed, fixed), LINEAR);

@@ -18,7 +18,7 @@ describe('PBFT with a faulty replica, under crashes, partitions and bad links', 
     },
   );
 
-  it('loses agreement to f + 1 twins, and the oracle says so', () => {
+  it('loses agreement to f + 1 twins, and the invariant checker reports it', () => {
     const faulty = [0, 1].map((replica) => ({ replica, adversaries: ['twins'] }));
     const run = (seed: number) =>
       runReplication(drawScenarioFor(PBFT, seed, { replicas: 4, clients: 3, byzantine: faulty }), PBFT);

@@ -38,7 +38,7 @@ export const said = (
 });
 export const isKind = ({ message }: Sent, kind: PbftStatement['kind']): boolean =>
   'vote' in message && message.vote.kind === kind;
-export const standing = (view: number): Extract<PbftMessage, { type: 'status' }> => ({
+export const status = (view: number): Extract<PbftMessage, { type: 'status' }> => ({
   type: 'status',
   view,
   active: true,

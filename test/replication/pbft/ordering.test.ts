@@ -11,7 +11,7 @@ import {
   proofOf,
   verifyPbftProof,
 } from '../../../src/replication/pbft/statements.js';
-import { A, B, BAD, Cluster, ROOT, said, standing } from './cluster.js';
+import { A, B, BAD, Cluster, ROOT, said, status } from './cluster.js';
 
 describe('the normal case of PBFT', () => {
   it.each([1, 2, 4, 6, 7])('orders a payload at %i replicas with 2n(n − 1) messages', (n) => {
@@ -144,7 +144,7 @@ describe('a peer of PBFT', () => {
     ];
     for (let i = 2; i < 300; i++) {
       c.prePrepare(3, 1, i, B, i);
-      c.say(3, 1, standing(i));
+      c.say(3, 1, status(i));
       c.say(3, 1, { type: 'want', index: 1, digest });
     }
     expect(c.logs[1]).toHaveLength(stored);

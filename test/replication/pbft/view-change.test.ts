@@ -15,7 +15,7 @@ import {
   viewChangeStatement,
 } from '../../../src/replication/pbft/new-view.js';
 import { digestOf, type PbftCommittee } from '../../../src/replication/pbft/statements.js';
-import { A, B, Cluster, isKind, said, standing } from './cluster.js';
+import { A, B, Cluster, isKind, said, status } from './cluster.js';
 
 const reportOf = (member: PbftCommittee, view: number, claims: ViewChangeClaims): SignedClaims => ({
   ...claims,
@@ -64,7 +64,7 @@ describe('a view change of PBFT', () => {
 
   it('ends the votes of who has left alone, also after a restart, and it still learns the order', () => {
     const c = new Cluster();
-    c.say(2, 3, standing(9));
+    c.say(2, 3, status(9));
     c.timeOut(3);
     c.restart(3, c.engines[3]!.compact());
     c.propose(0, A);
@@ -76,12 +76,12 @@ describe('a view change of PBFT', () => {
   it('does without a report whose payload nobody gives', () => {
     const c = new Cluster();
     c.isolate(0);
-    const backing = { checkpoint: null, prepared: [c.certificate(said('prepare', 0, 1, A))] };
+    const proofs = { checkpoint: null, prepared: [c.certificate(said('prepare', 0, 1, A))] };
     c.say(0, 1, {
       type: 'view-change',
       view: 1,
-      proofs: backing,
-      signature: reportOf(c.members[0]!, 1, claimsOf(backing)).signature,
+      proofs,
+      signature: reportOf(c.members[0]!, 1, claimsOf(proofs)).signature,
     });
     c.timeOut(2, 3);
     c.propose(1, B);
@@ -123,11 +123,11 @@ describe('a new view of PBFT', () => {
   const keys = new Cluster();
   const primary = keys.members[2]!;
   const prepared = (view: number, index: number) => keys.certificate(said('prepare', view, index, A));
-  const backing = { checkpoint: keys.certificate(said('checkpoint', 0, 5, A)), prepared: [prepared(1, 7)] };
+  const proofs = { checkpoint: keys.certificate(said('checkpoint', 0, 5, A)), prepared: [prepared(1, 7)] };
   const reportsFor = (view: number) =>
-    keys.members.slice(0, 3).map((each) => reportOf(each, view, claimsOf(backing)));
+    keys.members.slice(0, 3).map((each) => reportOf(each, view, claimsOf(proofs)));
   const viewChanges = reportsFor(2);
-  const sound = { view: 2, viewChanges, ...backing };
+  const sound = { view: 2, viewChanges, ...proofs };
 
   it('is entered whoever passes it on, and leaves its primary no choice up to its last certificate', () => {
     const c = new Cluster();
@@ -144,7 +144,7 @@ describe('a new view of PBFT', () => {
     ['false-report', { viewChanges: reportsFor(3) }],
     ['false-report', { viewChanges: viewChanges.map((each) => ({ ...each, prepared: [] })), prepared: [] }],
     ['checkpoint-left-out', { checkpoint: null }],
-    ['false-checkpoint', { checkpoint: { ...backing.checkpoint, index: 7 }, prepared: [] }],
+    ['false-checkpoint', { checkpoint: { ...proofs.checkpoint, index: 7 }, prepared: [] }],
     ['false-checkpoint', { checkpoint: prepared(0, 7), prepared: [] }],
     ['prepared-left-out', { prepared: [] }],
     ['prepared-left-out', { prepared: [prepared(0, 7)] }],

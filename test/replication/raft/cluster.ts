@@ -1,14 +1,14 @@
-import { decode, encode } from '../../src/crypto/encoding/encoding.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import type {
   Checkpoint,
   EngineEffects,
   EngineInput,
   EngineStatus,
-} from '../../src/replication/engine/engine.js';
-import { messageCodec, type RaftMessage } from '../../src/replication/raft/messages.js';
-import type { RaftEngine, RaftSettings } from '../../src/replication/raft/raft.js';
-import { raft } from '../../src/replication/raft/raft.js';
-import { type RaftRecord, RaftWal, recordCodec } from '../../src/replication/raft/wal.js';
+} from '../../../src/replication/engine/engine.js';
+import { messageCodec, type RaftMessage } from '../../../src/replication/raft/messages.js';
+import type { RaftEngine, RaftSettings } from '../../../src/replication/raft/raft.js';
+import { raft } from '../../../src/replication/raft/raft.js';
+import { type RaftRecord, RaftWal, recordCodec } from '../../../src/replication/raft/wal.js';
 
 interface Mail {
   readonly from: number;
@@ -17,7 +17,12 @@ interface Mail {
 }
 
 /** What a script tells of a replica: role, term, last entry, committed. */
-export type Standing = readonly [role: EngineStatus['role'], term: number, last: number, committed: number];
+export type RaftSummary = readonly [
+  role: EngineStatus['role'],
+  term: number,
+  last: number,
+  committed: number,
+];
 
 const ROOT = new Uint8Array(32);
 
@@ -174,9 +179,9 @@ export class RaftCluster {
     return this;
   }
 
-  /** Takes what is under way from a replica to a liar, who does not step it. */
-  asked(liar: number, from: number): readonly Uint8Array[] {
-    const asked = this.mail.filter((mail) => mail.to === liar && mail.from === from);
+  /** Removes and returns the messages in flight from a replica to a Byzantine one, which does not process them. */
+  asked(byzantine: number, from: number): readonly Uint8Array[] {
+    const asked = this.mail.filter((mail) => mail.to === byzantine && mail.from === from);
     this.mail = this.mail.filter((mail) => !asked.includes(mail));
     return asked.map(({ bytes }) => bytes);
   }
@@ -209,7 +214,7 @@ export class RaftCluster {
   }
 
   /** Role, term, last entry and committed of every replica. */
-  get standings(): readonly Standing[] {
+  get statuses(): readonly RaftSummary[] {
     return [...this.#replicas.keys()].map((id) => {
       const { role, view, last, committed } = this.at(id).status;
       return [role, view, last, committed];

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { encode } from '../../src/crypto/encoding/encoding.js';
-import { messageCodec } from '../../src/replication/raft/messages.js';
-import { raft } from '../../src/replication/raft/raft.js';
-import type { RaftRecord } from '../../src/replication/raft/wal.js';
-import { codeOf } from '../code-of.js';
-import { encodeRecord, readRecords } from './raft-cluster.js';
+import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { messageCodec } from '../../../src/replication/raft/messages.js';
+import { raft } from '../../../src/replication/raft/raft.js';
+import type { RaftRecord } from '../../../src/replication/raft/wal.js';
+import { codeOf } from '../../code-of.js';
+import { encodeRecord, readRecords } from './cluster.js';
 
 const root = new Uint8Array(32);
 const entries = (previous: number, length: number): RaftRecord => ({

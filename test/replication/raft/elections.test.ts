@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { utf8 } from '../../src/crypto/encoding/bytes.js';
-import type { RaftRecord } from '../../src/replication/raft/wal.js';
-import { RaftCluster } from './raft-cluster.js';
+import { utf8 } from '../../../src/crypto/encoding/bytes.js';
+import type { RaftRecord } from '../../../src/replication/raft/wal.js';
+import { RaftCluster } from './cluster.js';
 
 /** What a replica has on its disk that has entries of these terms. */
 const withTerms = (...terms: readonly number[]): RaftRecord[] => [
   { type: 'hard-state', term: terms.at(-1) ?? 0, vote: null },
   { type: 'entries', previous: 0, entries: terms.map((term) => ({ term, payload: utf8('x') })) },
 ];
-const roles = (cluster: RaftCluster): readonly string[] => cluster.standings.map(([role]) => role);
-const terms = (cluster: RaftCluster): readonly number[] => cluster.standings.map(([, term]) => term);
+const roles = (cluster: RaftCluster): readonly string[] => cluster.statuses.map(([role]) => role);
+const terms = (cluster: RaftCluster): readonly number[] => cluster.statuses.map(([, term]) => term);
 
 describe('an election of Raft, as etcd has published it', () => {
   it.each([false, true])('is won by each replica in its turn (pre-vote: %s)', (preVote) => {
@@ -23,7 +23,7 @@ describe('an election of Raft, as etcd has published it', () => {
 
   it('is won alone where there is nobody else', () => {
     for (const preVote of [false, true])
-      expect(RaftCluster.of(1, 0, { preVote }).campaign(1).propose(1, 2).standings).toEqual([
+      expect(RaftCluster.of(1, 0, { preVote }).campaign(1).propose(1, 2).statuses).toEqual([
         ['leader', 1, 3, 3],
       ]);
   });
@@ -33,8 +33,8 @@ describe('an election of Raft, as etcd has published it', () => {
     (preVote) => {
       const voted: RaftRecord[] = [{ type: 'hard-state', term: 2, vote: 2 }];
       const cluster = new RaftCluster([withTerms(1), withTerms(1), withTerms(2), voted, voted], { preVote });
-      expect(cluster.campaign(1).settle().standings[0]).toEqual(['follower', 2, 1, 0]);
-      expect(cluster.campaign(1).settle().standings).toEqual([
+      expect(cluster.campaign(1).settle().statuses[0]).toEqual(['follower', 2, 1, 0]);
+      expect(cluster.campaign(1).settle().statuses).toEqual([
         ['leader', 3, 2, 2],
         ...Array.from({ length: 4 }, () => ['follower', 3, 2, 2]),
       ]);
@@ -48,12 +48,12 @@ describe('an election of Raft, as etcd has published it', () => {
       expect(roles(cluster)).toEqual(['leader', 'follower', preVote ? 'follower' : 'electing']);
       return cluster.heal().campaign(3).settle();
     };
-    expect(duel(false).standings.map((standing) => standing.slice(0, 3))).toEqual([
+    expect(duel(false).statuses.map((status) => status.slice(0, 3))).toEqual([
       ['follower', 2, 1],
       ['follower', 2, 1],
       ['follower', 2, 0],
     ]);
-    expect(duel(true).standings.map((standing) => standing.slice(0, 3))).toEqual([
+    expect(duel(true).statuses.map((status) => status.slice(0, 3))).toEqual([
       ['leader', 1, 1],
       ['follower', 1, 1],
       ['follower', 1, 0],
@@ -63,7 +63,7 @@ describe('an election of Raft, as etcd has published it', () => {
   it('ends for a candidate when it hears from who has won', () => {
     const cluster = RaftCluster.of(3).isolate(1).campaign(1).settle().campaign(3).settle().heal();
     cluster.heartbeat(3).settle().propose(3).settle().heartbeat(3).settle();
-    expect(cluster.standings).toEqual([
+    expect(cluster.statuses).toEqual([
       ['follower', 1, 2, 2],
       ['follower', 1, 2, 2],
       ['leader', 1, 2, 2],
@@ -73,12 +73,12 @@ describe('an election of Raft, as etcd has published it', () => {
   it('is lost by who lacks an entry, and won by who has it', () => {
     const cluster = RaftCluster.of(3, 10, { preVote: true }).campaign(1).settle().propose(1).deliver(2);
     cluster.campaign(3).deliver(1).deliver(2).settle();
-    expect(cluster.standings).toEqual([
+    expect(cluster.statuses).toEqual([
       ['leader', 1, 12, 12],
       ['follower', 1, 12, 12],
       ['follower', 1, 12, 12],
     ]);
-    expect(cluster.campaign(2).settle().standings).toEqual([
+    expect(cluster.campaign(2).settle().statuses).toEqual([
       ['follower', 2, 13, 13],
       ['leader', 2, 13, 13],
       ['follower', 2, 13, 13],
@@ -87,11 +87,11 @@ describe('an election of Raft, as etcd has published it', () => {
 
   it('of two is lost by who is behind, and ends the term of the other', () => {
     const cluster = RaftCluster.of(2, 10).campaign(1).settle().propose(1).campaign(2).settle();
-    expect(cluster.standings.map((standing) => standing.slice(0, 3))).toEqual([
+    expect(cluster.statuses.map((status) => status.slice(0, 3))).toEqual([
       ['follower', 2, 12],
       ['follower', 2, 11],
     ]);
-    expect(cluster.campaign(1).settle().standings).toEqual([
+    expect(cluster.campaign(1).settle().statuses).toEqual([
       ['leader', 3, 13, 13],
       ['follower', 3, 13, 13],
     ]);
@@ -104,12 +104,12 @@ describe('an election of Raft, as etcd has published it', () => {
   it('goes on in the next round after votes were split', () => {
     const cluster = RaftCluster.of(3, 0, { preVote: true }).campaign(1).settle().isolate(1);
     cluster.campaign(2, 3).settle();
-    expect(cluster.standings.slice(1).map((standing) => standing.slice(0, 2))).toEqual([
+    expect(cluster.statuses.slice(1).map((status) => status.slice(0, 2))).toEqual([
       ['electing', 2],
       ['electing', 2],
     ]);
     cluster.campaign(2).settle();
-    expect(cluster.standings.slice(1).map((standing) => standing.slice(0, 2))).toEqual([
+    expect(cluster.statuses.slice(1).map((status) => status.slice(0, 2))).toEqual([
       ['leader', 3],
       ['follower', 3],
     ]);
@@ -137,7 +137,7 @@ describe('with quorum checks', () => {
 
   it('a leader that hears no quorum steps down, and is followed by another', () => {
     const cluster = RaftCluster.of(3, 10, settings).campaign(1).settle().campaign(2).settle();
-    expect(cluster.standings.map((standing) => standing.slice(0, 2))).toEqual([
+    expect(cluster.statuses.map((status) => status.slice(0, 2))).toEqual([
       ['leader', 1],
       ['electing', 2],
       ['follower', 1],
@@ -150,7 +150,7 @@ describe('with quorum checks', () => {
     cluster.settle();
     expect(terms(cluster)).toEqual([2, 2, 1]);
     cluster.campaign(2).deliver(1).deliver(3).settle();
-    expect(cluster.standings).toEqual([
+    expect(cluster.statuses).toEqual([
       ['follower', 3, 12, 12],
       ['leader', 3, 12, 12],
       ['follower', 3, 12, 12],
@@ -182,12 +182,12 @@ describe('with quorum checks', () => {
       // Its vote requests are still under way when the heartbeat comes at last.
       return cluster.campaign(3).deliver(3, 'heartbeat').deliver(1, 'heartbeat-answer');
     };
-    expect(disrupt(false).standings.map((standing) => standing.slice(0, 2))).toEqual([
+    expect(disrupt(false).statuses.map((status) => status.slice(0, 2))).toEqual([
       ['follower', 2],
       ['follower', 1],
       ['electing', 2],
     ]);
-    expect(disrupt(true).standings.map((standing) => standing.slice(0, 2))).toEqual([
+    expect(disrupt(true).statuses.map((status) => status.slice(0, 2))).toEqual([
       ['leader', 1],
       ['follower', 1],
       ['follower', 1],
@@ -200,20 +200,20 @@ describe('with quorum checks', () => {
       cluster
         .campaign(2)
         .settle()
-        .standings.map((standing) => standing.slice(0, 2)),
+        .statuses.map((status) => status.slice(0, 2)),
     ).toEqual([
       ['leader', 1],
       ['electing', 1],
       ['follower', 1],
     ]);
     // Replica 2 has not heard from the leader for an election timeout: it lets 3 win.
-    expect(cluster.campaign(3).settle().standings).toEqual([
+    expect(cluster.campaign(3).settle().statuses).toEqual([
       ['follower', 2, 12, 12],
       ['follower', 2, 12, 12],
       ['leader', 2, 12, 12],
     ]);
     cluster.campaign(1).settle().campaign(2).settle();
-    expect(cluster.standings).toEqual([
+    expect(cluster.statuses).toEqual([
       ['follower', 3, 13, 13],
       ['leader', 3, 13, 13],
       ['follower', 3, 13, 13],

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { decode, encode } from '../../src/crypto/encoding/encoding.js';
-import { messageCodec, type RaftMessage } from '../../src/replication/raft/messages.js';
-import type { RaftRecord } from '../../src/replication/raft/wal.js';
-import { RaftCluster, type Standing } from './raft-cluster.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { messageCodec, type RaftMessage } from '../../../src/replication/raft/messages.js';
+import type { RaftRecord } from '../../../src/replication/raft/wal.js';
+import { RaftCluster, type RaftSummary } from './cluster.js';
 
-const followers = (size: number, standing: Standing): readonly Standing[] =>
-  Array.from({ length: size }, () => standing);
+const followers = (size: number, status: RaftSummary): readonly RaftSummary[] =>
+  Array.from({ length: size }, () => status);
 const entriesOf = (...terms: readonly number[]) =>
   terms.map((term) => ({ term, payload: Uint8Array.of(term) }));
 /** What a replica answers to a message of another one. */
@@ -31,7 +31,7 @@ describe('commitment in Raft, as etcd has published it', () => {
       const cluster = RaftCluster.of(size);
       for (const id of silent) cluster.isolate(id);
       cluster.campaign(1).settle().propose(1).settle();
-      expect(cluster.standings[0]).toEqual(
+      expect(cluster.statuses[0]).toEqual(
         committed ? ['leader', 1, committed, committed] : ['electing', 1, 0, 0],
       );
     }
@@ -41,15 +41,15 @@ describe('commitment in Raft, as etcd has published it', () => {
     const cutOff = (): RaftCluster => {
       const cluster = RaftCluster.of(5).campaign(1).settle().cut(1, 3).cut(1, 4).cut(1, 5);
       cluster.propose(1, 2).settle();
-      expect(cluster.standings[0]).toEqual(['leader', 1, 3, 1]);
+      expect(cluster.statuses[0]).toEqual(['leader', 1, 3, 1]);
       return cluster.heal();
     };
     const held = cutOff();
     held.lost = ({ type }) => type === 'append';
-    expect(held.campaign(2).settle().standings[1]).toEqual(['leader', 2, 4, 1]);
+    expect(held.campaign(2).settle().statuses[1]).toEqual(['leader', 2, 4, 1]);
     held.heal().heartbeat(2).settle().propose(2).settle();
-    expect(held.standings[1]).toEqual(['leader', 2, 5, 5]);
-    expect(cutOff().campaign(2).settle().standings[1]).toEqual(['leader', 2, 4, 4]);
+    expect(held.statuses[1]).toEqual(['leader', 2, 5, 5]);
+    expect(cutOff().campaign(2).settle().statuses[1]).toEqual(['leader', 2, 4, 4]);
   });
 
   it('commits an entry of an old term through one of a new, while the leader of the term between still believes in its own', () => {
@@ -59,7 +59,7 @@ describe('commitment in Raft, as etcd has published it', () => {
     // The next leader's request for a vote reaches the first one late, and its entry nobody.
     cluster.campaign(2).settle(3).settle(2).heal();
     cluster.deliver(1).drop(2).campaign(1).drop(2).settle(1, 3);
-    expect(cluster.standings).toEqual([
+    expect(cluster.statuses).toEqual([
       ['leader', 3, 4, 4],
       ['leader', 2, 3, 2],
       ['follower', 3, 4, 4],
@@ -105,7 +105,7 @@ describe('a follower', () => {
       const entries = entriesOf(...terms);
       const [answer] = answersOf(cluster, 1, 2, { type: 'append', term: 2, previous, commit, entries });
       expect(answer!.type).toBe(taken ? 'appended' : 'rejected');
-      expect(cluster.standings[0]).toEqual(['follower', 2, last, committed]);
+      expect(cluster.statuses[0]).toEqual(['follower', 2, last, committed]);
     },
   );
 
@@ -207,7 +207,7 @@ describe('a leader', () => {
       [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3],
     ]);
     cluster.campaign(1).settle(2, 3, 4, 5, 6, 7).settle(1);
-    expect(cluster.standings[0]).toEqual(['leader', 8, 21, 18]);
+    expect(cluster.statuses[0]).toEqual(['leader', 8, 21, 18]);
     let questions = 0;
     cluster.lost = ({ type }) => {
       if (type === 'rejected') questions++;
@@ -227,7 +227,7 @@ describe('a leader', () => {
     ]);
     expect(questions).toBe(5);
     for (const id of all) expect(cluster.terms(id)).toEqual([1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8]);
-    expect(cluster.settle().standings).toEqual([
+    expect(cluster.settle().statuses).toEqual([
       ['leader', 8, 21, 21],
       ...followers(6, ['follower', 8, 21, 21]),
     ]);
@@ -245,7 +245,7 @@ describe('a leader', () => {
       ['replicate', 11],
     ]);
     expect(cluster.mail).toEqual([]);
-    expect(cluster.heartbeat(1).settle().standings).toEqual([
+    expect(cluster.heartbeat(1).settle().statuses).toEqual([
       ['leader', 1, 17, 17],
       ...followers(2, ['follower', 1, 17, 17]),
     ]);
@@ -259,10 +259,10 @@ describe('a leader', () => {
     const cluster = RaftCluster.of(3, 10).campaign(1).settle().propose(1, 2).deliver(2).deliver(3);
     cluster.mail = cluster.mail.filter(({ from }) => from !== 3);
     cluster.settle(1, 2).drop(3);
-    expect(cluster.standings.map(([, , , committed]) => committed)).toEqual([13, 13, 11]);
+    expect(cluster.statuses.map(([, , , committed]) => committed)).toEqual([13, 13, 11]);
     cluster.heartbeat(1).deliver(3);
-    expect(cluster.standings[2]![3]).toBe(11);
-    expect(cluster.settle(1, 3).standings[2]).toEqual(['follower', 1, 13, 13]);
+    expect(cluster.statuses[2]![3]).toBe(11);
+    expect(cluster.settle(1, 3).statuses[2]).toEqual(['follower', 1, 13, 13]);
   });
 
   it('gives a slow follower a snapshot after compaction, and what came later', () => {
@@ -270,7 +270,7 @@ describe('a leader', () => {
     cluster.propose(1, 4).settle(1, 2).drop(3).compact(1, 17);
     expect(cluster.terms(1)).toEqual([1]);
     cluster.heartbeat(1).settle();
-    expect(cluster.standings).toEqual([['leader', 1, 18, 18], ...followers(2, ['follower', 1, 18, 18])]);
+    expect(cluster.statuses).toEqual([['leader', 1, 18, 18], ...followers(2, ['follower', 1, 18, 18])]);
     expect(cluster.progress(1)).toEqual([
       ['replicate', 18],
       ['replicate', 18],
@@ -285,7 +285,7 @@ describe('a leader', () => {
     cluster.settle(1).settle(3);
     expect(cluster.progress(1)[1]).toEqual(['snapshot', 0]);
     expect(cluster.restore(3).settle().progress(1)[1]).toEqual(['replicate', 11]);
-    expect(cluster.standings[2]).toEqual(['follower', 1, 11, 11]);
+    expect(cluster.statuses[2]).toEqual(['follower', 1, 11, 11]);
   });
 
   it('goes on from a snapshot that is older than its last checkpoint, if it has the entries after it', () => {
@@ -300,7 +300,7 @@ describe('a leader', () => {
     expect(cluster.progress(1)[1]).toEqual(['snapshot', 0]);
     cluster.propose(1).settle().compact(1, 12).restore(3).settle(1);
     expect(cluster.progress(1)[1]).toEqual(['replicate', 11]);
-    expect(cluster.settle().standings[2]).toEqual(['follower', 1, 12, 12]);
+    expect(cluster.settle().statuses[2]).toEqual(['follower', 1, 12, 12]);
   });
 
   it('sends no snapshot to a follower that was not heard', () => {
@@ -317,37 +317,37 @@ describe('leadership', () => {
     'goes to a replica that has all, and back (%o)',
     (settings) => {
       const cluster = led(settings).transfer(1, 2).settle();
-      expect(cluster.standings.map(([role]) => role)).toEqual(['follower', 'leader', 'follower']);
+      expect(cluster.statuses.map(([role]) => role)).toEqual(['follower', 'leader', 'follower']);
       cluster.propose(2).settle().transfer(2, 1).settle();
-      expect(cluster.standings.map(([role]) => role)).toEqual(['leader', 'follower', 'follower']);
+      expect(cluster.statuses.map(([role]) => role)).toEqual(['leader', 'follower', 'follower']);
     },
   );
 
   it('goes to one that lacks entries, or even a snapshot, once it has them', () => {
     const slow = led().isolate(3).propose(1).settle().heal().transfer(1, 3).settle();
-    expect(slow.standings[2]![0]).toBe('leader');
+    expect(slow.statuses[2]![0]).toBe('leader');
     const behind = led().isolate(3).propose(1).settle().compact(1, 2).heal().transfer(1, 3).settle();
-    expect(behind.standings[2]).toEqual(['leader', 2, 3, 3]);
+    expect(behind.statuses[2]).toEqual(['leader', 2, 3, 3]);
   });
 
   it('stays where it is when the other does not answer, and nothing is proposed meanwhile', () => {
     const cluster = led().isolate(3).transfer(1, 3).settle();
     expect(cluster.at(1).status).toMatchObject({ role: 'leader', accepts: false });
     cluster.propose(1).heartbeat(1).settle();
-    expect(cluster.standings[0]).toEqual(['leader', 1, 1, 1]);
+    expect(cluster.statuses[0]).toEqual(['leader', 1, 1, 1]);
     cluster.timeout(1).propose(1).settle();
-    expect(cluster.standings[0]).toEqual(['leader', 1, 2, 2]);
+    expect(cluster.statuses[0]).toEqual(['leader', 1, 2, 2]);
   });
 
   it('can be kept, or go to another, while the first one does not answer', () => {
     const pending = (): RaftCluster => led().isolate(3).transfer(1, 3).settle();
     expect(pending().transfer(1, 1).at(1).status.accepts).toBe(true);
-    expect(pending().transfer(1, 2).settle().standings[1]![0]).toBe('leader');
+    expect(pending().transfer(1, 2).settle().statuses[1]![0]).toBe('leader');
     expect(
       pending()
         .campaign(2)
         .settle()
-        .standings.slice(0, 2)
+        .statuses.slice(0, 2)
         .map(([role]) => role),
     ).toEqual(['follower', 'leader']);
     expect(pending().transfer(1, 9).at(1).status.accepts).toBe(false);
