@@ -3,28 +3,32 @@ import type { ChainState } from './config/chain.js';
 import type { Manifest } from './config/manifest.js';
 import type { Suite } from './signing/suite.js';
 
-/** What a `Bank` is made of. */
+/** The arguments of the `Bank` constructor. */
 export interface BankOptions {
-  /** The verified manifest of its consortium. */
+  /** The verified manifest of the consortium. */
   readonly manifest: Manifest;
-  /** This bank's place in the manifest. */
+  /** This bank's index in the manifest. */
   readonly index: number;
-  /** Its secret keys; their public halves stand in the manifest. */
+  /** The bank's secret keys. The manifest lists the matching public keys. */
   readonly secrets: BankSecrets;
-  /** The cryptography that it runs on. */
+  /** The cryptographic backends. */
   readonly suite: Suite;
-  /** Entries of an earlier run's log, oldest first: after a restart nothing that contradicts them is signed. */
+  /**
+   * The write-ahead log of an earlier run, oldest entry first. The bank signs nothing that contradicts it.
+   */
   readonly log?: readonly Uint8Array[];
-  /** Where to go on after a restart; the beginning by default. */
+  /** The chain state to resume from after a restart. Defaults to the state of epoch 0. */
   readonly chain?: ChainState;
   /**
-   * 16 bytes from a cryptographic source, new for each life of the bank. With it the bank can tell answers to itself from
-   * answers to an earlier life, and so can go on when it finds out that its log does not have all that it signed.
+   * A nonce of 16 bytes from a cryptographic source, new at every start. It lets the bank tell fresh history
+   * responses from replayed ones, which it needs in order to recover when its log turns out to lack something
+   * that it signed.
    */
   readonly incarnation?: Uint8Array;
   /**
-   * @internal Symbols that the bank sends or requests first when it has no estimate of the difference, from 8 to the default,
-   * `FIRST_SYMBOLS`. Campaigns and tests lower it, so that small datasets need further symbols.
+   * @internal The number of symbols that the bank sends or requests first when it has no estimate of the
+   * difference, from 8 to the default, `FIRST_SYMBOLS`. Campaigns and tests lower it, so that small datasets
+   * need further symbols.
    */
   readonly initialSymbols?: number | undefined;
 }

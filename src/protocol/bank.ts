@@ -25,10 +25,10 @@ import { RATE_LIMIT_TIMER, ResponseRateLimiter } from './wire/response-rate-limi
 import { addressOf, routeOf } from './wire/routing.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from './wire/write-ahead-log.js';
 
-/** Timers that belong to a bank, not to one of its epochs. */
+/** Timers that outlive an epoch. The ids of all others are prefixed with the epoch number. */
 const BANK_TIMERS: ReadonlySet<string> = new Set([...EPOCH_SYNC_TIMERS, RATE_LIMIT_TIMER]);
 
-/** A message, who sent it, and the bytes it came in; null where it did not travel. */
+/** A decoded message with its sender. `encoded` is null for a message that the bank sent to itself. */
 interface DecodedMessage {
   readonly from: number;
   readonly message: Message;
@@ -38,12 +38,12 @@ interface DecodedMessage {
 /**
  * One bank: the protocol as a deterministic state machine without clock, network, disk or randomness.
  *
- * The host calls {@link Bank.step} with whatever happened and then carries out the effects it returns, in order:
- * first `persist`, durably; then `send`; then `timers`. The same inputs in the same order give the same effects, byte
- * for byte. A message may hold any bytes at all: bad ones are reported as `refused` and change nothing.
+ * The host passes each event to {@link Bank.step} and carries out the returned effects in order: first
+ * `persist`, durably; then `send`; then `timers`. The same inputs in the same order give the same effects,
+ * byte for byte. A message may contain arbitrary bytes: an invalid one is reported as `refused`.
  *
- * Links between banks are taken to be authenticated and confidential (`from` is true, raw records are not read on the
- * way); the bank does not encrypt.
+ * The host must provide authenticated and confidential links between banks. The bank trusts `from`, and
+ * does not encrypt the records that it sends.
  *
  * @example
  * ```ts
@@ -59,7 +59,7 @@ interface DecodedMessage {
  * const suite = defaultSuite(await bls.loadBls());
  * const ids = ['north', 'south', 'east', 'west'];
  * const consortium = { name: 'example', ids, faults: 1, schema, suite, random: new Random(1) };
- * const { manifest, secrets } = createConsortium(consortium); // a rehearsal: real banks keep their secrets apart
+ * const { manifest, secrets } = createConsortium(consortium); // a dry run: real banks keep their secrets apart
  * const bank = new Bank({ manifest, index: 0, secrets: secrets[0]!, suite });
  * const dataset = Dataset.fromObjects(schema, [{ account: 1, balance: '12.50' }]);
  * const { persist, send, timers, output } = bank.step({ type: 'start', dataset });
@@ -75,12 +75,12 @@ export class Bank {
   readonly #log: readonly LogEntry[];
   readonly #early: EarlyMessages;
   readonly #rateLimiter: ResponseRateLimiter;
-  /** Whether this bank was shown its own signature in this step, of which its log knows nothing. */
+  /** Set during a step in which the bank saw a signature of its own that is missing from its log. */
   #amnesiaDetected = false;
   readonly #epochSync: EpochSync;
   #chain: ChainState;
   #epoch: Epoch | null = null;
-  /** The epoch before, kept to serve those who are still in it. */
+  /** The previous epoch, kept to serve banks that are still in it. */
   #previous: Epoch | null = null;
 
   /** @throws `BankError`, or an encoding error when `log` is damaged */
@@ -131,38 +131,42 @@ export class Bank {
     return this.options.index;
   }
 
-  /** The epoch under way, or the next one to start. */
+  /** The chain state of the current epoch, or of the next one to start. */
   get chain(): ChainState {
     return this.#chain;
   }
 
-  /** The whole draft of this digest, if this bank keeps it in the epoch under way. */
+  /** Returns the complete draft with this digest, if the bank stores it in the current epoch. */
   draft(digest: Uint8Array): DraftProposal | undefined {
     return this.#epoch?.draft(digest);
   }
 
-  /** The first epoch that this bank does not know to be sealed: where it goes on when it has no use for the one before. */
+  /** The chain state of the first epoch that this bank does not know to be sealed. */
   get next(): ChainState {
     return this.#epoch?.next() ?? this.#chain;
   }
 
-  /** Every fault this bank has proof of. */
+  /** All evidence of faults that this bank holds. */
   get evidence(): readonly Evidence[] {
     return this.#accusations.evidence;
   }
 
-  /** Bytes that this bank keeps of what another sent before they can be checked, besides proposals of leaders: at most 2^25. */
+  /**
+   * Returns how many bytes from `bank` are buffered and not yet verified: at most 2^25, not counting a
+   * leader's proposals.
+   */
   unverifiedBytes(bank: number): number {
     return this.#early.bytesOf(bank) + (this.#epoch?.unverifiedBytes(bank) ?? 0);
   }
 
   /**
-   * Handles one input. Never throws on anything a peer or the network did.
-   * @throws `WAL_CONFLICT` on a `start` that would contradict the log: after a restart in the middle of an epoch,
-   * the epoch starts again with the records it had; and on a `succeed` that would contradict it;
-   * `WAL_TOO_FAR_AHEAD` on a `succeed` for an epoch after the one that follows the next to be sealed;
-   * `RECONFIGURATION_DRY_RUN` on a `succeed` of a rehearsal by what is none, or the other way round;
-   * `VALUE_INVALID` on a `start` with a number that cannot be proven, where proofs are required.
+   * Handles one input and returns its effects. Nothing that a peer or the network does makes it throw.
+   * @throws `WAL_CONFLICT` if a `start` or a `reconfigure` contradicts the log. After a restart in the middle
+   * of an epoch, start that epoch again with the same records.
+   * @throws `WAL_TOO_FAR_AHEAD` if a `reconfigure` names an epoch more than one after the first unsealed one.
+   * @throws `RECONFIGURATION_DRY_RUN` if only one of the manifest and its successor is that of a dry run.
+   * @throws `VALUE_INVALID` if proofs are required and the dataset of a `start` has a number that cannot be
+   * proven.
    */
   step(input: Input): Effects {
     switch (input.type) {
@@ -206,12 +210,17 @@ export class Bank {
     return { ...effects, timers: effects.timers.map(({ id, after }) => ({ id: named(id), after })) };
   }
 
-  /** Whether this bank lost its log and has not heard enough others yet: it does not begin an epoch. */
+  /**
+   * Whether this bank lost its log and has not yet heard from enough other banks. Until then it starts no
+   * epoch.
+   */
   get hasAmnesia(): boolean {
     return this.#wal.hasAmnesia;
   }
 
-  /** Whether this bank follows the epoch under way, or the next one to start, without signing anything in it. */
+  /**
+   * Whether this bank follows the current epoch, or the next one to start, without signing anything in it.
+   */
   get abstains(): boolean {
     return this.#wal.abstains(this.#chain.epoch);
   }
@@ -231,7 +240,8 @@ export class Bank {
     const place = ownDataScope(manifest, index, this.#chain.epoch);
     const own = secrets.use('vault', (vault) => new OwnData(dataset, vault, place));
     secrets.alsoErase(own);
-    // The leader does this before its Open. So do all, before they begin to count the 3Δ that they wait for it.
+    // The leader computes these before it sends its new-view message. Every other bank computes them before
+    // it starts the 3Δ timer for that message, so that the timer does not include this work.
     own.dataRoot();
     own.statistics(manifest.statistics);
     const safety = new Safety(this.#chain.epoch, manifest.size, this.#wal);
@@ -261,7 +271,8 @@ export class Bank {
       () => this.#accusations.unsealed,
     );
     const epoch = this.#epoch;
-    // A bank that signs nothing follows all the same: what it would sign is refused, and what it learns is true.
+    // A bank that may not sign still follows the epoch, because what it learns is valid. Its attempts to sign
+    // throw, and are reported as refusals.
     if (this.#wal.isMuted(epoch.chain.epoch)) this.#guard(index, () => epoch.start(this.#log));
     else this.#begin(epoch);
     this.#epochSync.onEpochStarted();
@@ -271,7 +282,7 @@ export class Bank {
     try {
       epoch.start(this.#log);
     } catch (error) {
-      this.#epoch = null; // so that the host may begin it with the records it had
+      this.#epoch = null; // lets the host start the epoch again, with the records from before the restart
       throw error;
     }
   }
@@ -295,7 +306,9 @@ export class Bank {
       this.#guard(this.options.index, () => this.#epoch?.onTimer(id.slice(prefix.length)));
   }
 
-  /** Delivers what this bank sent itself, and what came too early, until nothing moves. */
+  /**
+   * Delivers the bank's messages to itself, and buffered messages that have become due, until none is left.
+   */
   #drain(): void {
     for (;;) {
       if (this.#amnesiaDetected) {
@@ -310,7 +323,7 @@ export class Bank {
         this.#guard(letter.from, () => this.#deliver(letter));
         continue;
       }
-      // Somebody was proven faulty: the epoch may have waited for it.
+      // New evidence: the epoch may be waiting for the bank that was just proven faulty.
       if (this.#accusations.takeHasNewProof()) {
         this.#guard(this.options.index, () => this.#epoch?.onEvidence());
         continue;
@@ -365,9 +378,10 @@ export class Bank {
     if (refusal) this.#outbox.output({ type: 'refused', from, code: refusal });
   }
 
-  /** Bank `from` sent a message of a later epoch than this bank's. */
+  /** Reacts to a message of a later epoch than this bank's. */
   #onAhead(from: number, epoch: number): void {
-    // One epoch ahead are those whose seal is on its way; whoever is further ahead, nobody here has the data for any more.
+    // If the sender is one epoch ahead, the seal of this epoch should arrive soon. If it is further ahead,
+    // the other banks no longer keep this epoch's data.
     if (epoch > this.#chain.epoch + 1) {
       this.#epochSync.onPeerFarAhead(from);
       return;
@@ -376,7 +390,7 @@ export class Bank {
     this.#epochSync.onPeerAhead();
   }
 
-  /** Goes on after epochs that were sealed without this bank. */
+  /** Skips the epochs that were sealed without this bank. */
   #adopt({ epochs, chain }: SyncedEpochs): void {
     for (const { seal } of epochs) this.#outbox.output(missedEpochOutput(seal));
     for (const { seal } of epochs) this.#accusations.onSealed(seal.evidence);
@@ -387,13 +401,17 @@ export class Bank {
     this.#resetEpochState();
   }
 
-  /** Another epoch is under way, or about to be: what was noted of the one before is forgotten. */
+  /** Clears the per-epoch state of the components that outlive an epoch. */
   #resetEpochState(): void {
     this.#accusations.forgetEpoch();
     this.#epochSync.onEpochChanged();
     this.#rateLimiter.reset();
   }
 
+  /**
+   * Passes a signed statement to the equivocation detector, unless it shows that this bank's own log is
+   * incomplete.
+   */
   #observe(bank: number, statement: Statement, signature: Uint8Array, verified: boolean): void {
     if (
       bank === this.options.index &&
@@ -408,6 +426,10 @@ export class Bank {
     this.#accusations.observe(bank, statement, signature, verified);
   }
 
+  /**
+   * Runs an action, and reports a typed error as a refused message from `from`. Any other error is a bug and
+   * propagates.
+   */
   #guard(from: number, action: () => void): void {
     try {
       action();

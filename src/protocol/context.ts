@@ -7,15 +7,14 @@ import type { OwnData } from './dispersal/own-data.js';
 import type { Evidence } from './evidence/evidence.js';
 import type { DraftProposal } from './proposal/draft.js';
 import type { OverrideOffer } from './proposal/overrides.js';
-import type { Statement } from './signing/statement.js';
-import { statementDigest } from './signing/statement.js';
+import { type Statement, statementDigest } from './signing/statement.js';
 import type { Suite } from './signing/suite.js';
 import type { MessageSender } from './wire/courier.js';
 import type { Outbox } from './wire/outbox.js';
 import type { ResponseRateLimiter } from './wire/response-rate-limiter.js';
 import type { WriteAheadLog } from './wire/write-ahead-log.js';
 
-/** What every part of one bank works with. */
+/** The dependencies that all components of one bank share. */
 export interface BankContext {
   readonly manifest: Manifest;
   readonly suite: Suite;
@@ -24,20 +23,23 @@ export interface BankContext {
   readonly sender: MessageSender;
   readonly outbox: Outbox;
   readonly wal: WriteAheadLog;
-  /** What each bank was given on request. */
+  /** Limits the large responses that each peer can request. */
   readonly rateLimiter: ResponseRateLimiter;
 }
 
-/** What every part of one epoch works with. */
+/** The dependencies that all components of one epoch share. */
 export interface EpochContext extends BankContext {
   readonly chain: ChainState;
   readonly secrets: BankSecrets;
   readonly own: OwnData;
-  /** Symbols that this bank sends or requests first when it has no estimate of the difference. No other bank depends on it. */
+  /**
+   * The number of symbols that this bank sends or requests first when it has no estimate of the difference.
+   * Banks need not agree on it.
+   */
   readonly initialSymbols: number;
-  /** The overrides that this bank brings. */
+  /** The override set that this bank offers with its commitment. */
   readonly overrideOffer?: OverrideOffer;
-  /** What was agreed in the epoch before; not known after a restart or an absence. */
+  /** The draft agreed in the previous epoch. It is unknown after a restart or after skipped epochs. */
   readonly lastAgreed?:
     | {
         readonly draft: DraftProposal;
@@ -45,23 +47,27 @@ export interface EpochContext extends BankContext {
       }
     | undefined;
   /**
-   * Notes what a bank signed, so that a second, different statement in the same place becomes evidence.
-   * @param verified whether the signature was checked already
+   * Records a statement that a bank signed, so that a conflicting one of the same type, epoch and slot
+   * becomes evidence.
+   * @param verified whether the signature has been checked
    */
   readonly observe: (bank: number, statement: Statement, signature: Uint8Array, verified: boolean) => void;
-  /** Notes a verified certificate, so that another vote of one of its signers in the same place becomes evidence. */
+  /** Records a verified certificate, so that a conflicting vote by one of its signers becomes evidence. */
   readonly observeCertificate: (certificate: QuorumCertificate) => void;
-  /** How many bytes more may be kept of what a bank sent before it can be checked. */
+  /** Returns how many more unverified bytes from a bank may be buffered. */
   readonly bufferSpaceFor: (bank: number) => number;
-  /** Takes a proof of fault that this bank found, and tells everybody, unless every bank finds it by itself. */
+  /** Records evidence that this bank found, and broadcasts it unless every bank finds it by itself. */
   readonly accuse: (evidence: Evidence) => void;
-  /** Whether a bank was proven faulty. */
+  /** Whether this bank holds evidence against `bank`. */
   readonly isProvenFaulty: (bank: number) => boolean;
-  /** Shows a bank the proof against another, once. */
+  /** Sends the evidence against `accused` to bank `to`, at most once. */
   readonly sendEvidence: (accused: number, to: number) => void;
 }
 
-/** Whether `bank` signed the statement with its identity key; what it signed is then remembered. */
+/**
+ * Verifies that `bank` signed the statement with its identity key, and if so passes it to the equivocation
+ * detector.
+ */
 export function verifyAndObserve(
   context: Pick<EpochContext, 'manifest' | 'suite' | 'observe'>,
   bank: number,

@@ -35,22 +35,23 @@ import type { NewViewMessage } from './wire/view-messages.js';
 import type { LogEntry } from './wire/write-ahead-log.js';
 
 /**
- * The state that exists only in some phases of an epoch. The view divides `agreeing` into `awaiting-new-view` and `open`, and `Finalizer`
- * divides `closing` into `decided`, `finalizing` and `finished`.
+ * The state that exists only in some phases of an epoch. The view divides `agreeing` into the phases
+ * `awaiting-new-view` and `active`. The finalizer divides `closing` into `decided`, `finalizing` and
+ * `finished`.
  */
 type EpochState =
   | { readonly stage: 'rejoining' }
   | {
       readonly stage: 'agreeing';
       readonly view: View;
-      /** For a leader that must repeat a prepared value: its certificate, until the draft is here. */
+      /** Set for a leader that must repropose a prepared value, until it has that value's draft. */
       toRepropose: QuorumCertificate | null;
     }
   | { readonly stage: 'closing'; readonly decision: QuorumCertificate };
 
 /**
- * One epoch of one bank: reconciliation as an application of agreement. It connects the parts (the current view,
- * agreement, closing), each of which has a file of its own, and owns only what more than one of them needs.
+ * One epoch of one bank: reconciliation as an application of consensus. It dispatches messages and timers to
+ * the current view, to consensus and to the finalizer, and owns the state that they share.
  */
 export class Epoch implements ConsensusApplication {
   readonly #consensus: EpochConsensus;
@@ -60,7 +61,7 @@ export class Epoch implements ConsensusApplication {
   readonly #proposals: ProposalTracker;
   readonly #copies: DraftFetcher;
   readonly #leaderSketches: LeaderSketchAudit;
-  /** Banks of which any message of this epoch has come. */
+  /** The banks from which a message of this epoch has arrived. */
   readonly #activeBanks = new Set<number>();
   #commitment: SignedCommitment | null = null;
   #state: EpochState = { stage: 'rejoining' };
@@ -95,7 +96,7 @@ export class Epoch implements ConsensusApplication {
     });
   }
 
-  /** This epoch's place in the chain. */
+  /** The chain state that this epoch started from. */
   get chain(): ChainState {
     return this.context.chain;
   }
@@ -113,56 +114,56 @@ export class Epoch implements ConsensusApplication {
     return this.#finalizer.seal;
   }
 
-  /** Whether the epoch is over for this bank: it has the seal, the draft under it, and the result if it can. */
+  /** Whether this bank has the seal, the sealed draft, and the result if it can compute it. */
   get finished(): boolean {
     return this.phase === 'finished';
   }
 
-  /** Whether the host was asked for the result and has not given it. */
+  /** Whether the host has been asked to compute the result and has not answered yet. */
   get computing(): boolean {
     return this.#finalizer.computing;
   }
 
-  /** The draft that was agreed, once it is here. */
+  /** The agreed draft, once this bank has it. */
   get agreed(): EpochContext['lastAgreed'] {
     return this.#finalizer.read;
   }
 
-  /** The draft of this digest, if this bank keeps it. */
+  /** Returns the draft with this digest, if this bank stores it. */
   draft(digest: Uint8Array): DraftProposal | undefined {
     return this.#drafts.draft(digest);
   }
 
-  /** The view of the agreement; −1 before the start. */
+  /** The current view; −1 before the start. */
   get view(): number {
     return this.#consensus.view;
   }
 
-  /** Bytes that are kept of what a bank sent before they can be checked. */
+  /** Returns how many bytes from `bank` are buffered and not yet verified. */
   unverifiedBytes(bank: number): number {
     return this.#slices.bufferedBytes(bank) + this.#finalizer.bufferedBytes(bank);
   }
 
-  /** @param log of an earlier run: what this bank promised to keep in this epoch, it has again */
+  /** Restores this epoch's drafts and slices from the log of an earlier run, and starts consensus. */
   start(log: readonly LogEntry[] = []): void {
     for (const entry of log) restoreKept(this.context, this.#drafts, this.#slices, entry);
     this.#consensus.start();
   }
 
-  /** Notes that a bank takes part in this epoch, so that a leader waits for its Commitment. */
+  /** Records that a bank takes part in this epoch, so that a leader waits for its commitment. */
   noteSender(bank: number): void {
     this.#activeBanks.add(bank);
   }
 
-  /** Keeps a message that the routing table assigns to the buffer for records. */
+  /** Buffers a message that the routing table assigns to the buffer for records. */
   bufferRecords(from: number, message: Message): void {
     invariant(message.type === 'records', 'only records are routed to the buffer for records');
     this.#finalizer.bufferRecords(from, message);
   }
 
   /**
-   * Handles a message that the routing table lets through in the current phase. Returns a word for why it was refused, or null.
-   * A message that is merely late or not for this bank is not refused.
+   * Handles a message that the routing table lets through in the current phase. Returns a refusal code, or
+   * null. A message that is merely late or not meant for this bank is not refused.
    */
   handle(from: number, message: EpochMessage): string | null {
     switch (message.type) {
@@ -198,7 +199,7 @@ export class Epoch implements ConsensusApplication {
       case 'draft-copy':
         return this.#copies.onDraftCopy(message);
       case 'release':
-        // Whoever is given slices back learns by the certificate in it that it may give back its own.
+        // The commit certificate in a release tells the receiver that it may release its own slices too.
         if (!this.#consensus.onCertificate(message.certificate)) return 'certificate-invalid';
         return this.phase === 'finalizing' ? this.#finalizer.handle(from, message) : null;
       case 'fetch':
@@ -217,21 +218,22 @@ export class Epoch implements ConsensusApplication {
     }
   }
 
-  /** Bank `from` is in the next epoch already. */
+  /** Reacts to the news that bank `from` is already in the next epoch. */
   onAhead(from: number): void {
     this.#finalizer.onPeerAhead(from);
   }
 
   /**
-   * Somebody was proven faulty. Its view, if it leads, is given up at once: a leader that tells one bank this and the
-   * others that could keep the one from attesting what they wait for, and have it count as silent.
+   * Reacts to new evidence. If the current leader is proven faulty, its view is abandoned at once. An
+   * equivocating leader could otherwise keep an honest bank from attesting the draft that the others see, and
+   * then list it as a non-attesting bank.
    */
   onEvidence(): void {
     if (this.view >= 0 && this.context.isProvenFaulty(this.leader(this.view))) this.#consensus.abandon();
     else this.#current?.onEvidence();
   }
 
-  /** A timer of this epoch ran out. */
+  /** Handles an expired timer of this epoch. */
   onTimer(id: string): void {
     if (this.finished) return;
     if (this.#consensus.onTimer(id)) return;
@@ -239,22 +241,22 @@ export class Epoch implements ConsensusApplication {
     else if (!this.#current?.onTimer(id)) this.#finalizer.onTimer(id);
   }
 
-  /** The host has proven or verified. */
+  /** Handles the host's answer to a `prove` or `verify` output. */
   onProofAnswer(answer: ProofAnswer): void {
     this.#current?.onProofAnswer(answer);
   }
 
-  /** The host computed the result. */
+  /** Handles the result that the host computed. */
   onReconciled(outcome: Outcome): void {
     this.#finalizer.onReconciled(outcome);
   }
 
-  /** The state of the next epoch; null until {@link finished}. */
+  /** Returns the chain state of the next epoch; null until {@link finished}. */
   next(): ChainState | null {
     return this.#finalizer.next();
   }
 
-  // Application of agreement
+  // Callbacks of consensus
 
   leader(view: number): number {
     return leaderOf(this.context.chain, view);
@@ -285,7 +287,7 @@ export class Epoch implements ConsensusApplication {
   prepared(certificate: QuorumCertificate): void {
     this.context.observeCertificate(certificate);
     if (!this.holds(certificate.value)) this.#current?.recognize(certificate);
-    // One draft is fetched at a time, and a leader needs the one that it must repeat first.
+    // Only one draft is fetched at a time, and a leader first needs the one that it must repropose.
     const isRepeating = this.#state.stage === 'agreeing' && this.#state.toRepropose !== null;
     if (!this.holds(certificate.value) && !this.seal && !isRepeating) this.#copies.request(certificate);
     const digest = this.#drafts.digestOf(certificate.value);
@@ -311,11 +313,14 @@ export class Epoch implements ConsensusApplication {
   #onNewView(from: number, message: MessageOf<'new-view'>): string | null {
     const refusal = this.#consensus.onNewView(from, message);
     if (refusal) return refusal;
-    // A forwarded Open also comes here after the decision, when there is no view any more.
+    // A forwarded new-view message can arrive after the decision, when there is no current view.
     return message.view === this.view ? (this.#current?.onNewView(message) ?? null) : null;
   }
 
-  /** A bank shows what the leader should have sent. The leader signed it: nobody else is believed. */
+  /**
+   * Handles a draft and its new-view message that another bank forwards. Only the leader's signatures are
+   * trusted.
+   */
   #onForward(from: number, message: MessageOf<'forward'>): string | null {
     const { newView: open, draft } = message;
     const { slot, epoch } = draft.draft.header;
@@ -323,14 +328,18 @@ export class Epoch implements ConsensusApplication {
     const leader = this.leader(open.view);
     if (this.context.isProvenFaulty(leader)) this.context.sendEvidence(leader, from);
     const fresh = this.#mayBeFresh(open);
-    // Who shows an Open may have put another proof beside it: in the view already, this bank holds its leader to what it said.
+    // The justification is unsigned, so the forwarder may have replaced it. A bank that is already in the
+    // view keeps the one that it has.
     const justification = open.view === this.view ? this.#consensus.justification : open.justification;
     const refusal = this.#onNewView(leader, { type: 'new-view', ...open, justification });
     if (refusal || slot.view !== this.view) return refusal;
     return this.#current?.onForward(from, message, fresh) ?? null;
   }
 
-  /** Whether what is shown beside an Open of this view proves that fresh drafts may be made in it. */
+  /**
+   * Whether a forwarded justification proves that fresh drafts are allowed in this view, although this bank's
+   * own demands a reproposal.
+   */
   #mayBeFresh({ view, justification }: NewViewMessage): boolean {
     const { manifest, suite, chain } = this.context;
     if (view !== this.view || !this.#consensus.justification?.certificate || !justification) return false;
@@ -342,7 +351,7 @@ export class Epoch implements ConsensusApplication {
     const { slot, signature } = message;
     if (!this.#consensus.counts(message) || slot.index > lastSlotIndex(this.context.manifest.faults))
       return null;
-    // Unverified: both votes are checked when a second one differs, and in the aggregate otherwise.
+    // The signature is verified later: as part of the aggregate, or on its own if a conflicting vote arrives.
     this.context.observe(from, ballotStatement(message, this.context.manifest.size), signature, false);
     this.#current?.onVote(from, message);
     return null;
@@ -369,14 +378,14 @@ export class Epoch implements ConsensusApplication {
     return null;
   }
 
-  // What more than one part needs
+  // Shared state
 
-  /** The current view, for events that may occur in any phase; null outside of agreement. */
+  /** The current view, for events that may occur in any phase; null before and after consensus. */
   get #current(): View | null {
     return this.#state.stage === 'agreeing' ? this.#state.view : null;
   }
 
-  /** This bank's Commitment of the epoch, made when it is first asked for. */
+  /** Returns this bank's commitment for the epoch, and signs it on first use. */
   #ownCommitment(): SignedCommitment {
     this.#commitment ??= makeCommitment(this.context);
     return this.#commitment;
@@ -396,7 +405,7 @@ export class Epoch implements ConsensusApplication {
     };
   }
 
-  /** Leader: proposes the prepared value of an earlier view again, once its draft is here. */
+  /** As the leader, reproposes the prepared value of an earlier view once its draft is stored. */
   #repropose(): void {
     const state = this.#state;
     if (state.stage !== 'agreeing' || !state.toRepropose) return;
@@ -406,14 +415,14 @@ export class Epoch implements ConsensusApplication {
     state.view.repropose(contents);
   }
 
-  /** A draft came: go on with whatever was waiting for it. */
+  /** Resumes everything that may have been waiting for a draft. */
   #onDraftStored(): void {
     this.#repropose();
     this.#consensus.recheck();
     this.#finalize();
   }
 
-  /** Goes on from agreement to the result, as soon as the draft that was decided is here. */
+  /** Starts finalization as soon as the decided draft is stored. */
   #finalize(): void {
     if (this.#state.stage !== 'closing') return;
     const { decision } = this.#state;

@@ -1,6 +1,11 @@
 /**
- * The protocol core, without clock, network, disk or randomness: one {@link Bank} for each participant, the manifest
- * they share, and offline verification of what they leave behind.
+ * The protocol core, without clock, network, disk or randomness: one {@link Bank} for each participant, the
+ * manifest that they share, and offline verification of seals, receipts and evidence.
+ *
+ * In an epoch, a leader finds the differences between the banks' datasets by set reconciliation and proposes
+ * them (`proposal/`), the banks disperse their disputed records (`dispersal/`), agree on the proposal
+ * (`consensus/`), compute the result (`finalize/`) and sign it (`seal/`). docs/protocol.md is the
+ * specification.
  *
  * @packageDocumentation
  */

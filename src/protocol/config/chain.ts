@@ -6,28 +6,28 @@ import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type OverrideSetId, overrideSetIdCodec } from './register.js';
 
 /**
- * What one epoch hands to the next: its place in the chain, its seed, and the order of leaders. Every honest bank
- * computes the same chain from the same seals.
+ * The state that one epoch hands to the next: its link in the chain, its seed and its order of leaders. Every
+ * honest bank computes the same state from the same seals.
  */
 export interface ChainState {
   /** The number of the epoch, from 0. */
   readonly epoch: number;
-  /** H(epoch, value, result root) of the epoch before; the consortium's id for epoch 0. */
+  /** The hash of the previous epoch's number, value and result root; the consortium's id in epoch 0. */
   readonly parent: Uint8Array;
-  /** The seed of this epoch, 32 bytes: its Opens are proofs on it, and it orders the leaders. */
+  /** The seed of this epoch, 32 bytes. It orders the leaders, and is the input of their VRF proofs. */
   readonly seed: Uint8Array;
-  /** Bank indices, first leader first. */
+  /** The bank indices in the order in which they lead. */
   readonly schedule: readonly number[];
   /**
-   * For each bank, by how many records its disclosure rate limit is lowered in this epoch: it claimed versions in earlier
-   * ones that never opened.
+   * The number of records by which each bank's disclosure rate limit is lowered in this epoch, because it
+   * claimed versions in earlier epochs and never opened them.
    */
   readonly disclosureDebt: readonly number[];
-  /** The edition of the register of overrides that was sealed last: no earlier one holds again. Left out before the first. */
+  /** The last sealed version of the override set, if any. No earlier version can apply again. */
   readonly overrides?: OverrideSetId;
 }
 
-/** Strict encoding of a chain's state, for hosts that keep it. Says nothing of whether it is true. */
+/** The strict codec of a chain state, for hosts that store it. Decoding does not verify the state. */
 export const chainCodec: Codec<ChainState> = extended<ChainState, 'overrides'>(
   'overrides',
   overrideSetIdCodec,
@@ -40,12 +40,12 @@ export const chainCodec: Codec<ChainState> = extended<ChainState, 'overrides'>(
   }),
 );
 
-/** Strict encoding of the states that a host keeps as checkpoints: two for each bit of an epoch's number. */
+/** The strict codec of a host's checkpoints. There are at most two for each bit of an epoch number. */
 export const checkpointsCodec = list(chainCodec, 106, 'checkpoints') as Codec<readonly ChainState[]>;
 
 /**
- * The state of epoch 0. Its order comes from the genesis seed and each bank's VRF key: the keys were fixed before any
- * share of the seed was opened, so nobody could choose a key for its place.
+ * Returns the state of epoch 0. The order of leaders derives from the genesis seed and each bank's VRF key.
+ * The keys were fixed before any share of the seed was revealed, so no bank could choose its position.
  */
 export function genesisChain(manifest: Manifest): ChainState {
   const { genesisSeed } = manifest;
@@ -59,36 +59,38 @@ export function genesisChain(manifest: Manifest): ChainState {
 }
 
 /**
- * What of a sealed epoch the chain goes on with. All of it stands under the agreed value or the result root: seals of one
- * epoch may differ in signers, evidence and the slot that decided, and must lead to one chain.
+ * The parts of a sealed epoch from which the next chain state is computed. The agreed value or the result
+ * root covers all of them: valid seals of one epoch may differ in signers, evidence and deciding slot, and
+ * must still lead to the same state.
  */
 export interface ChainLink {
   /** The agreed value, 32 bytes. */
   readonly value: Uint8Array;
-  /** Root of the sealed result, 32 bytes. */
+  /** The root of the sealed result, 32 bytes. */
   readonly resultRoot: Uint8Array;
-  /** VRF output (64 bytes) of the leader whose draft was agreed. */
+  /** The VRF output of the leader whose draft was agreed, 64 bytes. */
   readonly leaderOutput: Uint8Array;
-  /** The view that the agreed draft was made in, which is not always the one that decided. */
+  /** The view in which the agreed draft was made. It may have been decided in a later one. */
   readonly view: number;
   /** The banks whose data is in the result, ascending. */
   readonly inputs: readonly number[];
-  /** For each of them, how many versions it claimed that were to be opened and never were. */
+  /** The number of versions that each input claimed and had to open, but never did. */
   readonly unopened: readonly number[];
-  /** The edition of overrides in the agreed draft, if it had one. */
+  /** The version of the override set in the agreed draft, if it has one. */
   readonly overrides?: OverrideSetId | undefined;
 }
 
-/** What is left of a debt in the next epoch: seven eighths, rounded down. */
+/** Returns the part of a debt that remains in the next epoch: seven eighths, rounded down. */
 const decayed = (debt: number): number => debt - Math.ceil(debt / 8);
 
 /**
- * The state of the epoch after a sealed one. Its leaders come in an order drawn from its seed; who led a view below the
- * agreed draft's comes after all others, as its view came to nothing.
+ * Returns the state of the epoch after a sealed one. The order of leaders is drawn from the new seed, except
+ * that the leaders of the failed views before the agreed draft come last.
  *
- * Who claimed versions that never opened owes as many records of its rate limit, and an eighth less with each epoch: a liar that
- * makes others open theirs by such claims can do so once, and then as seldom as it pays. An honest bank owes where the network
- * was too late for its slices.
+ * Each version that a bank claimed and never opened adds one record to its disclosure debt, which shrinks by
+ * an eighth in every epoch. A Byzantine bank that makes false claims to force others to open their records
+ * can therefore repeat that only as fast as its debt decays. An honest bank incurs debt if its slices arrive
+ * too late.
  */
 export function nextChain(chain: ChainState, link: ChainLink): ChainState {
   const epoch = chain.epoch + 1;
@@ -107,12 +109,12 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
   };
 }
 
-/** The link from one epoch's seal to the next. */
+/** Returns the hash that links the next epoch to this sealed one. */
 export function parentOf(epoch: number, value: Uint8Array, resultRoot: Uint8Array): Uint8Array {
   return hash('parent', uint64(epoch), value, resultRoot);
 }
 
-/** Indices in the order of these numbers. */
+/** Returns the indices of the given byte strings in ascending order of the strings. */
 function ordered(numbers: readonly Uint8Array[]): number[] {
   return numbers
     .map((number, bank) => ({ number, bank }))
@@ -120,7 +122,7 @@ function ordered(numbers: readonly Uint8Array[]): number[] {
     .map(({ bank }) => bank);
 }
 
-/** The leader of a view: entry v mod n of the schedule. */
+/** Returns the leader of a view: entry `view` mod n of the schedule. */
 export function leaderOf(chain: ChainState, view: number): number {
   return chain.schedule[view % chain.schedule.length]!;
 }

@@ -1,16 +1,20 @@
-// Parts of JSON documents. Apart from what entry points export: the declarations of valibot need those of a platform.
+// Valibot schemas that several JSON documents share. No entry point exports them, because valibot's type
+// declarations need those of a platform.
 import * as v from 'valibot';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { POST_QUANTUM_NAMES, POST_QUANTUM_SIZES } from '../../crypto/keys/post-quantum.js';
 
-/** So many bytes, read from {@link hexOf}. */
+/** A schema that decodes exactly `bytes` bytes from lower-case hexadecimal. */
 export const hex = (bytes: number) =>
   v.pipe(
     hexOf(bytes),
     v.transform((text) => fromHex(text)),
   );
 
-/** Lower-case hexadecimal of so many bytes: one spelling for each value, so that two files are equal when what they say is. */
+/**
+ * A schema for lower-case hexadecimal of a bounded number of bytes. Each value has one spelling, so equal
+ * documents are equal files.
+ */
 export const hexOf = (least: number, most = least): v.GenericSchema<string> =>
   v.pipe(
     v.string(),
@@ -24,10 +28,10 @@ export const hexOf = (least: number, most = least): v.GenericSchema<string> =>
     ),
   );
 
-/** What begins each document. */
+/** The `format` and `version` members that every document starts with. */
 export const header = <F extends string>(format: F) => ({ format: v.literal(format), version: v.literal(1) });
 
-/** A bank's post-quantum key, if it has one. */
+/** A schema for a bank's optional post-quantum key. */
 export const postQuantumShape = v.optional(
   v.variant(
     'scheme',
@@ -41,7 +45,7 @@ export const postQuantumShape = v.optional(
   ),
 );
 
-/** So many bytes at most, in lower-case hexadecimal. */
+/** A schema that decodes from 1 to the given number of bytes from lower-case hexadecimal. */
 export const hexUpTo = (most: number) =>
   v.pipe(
     hexOf(1, most),

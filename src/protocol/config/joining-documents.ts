@@ -13,11 +13,10 @@ import { MAX_BANKS } from './manifest.js';
 import { DEFAULT_PARAMETERS, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from './parameters.js';
 import { profileOf } from './profile.js';
 import { MAX_PROVEN_ROWS } from './proof-terms.js';
-import type { GenesisReveal, ManifestProposal } from './proposal.js';
-import { proposalDigest } from './proposal.js';
+import { type GenesisReveal, type ManifestProposal, proposalDigest } from './proposal.js';
 import { readRoles, rolesDocument, rolesShape } from './role-documents.js';
 
-/** The `format` of each document that banks exchange to make a manifest. */
+/** The `format` of each document that banks exchange during setup. */
 export const SETUP_FORMATS = {
   keys: 'concordat-public-keys',
   proposal: 'concordat-proposal',
@@ -25,22 +24,22 @@ export const SETUP_FORMATS = {
   signature: 'concordat-signature',
 } as const;
 
-/** Why a document was refused before anything in it was verified. */
+/** The error for a setup document that is malformed. */
 export type SetupDocumentError = {
   readonly code: 'SETUP_DOCUMENT_MALFORMED';
-  /** What is wrong with it, in words. */
+  /** A description of the problem. */
   readonly reason: string;
 };
 
-/** A document by its kind, as {@link readSetupDocument} gives it. */
+/** A parsed setup document, as {@link readSetupDocument} returns it. */
 export type SetupDocument =
-  /** A bank's public keys: the first message. */
+  /** A bank's public keys: its first message. */
   | { readonly kind: 'keys'; readonly keys: SetupKeys }
-  /** What all are to open their shares for. */
+  /** The proposed manifest, for which the banks reveal their shares. */
   | { readonly kind: 'proposal'; readonly proposal: ManifestProposal }
-  /** A bank's opened share: the second message. */
+  /** A bank's share of the genesis seed: its second message. */
   | { readonly kind: 'reveal'; readonly reveal: GenesisReveal }
-  /** A bank's signature of the manifest: the third message. */
+  /** A bank's signature of the manifest: its third message. */
   | { readonly kind: 'signature'; readonly signature: ManifestSignature };
 
 const id = v.pipe(
@@ -80,7 +79,7 @@ const shapes = {
       delta: whole(1, 2 ** 32 - 1),
       statistics: v.picklist(STATISTICS_MODES),
       maxDifferences: whole(MIN_DIFFERENCES, 2 ** 32 - 1),
-      // Proposals are older than these parameters.
+      // Optional, because proposals written by earlier versions lack it.
       disclosureRateLimit: v.optional(
         v.nullable(whole(0, 2 ** 32 - 1)),
         DEFAULT_PARAMETERS.disclosureRateLimit,
@@ -130,12 +129,15 @@ const shapes = {
   }),
 };
 
-/** The JSON document of a bank's public keys. */
+/** Returns the JSON document of a bank's public keys. */
 export function keysDocument(keys: SetupKeys): object {
   return { format: SETUP_FORMATS.keys, version: 1, ...inHex(keys) };
 }
 
-/** The JSON document of a proposal. `schema` is the hexadecimal of the schema's canonical bytes. */
+/**
+ * Returns the JSON document of a proposal. Its `schema` member has the schema's canonical bytes in
+ * hexadecimal.
+ */
 export function proposalDocument(proposal: ManifestProposal): object {
   const { predecessor, ...guessing } = proposal.oprf ?? {};
   return {
@@ -159,17 +161,17 @@ export function proposalDocument(proposal: ManifestProposal): object {
   };
 }
 
-/** The JSON document of an opened share. */
+/** Returns the JSON document of a revealed share. */
 export function revealDocument(reveal: GenesisReveal): object {
   return { format: SETUP_FORMATS.reveal, version: 1, ...inHex(reveal) };
 }
 
-/** The JSON document of a bank's signature of the manifest. */
+/** Returns the JSON document of a bank's signature of the manifest. */
 export function signatureDocument(signature: ManifestSignature): object {
   return { format: SETUP_FORMATS.signature, version: 1, ...inHex(signature) };
 }
 
-/** The same members, with bytes in hexadecimal. */
+/** Copies an object, with its byte arrays in hexadecimal. */
 export const inHex = (value: object): object =>
   Object.fromEntries(
     Object.entries(value).map(([name, part]) => [
@@ -179,10 +181,10 @@ export const inHex = (value: object): object =>
   );
 
 /**
- * Reads a document of any of {@link SETUP_FORMATS}. Checks its form only, and that a proposal has the digest it says:
- * keys, shares and signatures are verified by what takes them.
+ * Parses a document in any of the {@link SETUP_FORMATS}. It checks only the shape, and that a proposal
+ * matches its stated digest. Keys, shares and signatures are verified by the functions that use them.
  *
- * @param json parsed JSON, of any shape
+ * @param json parsed JSON of any shape
  * @throws {@link SetupDocumentError}
  */
 export function readSetupDocument(json: unknown): SetupDocument {
@@ -228,7 +230,7 @@ function readProposal(json: unknown): ManifestProposal {
   // The digest covers the OPRF terms, and so the profile only if the two agree.
   if (proposal.profile !== profileOf(proposal))
     return malformed(`"profile" is ${proposal.profile}, but the terms are those of ${profileOf(proposal)}`);
-  // People compare this digest by telephone; it must be that of what they sign.
+  // People compare this digest out of band, so it must be the digest of what they sign.
   if (toHex(proposalDigest(proposal)) !== toHex(digest))
     return malformed('"digest" is not that of the proposal');
   return proposal;

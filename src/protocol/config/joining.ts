@@ -1,3 +1,11 @@
+/**
+ * Setup: how banks that keep their secrets apart create a manifest together. Each bank sends three messages:
+ * its public keys with a commitment to a share of the genesis seed; that share, once a proposal has fixed
+ * everything else; and its signature of the manifest. This is commit-and-reveal coin tossing, so no bank can
+ * choose its keys or its share after seeing the seed. Under the `private` profile, the same messages carry
+ * the DKG of the OPRF key.
+ */
+
 import type { Bls } from '../../crypto/bls/bls.js';
 import { equalBytes, equalOrAbsent, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -32,13 +40,13 @@ import {
 } from './proposal.js';
 import { expectTolerance } from './quorum.js';
 
-/** Why banks could not be joined to a consortium. Each names the bank at fault. */
+/** The reasons why setup can fail. Most name the bank at fault. */
 export type SetupError =
-  /** The terms of proofs are such as no manifest takes. */
+  /** The proof terms are invalid. */
   | { readonly code: 'SETUP_PROOFS_INVALID'; readonly reason: string }
-  /** Some banks have a post-quantum key and others none, one of another scheme, or the same. */
+  /** Only some banks have a post-quantum key, or the keys use different schemes, or two are equal. */
   | { readonly code: 'SETUP_POST_QUANTUM_INVALID'; readonly reason: string }
-  /** `what` names the key; `cause` is what was found wrong with it: for `bls` an error's code, else a `KeyFault`. */
+  /** The key `what` is invalid. `cause` is an error code for `bls`, and otherwise a `KeyFault`. */
   | {
       readonly code: 'SETUP_KEY_INVALID';
       readonly bank: string;
@@ -56,26 +64,27 @@ export type SetupError =
     }
   /** The proposal has no bank of this name. */
   | { readonly code: 'SETUP_BANK_UNKNOWN'; readonly bank: string }
-  /** What the bank published, what the proposal has of it and its secrets do not fit. */
+  /** The bank's published keys, its entry in the proposal and its secrets do not match. */
   | { readonly code: 'SETUP_KEYS_CHANGED'; readonly bank: string }
-  /** The share was opened for another proposal. */
+  /** The share was revealed for another proposal. */
   | { readonly code: 'SETUP_OTHER_PROPOSAL'; readonly bank: string }
   /** The share is not the one that was committed to. */
   | { readonly code: 'SETUP_SHARE_MISMATCH'; readonly bank: string }
-  /** These banks have not opened their shares. */
+  /** These banks have not revealed their shares. */
   | { readonly code: 'SETUP_SHARE_MISSING'; readonly banks: readonly string[] }
   /** The bank signed another manifest. */
   | { readonly code: 'SETUP_OTHER_MANIFEST'; readonly bank: string }
-  /** The signature is not one of the bank on this manifest. */
+  /** The bank's signature of this manifest is invalid. */
   | { readonly code: 'SETUP_SIGNATURE_INVALID'; readonly bank: string }
   /** These banks have not signed. */
   | { readonly code: 'SETUP_SIGNATURE_MISSING'; readonly banks: readonly string[] };
 
-/** What a bank publishes to join a consortium: the first of its three messages. */
+/** The public keys that a bank publishes during setup: the first of its three messages. */
 export interface SetupKeys extends ProposedBank {
   /**
-   * 32 bytes, from which and the vault key the bank's share of the genesis seed is derived, so that it need not be
-   * stored. Random and new each time: a share that another consortium has seen would be no secret any more.
+   * A random nonce of 32 bytes. The bank's share of the genesis seed is derived from it and the vault key, so
+   * the share need not be stored. It must be new each time, because a share that was revealed in another
+   * setup is no longer secret.
    */
   readonly genesisNonce: Uint8Array;
 }
@@ -86,16 +95,19 @@ export interface ManifestSignature {
   readonly id: string;
   /** The manifest's digest, 32 bytes. */
   readonly consortiumId: Uint8Array;
-  /** Ed25519, 64 bytes. */
+  /** The Ed25519 signature, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** The consortium cannot be bound: its id follows from the shares. That it is secret rests on the nonce alone. */
+/**
+ * Derives a bank's share of the genesis seed. It cannot be bound to the consortium's id, which depends on the
+ * shares, so only the nonce makes it fresh.
+ */
 const shareOf = (secrets: BankSecrets, id: string, nonce: Uint8Array): Uint8Array =>
   secrets.use('vault', (key) => keyedHash('genesis-share', key, nonce, utf8(id)));
 
 /**
- * A bank's public keys with the commitment to its share of the genesis seed.
+ * Returns a bank's public keys with the commitment to its share of the genesis seed.
  * @param genesisNonce 32 bytes from a cryptographic source, never used before
  */
 export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNonce: Uint8Array): SetupKeys {
@@ -104,8 +116,8 @@ export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNon
 }
 
 /**
- * Checks all that can be checked of a manifest before shares and signatures are there, so that a bad key is found
- * before every bank has worked on it. The order of `banks` does not matter.
+ * Builds a manifest proposal. It checks everything that can be checked without shares and signatures, so that
+ * a bad key is found early. The order of `banks` does not matter.
  *
  * The profile is `private` unless `shared` is asked for. A private proposal needs `records` and a `keyOffer` of every bank:
  * docs/guides/tag-key.md has a program. Show each bank the `privacyNotice` of the proposal before it signs.
@@ -173,7 +185,7 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
   const sorted = [...banks].sort((a, b) => (a.id < b.id ? -1 : 1));
   const proposal = {
     ...rest,
-    // Roles name banks by their places, which change.
+    // Roles refer to banks by index, and sorting changes the indices.
     ...(rest.roles && {
       roles: rest.roles.map((role) => ({
         ...role,
@@ -249,15 +261,16 @@ function expectValidKeys(bank: ProposedBank, bls: Bls): void {
 }
 
 /**
- * Opens a bank's share of the genesis seed for a proposal.
+ * Reveals a bank's share of the genesis seed for a proposal.
  *
- * Once a share is open, who has not opened his may compute what seed it would give. A bank must therefore open each
- * share for one proposal only, which the caller has to see to, by keeping what this returned.
+ * Once shares are revealed, the last bank can compute the seed before it reveals its own. A bank must
+ * therefore reveal each share for only one proposal. The caller must enforce this, by storing the result.
  *
- * @param keys what the bank published, from its own copy
- * @param contribution what its `keyOffer` was made of, where it has one: the reveal then carries its dealing
- * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, or `SETUP_KEYS_CHANGED` when the proposal has anything else of
- * this bank than it published, or `keys` are not of these secrets
+ * @param keys the bank's own copy of what it published
+ * @param contribution the secrets behind its `keyOffer`, if it has one. The reveal then carries its DKG
+ * dealing.
+ * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, or `SETUP_KEYS_CHANGED` if the proposal's entry differs
+ * from `keys`, or `keys` do not belong to these secrets
  */
 export function revealShare(
   proposal: ManifestProposal,
@@ -279,7 +292,7 @@ export function revealShare(
       { code: 'SETUP_KEYS_CHANGED', bank: keys.id },
       `the proposal and the public-key file of ${keys.id} differ in "postQuantum"`,
     );
-  // Also where the offer was taken out, to make the consortium `shared`.
+  // This also catches a proposal from which the offer was removed to make the consortium `shared`.
   if (!equalOrAbsent(entry.keyOffer ?? null, keys.keyOffer ?? null))
     refuse(
       { code: 'SETUP_KEYS_CHANGED', bank: keys.id },
@@ -299,7 +312,7 @@ export function revealShare(
 }
 
 /**
- * The manifest's body, from the proposal and every bank's share. Equal reveals may repeat.
+ * Builds the manifest's body from the proposal and every bank's share. Equal reveals may repeat.
  * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, `SETUP_OTHER_PROPOSAL`, `SETUP_SHARE_MISMATCH` or
  * `SETUP_SHARE_MISSING`; {@link DkgError}
  */
@@ -316,7 +329,8 @@ export function buildManifestBody(
         { code: 'SETUP_OTHER_PROPOSAL', bank: reveal.id },
         `${reveal.id} opened its share for another proposal`,
       );
-    // A bank that could open two shares would choose the seed after it has seen the others'.
+    // A bank that could reveal either of two shares could choose the seed after seeing the other banks'
+    // shares.
     if (!equalBytes(genesisCommitment(reveal.id, reveal.genesisShare), entry.genesisCommitment))
       refuse(
         { code: 'SETUP_SHARE_MISMATCH', bank: reveal.id },
@@ -332,7 +346,7 @@ export function buildManifestBody(
     genesisShare: shares.get(bank.id)!,
   }));
   const { oprf: guessing, profile: _profile, ...rest } = proposal;
-  // Each bank keeps its own keys: that is what the mark is not for.
+  // This is never a dry run, because each bank keeps its own keys.
   const body = { ...rest, dryRun: false, banks };
   if (!guessing) return body;
   const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD } = guessing;
@@ -349,10 +363,12 @@ export function buildManifestBody(
 }
 
 /**
- * A bank's signature of the manifest that the opened proposal makes.
- * @param own what the bank itself revealed, from its own copy
- * @param share of the key of tags, where there is one ({@link keySharingOf}): the signature says that the bank has it
- * @throws {@link SetupError} `SETUP_BANK_UNKNOWN` or `SETUP_SHARE_MISMATCH`: the bank signs with its own share only
+ * Signs the body of a manifest as one bank.
+ * @param own the bank's own copy of what it revealed
+ * @param share its share of the OPRF key, if there is one (see {@link keySharingOf}). The signature confirms
+ * that the bank has it.
+ * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, or `SETUP_SHARE_MISMATCH` if the body has another share
+ * than `own`
  */
 export function signManifest(
   body: ManifestBody,
@@ -374,7 +390,7 @@ export function signManifest(
 }
 
 /**
- * The manifest, from its body and every bank's signature, verified as a whole.
+ * Assembles and verifies the manifest from its body and every bank's signature.
  * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, `SETUP_OTHER_MANIFEST`, `SETUP_SIGNATURE_INVALID` or
  * `SETUP_SIGNATURE_MISSING`; or as {@link Manifest.assemble}
  */

@@ -1,3 +1,9 @@
+/**
+ * The manifest: the signed configuration of a consortium, with its banks, their keys, f, the schema and the
+ * parameters. The rest of this folder has the parts of a manifest, the setup that creates one, and the state
+ * that carries over from epoch to epoch (the chain and the override set).
+ */
+
 import type { Bls, ProvenKey } from '../../crypto/bls/bls.js';
 import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import {
@@ -37,11 +43,11 @@ import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms
 import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
 import { type Role, rolesCodec } from './roles.js';
 
-/** Why a manifest was refused. */
+/** The reasons why a manifest is refused. */
 export type ManifestError =
   /** Two banks have the same `what`; `bank` is the second of them. */
   | { readonly code: 'MANIFEST_DUPLICATE'; readonly what: string; readonly bank: string }
-  /** The bank's key `what` is none that a secret can have. */
+  /** The bank's key `what` is not a valid public key. */
   | {
       readonly code: 'MANIFEST_KEY_INVALID';
       readonly bank: string;
@@ -54,13 +60,16 @@ export type ManifestError =
   | { readonly code: 'MANIFEST_REVEAL_MISMATCH'; readonly bank: string }
   /** The bank did not sign this body. */
   | { readonly code: 'MANIFEST_SIGNATURE_INVALID'; readonly bank: string }
-  /** A parameter out of range, an empty id, another version, or not one signature a bank. */
+  /**
+   * A parameter is out of range, an id is empty, the version is wrong, or there is not exactly one signature
+   * for each bank.
+   */
   | { readonly code: 'MANIFEST_MALFORMED'; readonly reason: string };
 
-/** The keys of a bank on curve25519. */
+/** The names of a bank's keys on curve25519. */
 export type EdwardsKeyName = 'identity' | 'vrf' | 'x25519';
 
-/** The public half of one bank. */
+/** One bank's entry in a manifest. */
 export interface BankEntry {
   /** The bank's name, unique in the consortium, 1 to 64 bytes. */
   readonly id: string;
@@ -74,43 +83,48 @@ export interface BankEntry {
   readonly vrf: Uint8Array;
   /** X25519 public key, 32 bytes. */
   readonly x25519: Uint8Array;
-  /** Commitment to the bank's share of the genesis seed, 32 bytes: made before anybody's share is known. */
+  /**
+   * The commitment to the bank's share of the genesis seed, 32 bytes. It is made before any share is known.
+   */
   readonly genesisCommitment: Uint8Array;
-  /** The share itself, 32 bytes: opened once all commitments are fixed. */
+  /** The share itself, 32 bytes. It is revealed once all commitments are fixed. */
   readonly genesisShare: Uint8Array;
-  /** Its key for co-signatures of seals: all banks have one, or none has. */
+  /** The bank's key for co-signing seals. Either all banks have one or none has. */
   readonly postQuantum?: PostQuantumKey | undefined;
 }
 
-/** What a manifest says; the part that is signed. */
+/** The signed contents of a manifest. */
 export interface ManifestBody {
-  /** Name of the consortium. */
+  /** The name of the consortium. */
   readonly name: string;
-  /** f, the Byzantine banks that it bears: n ≥ 3f + 1. */
+  /** f, the number of Byzantine banks that are tolerated: n ≥ 3f + 1. */
   readonly faults: number;
-  /** What a record is, with the rules that decide what is disputed. */
+  /** The schema of the records, with the rules that resolve disputes. */
   readonly schema: Schema;
-  /** What all banks run with. */
+  /** The protocol parameters. */
   readonly parameters: ProtocolParameters;
   /**
-   * Whether one process made every bank's keys, as a simulation does; false when left out. Whoever had them can make any seal
-   * under such a manifest: it proves nothing to others. See {@link Manifest.dryRun} for what the mark does not say.
+   * Whether one process made every bank's keys, as in a simulation; false by default. See {@link
+   * Manifest.dryRun}.
    */
   readonly dryRun?: boolean;
-  /** The banks; the place here is a bank's index everywhere. */
+  /** The banks. A bank's position in this list is its index everywhere. */
   readonly banks: readonly BankEntry[];
-  /** Who may submit which replicated operations, ascending by name; left out where every bank may submit all. */
+  /**
+   * The roles that restrict who may submit replicated operations, ascending by name. Without roles, every
+   * bank may submit any.
+   */
   readonly roles?: readonly Role[] | undefined;
-  /** Present where statistics count only with a proof (`proofs: required`); left out for `proofs: none`. */
+  /** The terms for proofs of statistics. Present for `proofs: required`, and omitted for `proofs: none`. */
   readonly proofs?: ProofTerms | undefined;
   /** The OPRF key and its limits. Present under the `private` profile, left out under `shared`. */
   readonly oprf?: OprfTerms | undefined;
 }
 
-/** A body as it is signed: with its protocol version, and nothing left out. */
+/** A body in its encoded form: with the protocol version, and with defaults filled in. */
 type SignedBody = ManifestBody & { readonly protocol: number; readonly dryRun: boolean };
 
-/** Largest consortium: slices are dealt to at most so many banks. */
+/** The size of the largest consortium. Dispersal supports at most this many receivers. */
 export const MAX_BANKS = 256;
 
 /** A nullable field on the wire whose absence is `undefined` in memory. */
@@ -152,7 +166,10 @@ const signedCodec = struct<{ body: Uint8Array; signatures: Uint8Array[] }>({
   signatures: list(fixed(64, 'signature'), MAX_BANKS, 'signatures'),
 });
 
-/** The commitment a bank publishes to its share of the genesis seed, before it sees any other bank's. */
+/**
+ * Returns the commitment that a bank publishes to its share of the genesis seed, before it sees any other
+ * share.
+ */
 export function genesisCommitment(id: string, share: Uint8Array): Uint8Array {
   return hash('genesis-commit', utf8(id), share);
 }
@@ -160,37 +177,38 @@ export function genesisCommitment(id: string, share: Uint8Array): Uint8Array {
 const encodeBody = (body: ManifestBody): Uint8Array =>
   encode(bodyCodec, { protocol: PROTOCOL_VERSION, ...body, dryRun: body.dryRun ?? false });
 
-/** The bytes that every bank signs with its Ed25519 key: the manifest's canonical bytes, in their domain. */
+/** Returns the digest of a manifest's canonical bytes, which every bank signs with its Ed25519 key. */
 export function manifestDigest(body: ManifestBody): Uint8Array {
   return hash('manifest', encodeBody(body));
 }
 
 /**
- * A verified manifest: who the banks are, what they agreed to run. Can only be had by {@link Manifest.assemble} or
- * {@link Manifest.decode}, which check every key's possession, every genesis share and every bank's signature.
+ * A verified manifest: the banks of a consortium and the configuration that they agreed on. It can be created
+ * only by {@link Manifest.assemble} or {@link Manifest.decode}, which check every proof of possession,
+ * genesis share and signature.
  */
 export class Manifest {
-  /** n. */
+  /** n, the number of banks. */
   readonly size: number;
-  /** f. */
+  /** f, the number of Byzantine banks that are tolerated. */
   readonly faults: number;
-  /** q = ⌈(n + f + 1)/2⌉. */
+  /** The size of a quorum: q = ⌈(n + f + 1)/2⌉. */
   readonly quorum: number;
-  /** 3f + 1 executors compute the result. */
+  /** The number of banks that are asked to sign the result: 3f + 1. */
   readonly executors: number;
-  /** 2f + 1 of them seal it. */
+  /** The number of result votes in a seal: 2f + 1. */
   readonly sealQuorum: number;
-  /** SHA-256 of the signed bytes: names the consortium in every signature. */
+  /** The SHA-256 digest of the signed body. Every signed statement includes it. */
   readonly consortiumId: Uint8Array;
-  /** Seed of epoch 0, from all banks' shares. */
+  /** The seed of epoch 0, derived from all banks' shares. */
   readonly genesisSeed: Uint8Array;
 
   private constructor(
-    /** What the banks signed. */
+    /** The contents that the banks signed. */
     readonly body: ManifestBody,
     /** Ed25519 signature of each bank over {@link manifestDigest}, in the order of the banks. */
     readonly signatures: readonly Uint8Array[],
-    /** The banks' BLS keys, each with its possession proven. */
+    /** The banks' BLS keys, each with a verified proof of possession. */
     readonly keys: readonly ProvenKey[],
   ) {
     this.size = body.banks.length;
@@ -202,34 +220,34 @@ export class Manifest {
     this.genesisSeed = hash('genesis-seed', ...body.banks.map((bank) => bank.genesisShare));
   }
 
-  /** What a record is. */
+  /** The schema of the records. */
   get schema(): Schema {
     return this.body.schema;
   }
 
-  /** The banks; their place here is their index everywhere. */
+  /** The banks. A bank's position in this list is its index everywhere. */
   get banks(): readonly BankEntry[] {
     return this.body.banks;
   }
 
-  /** What all banks run with. */
+  /** The protocol parameters. */
   get parameters(): ProtocolParameters {
     return this.body.parameters;
   }
 
   /**
-   * Whether it is marked as a rehearsal: one process had every bank's keys, so that a seal under it proves nothing to others.
-   * The mark is that of who made the manifest, and stands under every signature. That it is absent is no proof that the banks
-   * are apart: whoever makes all keys can leave it out, so a manifest is trusted for where it comes from.
+   * Whether the manifest is marked as a dry run: one process had every bank's keys, so its seals prove
+   * nothing to others. All signatures cover the mark. Its absence does not prove that the banks are
+   * independent, because whoever makes all keys can omit it; trust a manifest only for where it comes from.
    */
   get dryRun(): boolean {
     return this.body.dryRun ?? false;
   }
 
   /**
-   * Checks a manifest's body and all signatures.
-   * @throws {@link ManifestError}, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, or the errors of {@link Bls.proveKey} with the name of
-   * the bank as `bank`.
+   * Verifies a manifest's body and all signatures.
+   * @throws {@link ManifestError}, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, or the errors of {@link
+   * Bls.proveKey} with the name of the bank as `bank`.
    */
   static assemble(
     body: ManifestBody,
@@ -262,7 +280,8 @@ export class Manifest {
     if (signatures.length !== body.banks.length)
       refuse({ code: 'MANIFEST_MALFORMED', reason: 'one signature a bank is needed' });
     body.banks.forEach((bank, i) => {
-      // Before the signature, which would be refused under such a key, but without the reason.
+      // Check the key first: the signature would also fail under an invalid key, but with a less helpful
+      // error.
       expectKey(bank, 'identity');
       if (!suite.identity.verify(bank.identity, digest, signatures[i]!))
         refuse({ code: 'MANIFEST_SIGNATURE_INVALID', bank: bank.id });
@@ -271,12 +290,12 @@ export class Manifest {
       expectKey(bank, 'vrf');
       expectKey(bank, 'x25519');
     }
-    // Last, being the dearest check by far: nobody gets it for a manifest that the banks did not sign.
+    // This is by far the most expensive check, so it runs last and only for a manifest that the banks signed.
     const keys = body.banks.map((bank) => provenKey(bank, suite.bls));
     return new Manifest(body, signatures, keys);
   }
 
-  /** Canonical bytes of the manifest with its signatures. */
+  /** Returns the canonical bytes of the manifest with its signatures. */
   encode(): Uint8Array {
     return encode(signedCodec, { body: encodeBody(this.body), signatures: [...this.signatures] });
   }
@@ -290,7 +309,7 @@ export class Manifest {
     suite: { readonly bls: Bls; readonly identity: IdentityScheme },
   ): Manifest {
     const { body, signatures } = decode(signedCodec, encoded);
-    // First: what follows the version is not the same in another one.
+    // Check the version first, because other versions encode the rest differently.
     const protocol = decode(u16, body.subarray(0, 2));
     if (protocol !== PROTOCOL_VERSION)
       refuse({
@@ -301,7 +320,7 @@ export class Manifest {
     return Manifest.assemble(rest, signatures, suite);
   }
 
-  /** What becomes of column statistics in effect: `none` are made of a schema without numeric columns. */
+  /** The statistics mode in effect. It is `none` if the schema has no numeric columns. */
   get statistics(): StatisticsMode {
     return statisticsFields(this.schema).length > 0 ? this.parameters.statistics : 'none';
   }
@@ -311,7 +330,7 @@ export class Manifest {
     return this.body.proofs ?? null;
   }
 
-  /** The key of tags and their budgets; null under the `shared` profile. */
+  /** The OPRF key and its budgets; null under the `shared` profile. */
   get oprf(): OprfTerms | null {
     return this.body.oprf ?? null;
   }
@@ -331,7 +350,7 @@ export class Manifest {
     return this.size <= MAX_BANKS_VOTING_TO_ALL ? 'all' : 'leader';
   }
 
-  /** The index of the bank with this name, or −1. */
+  /** Returns the index of the bank with this name, or −1. */
   indexOf(id: string): number {
     return this.banks.findIndex((bank) => bank.id === id);
   }
@@ -350,7 +369,7 @@ function expectDistinct(
   }
 }
 
-/** What is wrong with one of the bank's keys on curve25519, or null. */
+/** Returns the defect of one of a bank's keys on curve25519, or null if it is valid. */
 export const keyFault = (bank: Pick<BankEntry, EdwardsKeyName>, what: EdwardsKeyName): KeyFault | null =>
   what === 'x25519' ? montgomeryKeyFault(bank.x25519) : edwardsKeyFault(bank[what]);
 
@@ -360,11 +379,13 @@ function expectKey(bank: BankEntry, what: EdwardsKeyName): void {
 }
 
 /**
- * Two banks whose BLS keys are K and −K, or null. Who has the secret of one has that of the other, so both are proven; and
- * whatever anybody signed, the two can be added to its signers without either of them having signed.
+ * Finds two banks whose BLS keys are K and −K, or returns null. Whoever knows the secret of one knows that of
+ * the other, so both proofs of possession are valid. The two banks could then be added to the signers of any
+ * aggregate without having signed.
  *
- * Compressed, the two differ in one bit, the sign of y (0x20 of the first byte). Relations of more keys than two are not
- * looked for: there are too many, and they bind only banks that made their keys together.
+ * The compressed keys differ in one bit, the sign of y (0x20 of the first byte). Relations among more than
+ * two keys are not searched for: there are too many, and they affect only banks that made their keys
+ * together.
  */
 export function cancellingKeys(
   banks: readonly Pick<BankEntry, 'id' | 'bls'>[],
@@ -379,7 +400,7 @@ export function cancellingKeys(
   return null;
 }
 
-/** The bank's BLS key with its possession proven; an error that says why not names the bank. */
+/** Verifies the proof of possession of a bank's BLS key, and adds the bank's name to any error. */
 function provenKey({ id, bls: key, possession }: BankEntry, bls: Bls): ProvenKey {
   try {
     return bls.proveKey(key, possession);

@@ -11,29 +11,30 @@ export type Profile = (typeof PROFILES)[number];
 
 /** The values of {@link ProtocolParameters.statistics}. */
 export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
-/** What becomes of column statistics. */
+/** A mode of column statistics: see {@link ProtocolParameters.statistics}. */
 export type StatisticsMode = (typeof STATISTICS_MODES)[number];
 
 /** The recipients of a bank's final votes: `all` banks, or only the `leader`. */
 export type VoteRoute = 'all' | 'leader';
 /**
- * The largest consortium in which votes go to all banks. That saves two message delays and costs 270 bytes from every bank to
- * every other. In a larger one they go to the leader, so that agreement takes messages linear in n.
+ * The largest consortium in which votes go to all banks. That saves two message delays and costs 270 bytes
+ * from every bank to every other. In a larger one they go to the leader, so that the number of consensus
+ * messages is linear in n.
  */
 export const MAX_BANKS_VOTING_TO_ALL = 32;
 
-/** Protocol parameters, equal for all banks because they are signed by all. */
+/** The protocol parameters. They are part of the manifest, so all banks use the same. */
 export interface ProtocolParameters {
   /** Δ, the bound on a message's delay that termination relies on, in milliseconds. */
   readonly delta: number;
   /**
-   * What becomes of the banks' column statistics, to which every Commitment is bound: `none` are made, or they are
-   * committed to, to be opened in sum (`aggregate`) or one by one (`open`).
+   * The handling of each bank's column statistics. They are not computed (`none`), or they are committed to
+   * and then opened in sum (`aggregate`) or bank by bank (`open`).
    */
   readonly statistics: StatisticsMode;
   /**
-   * Keys on which a bank may differ from the leader of a view and still be an input, from 32 to 2^18. A conflict table has
-   * at most f + 2 times as many rows.
+   * The most keys on which a bank may differ from the leader of a view and still be an input, from 32 to
+   * 2^18. A conflict table has at most f + 2 times as many rows.
    */
   readonly maxDifferences: number;
   /**
@@ -45,14 +46,20 @@ export interface ProtocolParameters {
   readonly disclosureRateLimit: number | null;
 }
 
-/** Below this, a decoder would take fewer symbols (`symbolsForBound`) than the 256 that a Commitment or a thin draft carries. */
+/**
+ * Below this, a decoder would accept fewer symbols (`symbolsForBound`) than the 256 that a commitment or a
+ * partial draft carries.
+ */
 export const MIN_DIFFERENCES = 32;
-/** Above this, four symbols a difference, the most a leader takes, would exceed what a sketch can give. */
+/**
+ * Above this, the four symbols for each difference that a leader may accept would exceed what a sketch can
+ * produce.
+ */
 const MAX_DIFFERENCES = 1 << 18;
 
 /**
- * Parameters that suit a wide-area network under the `shared` profile. Under `private`, `statistics` defaults to `none`: give
- * `propose` only the parameters that you change.
+ * Parameters that suit a wide-area network under the `shared` profile. Under `private`, `statistics` defaults
+ * to `none`, so pass `proposeManifest` only the parameters that you change.
  */
 export const DEFAULT_PARAMETERS: ProtocolParameters = {
   delta: 1000,
@@ -61,11 +68,13 @@ export const DEFAULT_PARAMETERS: ProtocolParameters = {
   disclosureRateLimit: null,
 };
 
-/** The mode of statistics where none is named. Totals can reveal a single balance, so `private` opens none. */
+/**
+ * Returns the default statistics mode of a profile. Totals can reveal a single balance, so `private` opens
+ * none.
+ */
 export const defaultStatistics = (profile: Profile): StatisticsMode =>
   profile === 'private' ? 'none' : DEFAULT_PARAMETERS.statistics;
 
-/** Encoding of {@link ProtocolParameters}. */
 export const parametersCodec: Codec<ProtocolParameters> = struct<ProtocolParameters>({
   delta: u32,
   statistics: oneOf(STATISTICS_MODES),
@@ -73,7 +82,7 @@ export const parametersCodec: Codec<ProtocolParameters> = struct<ProtocolParamet
   disclosureRateLimit: nullable(u32),
 });
 
-/** Which parameter cannot be, in words; null when all can. */
+/** Describes the first parameter that is out of range, or returns null if all are valid. */
 export function parameterFault({ delta, maxDifferences }: ProtocolParameters): string | null {
   if (delta < 1) return `delta is ${delta}, not 1 or more`;
   if (maxDifferences < MIN_DIFFERENCES || maxDifferences > MAX_DIFFERENCES)

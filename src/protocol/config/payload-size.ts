@@ -19,7 +19,7 @@ export const PAYLOAD_OVERHEAD = 32;
 /** The most bytes of a record's index, salt and length prefix. */
 const RECORD_OVERHEAD = 9 + 32 + 9;
 
-/** The most bytes that one record adds to a payload, with its Merkle proof but without OPRF witnesses. */
+/** The most bytes that one record adds to a payload, with its Merkle proof but without OPRF elements. */
 export const longestOpening = (schema: Schema): number =>
   RECORD_OVERHEAD + longestRecord(schema) + HASH_LENGTH * MAX_DEPTH;
 

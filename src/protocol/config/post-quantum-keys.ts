@@ -11,44 +11,52 @@ import {
   postQuantumSeed,
 } from '../../crypto/keys/post-quantum.js';
 
-/** A bank's key for co-signatures. Its Ed25519 key signs this one with the manifest, and this one signs the classical keys. */
+/**
+ * A bank's key for co-signing seals. The bank's Ed25519 key signs it as part of the manifest, and it signs
+ * the classical keys in turn.
+ */
 export interface PostQuantumKey {
-  /** The same for all banks of a manifest. */
+  /** The signature scheme, which is the same for all banks of a manifest. */
   readonly scheme: PostQuantumName;
-  /** 1,952 bytes with ML-DSA, 32 with SLH-DSA. */
+  /** The public key: 1,952 bytes with ML-DSA, 32 with SLH-DSA. */
   readonly key: Uint8Array;
-  /** By `key`, over the bank's name and all its public keys: 3,309 or 7,856 bytes. */
+  /** The signature by `key` over the bank's name and all its public keys: 3,309 or 7,856 bytes. */
   readonly crossSignature: Uint8Array;
 }
 
 /** A bank's name and public keys. */
 export interface KeyOwner extends BankPublicKeys {
-  /** Its name. */
+  /** The bank's name. */
   readonly id: string;
-  /** Left out where seals are not co-signed. */
+  /** The bank's post-quantum key. Omitted if seals are not co-signed. */
   readonly postQuantum?: PostQuantumKey | undefined;
 }
 
-/** The post-quantum key of a bank did not sign its classical keys. */
+/** The error for a post-quantum key that did not sign its bank's classical keys. */
 export interface CrossSignatureError {
-  /** Names the error. */
+  /** The error code. */
   readonly code: 'CROSS_SIGNATURE_INVALID';
-  /** Its name. */
+  /** The bank's name. */
   readonly bank: string;
 }
 
-/** Lengths are bounded here, and held to the scheme's by {@link postQuantumFault}. */
+/**
+ * The codec only bounds the lengths. {@link postQuantumFault} checks that they are exactly those of the
+ * scheme.
+ */
 export const postQuantumKeyCodec = struct<PostQuantumKey>({
   scheme: oneOf(POST_QUANTUM_NAMES),
   key: bytes(POST_QUANTUM_SIZES['ml-dsa-65'].key, 'post-quantum key'),
   crossSignature: bytes(POST_QUANTUM_SIZES['slh-dsa-128s'].signature, 'cross-signature'),
 });
 
-/** The scheme of these banks; null where they do not co-sign. */
+/** Returns the post-quantum scheme of these banks, or null if they do not co-sign. */
 export const schemeOf = (banks: readonly Pick<KeyOwner, 'id' | 'postQuantum'>[]): PostQuantumName | null =>
   banks.find((bank) => bank.postQuantum)?.postQuantum?.scheme ?? null;
 
-/** What is wrong with the banks' post-quantum keys that shows without their scheme, in words; or null. */
+/**
+ * Describes a missing, malformed or duplicate post-quantum key, or returns null. It verifies no signatures.
+ */
 export function postQuantumFault(banks: readonly KeyOwner[]): string | null {
   const scheme = schemeOf(banks);
   if (!scheme) return null;
@@ -77,7 +85,10 @@ const ownerDigest = (owner: KeyOwner, scheme: PostQuantumName, key: Uint8Array):
     key,
   );
 
-/** What a bank publishes as `postQuantum` beside its other keys. The same secrets give the same key. */
+/**
+ * Derives the key that a bank publishes as `postQuantum` with its other keys. The same secrets give the same
+ * key.
+ */
 export function postQuantumKey(
   owner: KeyOwner,
   secrets: BankSecrets,
@@ -97,7 +108,8 @@ export function postQuantumKey(
 }
 
 /**
- * Checks that each bank's post-quantum key signed its name and classical keys. Reading a manifest does not, as it needs no optional package.
+ * Verifies that each bank's post-quantum key signed its name and classical keys. Decoding a manifest skips
+ * this check, because it needs an optional package.
  * @throws {@link CrossSignatureError}
  */
 export function checkCrossSignatures(banks: readonly KeyOwner[], scheme: PostQuantumScheme): void {
@@ -114,6 +126,6 @@ export function checkCrossSignatures(banks: readonly KeyOwner[], scheme: PostQua
   }
 }
 
-/** Whether two are the same key, or both absent. */
+/** Whether two post-quantum keys are equal or both absent. */
 export const isSameKey = (a?: PostQuantumKey, b?: PostQuantumKey): boolean =>
   a && b ? a.scheme === b.scheme && equalBytes(a.key, b.key) : a === b;

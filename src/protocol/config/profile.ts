@@ -1,5 +1,6 @@
-// What a privacy profile means for those who create a consortium: when it can be chosen, how the OPRF limits of `private`
-// follow from a number of records, and the notice that a bank reads before it signs. docs/privacy.md has the full analysis.
+// The consequences of a privacy profile for those who create a consortium: when it can be chosen, how the
+// OPRF limits of `private` follow from a number of records, and the notice that a bank reads before it signs.
+// docs/privacy.md has the full analysis.
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -13,7 +14,7 @@ export const DEFAULT_PROFILE: Profile = 'private';
 export const profileOf = ({ oprf: guessing }: Pick<PrivacyTerms, 'oprf'>): Profile =>
   guessing ? 'private' : 'shared';
 
-/** Why the profile of a proposal or a manifest was refused. */
+/** The reasons why the profile of a proposal or a manifest is refused. */
 export type ProfileError =
   /** The profile is `private` and f is 0, so every bank would hold the whole OPRF key. */
   | { readonly code: 'PROFILE_PROTECTS_NOTHING' }
@@ -62,10 +63,10 @@ const MIN_BUDGET = 16;
 /**
  * Derives the OPRF limits of a `private` consortium from the number of records of its largest bank.
  *
- * A new record costs two evaluations and a changed record costs one. The allowance, 2.1 evaluations for each record, pays for
- * the first tagging with a margin of 5%. The budget, one evaluation for every 20 records and at least 16, pays for a day on
- * which about 5% of the records change or 2.5% are new. Byzantine banks can spend both on guesses: {@link privacyNotice}
- * states how many.
+ * A new record costs two evaluations and a changed record costs one. The allowance, 2.1 evaluations for each
+ * record, pays for the initial dataset with a margin of 5%. The budget, one evaluation for every 20 records
+ * and at least 16, pays for a day on which about 5% of the records change or 2.5% are new. Byzantine banks
+ * can spend both on guesses: {@link privacyNotice} states how many.
  *
  * @throws {@link ProfileError} `PROFILE_RECORDS_INVALID`
  * @example

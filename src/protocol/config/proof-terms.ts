@@ -18,28 +18,35 @@ import type { Schema } from '../../data/schema/schema.js';
 import type { ProtocolParameters } from './parameters.js';
 import { ascending, labelCodec } from './roles.js';
 
-/** Whether statistics count only with a proof. */
+/** The choices for whether a bank's statistics count only with a proof. */
 export const PROOFS_MODES = ['none', 'required'] as const;
 
 /** One of {@link PROOFS_MODES}. */
 export type ProofsMode = (typeof PROOFS_MODES)[number];
 
-/** What a consortium that requires proofs of statistics has agreed on. */
+/** The manifest's terms for proofs of statistics. */
 export interface ProofTerms {
   /**
-   * Milliseconds in which every honest bank proves `maxRows` rows for two drafts and verifies the proofs of all others. A view
-   * waits that long at most once, from a draft with rows to prove. Inclusion and termination rely on it as they do on Δ.
+   * The milliseconds within which every honest bank can prove `maxRows` rows for two drafts and verify the
+   * proofs of all others. A view waits this long at most once, counted from a draft with rows to prove.
+   * Inclusion and termination rely on it as they do on Δ.
    */
   readonly provingTime: number;
-  /** Most rows of the table that a bank proves, up to 2^14. Under a draft in which an input has more there are no totals. */
+  /**
+   * The most rows of the conflict table that a bank proves, up to 2^14. If any input has more, the epoch has
+   * no totals.
+   */
   readonly maxRows: number;
-  /** Digest of the circuit, 32 bytes. */
+  /** The digest of the circuit, 32 bytes. */
   readonly circuit: Uint8Array;
-  /** The verification key, encoded. */
+  /** The encoded verification key. */
   readonly key: Uint8Array;
-  /** Digest of the transcript of the ceremony that made the key, 32 bytes; null for development keys. */
+  /** The digest of the transcript of the ceremony that made the key, 32 bytes; null for development keys. */
   readonly transcript: Uint8Array | null;
-  /** For each of its two phases the banks that contributed, ascending. The manifest's signers vouch for it; the transcript shows it. */
+  /**
+   * The banks that contributed to each of the ceremony's two phases, ascending. The manifest's signers
+   * confirm this list, and the transcript proves it.
+   */
   readonly contributors: readonly (readonly string[])[];
 }
 
@@ -58,10 +65,13 @@ export const proofTermsCodec = struct<ProofTerms>({
 /** The greatest {@link ProofTerms.maxRows}. */
 export const MAX_PROVEN_ROWS = 1 << 14;
 
-/** Most Groth16 proofs of one dealer: so many fit into a message. */
+/** The most Groth16 proofs from one dealer, which is as many as fit into a message. */
 const MAX_CHUNKS = 1 << 12;
 
-/** The greatest {@link ProofTerms.maxRows} under a schema: fewer with more than 16 numeric columns. */
+/**
+ * Returns the greatest {@link ProofTerms.maxRows} for a schema. It is lower with more than 16 numeric
+ * columns.
+ */
 export const maxProvenRows = (schema: Schema): number =>
   Math.min(
     MAX_PROVEN_ROWS,
@@ -71,7 +81,10 @@ export const maxProvenRows = (schema: Schema): number =>
 /** Limits that suit one pair of numeric columns. */
 export const DEFAULT_PROOF_LIMITS = { provingTime: 180_000, maxRows: 1024 } as const;
 
-/** Milliseconds: the default time, longer in proportion where these rows and columns take more proofs than it is meant for. */
+/**
+ * Returns the default proving time in milliseconds, scaled up if these rows and columns take more proofs than
+ * the default limits.
+ */
 export const defaultProvingTime = (schema: Schema, maxRows: number): number =>
   DEFAULT_PROOF_LIMITS.provingTime *
   Math.max(
@@ -79,7 +92,10 @@ export const defaultProvingTime = (schema: Schema, maxRows: number): number =>
     chunkCount(maxRows, statisticsFields(schema).length) / chunkCount(DEFAULT_PROOF_LIMITS.maxRows, 2),
   );
 
-/** Terms with the keys under which anybody proves anything. Only the manifest of a rehearsal takes them. */
+/**
+ * Returns terms with the development keys, under which anybody can forge a proof. Only the manifest of a dry
+ * run accepts them.
+ */
 export const developmentTerms = (): ProofTerms => ({
   ...DEFAULT_PROOF_LIMITS,
   circuit: fromHex(CIRCUIT_DIGEST),
@@ -88,7 +104,10 @@ export const developmentTerms = (): ProofTerms => ({
   contributors: [],
 });
 
-/** What the circuit holds each numeric column to: the schema's bounds, within those of 64 bits. */
+/**
+ * Returns the bounds that the circuit enforces for each numeric column: the schema's, or by default those of
+ * 64 bits.
+ */
 export const provenColumns = (schema: Schema): Column[] =>
   statisticsFields(schema).map(({ optional, min = MIN_VALUE, max = MAX_VALUE }) => ({
     mandatory: !optional,
@@ -96,7 +115,10 @@ export const provenColumns = (schema: Schema): Column[] =>
     max,
   }));
 
-/** Why proofs cannot go with this schema or these parameters, in words that follow "proofs"; null when they can. */
+/**
+ * Explains why proofs cannot be used with this schema or these parameters, as a phrase that follows "proofs".
+ * Returns null if they can.
+ */
 export function proofsConflict(
   schema: Schema,
   { statistics = 'aggregate' }: Partial<ProtocolParameters>,
@@ -111,14 +133,20 @@ export function proofsConflict(
 
 const decoded = new WeakMap<ProofTerms, VerificationKey>();
 
-/** The key of these terms, decoded once. @throws `ProofError`, never for the terms of a verified manifest */
+/**
+ * Decodes and caches the verification key of these terms.
+ * @throws `ProofError`, but never for the terms of a verified manifest
+ */
 export function verificationKeyOf(terms: ProofTerms): VerificationKey {
   if (equalBytes(terms.key, developmentKey().bytes)) return developmentKey();
   if (!decoded.has(terms)) decoded.set(terms, VerificationKey.decode(terms.key));
   return decoded.get(terms)!;
 }
 
-/** What is wrong with the terms of a manifest or a proposal, in words; null when nothing is, or there are none. */
+/**
+ * Describes what is wrong with the proof terms of a manifest or a proposal. Returns null if they are valid or
+ * absent.
+ */
 export function proofTermsFault(body: {
   readonly proofs?: ProofTerms | undefined;
   readonly schema: Schema;
@@ -150,19 +178,19 @@ export function proofTermsFault(body: {
     : `${fewest} of its banks contributed to a phase of the ceremony, and ${faults + 1} must`;
 }
 
-/** {@link ProofTerms} for people and for JSON; digests in hex. */
+/** A summary of {@link ProofTerms} for display and JSON, with digests in hex. */
 export interface ProofTermsSummary extends Pick<ProofTerms, 'provingTime' | 'maxRows' | 'contributors'> {
-  /** Where the keys come from. Under `development` keys anybody proves anything. */
+  /** The origin of the keys. Under `development` keys anybody can forge a proof. */
   readonly keys: 'development' | 'ceremony';
-  /** Digest of the verification key. */
+  /** The digest of the verification key. */
   readonly key: string;
-  /** Digest of the circuit. */
+  /** The digest of the circuit. */
   readonly circuit: string;
-  /** Digest of the ceremony's transcript. */
+  /** The digest of the ceremony's transcript. */
   readonly transcript: string | null;
 }
 
-/** Of terms that were checked. */
+/** Summarises terms that have been validated. */
 export const proofTermsSummary = (terms: ProofTerms): ProofTermsSummary => ({
   ...terms,
   keys: isDevelopmentKey(terms.key) || !terms.transcript ? 'development' : 'ceremony',

@@ -11,56 +11,68 @@ import { type BankEntry, type ManifestBody, manifestDigest } from './manifest.js
 import type { Profile, ProtocolParameters } from './parameters.js';
 import { expectNoHashPartition } from './profile.js';
 
-/** A bank as all may know it before shares of the genesis seed are opened. */
+/** A bank's entry before the shares of the genesis seed are revealed. */
 export interface ProposedBank extends Omit<BankEntry, 'genesisShare'> {
-  /** Under the `private` profile: the result of the function `keyOffer`. */
+  /** The bank's first DKG message. Present only under the `private` profile. */
   readonly keyOffer?: Uint8Array | undefined;
 }
 
 /** The OPRF terms of a proposal, before the key is generated. */
 export interface ProposedOprfTerms extends OprfLimits {
-  /** 1 for a first key; the predecessor's to keep its key, one more for a new one. */
+  /**
+   * The version of the OPRF key: 1 for a first key, the predecessor's to keep its key, or one more for a new
+   * key.
+   */
   readonly version: number;
-  /** Where a manifest with a key of tags is succeeded. */
+  /** The manifest that is being replaced, if it has an OPRF key. */
   readonly predecessor?: DkgPredecessor | null | undefined;
 }
 
-/** A manifest without shares and signatures: fixed before anybody opens a share, so that nobody chooses by the seed. */
+/**
+ * A manifest without shares and signatures. It is fixed before any share is revealed, so no choice in it can
+ * depend on the seed.
+ */
 export interface ManifestProposal extends Omit<ManifestBody, 'banks' | 'dryRun' | 'oprf'> {
-  /** The privacy profile. Under `private`, `guessing` is present and every bank has a `keyOffer`. */
+  /** The privacy profile. Under `private`, `oprf` is present and every bank has a `keyOffer`. */
   readonly profile: Profile;
   /** The OPRF terms, under the `private` profile. */
   readonly oprf?: ProposedOprfTerms | undefined;
-  /** In order of their ids. */
+  /** The banks, sorted by id. */
   readonly banks: readonly ProposedBank[];
 }
 
-/** The input of `propose`: a {@link ManifestProposal} in which the members that have defaults may be left out. */
+/**
+ * The input of `proposeManifest`: a {@link ManifestProposal} in which the members that have defaults may be
+ * left out.
+ */
 export interface ManifestProposalOptions extends Omit<ManifestProposal, 'profile' | 'parameters'> {
   /** The privacy profile; `private` by default. */
   readonly profile?: Profile | undefined;
   /**
-   * The number of records of the largest bank. Under `private` the OPRF limits are derived from it by `oprfLimitsFor`, unless
-   * `guessing` states them.
+   * The number of records of the largest bank. Under `private` the OPRF limits are derived from it by
+   * `oprfLimitsFor`, unless `oprf` states them.
    */
   readonly records?: number | undefined;
   /** The parameters that differ from their defaults. `statistics` defaults to `none` under `private`, else to `aggregate`. */
   readonly parameters?: Partial<ProtocolParameters> | undefined;
 }
 
-/** A bank's share of the genesis seed, opened for one proposal: the second message. */
+/** A bank's share of the genesis seed, revealed for one proposal: its second message. */
 export interface GenesisReveal {
   /** The bank's name. */
   readonly id: string;
-  /** {@link proposalDigest}, 32 bytes. */
+  /** The {@link proposalDigest} of that proposal, 32 bytes. */
   readonly proposal: Uint8Array;
-  /** 32 bytes. */
+  /** The share, 32 bytes. */
   readonly genesisShare: Uint8Array;
-  /** Its dealing of the key of tags, where it is a dealer. */
+  /** The bank's DKG dealing of the OPRF key, if it is a dealer. */
   readonly dealing?: Uint8Array | undefined;
 }
 
-/** 32 bytes that name a proposal: over everything in the manifest but shares and signatures. */
+/**
+ * Returns the digest that identifies a proposal, 32 bytes. It covers everything in the manifest but shares
+ * and signatures.
+ */
 export function proposalDigest({ oprf: guessing, ...proposal }: ManifestProposal): Uint8Array {
   const banks = proposal.banks.map((bank) => ({ ...bank, genesisShare: new Uint8Array(32) }));
   const digest = hash('proposal', manifestDigest({ ...proposal, dryRun: false, banks }));
@@ -75,7 +87,10 @@ export function proposalDigest({ oprf: guessing, ...proposal }: ManifestProposal
   );
 }
 
-/** The making of the key that a proposal plans; null under the `shared` profile. @throws `DkgError`, `PROFILE_HASH_PARTITION` */
+/**
+ * Returns the DKG that a proposal plans, or null under the `shared` profile.
+ * @throws `DkgError`, `PROFILE_HASH_PARTITION`
+ */
 export function dkgOf(proposal: ManifestProposal): Dkg | null {
   const { oprf: guessing, faults, banks } = proposal;
   if (!guessing) {
@@ -100,8 +115,8 @@ const offersOf = (banks: readonly ProposedBank[]): Uint8Array[] =>
   banks.map(({ keyOffer }) => keyOffer ?? new Uint8Array());
 
 /**
- * The sharing of the key of tags that the reveals of all banks make, from which each receives its share; null under the
- * `shared` profile. Of two reveals of one bank the first counts.
+ * Combines the dealings in all banks' reveals into the sharing of the OPRF key, from which each bank receives
+ * its share. Returns null under the `shared` profile. If a bank has two reveals, the first counts.
  * @throws {@link DkgError}
  */
 export function keySharingOf(

@@ -1,21 +1,21 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/** Why a consortium's size was refused. */
+/** The error for a consortium that is too small for its number of faults. */
 export type QuorumError = {
   readonly code: 'TOO_MANY_FAULTS';
-  /** n, the banks there are. */
+  /** n, the number of banks. */
   readonly banks: number;
-  /** f, which 3f + 1 banks would bear. */
+  /** f, the number of Byzantine banks to tolerate. */
   readonly faults: number;
 };
 
-/** The largest number of Byzantine banks that `banks` banks can bear: ⌊(n − 1)/3⌋. */
+/** Returns the largest number of Byzantine banks that `banks` banks tolerate: ⌊(n − 1)/3⌋. */
 export function maxFaults(banks: number): number {
   return Math.max(0, Math.floor((banks - 1) / 3));
 }
 
 /**
- * Refuses a consortium that cannot bear its faults.
+ * Checks that a consortium can tolerate this many Byzantine banks.
  * @throws {@link QuorumError} unless n ≥ 3f + 1, n ≥ 1 and f ≥ 0.
  */
 export function expectTolerance(banks: number, faults: number): void {
@@ -30,19 +30,25 @@ export function expectTolerance(banks: number, faults: number): void {
 }
 
 /**
- * q = ⌈(n + f + 1)/2⌉: any two quorums share an honest bank, and the n − f honest banks are one. It is 2f + 1 when
- * n = 3f + 1; "2f + 1" alone would let two quorums miss each other's honest banks at n = 6, f = 1.
+ * Returns the quorum size q = ⌈(n + f + 1)/2⌉. Any two quorums share an honest bank, and the n − f honest
+ * banks form a quorum. It equals 2f + 1 only when n = 3f + 1: with n = 6 and f = 1, two sets of 2f + 1 banks
+ * could be disjoint.
  */
 export function quorum(banks: number, faults: number): number {
   return Math.ceil((banks + faults + 1) / 2);
 }
 
-/** How many banks are asked to sign the result: 3f + 1, of which 2f + 1 are honest whoever they are. */
+/**
+ * Returns the number of banks that are asked to sign the result: 3f + 1, of which at least 2f + 1 are honest.
+ */
 export function executorCount(faults: number): number {
   return 3 * faults + 1;
 }
 
-/** Result votes a seal needs among its 3f + 1 executors: 2f + 1, so that two seals share an honest executor. */
+/**
+ * Returns the number of result votes that a seal needs: 2f + 1 of the 3f + 1 executors, so two seals share an
+ * honest one.
+ */
 export function sealQuorum(faults: number): number {
   return 2 * faults + 1;
 }

@@ -1,3 +1,9 @@
+/**
+ * The override set: the manual decisions on breaks that the banks have approved. It changes in numbered
+ * versions, each of which names its predecessor and needs the signatures of more than f banks. This is our
+ * own construction.
+ */
+
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import {
   bool,
@@ -21,47 +27,47 @@ import { reasonsOf } from '../../data/schema/schema.js';
 import type { Suite } from '../signing/suite.js';
 import type { Manifest } from './manifest.js';
 
-/** Why a register of overrides was refused. */
+/** The error for an invalid override set. */
 export type OverrideSetError = { readonly code: 'OVERRIDE_SET_INVALID'; readonly reason: string };
 
-/** Names an edition of the register. */
+/** Identifies one version of the override set. */
 export interface OverrideSetId {
-  /** From 1. */
+  /** The version number, from 1. */
   readonly number: number;
-  /** What its banks signed, 32 bytes. */
+  /** The digest that the banks signed, 32 bytes. */
   readonly digest: Uint8Array;
 }
 
-/** An edition of the register of overrides as a seal carries it. It tells nothing of keys or values. */
+/** A version of the override set as it appears in a seal. It reveals no keys or values. */
 export interface OverrideSetVersion {
-  /** From 1. */
+  /** The version number, from 1. */
   readonly number: number;
-  /** Digest of the edition that it replaces, 32 bytes; of the first, the consortium's id. */
+  /** The digest of the version that it replaces, 32 bytes; the consortium's id for the first version. */
   readonly previous: Uint8Array;
-  /** The last epoch in which it can come into force. Once it has, it holds until it is replaced. */
+  /** The last epoch in which it can take effect. It then applies until it is replaced. */
   readonly until: number;
-  /** The highest number that an override has had. */
+  /** The highest number that has been given to an override. */
   readonly issued: number;
-  /** Numbers of the overrides that stand, ascending; the others up to `issued` were reversed. */
+  /** The numbers of the active overrides, ascending. The others up to `issued` were reversed. */
   readonly active: readonly number[];
-  /** Salted digest of those overrides, 32 bytes. */
+  /** The salted digest of the active overrides, 32 bytes. */
   readonly contents: Uint8Array;
-  /** By ascending bank. */
+  /** The approvals, by ascending bank index. */
   readonly signatures: readonly {
-    /** Its index. */
+    /** The index of the signer. */
     readonly bank: number;
-    /** Ed25519 over the digest of {@link overrideSetId}, 64 bytes. */
+    /** The Ed25519 signature over the digest of {@link overrideSetId}, 64 bytes. */
     readonly signature: Uint8Array;
   }[];
 }
 
-/** An edition with its overrides, as banks have it. */
+/** A version of the override set together with its overrides, which only banks know. */
 export interface OverrideSet {
-  /** What seals show of it. */
+  /** The public part, which appears in seals. */
   readonly version: OverrideSetVersion;
-  /** 32 random bytes, without which a seal would be a test of guesses. */
+  /** A random salt of 32 bytes. Without it, anybody with a seal could test guesses of the overrides. */
   readonly salt: Uint8Array;
-  /** All that stand, by ascending number. */
+  /** All active overrides, by ascending number. */
   readonly overrides: readonly Override[];
 }
 
@@ -113,13 +119,13 @@ const wholeCodec = struct<OverrideSet>({
 });
 const bounded = bytes(MAX_OVERRIDE_SET_BYTES, 'register');
 
-/** Strict encoding of a register: at most 1,024 overrides and 64 KiB. */
+/** The strict codec of an override set: at most 1,024 overrides and 64 KiB. */
 export const overrideSetCodec: Codec<OverrideSet> = {
   write: (writer, register) => bounded.write(writer, encode(wholeCodec, register)),
   read: (reader) => decode(wholeCodec, bounded.read(reader)),
 };
 
-/** The name of an edition in a consortium. Its signatures are not under it. */
+/** Returns the id of a version within a consortium. It does not depend on the signatures. */
 export function overrideSetId(consortiumId: Uint8Array, edition: OverrideSetVersion): OverrideSetId {
   return {
     number: edition.number,
@@ -130,11 +136,11 @@ export function overrideSetId(consortiumId: Uint8Array, edition: OverrideSetVers
 const contentsOf = (salt: Uint8Array, overrides: readonly Override[]) =>
   hash('overrides', salt, encode(overridesCodec, overrides));
 
-/** k: how many banks must sign an edition. */
+/** Returns the number of banks that must sign a version. */
 export const requiredOverrideSigners = ({ faults, schema }: Manifest): number =>
   Math.max(faults + 1, schema.breaks?.overrideBanks ?? 0);
 
-/** Whether `least` different banks signed it, and it has no other signature. */
+/** Whether at least `least` different banks signed a version, and all of its signatures are valid. */
 export function isCertified(
   manifest: Manifest,
   suite: Suite,
@@ -154,7 +160,10 @@ export function isCertified(
   );
 }
 
-/** Whether an edition may hold in an epoch: it is the one that was sealed last, or replaces that very one, in time. */
+/**
+ * Whether a version may apply in an epoch: it is the last sealed one, or it directly replaces that one and
+ * has not expired.
+ */
 export function mayApply(
   { consortiumId }: Manifest,
   chain: { readonly epoch: number; readonly overrides?: OverrideSetId | undefined },
@@ -170,7 +179,7 @@ export function mayApply(
 }
 
 /**
- * Checks that a register has the overrides that its edition names, and that they are of this schema; not its signatures.
+ * Checks that the overrides match the version's digest and fit the schema. It does not check signatures.
  * @throws {@link OverrideSetError}, `VALUE_INVALID`, `ENCODING_TOO_LARGE`
  */
 export function checkOverrideSet({ schema, oprf: guessing }: Manifest, register: OverrideSet): OverrideSet {
@@ -196,20 +205,20 @@ export function checkOverrideSet({ schema, oprf: guessing }: Manifest, register:
   return register;
 }
 
-/** What an edition changes. */
+/** The changes from one version of the override set to the next. */
 export interface OverrideSetChange {
   /** New overrides, which get the next numbers. */
   readonly add?: readonly Omit<Override, 'number'>[];
-  /** Numbers of those that end. */
+  /** The numbers of the overrides to reverse. */
   readonly reverse?: readonly number[];
-  /** See {@link OverrideSetVersion.until}. */
+  /** The last epoch in which the new version can take effect. */
   readonly until: number;
-  /** 32 fresh random bytes. */
+  /** A fresh random salt of 32 bytes. */
   readonly salt: Uint8Array;
 }
 
 /**
- * The edition after `last`, which is null before the first; nobody has signed it yet.
+ * Builds the unsigned version that follows `last`, or the first version if `last` is null.
  * @throws {@link OverrideSetError}, `VALUE_INVALID`, `ENCODING_TOO_LARGE`
  */
 export function nextOverrideSet(
@@ -237,7 +246,7 @@ export function nextOverrideSet(
   return checkOverrideSet(manifest, { version: edition, salt, overrides });
 }
 
-/** What a register adds to the one before it, and what it reverses. */
+/** Returns the overrides that a set adds to the previous one, and the numbers that it reverses. */
 export function overrideSetChange(last: OverrideSet | null, { version: edition, overrides }: OverrideSet) {
   const add = overrides.filter(({ number }) => number > (last?.version.issued ?? 0));
   const reverse = (last?.version.active ?? []).filter((number) => !edition.active.includes(number));
@@ -245,10 +254,10 @@ export function overrideSetChange(last: OverrideSet | null, { version: edition, 
 }
 
 /**
- * The register with one bank's signature more. It must follow from `last` by reversals and new numbers alone, so that no number
- * comes back or changes its meaning.
- * @param sign Ed25519 with the bank's identity key
- * @throws as {@link nextOverrideSet} does
+ * Adds one bank's signature to an override set. The set must follow from `last` by reversals and new numbers
+ * alone, so that no number returns or changes its meaning.
+ * @param sign signs with the bank's Ed25519 identity key
+ * @throws the errors of {@link nextOverrideSet}
  */
 export function signOverrideSet(
   manifest: Manifest,

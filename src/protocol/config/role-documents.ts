@@ -3,10 +3,10 @@ import { utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { CLASSIFICATIONS, MAX_LABEL, type Role } from './roles.js';
 
-/** Why roles were refused. */
+/** The error for malformed roles. */
 export type RolesError = {
   readonly code: 'ROLES_MALFORMED';
-  /** What is wrong with them, in words. */
+  /** A description of the problem. */
   readonly reason: string;
 };
 
@@ -19,7 +19,7 @@ const name = v.pipe(
 );
 const names = v.pipe(v.array(name), v.maxLength(256));
 
-/** Roles as JSON, with banks by name. */
+/** The JSON schema of roles, in which banks are given by name. */
 export const rolesShape = v.pipe(
   v.array(
     v.strictObject({
@@ -34,16 +34,16 @@ export const rolesShape = v.pipe(
   v.maxLength(256),
 );
 
-/** As much of a bank as a role needs to name it. */
+/** The names of a consortium's banks, in the order of their indices. */
 type Named = readonly { readonly id: string }[];
 
-/** The JSON of roles in a consortium of these banks. */
+/** Returns the JSON form of roles in a consortium of these banks. */
 export const rolesDocument = (roles: readonly Role[], banks: Named): object[] =>
   roles.map((role) => ({ ...role, banks: role.banks.map((bank) => banks[bank]!.id) }));
 
 /**
- * Roles from JSON, in the order that a manifest has them in.
- * @param json parsed, of any shape
+ * Parses roles from JSON, and sorts them as a manifest requires.
+ * @param json parsed JSON of any shape
  * @throws {@link RolesError}
  */
 export function readRoles(json: unknown, banks: Named): readonly Role[] {

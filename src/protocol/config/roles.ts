@@ -9,43 +9,46 @@ import {
   u16,
 } from '../../crypto/encoding/encoding.js';
 
-/** How much harm data can do in wrong hands, least first. */
+/** The levels of data sensitivity, lowest first. */
 export const CLASSIFICATIONS = ['public', 'internal', 'confidential', 'restricted'] as const;
 /** One of {@link CLASSIFICATIONS}. */
 export type Classification = (typeof CLASSIFICATIONS)[number];
 
-/** What some banks may submit as replicated operations. It stands in the manifest, so that all banks enforce the same. */
+/**
+ * A permission for some banks to submit replicated operations. Roles are part of the manifest, so all banks
+ * enforce the same.
+ */
 export interface Role {
-  /** Unique in the manifest, 1 to 64 bytes. An operation can ask for it by name. */
+  /** The role's name, unique in the manifest, 1 to 64 bytes. An operation can require a role by name. */
   readonly name: string;
-  /** Indexes of the banks that have it, ascending. */
+  /** The indices of the banks that have the role, ascending. */
   readonly banks: readonly number[];
-  /** Kinds of operations that it may submit, ascending; null for all. */
+  /** The kinds of operations that the role may submit, ascending; null for all kinds. */
   readonly kinds: readonly string[] | null;
-  /** The highest classification of what it may submit. */
+  /** The highest classification that the role may submit. */
   readonly clearance: Classification;
-  /** Regimes, such as `gdpr` or `pci-dss`, under which it may submit data, ascending. */
+  /** The compliance regimes, such as `gdpr` or `pci-dss`, under which the role may submit data, ascending. */
   readonly compliance: readonly string[];
 }
 
-/** What an operation demands of who submits it. */
+/** The permissions that a bank needs in order to submit an operation. */
 export interface RequiredPermissions {
-  /** Its kind. */
+  /** The kind of the operation. */
   readonly kind: string;
-  /** How much harm its data can do. */
+  /** The sensitivity of its data. */
   readonly classification: Classification;
-  /** The regimes that its data falls under, ascending. */
+  /** The compliance regimes that its data falls under, ascending. */
   readonly compliance: readonly string[];
-  /** A role that who submits it must have; null when any that covers the rest will do. */
+  /** The name of a role that the submitter must have; null if any role that covers the rest suffices. */
   readonly access: string | null;
 }
 
-/** Which demand is not met: the named role, the kind, the classification, or the regimes. */
+/** The requirement that a bank does not meet: the named role, the kind, the classification or the regimes. */
 export type Denial = 'access' | 'kind' | 'classification' | 'compliance';
 
-/** Longest name of a role, a kind or a regime in bytes. */
+/** The most bytes in the name of a role, a kind or a regime. */
 export const MAX_LABEL = 64;
-/** Most roles of a manifest, and most kinds, regimes or banks of one. */
+/** The most roles in a manifest, and the most kinds, regimes or banks in a role. */
 const MAX_OF_EACH = 256;
 
 /** A name of 1 to {@link MAX_LABEL} bytes. */
@@ -60,7 +63,9 @@ function nonEmpty(codec: Codec<string>): Codec<string> {
   };
 }
 
-/** A list whose items ascend by `key`, none twice: one set has one form. */
+/**
+ * Returns the codec of a list that is strictly ascending by `key`, so that each set has exactly one encoding.
+ */
 export function ascending<T>(
   item: Codec<T>,
   limit: number,
@@ -97,9 +102,10 @@ export const rolesCodec: Codec<readonly Role[]> = ascending(
 );
 
 /**
- * Why a bank may not submit an operation with these demands, or null when it may. One of its roles has to cover kind,
- * classification and regimes alone: two halves of two roles do not make one that was granted.
- * @param roles of the manifest; null when it has none, and then banks may submit everything that asks for no role by name
+ * Returns the reason why a bank may not submit an operation, or null if it may. A single role must cover the
+ * kind, the classification and the regimes: permissions of different roles do not combine.
+ * @param roles the manifest's roles. With null, banks may submit every operation that requires no role by
+ * name.
  */
 export function denialOf(
   roles: readonly Role[] | null,

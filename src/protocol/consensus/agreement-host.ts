@@ -1,106 +1,120 @@
 import type { Statement } from '../signing/statement.js';
 import type { Ballot, QuorumCertificate, SignedBallot, TimeoutCertificate } from './certificate.js';
 
-/** What agreement asks of the application whose values it agrees on. It knows nothing of what a value is. */
+/**
+ * The interface of the application that consensus orders values for. Consensus treats the values as opaque.
+ */
 export interface ConsensusApplication {
-  /** The leader of a view. */
+  /** Returns the leader of a view. */
   leader(view: number): number;
-  /** A view began. `justification` is null in view 0; a certificate in it names the only value that may be repeated. */
+  /**
+   * Called when a view starts. `justification` is null in view 0. If it has a certificate, only that
+   * certificate's value may be proposed.
+   */
   enteredView(view: number, justification: TimeoutCertificate | null): void;
-  /** Whether this bank has what the value stands for, so that it may help to decide it. */
+  /** Whether this bank has the contents of a value. It casts a commit vote only if it does. */
   holds(value: Uint8Array): boolean;
-  /** A prepare certificate was seen, of this view or an earlier one. */
+  /** Called for each prepare certificate that this bank sees, of any view. */
   prepared(certificate: QuorumCertificate): void;
-  /** The value is decided. Called once. */
+  /** Called once, when a value is decided. */
   decided(certificate: QuorumCertificate): void;
 }
 
-/** A first-phase vote on a proposal that the application has checked. */
+/** A proposal that the application has checked and wants to cast a prepare vote for. */
 export interface CheckedProposal<A> {
   readonly ballot: Ballot;
-  /** What the application says beside the vote, to who counts it; null for nothing. */
+  /** Application data that is sent to the leader along with the vote, or null. */
   readonly attachment: A | null;
   /**
-   * Whether the application knows by proof, or by having checked it, that any quorum may vote for the value. A vote with an
-   * electorate needs none: all of that have to check the value.
+   * Whether the application has checked, or has proof, that the value is valid, so that any quorum may vote
+   * for it. A ballot with an electorate does not need this, because every member of the electorate checks the
+   * value.
    */
   readonly validated: boolean;
   /**
-   * Whether an honest leader, while Δ holds, proposes no other value in the view once this one can be certified. Only then may the
-   * vote go to all: a bank that is locked behind the leader's back would refuse whatever else it proposes. False when left out.
+   * Whether an honest leader, while Δ holds, proposes no other value in the view once this one can be
+   * certified. Only a final vote may go to all banks: a bank that locks on a value without the leader's
+   * knowledge would refuse its next proposal. False by default.
    */
   readonly final?: boolean;
 }
 
-/** What opens a view: which one, and what proves that the view before is over. */
+/**
+ * The part of a new-view message that consensus needs: the view, and the proof that the previous one has
+ * ended.
+ */
 export interface NewView {
   readonly view: number;
   /** Null exactly in view 0. */
   readonly justification: TimeoutCertificate | null;
 }
 
-/** What a bank says when it gives up on a view. */
+/** A bank's signed announcement that it has abandoned a view. */
 export interface Timeout {
   /** The epoch of the view. */
   readonly epoch: number;
-  /** The view that is given up. */
+  /** The abandoned view. */
   readonly view: number;
-  /** Its highest prepare certificate; the slot of it is under the signature. */
+  /** The sender's highest prepare certificate. The signature covers its slot. */
   readonly certificate: QuorumCertificate | null;
   /**
-   * What let the sender into its view, when it says this again because nothing moved: a bank that is views behind and
-   * missed the timeouts of others gets to the same view by it. Proves itself, so not under the signature.
+   * The timeout certificate with which the sender entered its current view, so that a bank that missed the
+   * timeouts of earlier views can catch up. It can be verified on its own, so the signature does not cover
+   * it.
    */
   readonly justification: TimeoutCertificate | null;
-  /** BLS, over the slot of `certificate`, 96 bytes: timeouts are aggregated. */
+  /** The BLS signature over the view and the slot of `certificate`, 96 bytes. */
   readonly signature: Uint8Array;
 }
 
 /**
- * How agreement speaks to the banks, the one it runs in included. Whoever carries its words gives them their form on the wire,
- * and may say more beside them.
+ * Sends the messages of consensus to the banks, including the local one. The implementation chooses the wire
+ * format.
  */
 export interface ConsensusSender<A> {
-  /** To a bank that counts the votes of a slot. */
+  /** Sends a vote to one bank. */
   vote(to: number, vote: SignedBallot, attachment: A | null): void;
-  /** To all, or to one bank. */
+  /** Sends a certificate to one bank, or to all if `to` is omitted. */
   certificate(certificate: QuorumCertificate, to?: number): void;
-  /** To all. */
+  /** Sends a timeout to all banks. */
   timeout(timeout: Timeout): void;
 }
 
-/** What agreement writes into the log of its bank, and reads there after a restart. */
+/** The entries that consensus writes to the write-ahead log, and replays after a restart. */
 export type ConsensusLogEntry =
   /** A statement was about to be signed. */
   | { readonly type: 'signed'; readonly statement: Statement }
   /** The bank's lock moved to this prepare certificate. */
   | { readonly type: 'locked'; readonly certificate: QuorumCertificate }
-  /** What let this bank into a view above 0. */
+  /** The timeout certificate with which the bank entered a view. */
   | { readonly type: 'entered'; readonly proof: TimeoutCertificate }
   /** The value is decided. */
   | { readonly type: 'committed'; readonly certificate: QuorumCertificate };
 
 const ENTRY_TYPES: ReadonlySet<string> = new Set(['signed', 'locked', 'entered', 'committed']);
 
-/** Whether an entry of a log is one of agreement's: the log has those of others as well. */
+/** Whether a log entry belongs to consensus. Other components write to the same log. */
 export const isConsensusLogEntry = (entry: { readonly type: string }): entry is ConsensusLogEntry =>
   ENTRY_TYPES.has(entry.type);
 
-/** The only way to a signature: what is signed is in the log before, and nothing that contradicts it is signed after. */
+/**
+ * The write-ahead log as consensus uses it. It logs each statement before signing it, and never signs a
+ * conflicting one.
+ */
 export interface ConsensusLog {
-  /** Whether this statement could be signed: nothing different was signed in its place. */
+  /** Whether the statement conflicts with nothing that was signed. */
   permits(statement: Statement): boolean;
-  /** Whether nothing is signed in an epoch, whatever it is. */
+  /** Whether the bank may cast no votes at all in an epoch. */
   isMuted(epoch: number): boolean;
-  /** What was signed in this place, if anything. */
+  /** Returns the body of the statement that was signed for this type, epoch and slot, if any. */
   signed(statement: Omit<Statement, 'body'>): Uint8Array | undefined;
-  /** A BLS signature (96 bytes) over the statement. */
+  /** Logs a statement and returns its BLS signature, 96 bytes. */
   signVote(statement: Statement): Uint8Array;
-  /** Puts an entry that is not a signature into the log. */
+  /** Appends an entry other than a signed statement. */
   write(entry: Exclude<ConsensusLogEntry, { readonly type: 'signed' }>): void;
 }
 
-/** Timers of a host: `after` milliseconds, or null to cancel. */
+/** Sets a timer of the host to fire after `after` milliseconds; null cancels it. */
 export interface TimerScheduler {
   timer(id: string, after: number | null): void;
 }

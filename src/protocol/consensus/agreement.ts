@@ -1,3 +1,20 @@
+/**
+ * Single-decision Byzantine consensus under partial synchrony, on opaque values of 32 bytes.
+ *
+ * The two voting phases, prepare and commit, and the view change in which a quorum reports its highest
+ * prepared value are those of PBFT (Castro and Liskov, "Practical Byzantine Fault Tolerance", OSDI 1999). As
+ * in HotStuff (Yin et al., "HotStuff: BFT Consensus with Linearity and Responsiveness", PODC 2019), the
+ * leader aggregates votes into quorum certificates, and liveness is left to a pacemaker. Unlike HotStuff,
+ * there is no third phase and no chaining, and timeouts go from every bank to every other, so a view change
+ * is quadratic.
+ *
+ * Three things are our own. A view has several slots, so that a leader can replace its proposal without a
+ * view change. A prepare vote can name an electorate, all of which must vote. With up to 32 banks, final
+ * votes go to all banks, which saves two message delays.
+ *
+ * docs/security.md has the safety argument. This folder depends only on `signing/` and the manifest.
+ */
+
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Manifest } from '../config/manifest.js';
 import { invariant } from '../signing/invariant.js';
@@ -41,9 +58,8 @@ import { type Tally, VoteCollector } from './votes.js';
 import { VoteRouter } from './voting.js';
 
 /**
- * Leader-based agreement in two phases over slots, with aggregate certificates and certified timeouts, on opaque
- * values of 32 bytes. Every vote is made by {@link Safety}; {@link VoteRouter} moves and counts them; this class
- * acts on certificates, and changes views.
+ * The consensus state machine of one epoch. It acts on certificates and changes views. {@link Safety} signs
+ * every vote, and {@link VoteRouter} sends and counts them.
  */
 export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   #view = -1;
@@ -85,7 +101,9 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     return this.#decision;
   }
 
-  /** What ended the view before the current one, as its leader showed it; null in view 0. */
+  /**
+   * The timeout certificate of the previous view, preferably the one that the leader sent; null in view 0.
+   */
   get justification(): TimeoutCertificate | null {
     return this.#justification;
   }
@@ -95,7 +113,10 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     return this.#view >= 0 && this.deps.application.leader(this.#view) === this.deps.self;
   }
 
-  /** Enters the view it was in before a restart; where it gave up on that one, waits for what lets it into the next. */
+  /**
+   * Enters view 0, or the view that the bank was in before a restart. If it had abandoned that view, it waits
+   * for a timeout certificate.
+   */
   start(): void {
     const { abandoned, entered } = this.deps.safety;
     if (entered && entered.view >= abandoned) this.#enter(entered.view + 1, entered);
@@ -104,36 +125,42 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /**
-   * Whether this bank certified what it proposed in the current view. Then it must propose nothing more in it: who votes for
-   * that before the certificate comes cannot vote in the second phase any more.
+   * Whether this bank, as the leader, has certified a proposal in the current view. It must then propose
+   * nothing more in that view: a bank that voted for a later slot could no longer cast a commit vote for this
+   * one.
    */
   get certified(): boolean {
     return this.#voting.hasCertified(this.#view);
   }
 
   /**
-   * Leader: opens the first-phase ballot on its proposal in this slot of the current view. What it proposed before is over:
-   * a liar could else keep its vote until some have voted for the new proposal, and have the rest locked on the old one.
+   * As the leader, starts counting prepare votes for a slot of the current view, and stops counting for
+   * earlier slots. A Byzantine bank could otherwise delay its vote until some banks have voted for the new
+   * proposal, and get the rest locked on the old one.
    */
   propose(slot: Slot, tally: Tally<V>): void {
     this.#voting.propose(slot, tally);
   }
 
-  /** Leader: opens a first-phase ballot that any quorum decides, on a value attested or prepared before. */
+  /**
+   * As the leader, starts counting prepare votes for a value that was attested or prepared before. Any quorum
+   * certifies it.
+   */
   proposeValue(slot: Slot, value: Uint8Array): void {
     const { manifest, suite, epoch } = this.deps;
     this.propose(slot, new VoteCollector(manifest, suite, { phase: 'prepare', epoch, slot, value }));
   }
 
-  /** The application has the Open of the current view, and found it to be its leader's. */
+  /** Called when the application has verified the new-view message of the current view. */
   onLeaderAlive(): void {
     this.deps.timers.timer(NEW_VIEW_TIMER, null);
   }
 
   /**
-   * Something new was proposed in the current view: it gets the time that a slot takes, but no more than a view may take
-   * in all: a leader cannot keep it by proposing anew before each slot ends.
-   * @param requiresProofs whether it is a draft that requires proofs. From then on slots, and the view once, get `provingTime` more
+   * Restarts the progress timer after a new proposal in the current view. The overall limit of the view still
+   * applies, so a leader cannot keep its view by proposing again and again.
+   * @param requiresProofs whether the proposal is a draft that requires proofs. From then on each slot, and
+   * the view's limit once, are extended by `provingTime`.
    */
   extend(requiresProofs = false): void {
     const { manifest, timers, safety } = this.deps;
@@ -142,7 +169,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     timers.timer(PROGRESS_TIMER, slotTimeout(paceOf(manifest), this.#view) + this.#provingTime);
   }
 
-  /** Votes for a proposal that the application has checked, if the safety rules allow it. */
+  /** Casts a prepare vote if the safety rules allow it, and returns whether it did. */
   vote({ ballot, attachment, validated: vouched, final = false }: CheckedProposal<A>): boolean {
     if (this.#decision || ballot.slot.view !== this.#view) return false;
     const signature = this.deps.safety.prepare(ballot, this.#justification, vouched);
@@ -152,21 +179,22 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /**
-   * Whether a vote in this phase and slot may still matter: one of the current view, or a second one of the view before. All
-   * may have cast that just before they gave up, and the leader may be in the next view when it comes.
+   * Whether votes in this phase and slot still count: those of the current view, and commit votes of the
+   * previous one. All banks may have cast their commit votes just before they timed out, and the leader may
+   * have moved on when those arrive.
    */
   counts({ phase, slot }: Round): boolean {
     return slot.view === this.#view || (phase === 'commit' && slot.view === this.#view - 1);
   }
 
-  /** A vote reached this bank. */
+  /** Counts a vote. */
   onVote(from: number, vote: V): void {
     if (this.#decision) return;
     const certificate = this.#voting.count(from, vote);
     if (certificate) this.#onVerified(certificate);
   }
 
-  /** A certificate reached this bank; it is verified here. Returns false when it does not verify. */
+  /** Verifies and handles a certificate. Returns false if it is invalid. */
   onCertificate(certificate: QuorumCertificate, from?: number): boolean {
     if (this.#decision || certificate.epoch !== this.deps.epoch) return true;
     if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;
@@ -174,12 +202,14 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     return true;
   }
 
-  /** The application now holds a value it was missing. */
+  /**
+   * Called when the application has obtained the contents of a value, which a commit vote may be waiting for.
+   */
   recheck(): void {
     if (this.#waiting) this.#onPrepared(this.#waiting);
   }
 
-  /** A timer of agreement ran out; false when it is somebody else's. */
+  /** Handles an expired timer. Returns false if it is not a timer of consensus. */
   onTimer(id: string): boolean {
     if (id === LIMIT_TIMER && this.#provingTime > 0 && !this.#limitPostponed) {
       this.#limitPostponed = true;
@@ -190,7 +220,10 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     return true;
   }
 
-  /** Gives up on the current view, now; false when that was done already. Always safe: the next leader takes over. */
+  /**
+   * Abandons the current view, which is always safe. Returns false if it was already abandoned or a value is
+   * decided.
+   */
   abandon(): boolean {
     const view = Math.max(this.#view, 0);
     if (this.#decision || this.deps.safety.abandoned >= view) return false;
@@ -199,7 +232,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     return true;
   }
 
-  /** A bank gave up on a view. Returns false when the message contradicts itself. */
+  /** Handles another bank's timeout. Returns false if a certificate in it is invalid or does not fit it. */
   onTimeout(from: number, timeout: Timeout): boolean {
     if (this.#decision) {
       this.deps.sender.certificate(this.#decision, from);
@@ -208,8 +241,9 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     const { certificate } = timeout;
     if (certificate) {
       const { phase, epoch, slot } = certificate;
-      // Its slot is under the timeout's signature. Were one that proves nothing let through, a liar's high slot would
-      // spoil every timeout certificate it is aggregated into, with nobody to blame.
+      // The timeout's signature covers this certificate's slot. If an invalid certificate were accepted, a
+      // Byzantine bank could claim a high slot and invalidate every timeout certificate that includes its
+      // timeout, without being detected.
       if (phase !== 'prepare' || epoch !== this.deps.epoch || slot.view > timeout.view) return false;
       if (!this.onCertificate(certificate)) return false;
     }
@@ -227,14 +261,16 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /**
-   * The Open of a view, which may be ahead of this bank's: what justifies it takes this bank there. Returns a word for why it
-   * was refused, or null; also for one that comes too late to matter. What else is in it is the application's to check.
+   * Handles a new-view message, whose justification takes this bank into that view if it is behind. Returns a
+   * refusal code, or null, also for a message that is merely late. The application checks the rest of the
+   * message.
    */
   onNewView(from: number, { view, justification }: NewView): string | null {
     if (from !== this.deps.application.leader(view)) return 'not-the-leader';
     if (view < this.#view || this.#decision) return null;
     if ((view === 0) !== (justification === null)) return 'unjustified';
-    // Shown again with another proof, perhaps by a bank that the leader told something else: that one counts as well.
+    // The same view may be announced again with a different justification, for example through a bank to
+    // which the leader sent another one. That justification counts too.
     const known = this.#justification;
     const isNew = justification && !(known && equalBytes(known.signature, justification.signature));
     if (isNew && (justification.view !== view - 1 || !this.onJustification(justification)))
@@ -243,9 +279,9 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /**
-   * The leader of a view showed what ended the view before. Returns whether it verifies. It replaces what this bank has
-   * of its own: two quorums of timeouts may report different highest certificates, each is proof enough, and a leader
-   * could not satisfy banks that hold it to different ones.
+   * Verifies and adopts a timeout certificate, and returns whether it is valid. It replaces the one that this
+   * bank has for the same view. Two quorums of timeouts may report different highest certificates; either is
+   * safe to follow, but a leader could not satisfy banks that insist on different ones.
    */
   onJustification(proof: TimeoutCertificate): boolean {
     if (proof.epoch !== this.deps.epoch || proof.view < this.#view - 1) return false;
@@ -277,9 +313,10 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     this.deps.timers.timer(PROGRESS_TIMER, firstProposalTimeout(pace, view));
     if (justification) this.deps.safety.enter(justification);
     if (justification?.certificate) this.#learn(justification.certificate);
-    // Whoever was let in by the leader's word has not given up on the view before, and must say so all the same: the
-    // others may be one timeout short of a quorum, and this bank cannot sign it any more once it gives up on this view.
-    // All are told what lets them in: by timeouts alone some would take a Δ longer, which liars can cost in every view.
+    // A bank that enters by somebody else's timeout certificate must still send its own timeout for the
+    // previous view: the others may be one timeout short of a quorum, and this bank cannot sign it once it
+    // abandons this view. The timeout carries the justification, because without it some banks would enter Δ
+    // later, a delay that Byzantine banks could cause in every view.
     if (this.deps.safety.abandoned < view - 1) this.#giveUp(view - 1, justification);
     else if (justification) this.#resendTimeout();
     this.deps.application.enteredView(view, justification);
@@ -310,6 +347,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     this.#voting.cast({ ...ballot, signature }, null, true);
   }
 
+  /** Records a prepare certificate for which this bank can no longer cast a commit vote. */
   #learn(certificate: QuorumCertificate): void {
     this.deps.safety.updateLock(certificate);
     this.deps.application.prepared(certificate);
@@ -333,8 +371,8 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /**
-   * A timeout may have been lost, or its receiver restarted. Said again at an even pace until the epoch is decided, however
-   * long views take by then: so all are in one view soon after the network has healed, whoever had run ahead.
+   * Sends the last timeout again, because it may have been lost or its receiver may have restarted. The
+   * interval does not grow with the view, so all banks are in the same view soon after the network heals.
    */
   #resendTimeout(): void {
     if (this.#decision) return;
@@ -344,7 +382,8 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     const statement = { type: 'timeout', epoch, slot: { view, index: 0 } } as const;
     const body = ledger.signed(statement);
     if (!body) return;
-    // After a restart the log's: what this bank said of the view before may be lost, and is not said again.
+    // After a restart, fall back to the logged justification: what this bank sent for the previous view may
+    // have been lost, and is not sent again.
     const justification = this.#justification ?? safety.entered;
     this.#sendTimeout(view, ledger.signVote({ ...statement, body }), justification);
   }

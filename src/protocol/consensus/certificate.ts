@@ -17,44 +17,49 @@ import { compareSlots, type Slot, shortSlotCodec, slotCodec, slotKey } from '../
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
-/** Who votes, and under which name: all that certificates need of a manifest. */
+/** The parts of a manifest that are needed to verify certificates. */
 export type Voters = Pick<Manifest, 'consortiumId' | 'keys' | 'size' | 'faults' | 'quorum'>;
 
-/** The two phases of agreement. A vote's phase is part of what is signed. */
+/** The two phases of consensus. A vote's signature covers its phase. */
 export const VOTE_PHASES = ['prepare', 'commit'] as const;
-/** `prepare` votes lock a value, `commit` votes decide it. */
+/**
+ * A phase of consensus: a quorum of `prepare` votes locks a value, and a quorum of `commit` votes decides it.
+ */
 export type VotePhase = (typeof VOTE_PHASES)[number];
 
 /**
- * What one vote says. With `electorate`, the voter vouches for its own part in a value that is made of parts of exactly these
- * banks, and only all of them together certify it. Without, any quorum does.
+ * The content of a vote. With an `electorate`, the value is made of the data of exactly those banks, each
+ * voter confirms its own part, and all of them must vote. Without one, any quorum certifies the value.
  */
 export interface Ballot {
   /** `prepare` for the first of the two phases, `commit` for the second. */
   readonly phase: VotePhase;
-  /** The epoch that is voted in. */
+  /** The epoch of the vote. */
   readonly epoch: number;
-  /** The slot of the proposal that is voted for. */
+  /** The slot of the proposal. */
   readonly slot: Slot;
-  /** The agreed value's digest, 32 bytes. */
+  /** The proposed value, 32 bytes. */
   readonly value: Uint8Array;
-  /** Ascending indices of the banks that all have to vote; null for a vote that any quorum carries. */
+  /** The ascending indices of the banks that must all vote; null if any quorum suffices. */
   readonly electorate: readonly number[] | null;
 }
 
-/** One phase of one slot: a bank has one vote in it. */
+/** One phase of one slot. A bank has one vote in each round. */
 export type Round = Pick<Ballot, 'phase' | 'slot'>;
 
-/** Names a round in a map. */
+/** Returns a map key for a round. */
 export const roundKey = ({ phase, slot }: Round): string => `${phase}/${slotKey(slot)}`;
 
 /** One bank's vote. */
 export interface SignedBallot extends Ballot {
-  /** BLS, 96 bytes. */
+  /** The BLS signature, 96 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** The signed statement of a ballot. The electorate is under the signature, so that a certificate can be read for it. */
+/**
+ * Returns the statement that is signed for a ballot. It includes the electorate, so a certificate proves who
+ * had to vote.
+ */
 export function ballotStatement(ballot: Ballot, banks: number): Statement {
   const members = nullable(bitmapCodec(banks));
   const body = struct<{ value: Uint8Array; electorate: number[] | null }>({
@@ -70,23 +75,23 @@ export function ballotStatement(ballot: Ballot, banks: number): Statement {
 }
 
 /**
- * One constant-size proof that a quorum voted alike: an aggregate signature and the bitmap of its signers. Size:
- * 96 + ⌈n/8⌉ + 48 bytes.
+ * A quorum certificate: the proof that a quorum cast the same vote, as an aggregate signature with the bitmap
+ * of its signers. It takes about 96 + ⌈n/8⌉ + 48 bytes.
  */
 export interface QuorumCertificate {
-  /** The phase of the votes in it. */
+  /** The phase of the votes. */
   readonly phase: VotePhase;
-  /** The epoch they were given in. */
+  /** The epoch of the votes. */
   readonly epoch: number;
-  /** The slot they were given in. */
+  /** The slot of the votes. */
   readonly slot: Slot;
-  /** The digest of what they were given for, 32 bytes. */
+  /** The value that was voted for, 32 bytes. */
   readonly value: Uint8Array;
   /** Whether the votes had an electorate; it is then exactly `signers`. */
   readonly attested: boolean;
-  /** Ascending indices of the banks whose votes are in the signature. */
+  /** The ascending indices of the voters. */
   readonly signers: readonly number[];
-  /** Aggregate BLS signature, 96 bytes. */
+  /** The aggregate BLS signature, 96 bytes. */
   readonly signature: Uint8Array;
 }
 
@@ -102,15 +107,15 @@ export function certificateCodec(banks: number): Codec<QuorumCertificate> {
   });
 }
 
-/** The ballot all signers of a certificate signed. */
+/** Returns the ballot that all signers of a certificate signed. */
 export function certifiedBallot(certificate: QuorumCertificate): Ballot {
   const { phase, epoch, slot, value, attested, signers } = certificate;
   return { phase, epoch, slot, value, electorate: attested ? signers : null };
 }
 
 /**
- * Whether a quorum of the manifest's banks signed this certificate's ballot. For an attested one the signers are its
- * whole electorate, because the electorate stands in what they signed.
+ * Verifies that a quorum of the manifest's banks signed the certificate's ballot. The signers of a valid
+ * attested certificate are its whole electorate, because they signed the electorate too.
  */
 export function verifyCertificate(
   manifest: Voters,
@@ -124,27 +129,29 @@ export function verifyCertificate(
   return verifySigners(suite.bls, manifest.keys, manifest.quorum, digest, certificate);
 }
 
-/** What a bank says when it gives up on a view: the slot of its highest prepare certificate, or none. */
+/**
+ * Returns the statement that a bank signs to abandon a view. `high` is the slot of its highest prepare
+ * certificate, if any.
+ */
 export function timeoutStatement(epoch: number, view: number, high: Slot | null): Statement {
   return { type: 'timeout', epoch, slot: { view, index: 0 }, body: encode(nullable(slotCodec), high) };
 }
 
 /**
- * Proof that a quorum gave up on a view. `highs` are the signers' highest prepared slots, each under its own signature;
- * `certificate` is the prepare certificate of the highest of them, null when none of them had any.
+ * The proof that a quorum abandoned a view, with the highest prepare certificate that any of them reported.
  */
 export interface TimeoutCertificate {
   /** The epoch of the view. */
   readonly epoch: number;
-  /** The view that a quorum gave up. */
+  /** The abandoned view. */
   readonly view: number;
-  /** Ascending indices of the banks that gave it up. */
+  /** The ascending indices of the banks that abandoned it. */
   readonly signers: readonly number[];
-  /** As many as the signers, in their order: each one's highest prepared slot, null for none. */
+  /** The highest prepared slot that each signer reported, or null, in the order of `signers`. */
   readonly highSlots: readonly (Slot | null)[];
   /** The prepare certificate of the highest of these slots; null when there is none. */
   readonly certificate: QuorumCertificate | null;
-  /** Aggregate BLS signature over the signers' (different) statements, 96 bytes. */
+  /** The aggregate BLS signature over the signers' statements, which may differ; 96 bytes. */
   readonly signature: Uint8Array;
 }
 
@@ -159,7 +166,7 @@ export function timeoutCertificateCodec(banks: number): Codec<TimeoutCertificate
   });
 }
 
-/** The highest slot of a list, null when there is none. */
+/** Returns the highest slot of a list, or null if it has none. */
 export function highestSlot(highs: readonly (Slot | null)[]): Slot | null {
   let highest: Slot | null = null;
   for (const high of highs)
@@ -167,7 +174,10 @@ export function highestSlot(highs: readonly (Slot | null)[]): Slot | null {
   return highest;
 }
 
-/** Whether a quorum signed these timeouts and the certificate shown is that of the highest slot they name. */
+/**
+ * Verifies that a quorum signed these timeouts, and that the enclosed certificate is for the highest slot
+ * that they report.
+ */
 export function verifyTimeoutCertificate(
   manifest: Voters,
   suite: Pick<Suite, 'bls'>,

@@ -1,3 +1,10 @@
+/**
+ * The pacemaker: the timeouts of a view, and the collection of timeouts into timeout certificates. Timeouts
+ * back off exponentially, and a bank joins a view change once f + 1 others have, both as in PBFT. Each
+ * timeout is the exact sum of the message delays that an honest leader may need; docs/protocol.md, "Delays",
+ * lists them.
+ */
+
 import type { Manifest } from '../config/manifest.js';
 import { statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
@@ -10,107 +17,114 @@ import {
   verifyTimeoutCertificate,
 } from './certificate.js';
 
-/** Runs out when the leader of the current view has given no sign of life. */
+/** Fires when the leader's new-view message is overdue. */
 export const NEW_VIEW_TIMER = 'view-life';
-/** Runs out when nothing new was proposed in the current view for too long. */
+/** Fires when nothing new has been proposed in the current view for too long. */
 export const PROGRESS_TIMER = 'view';
-/** Runs out when the current view has taken too long, whatever was proposed in it. */
+/** Fires when the current view has reached its overall time limit. */
 export const LIMIT_TIMER = 'view-limit';
-/** Runs out when this bank says again which view it gave up on, and what let it into the one it is in. */
+/** Fires when this bank's last timeout is due to be sent again. */
 export const RESEND_TIMER = 'repeat';
 /** The timers that end a view. */
 export const VIEW_TIMERS: readonly string[] = [NEW_VIEW_TIMER, PROGRESS_TIMER, LIMIT_TIMER];
-/** All timers of agreement. */
 export const CONSENSUS_TIMERS: readonly string[] = [...VIEW_TIMERS, RESEND_TIMER];
 
-/** Doublings of the view timers, at most: 2^10 views' worth of waiting heals any partition we can wait for. */
+/**
+ * The view timers double at most this often. A factor of 2^10 outlasts any delay that is worth waiting for.
+ */
 const MAX_DOUBLINGS = 10;
 
-/** How many banks may be faulty, and Δ in milliseconds: what all waits for a view follow from. */
+/** The two numbers from which all timeouts of a view are computed. */
 export interface Pace {
-  /** f, the faults to bear. */
+  /** f, the number of Byzantine banks that are tolerated. */
   readonly faults: number;
   /** Δ in milliseconds. */
   readonly delta: number;
 }
 
-/** The pace of a manifest. The time for proofs is no part of Δ: see {@link provingTimeIn}. */
+/** Returns f and Δ of a manifest. Δ does not include the time for proofs: see {@link provingTimeIn}. */
 export function paceOf({ faults, parameters }: Manifest): Pace {
   return { faults, delta: parameters.delta };
 }
 
 /**
- * Δ as it is reckoned in a view, in milliseconds: as the manifest has it in views 0 to f, one of which has an honest leader,
- * then twice as much each time. All waits in a view are multiples of it, so that however slow the network turned, some view
- * is one in which Δ holds.
+ * Returns the Δ that applies in a view, in milliseconds. It is the manifest's in views 0 to f, at least one
+ * of which has an honest leader, and doubles with each later view. All waits of a view are multiples of it,
+ * so on a slow network some view eventually waits long enough.
  */
 export function deltaIn({ faults, delta }: Pace, view: number): number {
   return delta * 2 ** Math.min(Math.max(view - faults, 0), MAX_DOUBLINGS);
 }
 
-/** Milliseconds that a view allows for making and verifying proofs. They double from view to view as Δ does. */
+/**
+ * Returns the milliseconds that a view allows for making and verifying proofs. They double from view to view
+ * as Δ does.
+ */
 export const provingTimeIn = ({ faults, proofs }: Manifest, view: number): number =>
   deltaIn({ faults, delta: proofs?.provingTime ?? 0 }, view);
 
 /**
- * Milliseconds that a bank waits for the Open of a view, its leader's sign of life: for the leader to have entered the view (Δ),
- * to have gone through its records (Δ), and for the Open (Δ).
+ * Returns the milliseconds that a bank waits for the new-view message: Δ for the leader to enter the view, Δ
+ * for it to process its records, and Δ for the message.
  */
 export const newViewTimeout = (pace: Pace, view: number): number => 3 * deltaIn(pace, view);
 
 /**
- * Milliseconds that a bank waits for the first proposal of a view: for all to have entered it (Δ), the leader's waits for
- * commitments (2 Δ) and for three parts of symbols at most (6 Δ), and the proposal (Δ); or for a leader that has to repeat a
- * value to get it from one of its signers (10 Δ, see `DraftFetcher`).
+ * Returns the milliseconds that a bank waits for the first proposal of a view: Δ for all banks to enter it,
+ * 2Δ for commitments, 6Δ for three more parts of sketches, and Δ for the proposal. A leader that must
+ * repropose a value needs up to 10Δ to fetch its draft instead.
  */
 export const firstProposalTimeout = (pace: Pace, view: number): number => 12 * deltaIn(pace, view);
 
 /**
- * Milliseconds that a bank waits after a proposal for the next one or for the decision: a draft is attested in
- * {@link attestationTimeout}, votes on W are there 6 Δ after it was proposed, and certificates and votes go round in 3 Δ more.
+ * Returns the milliseconds that a bank waits after a proposal for the next one or for the decision.
+ * Attestations arrive within {@link attestationTimeout}, votes on the agreed slices within 6Δ of their
+ * proposal, and certificates and commit votes take 3Δ more.
  */
 export const slotTimeout = (pace: Pace, view: number): number => 10 * deltaIn(pace, view);
 
 /**
- * Milliseconds that a bank stays in a view, whatever its leader proposes in it: all that an honest leader may need, however
- * many liars there are. All enter (Δ), the leader collects (8 Δ), a draft is refused ({@link OBJECTION_DELAYS}), the next one is
- * attested ({@link attestationTimeout}), W is refused (6 Δ), and proposed again, voted for and certified (3 Δ). The votes of the
- * second phase are cast then, and the leader counts them in the next view, too.
+ * Returns the overall time limit of a view in milliseconds, which is what an honest leader needs in the worst
+ * case. All banks enter (Δ), the leader collects sketches (8Δ), the first draft is refused ({@link
+ * OBJECTION_DELAYS}), the second is attested ({@link attestationTimeout}), the agreed slices are refused
+ * (6Δ), and they are proposed again, voted for and certified (3Δ). The commit votes are cast by then, and
+ * still count in the next view.
  */
 export const viewLimit = (pace: Pace, view: number): number => 28 * deltaIn(pace, view);
 
 /**
- * Milliseconds after which a bank says again which view it gave up on: not doubled, since nobody waits for work to be done.
- * A view that goes well is over by then.
+ * Returns the milliseconds after which a bank resends its timeout. It does not double, because no work is
+ * awaited. A view that goes well has ended by then.
  */
 export function resendInterval(delta: number): number {
   return 12 * delta;
 }
 
 /**
- * Δ in which a leader hears whom its draft wrongly leaves out: it reaches all (Δ), they show it to those banks and hear their
- * amendments (2 Δ), and refuse (Δ).
+ * The multiples of Δ in which a leader learns whom its draft wrongly leaves out: the draft reaches all banks
+ * (Δ), they forward it and receive inclusion requests (2Δ), and they refuse it (Δ).
  */
 export const OBJECTION_DELAYS = 4;
 
 /**
- * Δ in which a leader hears who refuses W for the acknowledgement of an input that it does without: W reaches all (Δ), they
- * wait for that of each such input (4 Δ), once for all W of a draft, and refuse (Δ). What liars show later would have
- * W proposed once more for each of them, and each time cost the view 2 Δ that it has not.
+ * The multiples of Δ in which a leader learns that its proposal of the agreed slices lacks an
+ * acknowledgement: the proposal reaches all banks (Δ), they wait for missing acknowledgements (4Δ, once for
+ * each draft), and they refuse it (Δ). Later refusals are ignored: each Byzantine bank could otherwise force
+ * another proposal, at a cost of 2Δ that the view does not have.
  */
 export const REFUSAL_DELAYS = 6;
 
 /**
- * Milliseconds that a leader waits for the attestations of a draft. It reaches all within Δ; a bank may wait 2 Δ for
- * slices, forward the draft to those whose slices it lacks, and wait 2 Δ more; with Δ for the way back.
- *
- * @param delta as it is reckoned in the view
+ * Returns the milliseconds that a leader waits for the attestations of a draft. The draft reaches all banks
+ * (Δ); a bank waits for slices (2Δ), forwards the draft to the dealers that sent none and waits again (2Δ),
+ * and attests (Δ).
+ * @param delta the Δ that applies in the view
  */
 export const attestationTimeout = (delta: number): number => 6 * delta;
 
 /**
- * Counts timeouts and makes timeout certificates. It holds one timeout of each bank, the one for the highest view, so
- * that liars who send a million of them cost no memory.
+ * Collects timeouts into timeout certificates. It keeps only each bank's timeout for its highest view, so
+ * flooding costs no memory.
  */
 export class TimeoutCollector {
   readonly #latest = new Map<number, Timeout>();
@@ -128,15 +142,18 @@ export class TimeoutCollector {
   }
 
   /**
-   * The highest view that f + 1 banks have given up on: at least one of them is honest, so it is safe and useful to
-   * join them. −1 while there is none.
+   * The highest view that f + 1 banks have abandoned, or −1. At least one of them is honest, so this bank
+   * should join them.
    */
   get joinable(): number {
     const views = [...this.#latest.values()].map((timeout) => timeout.view).sort((a, b) => b - a);
     return views[this.manifest.faults] ?? -1;
   }
 
-  /** A certificate that a quorum gave up on `view`, null while there is none. Bad signatures are dropped. */
+  /**
+   * Returns a certificate that a quorum abandoned `view`, or null if there is none yet. Drops timeouts with
+   * invalid signatures.
+   */
   certify(view: number): TimeoutCertificate | null {
     const { quorum } = this.manifest;
     for (let attempt = 0; attempt < 2; attempt++) {

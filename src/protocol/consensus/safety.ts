@@ -9,7 +9,7 @@ import {
   timeoutStatement,
 } from './certificate.js';
 
-/** Why a signature was withheld. */
+/** The reasons why the safety rules withhold a signature. */
 export type VoteRefusal =
   | 'view-abandoned'
   | 'slot-passed'
@@ -22,13 +22,14 @@ export type VoteRefusal =
   | 'abstaining';
 
 /**
- * The rules of agreement, and the only holder of what they depend on: what was signed, the lock, the highest timeout.
- * It is asked before every vote, and it alone makes votes.
+ * The safety rules of consensus, with the state that they depend on: the highest signed slot, the lock and
+ * the highest abandoned view. Every vote and timeout is first signed here.
  *
- * Why no two values are decided: a decision for A in slot s is q commit votes, each from a bank that held A's prepare
- * certificate and had signed nothing above s and no timeout of that view. Any q first-phase signers of a later slot of
- * the view share an honest bank with them, which refuses (`against-lock`); any q timeouts of the view share one too,
- * which reports A's certificate, so the next view may only repeat A (`against-justification`); and so on by induction.
+ * Two different values cannot be decided. A decision for A in slot s consists of q commit votes, each from a
+ * bank that held A's prepare certificate and had signed nothing above s and no timeout of that view. Any q
+ * prepare voters of a later slot of the view share an honest bank with them, which refuses (`against-lock`).
+ * Any q timeouts of the view share one too, which reports A's certificate, so the next view may only
+ * repropose A (`against-justification`). The same holds for later views by induction.
  */
 export class Safety {
   #highestSigned: Slot | null = null;
@@ -48,7 +49,7 @@ export class Safety {
     return this.#lock;
   }
 
-  /** The highest view this bank gave up on; −1 before the first. */
+  /** The highest view that this bank has abandoned, or −1. */
   get abandoned(): number {
     return this.#abandoned;
   }
@@ -58,18 +59,21 @@ export class Safety {
     return this.#reported;
   }
 
-  /** What let this bank into the last view above 0 that it entered, also before a restart; null for none. */
+  /**
+   * The timeout certificate with which this bank last entered a view, also before a restart; null if there is
+   * none.
+   */
   get entered(): TimeoutCertificate | null {
     return this.#entered;
   }
 
-  /** Notes what lets this bank into a view. The caller has verified it. */
+  /** Logs the timeout certificate with which this bank enters a view. The caller has verified it. */
   enter(proof: TimeoutCertificate): void {
     this.#entered = proof;
     this.wal.write({ type: 'entered', proof });
   }
 
-  /** Notes a prepare certificate. The caller has verified it. */
+  /** Moves the lock to a prepare certificate if that is higher. The caller has verified it. */
   updateLock(certificate: QuorumCertificate): void {
     if (this.#lock && compareSlots(certificate.slot, this.#lock.slot) <= 0) return;
     this.#lock = certificate;
@@ -77,9 +81,9 @@ export class Safety {
   }
 
   /**
-   * Signs a first-phase vote, or says why not.
-   * @param justification the verified timeout certificate of the view before; null exactly in view 0
-   * @param validated whether the application knows that any quorum may vote for the value: see `Proposed`
+   * Signs a prepare vote, or returns the reason not to.
+   * @param justification the verified timeout certificate of the previous view; null exactly in view 0
+   * @param validated whether the application knows that the value is valid: see `CheckedProposal`
    */
   prepare(
     ballot: Ballot,
@@ -89,20 +93,25 @@ export class Safety {
     const { slot, value } = ballot;
     if (slot.view <= this.#abandoned) return 'view-abandoned';
     if (this.#highestSigned && compareSlots(slot, this.#highestSigned) <= 0) return 'slot-passed';
-    // Below a view with a prepare certificate nothing can be decided any more, and the lock of this view was replaced.
+    // A lock from a later view has replaced any lock of this view, so the next check would be blind. Nothing
+    // new can be decided below a prepared view anyway.
     if (this.#lock && this.#lock.slot.view > slot.view) return 'view-abandoned';
     if (this.#lock?.slot.view === slot.view && !equalBytes(this.#lock.value, value)) return 'against-lock';
     if (slot.view > 0 && (justification?.view !== slot.view - 1 || justification.epoch !== this.epoch))
       return 'unjustified';
     const required = slot.view > 0 ? justification!.certificate : null;
     if (required && !equalBytes(required.value, value)) return 'against-justification';
-    // Contents are checked by attesters only. Any quorum may vote for a value that all inputs attested, now or, when it
-    // was prepared, in an earlier view; without such proof a leader could have any contents at all agreed.
+    // Only attesters check the contents of a value. Any quorum may therefore vote only for a value that was
+    // attested, in this view or before it was prepared in an earlier one. Otherwise a leader could get
+    // arbitrary contents agreed.
     if (!required && ballot.electorate === null && !validated) return 'unattested';
     return this.#sign(ballot);
   }
 
-  /** Signs a second-phase vote for what this certificate prepared, or says why not. The caller has verified it. */
+  /**
+   * Signs a commit vote for a prepared value, or returns the reason not to. The caller has verified the
+   * certificate.
+   */
   commit(prepared: QuorumCertificate): Uint8Array | VoteRefusal {
     const { slot, value } = prepared;
     if (prepared.phase !== 'prepare' || prepared.epoch !== this.epoch) return 'not-prepared';
@@ -112,7 +121,9 @@ export class Safety {
     return this.#sign({ phase: 'commit', epoch: this.epoch, slot, value, electorate: null });
   }
 
-  /** Signs the end of a view and everything below it, reporting the lock. */
+  /**
+   * Signs a timeout that reports the lock. The bank then casts no more votes in this view or in earlier ones.
+   */
   abandon(view: number): Uint8Array | VoteRefusal {
     if (view <= this.#abandoned) return 'already-signed';
     const statement = timeoutStatement(this.epoch, view, this.#lock?.slot ?? null);
@@ -123,7 +134,7 @@ export class Safety {
     return signature;
   }
 
-  /** Takes over one entry of an earlier run's log. */
+  /** Replays one entry of an earlier run's log. */
   restore(entry: { readonly type: string }): void {
     if (!isConsensusLogEntry(entry)) return;
     if (entry.type === 'locked' && entry.certificate.epoch === this.epoch) {

@@ -15,14 +15,14 @@ import {
 interface RoundVotes {
   readonly round: Round;
   readonly voters: Set<number>;
-  /** By the digest (hex) of what was signed; null once one of them is certified. */
+  /** The signatures, grouped by the signed digest in hex; null once one group has been certified. */
   ballots: Map<string, SignatureCollector> | null;
 }
 
 /**
- * Makes certificates of votes that banks send to all. Unlike a leader's tally it does not know what was proposed, as votes may
- * overtake the proposal: it counts those that are alike. Holds one vote of each bank in a phase and slot; the caller bounds the
- * slots.
+ * Aggregates the votes that banks send to all. Votes may overtake their proposal, so unlike a leader's tally
+ * the pool does not know the value and groups equal votes. It keeps one vote of each bank in each round; the
+ * caller bounds the number of rounds.
  */
 export class VotePool {
   readonly #rounds = new Map<string, RoundVotes>();
@@ -32,11 +32,13 @@ export class VotePool {
     private readonly suite: Pick<Suite, 'bls'>,
   ) {}
 
-  /** Takes a vote, unverified. Returns the certificate that it completes, verified; once in a phase and slot. */
+  /**
+   * Adds an unverified vote. Returns the verified certificate that it completes, at most once for each round.
+   */
   add(bank: number, vote: SignedBallot): QuorumCertificate | null {
     const { consortiumId, keys, quorum, size } = this.manifest;
     const { phase, epoch, slot, value, electorate } = vote;
-    // Liars may name any electorate, themselves alone too.
+    // A Byzantine bank can name any electorate, even one that contains only itself.
     if (electorate && (phase !== 'prepare' || electorate.length < quorum || !electorate.includes(bank)))
       return null;
     const pooled = this.#votesOf({ phase, slot });
@@ -53,7 +55,7 @@ export class VotePool {
     return { phase, epoch, slot, value, attested: electorate !== null, ...aggregate };
   }
 
-  /** Drops the votes of all rounds but those that still count. */
+  /** Drops the votes of the rounds that no longer count. */
   retain(counts: (round: Round) => boolean): void {
     for (const [name, { round }] of this.#rounds) if (!counts(round)) this.#rounds.delete(name);
   }

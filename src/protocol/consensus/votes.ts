@@ -6,17 +6,17 @@ import { statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import { type Ballot, ballotStatement, type QuorumCertificate, type SignedBallot } from './certificate.js';
 
-/** The votes of one ballot, as its leader gathers them. */
+/** The leader's count of the votes for one ballot. */
 export interface Tally<V extends SignedBallot = SignedBallot> {
-  /** Takes a bank's vote, if it is one for this ballot; the first one only. */
+  /** Adds a bank's first vote for this ballot, and ignores any other. */
   add(bank: number, vote: V): void;
-  /** Members of the electorate whose vote is missing; none where any quorum will do. */
+  /** The members of the electorate that have not voted; empty if any quorum suffices. */
   readonly missing: number[];
-  /** The certificate, once enough have voted. */
+  /** Returns the certificate once enough banks have voted, and null before. */
   certify(): QuorumCertificate | null;
 }
 
-/** Gathers the votes of one ballot into a certificate: those of any quorum. */
+/** The tally of a ballot without an electorate, which any quorum certifies. */
 export class VoteCollector implements Tally {
   readonly #signatures: SignatureCollector;
 

@@ -7,19 +7,21 @@ import { VotePool } from './vote-pool.js';
 import { type Tally, VoteCollector } from './votes.js';
 
 /**
- * Where votes go, who counts them, and who is told of a certificate. Nothing here bears on safety: a certificate is the same
- * whoever aggregates it.
+ * Decides where votes and certificates are sent, and counts votes. Safety does not depend on it: a
+ * certificate is equally valid whoever aggregates it.
  *
- * The leader always gets every vote and tells all of its certificates. Among up to 32 banks every bank also gets the votes that are
- * *final*, those after which an honest leader proposes no other value in the view, and need not wait for the leader.
+ * The leader receives every vote and broadcasts its certificates. With up to 32 banks, every bank also
+ * receives the final votes, those after which an honest leader proposes no other value in the view, and need
+ * not wait for the leader.
  */
 export class VoteRouter<V extends SignedBallot, A> {
-  /** This bank's open ballots as a leader, by phase and slot. */
+  /** The ballots that this bank is counting as the leader, by round. */
   readonly #ballots = new Map<string, Round & { readonly tally: Tally<V> }>();
-  /** Null where votes go to the leader alone. */
+  /** Null if votes go only to the leader. */
   readonly #pool: VotePool | null;
-  /** Rounds whose vote went to all, and whose certificate was passed on: a certificate may come from every bank. */
+  /** The rounds in which this bank has sent its vote to all banks. */
   readonly #cast = new Set<string>();
+  /** The rounds whose certificate this bank has sent. It may receive the same one from every bank. */
   readonly #announced = new Set<string>();
 
   constructor(
@@ -34,12 +36,12 @@ export class VoteRouter<V extends SignedBallot, A> {
     this.#pool = deps.manifest.votes === 'all' ? new VotePool(deps.manifest, deps.suite) : null;
   }
 
-  /** Leader: whether it certified a proposal of this view. */
+  /** Whether this bank, as the leader, has certified a proposal of this view. */
   hasCertified(view: number): boolean {
     return [...this.#ballots.values()].some(({ phase, slot }) => phase === 'commit' && slot.view === view);
   }
 
-  /** Leader: opens a first-phase ballot, and closes those before it. */
+  /** As the leader, starts counting prepare votes for a slot, and stops counting for earlier ones. */
   propose(slot: Slot, tally: Tally<V>): void {
     for (const [name, { phase }] of this.#ballots) if (phase === 'prepare') this.#ballots.delete(name);
     this.#open({ phase: 'prepare', slot }, tally);
@@ -57,12 +59,12 @@ export class VoteRouter<V extends SignedBallot, A> {
   }
 
   /**
-   * Counts a vote. Returns a certificate that this bank made for itself, verified; one that it makes as the leader goes to all,
-   * itself included.
+   * Counts a vote. Returns the verified certificate if the pool completes one. A certificate from the
+   * leader's tally is broadcast instead, and comes back to this bank as a message.
    */
   count(from: number, vote: V): QuorumCertificate | null {
     const { manifest, suite, self, application } = this.deps;
-    // Second votes may reach the leader before the last first one does.
+    // Commit votes may reach the leader before its last prepare vote does, so they go to the pool as well.
     if (this.#pool && (vote.phase === 'commit' || application.leader(vote.slot.view) !== self))
       return this.#pool.add(from, vote);
     const tally = this.#ballots.get(roundKey(vote))?.tally;
@@ -79,9 +81,10 @@ export class VoteRouter<V extends SignedBallot, A> {
   }
 
   /**
-   * A verified certificate, which the leader may not have: liars can vote to one bank alone, which then has no more votes to
-   * give in that phase. So the leader is told, and tells all. Not of attestations: nobody's is missing from their certificate.
-   * @param from who showed it, where that is known
+   * Relays a verified certificate to the leader, which broadcasts it. The leader may lack it, because
+   * Byzantine banks can send their votes to a single bank, which then casts no further vote in that phase. An
+   * attested certificate needs no relay, since the leader receives the vote of every honest signer.
+   * @param from the bank that sent the certificate, if known
    */
   relay(certificate: QuorumCertificate, from?: number): void {
     const { self, application } = this.deps;
@@ -91,7 +94,7 @@ export class VoteRouter<V extends SignedBallot, A> {
     else if (from !== leader) this.#announce(certificate, leader);
   }
 
-  /** Drops the votes of all rounds but those that still count. */
+  /** Drops the votes of the rounds that no longer count. */
   retain(counts: (round: Round) => boolean): void {
     for (const [name, ballot] of this.#ballots) if (!counts(ballot)) this.#ballots.delete(name);
     this.#pool?.retain(counts);

@@ -7,10 +7,13 @@ import type { MessageOf } from '../wire/messages.js';
 import { classRule, type DraftProposal, electorateOf, MAX_TABLE_BYTES, maxTableRows } from './draft.js';
 import type { VerifiedNewView } from './opening.js';
 
-/** Bytes of a table below which all banks get the same message. */
+/** A conflict table with fewer bytes than this is not abridged. */
 const MIN_ABRIDGED_BYTES = 200;
 
-/** Leader: sends every bank the draft whose table has these rows; to its electorate without what each of them knows. */
+/**
+ * Sends a draft to every bank. Each member of the electorate gets a conflict table without the digests that
+ * it already knows.
+ */
 export function sendDraft(
   { manifest, self, sender }: EpochContext,
   message: MessageOf<'draft'>,
@@ -30,8 +33,8 @@ export function sendDraft(
 }
 
 /**
- * A draft whose table was abridged for this bank, with the digests of its own records put back; null where that gives no table
- * that could be passed on. Whether it is the one that the header names, `isWhole` tells.
+ * Restores an abridged conflict table from this bank's own records. Returns null if the result is malformed
+ * or too long to forward. The caller must still check it with `matchesHeader`.
  */
 export function restoreDraft(
   { manifest, self, own }: EpochContext,

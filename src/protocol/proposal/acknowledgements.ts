@@ -8,22 +8,20 @@ import { type DraftHeader, draftDigest } from './draft.js';
 import { areHoldings, type Holding, holdingsCodec } from './value.js';
 
 /**
- * What an input of a draft that has not attested it, or need not, holds of the slices dealt under it. It says this once a slot,
- * whatever it has voted for or given up on: it is no vote, and counts for W only.
+ * The signed list of slices that an input holds under a draft that it has not attested, or need not attest.
+ * It is not a vote, and counts only towards the agreed slices. A bank therefore signs one for each slot
+ * regardless of its votes and timeouts.
  */
 export interface Acknowledgement {
-  /** Index of the bank. */
+  /** The index of the bank. */
   readonly bank: number;
-  /** By dealer ascending. */
+  /** The slices that the bank holds, by ascending dealer. */
   readonly holdings: readonly Holding[];
-  /** Ed25519, 64 bytes, over `acknowledgementStatement`. */
+  /** The Ed25519 signature over `acknowledgementStatement`, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/**
- * What is signed: one for each slot.
- * @param said `slot` and `draft` are the draft's, the latter its digest
- */
+/** Returns the statement of an acknowledgement. `slot` is the draft's slot, and `draft` is its digest. */
 export function acknowledgementStatement(said: {
   readonly epoch: number;
   readonly slot: Slot;
@@ -35,7 +33,9 @@ export function acknowledgementStatement(said: {
   return { type: 'acknowledgement', epoch, slot, body };
 }
 
-/** Whether this is an acknowledgement of the draft, of slices of its inputs, signed by one of them. */
+/**
+ * Verifies that an input of the draft signed this acknowledgement, and that it lists only slices of inputs.
+ */
 export function verifyAcknowledgement(
   manifest: Manifest,
   suite: Suite,

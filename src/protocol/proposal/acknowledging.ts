@@ -6,30 +6,34 @@ import { acknowledgementStatement } from './acknowledgements.js';
 import type { ProofDeadlines } from './proof-deadlines.js';
 import type { DecodedDraft } from './reading.js';
 
-/** Prefix of the timers that run out when a bank has waited long enough for the slices that it acknowledges. */
+/** The prefix of the timers that end the wait for slices before an acknowledgement. */
 export const ACKNOWLEDGE_TIMER = 'acknowledge/';
 
-/** A draft that is not acknowledged yet. */
+/** A draft that this bank has yet to acknowledge. */
 interface PendingAcknowledgement {
   readonly read: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>;
-  /** Who is told; null for all, where the draft takes this bank in. */
+  /**
+   * The banks that asked for the acknowledgement; null if it goes to all, because this bank was included by
+   * request.
+   */
   readonly askers: Set<number> | null;
-  /** Whether the 2 Δ for slices are over. */
+  /** Whether the wait of 2Δ for slices is over. */
   overdue: boolean;
 }
 
 /**
- * What an input owes to the drafts of a view, whatever it votes for: it tells which slices it holds. Where a draft takes it in
- * by its amendment, it tells everybody; else whoever asks, as banks do with whom they miss among the attesters.
- * W counts on it, and a leader could show it another slot, or pass over its attestation, or let its patience with the view
- * run out, to keep it from being counted.
+ * Sends this bank's acknowledgements in one view. A bank that was included by request sends one to all banks.
+ * Any other input sends one to the banks that ask, which they do if a proposal lists it as non-attesting.
+ *
+ * It does so regardless of its votes. A leader could otherwise keep its slices from being counted, by sending
+ * it another slot, ignoring its attestation, or letting its view time out.
  */
 export class AcknowledgementSender {
-  /** Drafts that are not acknowledged yet, by slot index. */
+  /** The drafts that are yet to be acknowledged, by slot index. */
   readonly #pending = new Map<number, PendingAcknowledgement>();
-  /** What was said of the others. */
+  /** The acknowledgements that were sent, by slot index. */
   readonly #sent = new Map<number, AcknowledgementMessage>();
-  /** Who was told again, by slot index and bank. */
+  /** The banks to which an acknowledgement was sent again, keyed by slot index and bank. */
   readonly #answered = new Set<string>();
 
   constructor(
@@ -38,14 +42,14 @@ export class AcknowledgementSender {
     private readonly deadlines: ProofDeadlines,
   ) {}
 
-  /** A draft takes this bank in. */
+  /** Starts to acknowledge a draft that includes this bank by request. */
   onDraft(read: DecodedDraft, forward: ForwardedDraft): void {
     this.#begin(read, forward, null);
   }
 
   /**
-   * A bank asks what this one holds under a draft that has it. It was perhaps not in the view yet when this bank acknowledged it: then it is
-   * told again, once.
+   * Answers a bank that asks for the acknowledgement. If it was already sent, the bank gets it once more,
+   * because it may not have been in the view at the time.
    */
   answer(to: number, read: DecodedDraft, forward: ForwardedDraft): void {
     const { index } = read.draft.header.slot;
@@ -62,7 +66,7 @@ export class AcknowledgementSender {
     this.context.sender.send(to, { type: 'acknowledgement', ...said });
   }
 
-  /** Acknowledges each draft whose slices are complete, or overdue with no proof left to wait for. */
+  /** Acknowledges each draft whose slices are complete, or are overdue with no proof left to wait for. */
   retry(): void {
     for (const [index, { read, overdue }] of this.#pending) {
       const isOver = overdue && !this.deadlines.awaitsProof(read);
@@ -70,14 +74,16 @@ export class AcknowledgementSender {
     }
   }
 
-  /** The time for a draft's slices is over. */
+  /** Ends the wait for a draft's slices. */
   onTimer(id: string): void {
     const waiting = this.#pending.get(Number(id.slice(ACKNOWLEDGE_TIMER.length)));
     if (waiting) waiting.overdue = true;
     this.retry();
   }
 
-  /** Waits 2 Δ at most for slices: those who have seen the draft wait 4 Δ for the acknowledgement. */
+  /**
+   * Waits at most 2Δ for slices, because the banks that forwarded the draft wait 4Δ for the acknowledgement.
+   */
   #begin(read: DecodedDraft, forward: ForwardedDraft, askers: Set<number> | null): void {
     const { manifest, outbox, sender } = this.context;
     if (read.dealers.length === 0) return;
@@ -102,7 +108,7 @@ export class AcknowledgementSender {
       holdings: this.slices.holdings(read.digest),
     };
     const statement = acknowledgementStatement(said);
-    // Before a restart, perhaps, it held other slices.
+    // Before a restart, this bank may have acknowledged other slices.
     if (!wal.permits(statement)) return;
     this.slices.persist(read.digest);
     const message = { bank, ...said, signature: wal.sign(statement) };

@@ -14,16 +14,16 @@ import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import type { InclusionRequest } from '../wire/view-messages.js';
 import type { DecodedDraft } from './reading.js';
 
-/** Fewest symbols that are tried. */
+/** The smallest number of symbols that an inclusion request is tried with. */
 const MIN_SYMBOLS = 8;
 
 /**
- * How many symbols an amendment has: an amendment goes to every bank, and with the next draft to every bank again, so it has
- * hardly more than list its differences from the records under U. That these are found already is the rule; else there are
- * more than the draft's symbols list, and twice as many are sent as do in 999 cases of 1000, since a bank has no second word in
- * the slot.
+ * Returns the number of symbols to put into an inclusion request. The request reaches every bank twice, so it
+ * should have barely enough to decode the sender's differences from the common records. Usually the draft's
+ * symbols already reveal those. Otherwise it gets twice as many as suffice in 999 of 1,000 cases, because a
+ * bank cannot send a second request in the slot.
  *
- * @param decoder has taken the draft's symbols
+ * @param decoder a decoder that has received the draft's symbols
  */
 export function symbolsToList(key: SketchKey, decoder: SketchDecoder): number {
   if (!decoder.complete) return 2 * symbolsFor(decoder.estimate(), decoder.received);
@@ -42,8 +42,9 @@ export function symbolsToList(key: SketchKey, decoder: SketchDecoder): number {
 }
 
 /**
- * Symbols that an amendment may have, whose sender differs from the records under U on so many keys: an honest bank's have so
- * many at most, but with negligible probability. A liar that pads its own would have all others pass on what it likes.
+ * Returns the most symbols that an inclusion request may have if its sender differs from the common records
+ * on `keys` keys. An honest bank exceeds it with negligible probability. Without the bound, a Byzantine bank
+ * could pad its request and have all banks relay it.
  */
 export function maxRequestSymbols(keys: number): number {
   const sure = symbolsForBound(keys);
@@ -52,16 +53,17 @@ export function maxRequestSymbols(keys: number): number {
 }
 
 /**
- * Whether the amendments that come with a draft are no longer than the banks that it takes in may need. Also for a bank that is
- * no input, and cannot judge more of them, but passes them on: whatever they list besides the records under U is in rows of
- * the table.
+ * Whether the inclusion requests of a draft are no longer than their senders can need. A bank that is not an
+ * input cannot check more than this, but relays them. The bound holds because all of a sender's differences
+ * from the common records are rows of the conflict table.
  */
 export function areInclusionRequestsBounded(
   { draft, rows }: Pick<DecodedDraft, 'draft' | 'rows'>,
   inclusionRequests: readonly InclusionRequest[],
 ): boolean {
   const { includedByRequest: amended, commonRecords } = draft.header;
-  // Neither the sender's book nor the common records of the draft that it amended have a key that this draft lacks.
+  // Every key of the sender, and of the common records of the earlier draft that it answered, is in this
+  // draft.
   const forBothDatasets = symbolsForBound(2 * (commonRecords + rows.size));
   const bytes = MAX_SYMBOL_LENGTH * Math.min(maxRequestSymbols(rows.size), forBothDatasets);
   return (

@@ -18,20 +18,29 @@ import { commitmentStatement, type SignedCommitment } from './commitment.js';
 import { differenceLimit, MAX_SKETCH_BYTES } from './draft.js';
 import { commitmentIn, type DecodedDraft } from './reading.js';
 
-/** Standing of the symbols that a thin draft carries: those of the records under U, the same for all its inputs. */
+/**
+ * Returns the sketch of a draft's common records, which is the same at all its inputs. A partial draft
+ * carries its first symbols.
+ */
 export function commonSketch(context: EpochContext, read: Pick<DecodedDraft, 'newView' | 'rows'>): Sketch {
   const { own } = context;
   const { entries } = own.common(read.newView.sketchKey, new Set(read.rows.keys()));
   return new Sketch(SketchItems.fromRecords(own.keyed(read.newView.sketchKey).key, entries));
 }
 
-/** Symbols of any sketch that one bank takes from another about a draft, at most: no more than fit into a message. */
+/**
+ * Returns the most symbols that one bank accepts from another about a draft. They always fit into one
+ * message.
+ */
 function symbolLimit(manifest: Manifest): number {
   const fitting = Math.floor(MAX_SKETCH_BYTES / MAX_SYMBOL_LENGTH);
   return Math.min(symbolsForBound(differenceLimit(manifest)), fitting);
 }
 
-/** What an amendment says of a bank's records apart from symbols: the digest of all, and those in the rows of the table. */
+/**
+ * Returns the digest of all of a bank's records and its versions in the conflict table, as an inclusion
+ * request states them.
+ */
 export function recordsIn(own: OwnData, read: DecodedDraft): Pick<InclusionRequest, 'records' | 'rows'> {
   const keyed = own.keyed(read.newView.sketchKey);
   const rows = [...read.rows].flatMap(([id, row]) => {
@@ -42,11 +51,13 @@ export function recordsIn(own: OwnData, read: DecodedDraft): Pick<InclusionReque
 }
 
 /**
- * This bank's amendment of a thin draft that leaves it out: what it holds of the table's rows, and as many symbols of its
- * sketch as list its other differences from the records under U. How many those are, it estimates from the symbols in the
- * draft; were they false, no input that is honest would attest the draft. Rows are named one by one, since the leader knows
- * the key and chooses what the table has: of items of its choice it could put two into the same symbols, which then nobody
- * can tell apart. What all inputs hold outside the table it does not choose. The same for the same draft; null when this bank signed another one in the slot, before a restart.
+ * Builds this bank's inclusion request for a partial draft that leaves it out. The same draft gives the same
+ * request. Returns null if the bank signed a different request in this slot before a restart.
+ *
+ * The number of symbols is estimated from the draft's symbols; if those were false, no honest input would
+ * attest the draft. The versions in the conflict table are listed explicitly: the leader knows the sketch key
+ * and chooses the rows, so it could pick two items that fall into the same symbols and cannot be decoded. It
+ * does not choose the common records.
  */
 export function makeInclusionRequest(
   context: EpochContext,
@@ -73,12 +84,15 @@ export function makeInclusionRequest(
 }
 
 /**
- * What an amendment says of its sender's records, relative to this bank's own; null when it is not well-formed. It is when
- * its rows and symbols list all differences from the records under U, at most {@link differenceLimit} of them on keys
- * outside the table, with one version a key, and no more records than the Commitment says: fewer where ids collide. All
- * banks that hold U judge alike, whatever else they hold.
+ * Decodes an inclusion request into the differences between its sender's records and this bank's. Returns
+ * null if it is malformed.
  *
- * @param common sketch of the records under U, which this bank holds
+ * A request is well-formed if its rows and symbols give all differences from the common records, with at most
+ * {@link differenceLimit} outside the conflict table, one version for each key, and no more records than the
+ * commitment states (fewer if key ids collide). All banks that hold the common records reach the same
+ * verdict.
+ *
+ * @param common the sketch of the common records
  */
 export function decodeInclusionRequest(
   context: EpochContext,
@@ -104,28 +118,32 @@ export function decodeInclusionRequest(
   const seen = new Set<string>();
   for (const item of decoder.remoteOnly) {
     const id = toHex(item.subarray(0, 8));
-    // A second version of a record under U cancels with nothing: its key must be among those that the sender lacks there.
+    // A second version of a common record cancels with nothing, so its key must be among those whose common
+    // version the sender lacks.
     if (read.rows.has(id) || seen.has(id) || (keyed.find(id) && !differences.has(id))) return null;
     seen.add(id);
     differences.set(id, item.subarray(8));
   }
   if (differences.size > differenceLimit(manifest)) return null;
   if (decoder.received > maxRequestSymbols(differences.size)) return null;
-  // An estimate from few symbols allows far more than would list both books whole, where an honest bank stops.
+  // An estimate from few symbols can allow far more than would decode both datasets entirely, which is where
+  // an honest bank stops.
   if (decoder.received > symbolsForBound(decoder.remoteCount + read.draft.header.commonRecords)) return null;
-  // Keys of the table are not under U: what the sender does not name of them, it lacks.
+  // Keys in the conflict table are not common records, so the sender lacks those that it does not list.
   for (const [id, version] of differencesInRows(context, read, claimed)) differences.set(id, version);
   return equalBytes(keyed.digest.of(differences).digest, records) ? differences : null;
 }
 
 /**
- * Whether a draft has a bank exactly as its amendment says: its Commitment, its records under U, and its class in every
- * row, by the digest of all its records that it signed. What the table gives by digest, and what the amendment names itself, is taken for granted while decoding, and so costs
- * no symbols: only versions are left to find that neither tells, of rows that this bank alone brought in, and of those the
- * amendment has enough symbols, whichever draft it was made for. A bank that signed an amendment has thereby vouched for its
- * column as if it had attested it.
+ * Whether a draft describes a bank exactly as its inclusion request does: the same commitment, the common
+ * records, and a matching class in every row, checked against the signed digest of all its records. The
+ * request thus confirms the bank's column as an attestation would.
  *
- * @param common sketch of the records under U
+ * Versions that the table or the request states are assumed while decoding, and cost no symbols. The rest are
+ * in rows that this bank alone added to the table, and the request has enough symbols for those, whichever
+ * draft it answered.
+ *
+ * @param common the sketch of the common records
  */
 export function matchesInclusionRequest(
   context: EpochContext,
@@ -151,7 +169,7 @@ export function matchesInclusionRequest(
   for (const item of decoder.remoteOnly) {
     const id = toHex(item.subarray(0, 8));
     const row = hidden.get(id);
-    // A version that the table shows belongs to its class.
+    // A hidden version must not be one that the table shows for another class.
     if (!row || !mayBeVersion(row, row.column[place]!, item.subarray(8))) return false;
     hidden.delete(id);
     held.set(id, item.subarray(8));
@@ -161,7 +179,10 @@ export function matchesInclusionRequest(
   return equalBytes(digest.of(differencesInRows(context, read, held)).digest, records);
 }
 
-/** How a bank that holds these versions of a draft's rows, by key id (hex), and no other, differs in them from this one. */
+/**
+ * Returns the differences, within the conflict table, between this bank and one that holds exactly `held`
+ * (versions by key id in hex).
+ */
 export function differencesInRows(
   { own }: EpochContext,
   read: DecodedDraft,
@@ -178,7 +199,10 @@ export function differencesInRows(
   return differences;
 }
 
-/** What an amendment names of the rows of a draft, by key id (hex); null unless it names each once, in their order. */
+/**
+ * Returns the versions in an inclusion request by key id in hex. Returns null unless they are rows of the
+ * draft in strictly ascending order.
+ */
 function rowsOf(read: DecodedDraft, rows: readonly Uint8Array[]): Map<string, Uint8Array> | null {
   const claimed = new Map<string, Uint8Array>();
   let previous = '';
@@ -192,8 +216,8 @@ function rowsOf(read: DecodedDraft, rows: readonly Uint8Array[]): Map<string, Ui
 }
 
 /**
- * What a draft says that an input holds: versions that its table tells, or this bank's own record where both are in one class,
- * or the input's amendment; and rows of which none tells the version.
+ * Splits an input's column into the sketch items whose version is known (from the table, from this bank's own
+ * record in the same class, or from the inclusion request) and the rows whose version is hidden.
  */
 function columnOf(
   { own, self }: EpochContext,

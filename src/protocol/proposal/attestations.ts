@@ -35,44 +35,51 @@ import {
   holdingCodec,
 } from './value.js';
 
-/** One bank's vote, as an epoch has it. With `electorate` it is an attestation of a draft. */
+/**
+ * A vote with the attachment that an epoch adds to it. A vote with an `electorate` is an attestation of a
+ * draft.
+ */
 export interface EpochVote extends SignedBallot {
-  /** Of an attestation, the slices the voter holds: its value follows from them. */
+  /** The slices that an attester holds, from which its value follows; null in other votes. */
   readonly holdings: readonly Holding[] | null;
 }
 
-/** Agreement as an epoch uses it: votes come with the slices that a bank holds. */
+/** Consensus as an epoch uses it: votes come with the slices that a bank holds. */
 export type EpochConsensus = Consensus<EpochVote, readonly Holding[]>;
 
-/** Proof that a quorum of a draft's electorate attested it, each bank with the slices it holds, and what the others signed. */
+/**
+ * The proof that a quorum of a draft's electorate attested it, with the slices that each holds, and what the
+ * remaining inputs signed.
+ */
 export interface Attestations {
-  /** Every pair that anybody lists, by dealer, then root. */
+  /** Every pair of dealer and root that any bank lists, sorted by dealer and then by root. */
   readonly pairs: readonly Holding[];
-  /** For each bank that attested, ascending, the places in `pairs` of what it holds. */
+  /** The holdings of each attester as indices into `pairs`, by ascending bank. */
   readonly lists: readonly (readonly number[])[];
-  /** The rest of the electorate, by bank ascending: those that did not attest, and what they had signed before. */
+  /** The members of the electorate that did not attest, ascending, with what they signed earlier. */
   readonly nonAttesters: readonly NonAttester[];
-  /** What inputs that did not attest hold, by bank ascending; perhaps not of all of them. */
+  /** The available acknowledgements of inputs that did not attest, by ascending bank. */
   readonly acknowledged: readonly PackedAcknowledgement[];
-  /** Aggregate BLS signature over the (different) attestations, 96 bytes. */
+  /** The aggregate BLS signature over the attestations, which may differ; 96 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** An acknowledgement, its holdings as places in the pairs of a bundle. */
+/** An acknowledgement whose holdings are given as indices into {@link Attestations.pairs}. */
 export interface PackedAcknowledgement {
-  /** Index of the bank. */
+  /** The index of the bank. */
   readonly bank: number;
-  /** Places in {@link Attestations.pairs} of what it holds, ascending. */
+  /** The indices of the slices that it holds, ascending. */
   readonly list: readonly number[];
-  /** Its Ed25519 signature over `acknowledgementStatement`, 64 bytes. */
+  /** The bank's Ed25519 signature over `acknowledgementStatement`, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
 /**
- * Strict encoding for a consortium of `banks` banks. A list is a bitmap over the pairs, of at most one pair a bank.
+ * Returns the strict codec for a consortium of `banks` banks. A list is a bitmap over the pairs, with at most
+ * `banks` bits set.
  *
- * There is room for as many pairs as banks can list at all: liars can list made-up roots for every dealer, each its own, and a
- * bundle without room for them would let them stop a leader from proposing anything.
+ * It allows n² pairs, because each Byzantine bank can list its own made-up root for every dealer. With a
+ * lower bound they could keep a leader from proposing anything.
  */
 export function attestationsCodec(banks: number): Codec<Attestations> {
   const pairs = list(holdingCodec, banks * banks, 'pairs');
@@ -107,7 +114,7 @@ export function attestationsCodec(banks: number): Codec<Attestations> {
   };
 }
 
-/** The ballot of an attestation by a bank that holds these slices. */
+/** Returns the ballot of an attestation by a bank that holds these slices. */
 export function attestationBallot(
   manifest: Manifest,
   header: DraftHeader,
@@ -119,8 +126,8 @@ export function attestationBallot(
 }
 
 /**
- * The ballot that a vote signs when it is an attestation of this draft, with slices of its inputs and with the value that
- * follows from them; null when it is none. Its signature is not looked at.
+ * Returns the ballot of a vote if it is a well-formed attestation of this draft: it lists slices of inputs,
+ * and its value follows from them. Returns null otherwise. It does not check the signature.
  */
 export function attestedBallot(manifest: Manifest, header: DraftHeader, vote: EpochVote): Ballot | null {
   const { phase, slot, value, electorate, holdings } = vote;
@@ -146,10 +153,11 @@ export function verifyBallot(
 }
 
 /**
- * What is agreed by the attestations shown; null unless a quorum of the draft's electorate signed the lists that stand for it,
- * each bank of the rest signed for its records in that view, and each that acknowledges for its list. Attested by fewer, a
- * draft has no honest bank to vouch for its contents: its leader and f liars could attest it. Whether it has the columns of
- * silent inputs as they signed for them, only its inputs can tell: see `matchesSignedColumn`.
+ * Verifies a bundle of attestations and returns the agreed slices, or null if it is invalid. A quorum of the
+ * electorate must have signed their lists, every other member must have signed for its records in that view,
+ * and every acknowledgement must be signed. With fewer attesters, no honest bank need have checked the draft.
+ *
+ * Only inputs can check the columns of the non-attesting banks: see `matchesSignedColumn`.
  */
 export function verifyAttestations(
   manifest: Manifest,
@@ -189,13 +197,14 @@ interface ReceivedAttestation {
   readonly value: string;
   readonly holdings: readonly Holding[];
   readonly signature: Uint8Array;
-  /** Whether the signature was looked at, and holds. */
+  /** Whether the signature has been verified on its own. */
   readonly verified: boolean;
 }
 
 /**
- * Gathers the attestations of one draft. When its whole electorate attested the same, they are its prepare certificate; when
- * they hold different slices, or a quorum alone attested in time, they are what the leader proposes W with.
+ * Collects the attestations of one draft. If the whole electorate attests the same slices, they form a
+ * prepare certificate. If the slices differ, or only a quorum attests in time, the leader bundles them into a
+ * proposal of the agreed slices.
  */
 export class AttestationTally implements Tally<EpochVote> {
   readonly #electorate: readonly number[];
@@ -210,7 +219,10 @@ export class AttestationTally implements Tally<EpochVote> {
     this.#electorate = electorateOf(header);
   }
 
-  /** Keeps one attestation of each bank of the electorate, if its value is that of its list: the first one that holds. */
+  /**
+   * Keeps the first valid attestation of each member of the electorate. A bank's first signature is verified
+   * later, in the aggregate.
+   */
   add(bank: number, vote: EpochVote): void {
     if (!this.#electorate.includes(bank)) return;
     const ballot = attestedBallot(this.manifest, this.header, vote);
@@ -223,7 +235,7 @@ export class AttestationTally implements Tally<EpochVote> {
     this.#attested.set(bank, { value: toHex(ballot.value), holdings: vote.holdings!, signature, verified });
   }
 
-  /** Banks of the electorate that have not attested, ascending. */
+  /** The members of the electorate that have not attested, ascending. */
   get missing(): number[] {
     return this.#electorate.filter((bank) => !this.#attested.has(bank));
   }
@@ -238,10 +250,11 @@ export class AttestationTally implements Tally<EpochVote> {
   }
 
   /**
-   * The attestations of the electorate, once they are here and are not alike, with those of these acknowledgements whose banks
-   * have not attested.
+   * Bundles the attestations with the acknowledgements of banks that have not attested. Returns null while
+   * attestations are missing, or if all are equal and so form a certificate.
    *
-   * @param silentInput what a bank signed that does not attest; when given, a quorum of attestations is enough
+   * @param nonAttester returns what a non-attesting bank signed. If it is given, a quorum of attestations is
+   * enough.
    */
   bundle(
     acknowledgements: readonly Acknowledgement[],
@@ -270,7 +283,10 @@ export class AttestationTally implements Tally<EpochVote> {
     };
   }
 
-  /** The attestations by value, each group verified; null while there are fewer than `needed`. Bad ones are dropped. */
+  /**
+   * Groups the attestations by value, verifies each group and drops invalid ones. Returns null if fewer than
+   * `needed` remain.
+   */
   #groups(needed: number) {
     if (this.#attested.size < needed) return null;
     const byValue = new Map<string, number[]>();

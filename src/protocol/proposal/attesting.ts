@@ -30,12 +30,14 @@ import { PROOF_TIMER, ProofDeadlines } from './proof-deadlines.js';
 import type { DecodedDraft } from './reading.js';
 import { type AgreedSlices, agreedUnanimously, type Holding } from './value.js';
 
-/** Runs out when slices are overdue: first, so that the draft is shown to who did not deal; then, for good. */
+/**
+ * Fires when slices are overdue: first to forward the draft to the missing dealers, and then to stop waiting.
+ */
 export const SLICES_TIMER = 'slices';
-/** Runs out when the banks that a thin draft leaves out have had their time to say so. */
+/** Fires when the banks that a partial draft leaves out have had time to request inclusion. */
 export const INCLUSION_TIMER = 'thin';
 
-/** A draft that this bank found right, as it shows it to others. */
+/** A draft that passed this bank's checks, with the form in which it is forwarded. */
 interface AcceptedDraft {
   readonly read: DecodedDraft;
   readonly forward: ForwardedDraft;
@@ -54,25 +56,25 @@ export interface AttestingHost {
 
 /** The draft that waits for this bank's attestation. */
 interface PendingDraft extends AcceptedDraft {
-  /** What the slices timer stands for now. */
+  /** The stage of the wait: for slices, for the dealers to which the draft was forwarded, or over. */
   waiting: 'slices' | 'dealers' | 'nothing';
   awaitsInclusion: boolean;
   done: boolean;
 }
 
-/** The proposal of W that waits for this bank's vote. */
+/** The proposal of agreed slices that waits for this bank's vote. */
 interface PendingProposal {
   readonly slot: Slot;
   readonly header: DraftHeader;
   readonly value: Uint8Array;
-  /** Inputs whose lists are not in it: they did not attest the draft, and their acknowledgement is missing. */
+  /** The inputs for which the proposal has neither an attestation nor an acknowledgement. */
   readonly lacking: readonly number[];
   readonly voted: () => void;
 }
 
 /**
- * A bank's work on the drafts of one view: it deals its slices, waits for those of others and for banks that a thin draft
- * leaves out, and attests, or says why not; and it votes for W.
+ * A bank's work on the drafts of one view. It deals its slices, waits for those of others and for inclusion
+ * requests, and then attests or refuses. It also votes on proposals of the agreed slices.
  */
 export class Attester {
   readonly inclusion: InclusionTracker;
@@ -100,14 +102,14 @@ export class Attester {
     this.#ackSender = new AcknowledgementSender(context, slices, this.deadlines);
   }
 
-  /** The last fresh draft of the view that this bank found right, as far as it can tell. */
+  /** The last fresh draft of the view that passed this bank's checks. */
   get read(): DecodedDraft | null {
     return this.#accepted?.read ?? null;
   }
 
   /**
-   * A fresh draft, which this bank has checked. What a bank owes to those that it lists or leaves out it does for every
-   * draft; it attests that of the highest slot.
+   * Handles a fresh draft that passed the checks. The bank deals, forwards and acknowledges for every draft,
+   * but attests only the one in the highest slot.
    */
   onDraft(read: DecodedDraft, message: DraftMessage, commitment: SignedCommitment): void {
     const { self, manifest, outbox } = this.context;
@@ -141,28 +143,32 @@ export class Attester {
     this.retry();
   }
 
-  /** A bank shows a draft that this bank has checked: it is answered whatever this bank has done in the view. */
+  /**
+   * Sends an inclusion request to a bank that forwarded a draft, if that draft calls for one. This bank's
+   * votes do not matter.
+   */
   onForwarded(from: number, read: DecodedDraft, commitment: SignedCommitment): void {
     this.inclusion.answer(from, read, commitment);
   }
 
-  /** A bank asks which slices this one holds under a draft that it was shown: it is told, whatever this bank has done in the view. */
+  /** Answers a bank that asks which slices this one holds under a draft. This bank's votes do not matter. */
   onAcknowledgementRequest(from: number, read: DecodedDraft, draft: DraftMessage): void {
-    // Of a draft that has it wrong this bank holds nothing: its word would be one for the draft.
+    // A draft that misdescribes this bank was not stored and is not acknowledged, because that would support
+    // it.
     if (read.draft.header.inputs.includes(this.context.self) && this.drafts.draft(read.digest))
       this.#ackSender.answer(from, read, this.#withNewView(draft));
   }
 
-  /** What a proposal of W says is agreed; null when no quorum of its draft's electorate attested so. */
+  /** Returns the agreed slices of a proposal, or null if its attestations are invalid. */
   agreedBy({ header, attestations }: MessageOf<'proposal'>): AgreedSlices | null {
     const { manifest, suite } = this.context;
     return verifyAttestations(manifest, suite, header, attestations)?.agreed ?? null;
   }
 
   /**
-   * Whether this bank may vote for W though some of the draft's electorate did not attest it: it has to hold the draft, to show
-   * it to them, and as one of its inputs it has to find that their columns are those that they signed for. Among any quorum
-   * of votes is that of an honest input.
+   * Whether this bank may vote for a proposal that lists non-attesting banks. It must hold the draft, so that
+   * it can forward it to them. If it is an input, their columns must also match what they signed. Every
+   * quorum of voters contains an honest input.
    */
   verifyNonAttesters({ header, attestations: { nonAttesters: silent } }: MessageOf<'proposal'>): boolean {
     if (silent.length === 0) return true;
@@ -173,7 +179,7 @@ export class Attester {
   }
 
   /**
-   * Votes for W, from a leader that signed it and proved it, as soon as nobody's acknowledgement is to be waited for.
+   * Votes for a verified proposal of agreed slices as soon as no acknowledgement is awaited any more.
    * @param voted called if the safety rules allow the vote
    */
   onProposal(message: MessageOf<'proposal'>, value: Uint8Array, voted: () => void): void {
@@ -181,7 +187,7 @@ export class Attester {
     for (const timer of [SLICES_TIMER, INCLUSION_TIMER]) this.context.outbox.timer(timer, null);
     this.#pending = null;
     this.#exposeDoubleDispersals(header, attestations.pairs);
-    // One that the leader has replaced came after the new one: a vote for it would count for nothing.
+    // This proposal arrived after the one that replaces it, so a vote for it would not count.
     if (this.#proposal && compareSlots(slot, this.#proposal.slot) < 0) return;
     const acknowledged = attestations.acknowledged.map(({ bank }) => bank);
     const lacking = [
@@ -190,7 +196,8 @@ export class Attester {
     ].filter((bank) => !acknowledged.includes(bank));
     const isDealt = this.#acceptedWith(header)?.dealers.length !== 0;
     const asked = isDealt ? this.acknowledgements.begin(header, lacking) : [];
-    // Who seems to have attested nothing may have been passed over: it is shown the draft, and says which slices it holds.
+    // The leader may have ignored the attestation of a bank that it lists as non-attesting, so ask that bank
+    // directly.
     for (const { bank } of attestations.nonAttesters)
       if (asked.includes(bank))
         this.context.sender.send(bank, {
@@ -202,7 +209,7 @@ export class Attester {
     this.retry();
   }
 
-  /** A dealer's slices, or the proof that goes with them. */
+  /** Handles a dealer's slices, or the proof that goes with them. */
   onSlices(from: number, message: MessageOf<'slices' | 'proof'>): string | null {
     const { slices } = this;
     const refusal =
@@ -211,7 +218,7 @@ export class Attester {
     return refusal;
   }
 
-  /** The host has proven or verified. */
+  /** Handles the host's answer to a `prove` or `verify` output. */
   onProofAnswer(answer: ProofAnswer): void {
     this.slices.proofs.onAnswer(answer);
     this.#onSlicesChanged();
@@ -222,21 +229,21 @@ export class Attester {
     this.retry();
   }
 
-  /** An amendment, from its sender or shown by another bank. */
+  /** Handles an inclusion request, from its sender or relayed by another bank. */
   onInclusionRequest(amendment: InclusionRequest): string | null {
     const refusal = this.inclusion.onRequest(amendment);
     this.retry();
     return refusal;
   }
 
-  /** An acknowledgement, from its bank or shown by another. */
+  /** Handles an acknowledgement, from its sender or relayed by another bank. */
   onAcknowledgement(said: AcknowledgementMessage): string | null {
     const refusal = this.acknowledgements.add(said);
     this.retry();
     return refusal;
   }
 
-  /** A timer of this part ran out. Returns whether it is one. */
+  /** Handles an expired timer. Returns false if it is not one of the attester's. */
   onTimer(id: string): boolean {
     const pending = this.#pending;
     if (id.startsWith(ACKNOWLEDGE_TIMER)) this.#ackSender.onTimer(id);
@@ -255,7 +262,7 @@ export class Attester {
     return true;
   }
 
-  /** Attests the draft of the current slot, or votes for W, or refuses to, if nothing is to be waited for any more. */
+  /** Attests the pending draft, or votes on the pending proposal, if nothing is awaited any more. */
   retry(): void {
     if (this.#proposal) this.#voteForProposal(this.#proposal);
     const pending = this.#pending;
@@ -267,7 +274,10 @@ export class Attester {
     this.#attest(read);
   }
 
-  /** A draft as others are shown it: with the proof under which this bank may attest it, or they would not answer. */
+  /**
+   * Prepares a draft for forwarding. It carries the justification that allows a fresh draft, without which
+   * receivers would not answer.
+   */
   #withNewView(draft: DraftMessage): ForwardedDraft {
     return { newView: { ...this.newViewMessage, justification: this.host.justification() }, draft };
   }
@@ -277,13 +287,13 @@ export class Attester {
     return deltaIn(paceOf(this.context.manifest), this.newViewMessage.view);
   }
 
-  /** What is known of a draft, if it is the last one that this bank found right. */
+  /** Returns the last accepted draft if it has this header. */
   #acceptedWith(header: DraftHeader): DecodedDraft | null {
     const { read } = this;
     return read && equalBytes(read.digest, draftDigest(header)) ? read : null;
   }
 
-  /** The banks that a thin draft leaves out have had their time: refuses it, for all that object to it at once. */
+  /** Ends the wait for inclusion requests. If there are any, refuses the draft once for all of them. */
   #endInclusionWait(pending: PendingDraft | null): void {
     if (!pending?.awaitsInclusion) return;
     pending.awaitsInclusion = false;
@@ -300,7 +310,8 @@ export class Attester {
     const ballot = attestationBallot(manifest, header, holdings);
     const agreed = agreedUnanimously(manifest, holdings);
     this.drafts.addValue(read.digest, agreed);
-    // With q honest banks in the electorate no draft follows, and where these list the same, any W of the draft is that list.
+    // If the electorate has q honest banks, no second draft follows. If they also list the same slices, any
+    // later proposal for this draft has the same value.
     const final = !isPartial(manifest, electorateOf(header));
     if (this.host.vote({ ballot, attachment: holdings, validated: false, final })) {
       this.drafts.pin(this.context, { draft: read.draft, agreed });
@@ -320,7 +331,7 @@ export class Attester {
       return;
     }
     const ballot = { phase: 'prepare', epoch: header.epoch, slot, value, electorate: null } as const;
-    // W is proposed again only for a list that it lacks.
+    // The leader proposes again only to add a missing list, so the vote is final if none is missing.
     if (this.host.vote({ ballot, attachment: null, validated: true, final: lacking.length === 0 })) voted();
   }
 
@@ -334,13 +345,15 @@ export class Attester {
     try {
       this.slices.deal(read, commitment);
     } catch (error) {
-      // Too much to open: the others go on without this bank's versions.
+      // The records do not fit into a payload. The other banks continue without this bank's versions.
       if (!isConcordatError(error)) throw error;
       this.context.outbox.output({ type: 'refused', from: this.context.self, code: error.code });
     }
   }
 
-  /** Shows the draft to the banks that have not dealt under it: perhaps the leader did not. */
+  /**
+   * Forwards the draft to the dealers whose slices are missing, in case the leader did not send it to them.
+   */
   #forwardToDealers(pending: PendingDraft): void {
     pending.waiting = 'dealers';
     // A draft with proof deadlines is forwarded by their timer, at this same moment.
@@ -349,7 +362,10 @@ export class Attester {
       this.context.sender.send(bank, { type: 'forward', ...pending.forward, wantsAcknowledgement: false });
   }
 
-  /** A dealer under two headers: whoever has one shows it, and whoever has the other finds the dealer out. */
+  /**
+   * Broadcasts the signed header of each dealer that the proposal lists with two roots. A bank that holds the
+   * other header then has evidence.
+   */
   #exposeDoubleDispersals(header: DraftHeader, pairs: readonly { dealer: number }[]): void {
     const { epoch, slot, inputs } = header;
     const held = this.slices.held(draftDigest(header));

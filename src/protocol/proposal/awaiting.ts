@@ -6,31 +6,33 @@ import { acknowledgementStatement } from './acknowledgements.js';
 import { type DraftHeader, draftDigest } from './draft.js';
 import { areHoldings } from './value.js';
 
-/** Prefix of the timers that run out when inputs that did not attest a draft have had their time to acknowledge it. */
+/** The prefix of the timers that end the wait for acknowledgements. */
 export const AWAIT_TIMER = 'await/';
 
 /** The acknowledgements of one draft. */
 interface DraftAcknowledgements {
   readonly header: DraftHeader;
-  /** Banks that were asked, by the wait that began then. */
+  /** The banks that were asked, grouped by the timer that was started for them. */
   readonly asked: (readonly number[])[];
   readonly received: Map<number, AcknowledgementMessage>;
-  /** Banks whose 4 Δ are over. */
+  /** The banks whose 4Δ are over. */
   readonly overdue: Set<number>;
-  /** Banks whose acknowledgement had not come when their wait was over. */
+  /** The banks whose acknowledgement had not arrived when their wait ended. */
   readonly late: Set<number>;
 }
 
 /**
- * The acknowledgements of a view, and whose are still to be waited for. A proposal of W gets a vote only if it has the list of
- * every input: by its attestation, or by its acknowledgement; or else, 4 Δ after this bank showed it the draft, if none had
- * come. So a leader cannot keep what an honest bank holds, and with it an honest dealer, out of W; and liars that acknowledge
- * later cannot have one proposal of W after the other refused.
+ * Collects the acknowledgements of one view, and tracks which are still awaited.
+ *
+ * A bank votes for the agreed slices only if they count every input's attestation or acknowledgement, except
+ * those that have not answered 4Δ after it forwarded them the draft. So a leader cannot drop an honest bank's
+ * list, and with it an honest dealer. Byzantine banks that acknowledge later cannot get one proposal after
+ * another refused.
  */
 export class AcknowledgementTracker {
-  /** By draft (hex), those of which somebody was asked. */
+  /** The drafts for which a bank was asked, by digest in hex. */
   readonly #waits = new Map<string, DraftAcknowledgements>();
-  /** Acknowledgements of other drafts: the first of each bank in a slot. */
+  /** The acknowledgements of other drafts: the first of each bank in each slot. */
   readonly #early = new Map<string, AcknowledgementMessage>();
 
   /** @param isExcused whether a bank may still be waiting for proofs, so that it is awaited beyond the 4 Δ */
@@ -40,8 +42,8 @@ export class AcknowledgementTracker {
   ) {}
 
   /**
-   * Begins to wait for these inputs, which have the draft now, or within Δ. Returns those that were not waited for before, and
-   * are to be shown it.
+   * Starts waiting for these inputs, which have the draft or will within Δ. Returns those that were not
+   * awaited before.
    */
   begin(header: DraftHeader, banks: readonly number[]): readonly number[] {
     const name = toHex(draftDigest(header));
@@ -66,7 +68,7 @@ export class AcknowledgementTracker {
     return asked;
   }
 
-  /** The wait for some of a draft's acknowledgements is over. */
+  /** Marks a group of awaited banks as overdue. */
   onTimer(id: string): void {
     const [name, place] = id.slice(AWAIT_TIMER.length).split('/') as [string, string];
     const wait = this.#waits.get(name);
@@ -80,7 +82,7 @@ export class AcknowledgementTracker {
       for (const bank of overdue) if (!held.has(bank) && !this.isExcused(header, bank)) late.add(bank);
   }
 
-  /** An acknowledgement, from its bank or shown by another. Returns a word for why it was refused, or null. */
+  /** Verifies and stores an acknowledgement, from its sender or relayed. Returns a refusal code, or null. */
   add(said: AcknowledgementMessage): string | null {
     const { manifest, chain } = this.context;
     const { bank, slot, draft } = said;
@@ -95,19 +97,19 @@ export class AcknowledgementTracker {
     return null;
   }
 
-  /** The acknowledgements of a draft that are here, by bank ascending. */
+  /** Returns the acknowledgements of a draft that have arrived, by ascending bank. */
   received(header: DraftHeader): readonly AcknowledgementMessage[] {
     const held = this.#waits.get(toHex(draftDigest(header)))?.received;
     return header.inputs.flatMap((bank) => held?.get(bank) ?? []);
   }
 
-  /** Those of these banks that came in time. */
+  /** Returns the acknowledgements of these banks that arrived in time. */
   inTime(header: DraftHeader, banks: readonly number[]): readonly AcknowledgementMessage[] {
     const late = this.#waits.get(toHex(draftDigest(header)))?.late;
     return this.received(header).filter(({ bank }) => banks.includes(bank) && !late?.has(bank));
   }
 
-  /** Whether none of these banks is still waited for. */
+  /** Whether none of these banks is still awaited. */
   isOver(header: DraftHeader, banks: readonly number[]): boolean {
     const wait = this.#waits.get(toHex(draftDigest(header)));
     return !wait || banks.every((bank) => wait.received.has(bank) || wait.late.has(bank));

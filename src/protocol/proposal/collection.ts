@@ -26,39 +26,47 @@ import {
 } from './further-symbols.js';
 import type { NonAttester } from './silent-input.js';
 
-/** One bank's answer to an Open, as far as the leader has decoded it. */
+/** One bank's sketch, as far as the leader has decoded it. */
 interface BankSketch {
   readonly commitment: SignedCommitment;
-  /** The first part of its sketch, by which it signed for its records; null of the leader, and where its amendment does. */
+  /**
+   * Part 0, with which the bank signed for its records; null for the leader and for banks included by
+   * request.
+   */
   readonly sketch: SketchPart | null;
   readonly decoder: SketchDecoder;
-  /** Parts of its sketch that were asked for. */
+  /** The number of further parts that were requested. */
   parts: number;
-  /** Symbols that the last of them must have. */
+  /** The number of symbols that the last requested part must have. */
   due: number;
-  /** Symbols of all of them together. */
+  /** The number of symbols in all requested parts together. */
   further: number;
-  /** Whether that one was due already when the leader's time ran out before. */
+  /** Whether the last part was already outstanding when the leader's timer last fired. */
   overdue: boolean;
-  /** Differences from the leader's own records by key id (hex): the bank's version, or null where it lacks the key. */
+  /**
+   * The differences from the leader's records by key id in hex: the bank's version, or null if it lacks the
+   * key. Null until decoded.
+   */
   differences: VersionDifferences | null;
 }
 
-/** The items that only the leader has, and those that only a bank has. */
+/** The items that only the leader has, and those that only the other bank has. */
 type ItemDifference = Pick<SketchDecoder, 'localOnly' | 'remoteOnly'>;
 
-/** What became of the symbols a bank sent. */
+/** The result of adding a bank's symbols. */
 export type SketchProgress =
   | { readonly state: 'decoded' }
-  /** Part `part` is to be asked for, by showing the leader's own symbols `from … from + count − 1`. */
+  /**
+   * The leader must request part `part`, and reveal its own symbols `from … from + count − 1` in the request.
+   */
   | { readonly state: 'need-symbols'; readonly part: number; readonly from: number; readonly count: number }
-  /** It differs on more keys than it may, on so many at least. */
+  /** The bank differs on too many keys: at least `keys`. */
   | { readonly state: 'too-different'; readonly keys: number }
   | { readonly state: 'undecodable' };
 
 /**
- * The leader's side of one view: it collects commitments and sketches, decodes each against its own records, and knows
- * the differences between all of them.
+ * The leader's side of set reconciliation in one view. It decodes each bank's sketch against its own records,
+ * and builds the conflict table from the differences.
  */
 export class SketchCollector {
   readonly #sketches = new Map<number, BankSketch>();
@@ -72,7 +80,7 @@ export class SketchCollector {
     },
   ) {}
 
-  /** Banks whose records are known relative to the leader's own, ascending. */
+  /** The banks whose differences from the leader are known, ascending. */
   get decoded(): number[] {
     return [...this.#sketches]
       .filter(([, answer]) => answer.differences !== null)
@@ -80,7 +88,7 @@ export class SketchCollector {
       .sort((a, b) => a - b);
   }
 
-  /** Banks that answered, decoded or not. */
+  /** The number of banks that have answered, decoded or not. */
   get answered(): number {
     return this.#sketches.size;
   }
@@ -90,17 +98,17 @@ export class SketchCollector {
     return [...this.#sketches].every(([bank, a]) => a.differences !== null || this.#undecodable.has(bank));
   }
 
-  /** The commitment of a bank that answered. */
+  /** Returns the commitment of a bank that has answered. */
   commitment(bank: number): SignedCommitment | undefined {
     return this.#sketches.get(bank)?.commitment;
   }
 
-  /** Takes the leader's own commitment: it differs from itself in nothing. */
+  /** Adds the leader's own commitment, with no differences. */
   addOwn(commitment: SignedCommitment): void {
     this.#sketches.set(this.options.self, this.#newSketch(commitment, null, new Map()));
   }
 
-  /** Takes a bank's commitment and the first part of its sketch. The caller has verified both signatures. */
+  /** Adds a bank's commitment and the first part of its sketch. The caller has verified both signatures. */
   add(bank: number, commitment: SignedCommitment, sketch: SketchPart): SketchProgress {
     if (this.#sketches.has(bank)) return { state: 'undecodable' };
     const answer = this.#newSketch(commitment, sketch, null);
@@ -108,7 +116,7 @@ export class SketchCollector {
     return this.#decode(bank, answer, sketch.symbols);
   }
 
-  /** Takes a part of the sketch; null when it is not the one that is due. */
+  /** Adds a further part of a sketch. Returns null if it is not the part that was requested. */
   addMore(bank: number, part: number, symbols: Uint8Array): SketchProgress | null {
     const answer = this.#sketches.get(bank);
     if (answer?.parts !== part || answer.differences || this.#undecodable.has(bank)) return null;
@@ -118,8 +126,8 @@ export class SketchCollector {
   }
 
   /**
-   * The leader's time has run out. Returns whether it goes on waiting: for parts that it has asked for since its time ran
-   * out last. Who does not give one in time is waited for no longer.
+   * Called when the leader's timer fires. Returns whether to keep waiting, which it does only for parts
+   * requested since the timer last fired.
    */
   wait(): boolean {
     let waiting = false;
@@ -150,11 +158,13 @@ export class SketchCollector {
       if (!isConcordatError(error)) throw error;
       return this.#giveUp(bank);
     }
-    // Symbol 0 counts all records: a sketch of another number of records than was committed to is not the commitment's.
+    // Symbol 0 counts all records. A sketch with another count than the commitment's is not of the committed
+    // dataset.
     if (decoder.remoteCount !== answer.commitment.records) return this.#giveUp(bank);
     if (answer.parts > 0 && decoder.received !== before + answer.due) return this.#giveUp(bank);
     if (decoder.complete) return this.#found(bank, answer, decoder);
-    // The leader shows as many of its own: who sent more than it may would choose how many.
+    // The leader reveals as many symbols as it received, so without this bound the sender could choose how
+    // many.
     const most = maxFirstSymbols(answer.commitment.records);
     if (answer.parts === 0 && decoder.received > most) return this.#giveUp(bank);
     const seen = observedDifference(decoder);
@@ -169,7 +179,9 @@ export class SketchCollector {
     return { state: 'need-symbols', part: answer.parts, from, count: decoder.received - from };
   }
 
-  /** All items of a bank, in place of symbols that would be longer. */
+  /**
+   * Computes the differences from a bank's full list of items, which it sends when symbols would be longer.
+   */
   #compare(bank: number, answer: BankSketch, list: Uint8Array): SketchProgress {
     const own = this.options.own.sketch.items;
     const theirs = SketchItems.fromList(own.key, list, answer.commitment.records);
@@ -181,7 +193,8 @@ export class SketchCollector {
     const differences = differencesOf(apart);
     if (!differences) return this.#giveUp(bank);
     if (differences.size > this.options.maxDifferences) return this.#tooDifferent(bank, differences.size);
-    // Should it fall silent, its column is checked against this digest: of another one, nobody could vouch for it.
+    // If the bank does not attest, its column is checked against this digest. With a wrong digest no bank
+    // could vote for the draft.
     const { records } = answer.sketch!;
     if (!records || !equalBytes(this.options.own.digest.of(differences).digest, records))
       return this.#giveUp(bank);
@@ -200,8 +213,8 @@ export class SketchCollector {
   }
 
   /**
-   * These inputs without the one that differs most from the leader, which itself always stays, and in how many keys that
-   * one differs.
+   * Removes the input that differs most from the leader, never the leader itself. Returns the others, and the
+   * number of keys on which the removed one differs.
    */
   withoutMostDifferent(inputs: readonly number[]): { readonly others: number[]; readonly most: number } {
     const count = (bank: number): number => this.#sketches.get(bank)!.differences!.size;
@@ -210,17 +223,17 @@ export class SketchCollector {
     return { others: inputs.filter((bank) => bank !== furthest), most: count(furthest) };
   }
 
-  /** Takes what a bank that was left out says of its records, in place of what was known of it. */
+  /** Replaces what is known about a bank with the contents of its inclusion request. */
   include(commitment: SignedCommitment, differences: VersionDifferences): void {
     this.#sketches.set(commitment.bank, this.#newSketch(commitment, null, differences));
     this.#undecodable.delete(commitment.bank);
   }
 
   /**
-   * What stands for an input that answered and does not attest.
-   * @param rows of the draft's table
-   * @param place of the bank among its inputs
-   * @param sketch what the leader signs for its own records, should it have to stand for itself
+   * Returns the proof that stands in for an input's missing attestation.
+   * @param rows the rows of the draft's conflict table
+   * @param place the bank's position among the inputs
+   * @param sketch signs the leader's own part 0, in case the leader is the non-attesting bank
    */
   nonAttester(
     bank: number,
@@ -244,8 +257,8 @@ export class SketchCollector {
   }
 
   /**
-   * The conflict table of these inputs, each of which must be decoded. Any bank's version under a key is the leader's
-   * own unless its differences say otherwise.
+   * Builds the conflict table of these inputs, which must all be decoded. A bank has the leader's version of
+   * every key that is not among its differences.
    */
   table(inputs: readonly number[], rule: TableRule): ConflictTable {
     const ids = new Set<string>();
@@ -263,7 +276,10 @@ export class SketchCollector {
   }
 }
 
-/** Differences by key id; null when one bank shows two versions of a key, which no honest one does. */
+/**
+ * Indexes decoded differences by key id. Returns null if the bank has two versions of one key, which no
+ * honest bank does.
+ */
 function differencesOf({ localOnly, remoteOnly }: ItemDifference): Map<string, Uint8Array | null> | null {
   const differences = new Map<string, Uint8Array | null>();
   for (const item of localOnly) differences.set(toHex(item.subarray(0, 8)), null);

@@ -6,7 +6,7 @@ import { differencesInRows } from './amendment.js';
 import { commitmentIn, type DecodedDraft } from './reading.js';
 import type { NonAttester } from './silent-input.js';
 
-/** The rows of a table in which an input has a version that the table does not show. */
+/** Yields the rows in which the input at position `place` holds a version whose digest the table hides. */
 export function* rowsWithHiddenVersion(rows: Iterable<ConflictRow>, place: number): Generator<ConflictRow> {
   for (const row of rows) {
     const version = row.column[place]!;
@@ -15,8 +15,8 @@ export function* rowsWithHiddenVersion(rows: Iterable<ConflictRow>, place: numbe
 }
 
 /**
- * Whether a draft has the column of a bank that did not attest it as that bank's own signature has it. Only for its inputs:
- * they hold the records under U.
+ * Whether a non-attesting bank's column matches the digest of records that it signed. Only inputs can check
+ * this, because it takes the common records.
  */
 export function matchesSignedColumn(
   context: EpochContext,
@@ -34,14 +34,15 @@ export function matchesSignedColumn(
   for (const row of rowsWithHiddenVersion(read.table.rows, place)) {
     const version = versions.subarray(from, from + VERSION_DIGEST_LENGTH);
     from += VERSION_DIGEST_LENGTH;
-    // A version that the table shows belongs to its class.
+    // A hidden version must not be one that the table shows for another class.
     if (from > versions.length || !mayBeVersion(row, row.column[place]!, version)) return false;
     held.set(toHex(row.id), version);
   }
   if (from !== versions.length) return false;
   const { digest } = context.own.keyed(read.newView.sketchKey);
   const dataset = digest.of(differencesInRows(context, read, held));
-  // Fewer than it committed to has a bank of whose records some stand aside: that is taken in by its amendment.
+  // A bank whose key ids collide has fewer records here than it committed to. Such a bank joins by an
+  // inclusion request instead.
   return (
     dataset.records === commitmentIn(read, nonAttester.bank).records &&
     equalBytes(dataset.digest, nonAttester.records)

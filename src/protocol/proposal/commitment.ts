@@ -13,27 +13,32 @@ import {
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
-/** What a bank commits to, once an epoch and the same in every view. */
+/** A bank's commitment to its dataset. It makes one in each epoch, and uses it in every view. */
 export interface Commitment {
-  /** Index of the bank. */
+  /** The index of the bank. */
   readonly bank: number;
-  /** The epoch it is for. */
+  /** The epoch of the commitment. */
   readonly epoch: number;
-  /** Merkle root (RFC 6962) over its salted records, 32 bytes. */
+  /** The Merkle root (RFC 6962) over the bank's salted records, 32 bytes. */
   readonly dataRoot: Uint8Array;
-  /** How many records it has. */
+  /** The number of records. */
   readonly records: number;
-  /** Pedersen vector commitment to its column statistics, a compressed Baby Jubjub point, 32 bytes. */
+  /**
+   * The Pedersen vector commitment to the bank's column statistics: a compressed Baby Jubjub point, 32 bytes.
+   */
   readonly statistics: Uint8Array;
-  /** The edition of the register of overrides that it brings; left out where it has none. */
+  /** The version of the override set that the bank offers, if any. */
   readonly overrides?: OverrideSetId;
 }
 
-/** A commitment with the bank's Ed25519 signature, 64 bytes. */
+/** A commitment with the bank's signature. */
 export interface SignedCommitment extends Commitment {
-  /** The bank's, over `commitmentStatement`. */
+  /** The Ed25519 signature over `commitmentStatement`, 64 bytes. */
   readonly signature: Uint8Array;
-  /** What `overrides` names, on the way to a leader and once in a draft. It proves itself, and is never in evidence. */
+  /**
+   * The override set that `overrides` names. It is sent to the leader and appears once in a draft, but never
+   * in evidence. It carries its own signatures.
+   */
   readonly overrideSet?: OverrideSet;
 }
 
@@ -52,7 +57,10 @@ export const commitmentCodec = extended<Commitment, 'overrides'>(
 const signatureCodec = fixed(64, 'signature');
 const attachedCodec = nullable(overrideSetCodec);
 
-/** A signed commitment without its register, for evidence, which outsiders see. */
+/**
+ * The codec of a signed commitment without its override set. Evidence uses it, because outsiders see
+ * evidence.
+ */
 export const bareCommitmentCodec: Codec<SignedCommitment> = {
   write(writer, commitment) {
     commitmentCodec.write(writer, commitment);
@@ -61,7 +69,7 @@ export const bareCommitmentCodec: Codec<SignedCommitment> = {
   read: (reader) => ({ ...commitmentCodec.read(reader), signature: signatureCodec.read(reader) }),
 };
 
-/** Strict encoding of a signed commitment. */
+/** The strict codec of a signed commitment. */
 export const signedCommitmentCodec: Codec<SignedCommitment> = {
   write(writer, commitment) {
     bareCommitmentCodec.write(writer, commitment);
@@ -74,13 +82,13 @@ export const signedCommitmentCodec: Codec<SignedCommitment> = {
   },
 };
 
-/** The statement a commitment's signature is made over. */
+/** Returns the statement that a bank signs for its commitment. */
 export function commitmentStatement(commitment: Commitment): Statement {
   const body = encode(commitmentCodec, commitment);
   return { type: 'commitment', epoch: commitment.epoch, slot: null, body };
 }
 
-/** VRF input of the Open of a view. */
+/** Returns the VRF input of a view's public proof. The label `open` is part of the format. */
 export function seedVrfInput(
   manifest: Manifest,
   { seed }: Pick<ChainState, 'seed'>,
@@ -90,8 +98,9 @@ export function seedVrfInput(
 }
 
 /**
- * VRF input of the second proof of an Open, which drafts carry outside their header: whoever has the seal alone knows
- * neither the view's key nor any salt, and the leader has no choice of the key, as it has none of the seed.
+ * Returns the VRF input of a view's second proof, which drafts carry outside their header. Somebody who has
+ * only the seal therefore knows neither the sketch key nor the salts, and the leader still cannot choose
+ * them.
  */
 export function saltVrfInput(
   manifest: Manifest,
@@ -101,7 +110,7 @@ export function saltVrfInput(
   return concatBytes(utf8('salt'), manifest.consortiumId, seed, uint64(view));
 }
 
-/** The key of a view's sketches, from the VRF output on {@link saltVrfInput}. */
+/** Derives a view's sketch key from the VRF output on {@link saltVrfInput}. */
 export function sketchKeyOf(manifest: Manifest, output: Uint8Array): Uint8Array {
   return hash('sketch-key', manifest.consortiumId, output);
 }

@@ -27,83 +27,101 @@ import { type SignedCommitment, signedCommitmentCodec } from './commitment.js';
 import { type AgreedSlices, agreedCodec } from './value.js';
 
 /**
- * The part of a draft that is hashed into the agreed value; the commitments and the conflict table stand in it by
- * digest. It is in the seal, so that anyone can recompute the value and read the epoch's schedule offline.
+ * The part of a draft that is hashed into the agreed value. It covers the commitments and the conflict table
+ * by digest. The seal contains it, so that anyone can recompute the value and read the epoch's schedule
+ * offline.
  */
 export interface DraftHeader {
-  /** The epoch whose inputs it lays down. */
+  /** The epoch of the draft. */
   readonly epoch: number;
-  /** The slot it was first drafted in. */
+  /** The slot in which the draft was first proposed. */
   readonly slot: Slot;
-  /** Link to the epoch before. */
+  /** The hash that links to the previous epoch. */
   readonly parent: Uint8Array;
-  /** Order of leaders of this epoch, as bank indices. */
+  /** The order of leaders in this epoch, as bank indices. */
   readonly schedule: readonly number[];
-  /** VRF proof of the leader's Open: the seed of a later epoch comes of it. Tells nothing of the key of the table's ids. */
+  /**
+   * The public VRF proof of the leader's new-view message. It seeds the next epoch, and reveals nothing about
+   * the sketch key.
+   */
   readonly vrfProof: Uint8Array;
-  /** C, the banks whose data is an input, ascending. */
+  /** The common set: the banks whose data is an input of the epoch, ascending. */
   readonly inputs: readonly number[];
   /**
-   * Those of C that are in it by their amendment, ascending: the others have checked what they hold against it, and their
-   * own attestation is not needed. See `electorateOf`.
+   * The inputs that joined by an inclusion request, ascending. The other inputs check their columns against
+   * those requests, so they need not attest.
    */
   readonly includedByRequest: readonly number[];
-  /** U: salted root over the record digests that all inputs hold alike, in key-digest order. See `saltedRoot`. */
+  /**
+   * The salted Merkle root over the digests of the common records, those that all inputs hold alike, in
+   * key-digest order.
+   */
   readonly commonRoot: Uint8Array;
-  /** How many records are under U. */
+  /** The number of common records. */
   readonly commonRecords: number;
-  /** Salted digest of the conflict table's bytes. */
+  /** The salted digest of the encoded conflict table. */
   readonly table: Uint8Array;
-  /** Digest of the inputs' signed commitments. */
+  /** The digest of the inputs' signed commitments. */
   readonly commitments: Uint8Array;
-  /** Salted digest of the common records' first symbols, of none unless the draft is thin. */
+  /** The salted digest of the draft's `symbols`, which are empty unless the draft is partial. */
   readonly symbols: Uint8Array;
-  /** The edition of the register of overrides that holds in this epoch; left out where none does. */
+  /** The version of the override set that applies in this epoch, if any. */
   readonly overrides?: OverrideSetVersion;
 }
 
-/** A leader's draft of the inputs. */
+/**
+ * A leader's draft proposal: the banks that are inputs, and how their datasets differ. Together with
+ * attestations it becomes a proposal.
+ */
 export interface DraftProposal {
-  /** What of it is hashed into the agreed value. */
+  /** The part that is hashed into the agreed value. */
   readonly header: DraftHeader;
   /**
-   * The second VRF proof of the leader's Open: the key of the table's ids, and the salt of all digests over records in the
-   * header and of the result root. Banks know it, whoever is shown a seal does not: it would let him test guesses of records.
+   * The second VRF proof of the leader's new-view message. The sketch key, the salts of the header's digests
+   * and the salt of the result root derive from it. It is kept out of the seal, because it would let
+   * outsiders test guesses of records.
    */
   readonly saltProof: Uint8Array;
-  /** Signed commitments of the inputs, in the order of `header.inputs`. */
+  /** The signed commitments of the inputs, in the order of `header.inputs`. */
   readonly commitments: readonly SignedCommitment[];
-  /** The conflict table's bytes; in a `draft` message perhaps abridged for its receiver, and then not whole. */
+  /**
+   * The encoded conflict table. In a `draft` message it may be abridged for the receiver, who must restore
+   * it.
+   */
   readonly table: Uint8Array;
   /**
-   * Of a thin draft the first symbols of the sketch of the records under U, so that a bank that was left out can tell
-   * how much it differs; else empty.
+   * The first symbols of the sketch of the common records if the draft is partial, and otherwise empty. A
+   * bank that was left out estimates its difference from them.
    */
   readonly symbols: Uint8Array;
 }
 
-/** Statistics as scalars with their blinding last. */
+/** The codec of statistics as scalars, with the blinding factor last. */
 export const scalarsCodec = list(scalar, MAX_VALUES + 1, 'statistics') as Codec<readonly bigint[]>;
 
-/** Bytes of the symbols of one sketch in one message, at most. */
+/** The most bytes of symbols of one sketch in one message. */
 export const MAX_SKETCH_BYTES = 1 << 26;
-/** Bytes of a conflict table that are accepted at most, whatever the manifest's cap on rows. */
+/** The most bytes of a conflict table, whatever the manifest's limit on rows. */
 export const MAX_TABLE_BYTES = 1 << 25;
 
-/** Rows of any table at most: a decoded one takes some 500 bytes, and a leader may send a table that is all lies. */
+/**
+ * The most rows of any conflict table. A decoded row takes about 500 bytes, and a Byzantine leader can send a
+ * table of made-up rows.
+ */
 export const MAX_TABLE_ROWS = 1 << 19;
 
 /**
- * Differences of one input from the leader at most: `maxDifferences`, or less where f liars with as many would fill the
- * longest table, so that nothing of honest banks had room in it.
+ * Returns the most keys on which an input may differ from the leader. It is `maxDifferences`, or less if f
+ * Byzantine banks with that many could fill the longest table and leave no room for honest banks.
  */
 export function differenceLimit({ faults, parameters }: Pick<Manifest, 'faults' | 'parameters'>): number {
   return Math.min(parameters.maxDifferences, Math.floor(MAX_TABLE_ROWS / (faults + 2)));
 }
 
 /**
- * Rows of a conflict table at most: what the leader, f liars and all honest banks together may differ in, each by
- * {@link differenceLimit}. A leader whose honest table is longer leaves out who differs most.
+ * Returns the most rows of a conflict table: {@link differenceLimit} each for the leader, for f Byzantine
+ * banks, and for all honest banks together. A leader whose table would be longer leaves out the banks that
+ * differ most.
  */
 export function maxTableRows(manifest: Pick<Manifest, 'faults' | 'parameters'>): number {
   return (manifest.faults + 2) * differenceLimit(manifest);
@@ -137,11 +155,11 @@ export function draftCodec(banks: number): Codec<DraftProposal> {
   });
 }
 
-/** Everything that stands behind a value: the draft, and what of the slices dealt under it is agreed. */
+/** The preimage of a value: the draft, and the agreed slices that were dealt under it. */
 export interface ProposalContents {
-  /** The draft with its commitments and its table. */
+  /** The draft with its commitments and its conflict table. */
   readonly draft: DraftProposal;
-  /** Which slices and whose statistics; nothing of either where nothing was dealt. */
+  /** The agreed slices and summed statistics. Both lists are empty if nothing was dealt. */
   readonly agreed: AgreedSlices;
 }
 
@@ -151,24 +169,28 @@ export function contentsCodec(banks: number): Codec<ProposalContents> {
 
 const commitmentsCodec = list(signedCommitmentCodec, MAX_BANKS, 'commitments');
 
-/** Digest of the signed commitments that stands in a header. */
+/** Returns the digest of the signed commitments for a draft header. */
 export function commitmentsDigest(commitments: readonly SignedCommitment[]): Uint8Array {
   return hash('draft', concatBytes(Uint8Array.of(1), encode(commitmentsCodec, [...commitments])));
 }
 
-/** The salt of the digests over records in a header, 32 bytes, from the draft's second proof. */
+/** Derives the salt of a header's digests over records, 32 bytes. */
 export function draftSalt(saltProof: Uint8Array): Uint8Array {
   return hash('draft-salt', saltProof);
 }
 
-/** The salt of the result root, 32 bytes: one of its own, so that showing a result to somebody opens nothing of the draft. */
+/**
+ * Derives the salt of the result root, 32 bytes. It is a separate salt, so that showing somebody a result
+ * reveals nothing of the draft.
+ */
 export function resultSalt(saltProof: Uint8Array): Uint8Array {
   return hash('draft-salt', saltProof, utf8('result'));
 }
 
 /**
- * The same under the private profile. Leaves commit to plain values, so their salts must take the tags of all records that the
- * result is made of: who has kept the draft, and the keys' tags of earlier epochs, could else try values against the root.
+ * Derives the salt of the result root under the `private` profile. Leaves commit to plain values, so the salt
+ * must depend on the OPRF outputs of all records in the result. Otherwise a bank with the draft, and with the
+ * keys' OPRF outputs from earlier epochs, could test values against the root.
  */
 export function oprfResultSalt(
   saltProof: Uint8Array,
@@ -179,25 +201,28 @@ export function oprfResultSalt(
   return hash('draft-salt', saltProof, utf8('result'), joinBytes(digests));
 }
 
-/** Digest of the conflict table that stands in a header. */
+/** Returns the digest of the encoded conflict table for a draft header. */
 export function tableDigest(salt: Uint8Array, table: Uint8Array): Uint8Array {
   return hash('draft', salt, concatBytes(Uint8Array.of(2), table));
 }
 
-/** Digest of the symbols of the common records' sketch that stands in a header. */
+/** Returns the digest of the common records' symbols for a draft header. */
 export function symbolsDigest(salt: Uint8Array, symbols: Uint8Array): Uint8Array {
   return hash('draft', salt, concatBytes(Uint8Array.of(3), symbols));
 }
 
 /**
- * U as it stands in a header, from the Merkle root over the records' digests. These are guessable, and the root with them
- * to whoever knows all records but a few.
+ * Salts the Merkle root of the common records for a draft header. Without the salt, somebody who knows all
+ * but a few records could test guesses of the rest.
  */
 export function saltedRoot(salt: Uint8Array, root: Uint8Array): Uint8Array {
   return hash('draft', salt, concatBytes(Uint8Array.of(4), root));
 }
 
-/** Names a draft, 32 bytes. What is agreed is this and what was dealt under it: see `agreedValue`. */
+/**
+ * Returns the digest that identifies a draft, 32 bytes. The agreed value also covers the slices: see {@link
+ * agreedValue}.
+ */
 export function draftDigest(header: DraftHeader): Uint8Array {
   return hash(
     'draft',
@@ -206,15 +231,15 @@ export function draftDigest(header: DraftHeader): Uint8Array {
 }
 
 /**
- * Whether a draft with these inputs is *thin*: |C| < q + f. Below q + f inputs f liars among them could keep an honest
- * dealer's slices out of W, and at 2f + 1 they break the bound that reconciliation rests on; so whoever was left out of
- * a thin draft is asked first.
+ * Whether a draft is partial: it leaves out a bank and has fewer than q + f inputs. With so few, f Byzantine
+ * inputs could keep an honest dealer's slices from being agreed, and with 2f + 1 they break the bound that
+ * reconciliation rests on. The banks that a partial draft leaves out are therefore asked first.
  */
 export function isPartial(manifest: Manifest, inputs: readonly number[]): boolean {
   return inputs.length < Math.min(manifest.size, manifest.quorum + manifest.faults);
 }
 
-/** The inputs whose attestations together certify a draft: all but those that are in it by their amendment. */
+/** Returns the inputs whose attestations together certify a draft: all but those included by request. */
 export function electorateOf({
   inputs,
   includedByRequest: amended,
@@ -222,7 +247,7 @@ export function electorateOf({
   return inputs.filter((bank) => !amended.includes(bank));
 }
 
-/** Whether a draft's parts are those its header names. */
+/** Whether a draft's commitments, conflict table and symbols match the digests in its header. */
 export function matchesHeader(draft: DraftProposal): boolean {
   const { header, commitments, table } = draft;
   const salt = draftSalt(draft.saltProof);
@@ -236,14 +261,17 @@ export function matchesHeader(draft: DraftProposal): boolean {
 }
 
 /**
- * What a leader signs when it proposes in a slot.
- * @param subject the digest of a fresh draft; the value, where the draft was attested or prepared before
+ * Returns the statement that a leader signs to propose in a slot.
+ * @param subject the digest of a fresh draft, or the value if the draft was attested or prepared before
  */
 export function proposalStatement(epoch: number, slot: Slot, subject: Uint8Array): Statement {
   return { type: 'proposal', epoch, slot, body: subject };
 }
 
-/** The rule that decides which rows of a draft's conflict table are closed, and so which digests the table shows. */
+/**
+ * Returns the rule that decides which rows of a draft's conflict table are closed, and so which digests the
+ * table shows.
+ */
 export function tableRule(
   manifest: Manifest,
   { disclosureDebt: owed }: Pick<ChainState, 'disclosureDebt'>,
@@ -258,7 +286,7 @@ export function tableRule(
   return { ...classRule(manifest), disclosure };
 }
 
-/** The rule that classifies the keys of this consortium's conflict tables. */
+/** Returns the rule that classifies the keys of this consortium's conflict tables. */
 export function classRule(manifest: Manifest): ClassRule {
   const { faults, schema } = manifest;
   return { faults, absence: schema.absence, abstains: mayAbstain(schema) };

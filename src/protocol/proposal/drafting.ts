@@ -24,9 +24,12 @@ import type { ValidInclusionRequest } from './inclusion.js';
 import type { VerifiedNewView } from './opening.js';
 import { overrideSetIn, withOneOverrideSet } from './overrides.js';
 
-/** What a leader makes of all that it has collected in a view: who is an input, and the draft. When, `Proposer` says. */
+/**
+ * Chooses the inputs and builds a draft from the sketches that the leader collected. {@link Proposer} decides
+ * when.
+ */
 export class DraftBuilder {
-  /** The amendments of the banks that drafts of this view take in. */
+  /** The requests of the banks that drafts of this view include by request, by bank. */
   readonly #inclusionRequests = new Map<number, InclusionRequest>();
 
   constructor(
@@ -35,15 +38,16 @@ export class DraftBuilder {
     private readonly collector: SketchCollector,
   ) {}
 
-  /** Later drafts may have this bank, as its amendment says. */
+  /** Makes a bank available to later drafts, as its inclusion request describes it. */
   include({ request: amendment, differences }: ValidInclusionRequest): void {
     this.collector.include(amendment.commitment, differences);
     this.#inclusionRequests.set(amendment.commitment.bank, amendment);
   }
 
   /**
-   * These inputs without those that differ from the leader in more than half of its records, which doubles with every
-   * view; as long as the draft does not become thin by it. A book of strangers would make everybody's table long.
+   * Drops the inputs that differ from the leader on more keys than half of its records, unless that makes the
+   * draft partial. The threshold doubles with every view. An unrelated dataset would make the conflict table
+   * long for everybody.
    */
   withoutOutliers(decoded: readonly number[]): readonly number[] {
     const { manifest, own, initialSymbols } = this.context;
@@ -57,7 +61,10 @@ export class DraftBuilder {
     return inputs;
   }
 
-  /** The draft of as many of these banks as fit into one, unsigned, and the rows of its table. */
+  /**
+   * Builds an unsigned draft of as many candidates as fit, and returns it with the rows of its conflict
+   * table.
+   */
   draft(
     slot: Slot,
     candidates: readonly number[],
@@ -97,8 +104,9 @@ export class DraftBuilder {
   }
 
   /**
-   * The table of as many candidates as fit into one that others accept: who differs most is left out first, and nobody
-   * once no more than a quorum would attest. Liars that claim to differ everywhere would otherwise keep every honest leader from drafting.
+   * Builds the conflict table, dropping the banks that differ most until it is within the size limits, as
+   * long as a quorum is left to attest. Byzantine banks that claim to differ everywhere could otherwise keep
+   * every honest leader from drafting.
    */
   #tableOf(candidates: readonly number[]) {
     const { manifest, chain } = this.context;

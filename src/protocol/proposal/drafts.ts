@@ -5,43 +5,45 @@ import { type DraftProposal, draftDigest, matchesHeader, type ProposalContents }
 import { type AgreedSlices, agreedValue } from './value.js';
 
 /**
- * The drafts one bank keeps in an epoch, by digest, and what values made of them it knows. As bytes: a decoded conflict
- * table takes ten times as much or more, and of several drafts in a view at most one is ever decided.
+ * Stores the drafts of one epoch by digest, and the values that are known to be made of them. Drafts stay
+ * encoded: a decoded conflict table takes ten times the memory or more, and at most one draft is ever
+ * decided.
  */
 export class DraftStore {
   readonly #drafts = new Map<string, DraftProposal>();
+  /** The digests of the drafts that this bank voted for, in hex. */
   readonly #pinned = new Set<string>();
-  /** By agreed value: which draft, and which slices. */
+  /** The draft digest and the agreed slices of each known value, by value in hex. */
   readonly #values = new Map<string, { readonly digest: Uint8Array; readonly agreed: AgreedSlices }>();
 
-  /** Whether everything behind this value is here. */
+  /** Whether the contents of this value are stored. */
   has(value: Uint8Array): boolean {
     return this.get(value) !== undefined;
   }
 
-  /** What stands behind this value. */
+  /** Returns the contents of a value. */
   get(value: Uint8Array): ProposalContents | undefined {
     const known = this.#values.get(toHex(value));
     const draft = known && this.#drafts.get(toHex(known.digest));
     return draft && { draft, agreed: known.agreed };
   }
 
-  /** The draft of this digest. */
+  /** Returns the draft with this digest. */
   draft(digest: Uint8Array): DraftProposal | undefined {
     return this.#drafts.get(toHex(digest));
   }
 
-  /** The digest of the draft behind a value, as far as it is known, be the draft here or not. */
+  /** Returns the digest of a value's draft if it is known, even if the draft itself is not stored. */
   digestOf(value: Uint8Array): Uint8Array | null {
     return this.#values.get(toHex(value))?.digest ?? null;
   }
 
-  /** Keeps a draft that this bank has checked. */
+  /** Stores a draft that this bank has checked. */
   add(draft: DraftProposal): void {
     this.#drafts.set(toHex(draftDigest(draft.header)), draft);
   }
 
-  /** Notes that these slices under this draft may be agreed; returns their value. */
+  /** Records the value of a draft with these agreed slices, and returns it. */
   addValue(digest: Uint8Array, agreed: AgreedSlices): Uint8Array {
     const value = agreedValue(digest, agreed);
     this.#values.set(toHex(value), { digest, agreed });
@@ -49,10 +51,11 @@ export class DraftStore {
   }
 
   /**
-   * Keeps the contents of a value that a certificate names. An honest attester has checked them, so this only checks that the
-   * parts are those of the header, and returns whether they are.
+   * Stores the contents of a certified value. An honest attester has checked them, so this only checks that
+   * the draft matches its header, and returns whether it does.
    *
-   * The Commitments go to the equivocation detector: where nothing is dealt, an input that the leader passed over sees them nowhere else.
+   * The commitments go to the equivocation detector: if nothing is dealt, an input that the leader skipped
+   * sees them nowhere else.
    */
   addCertified(context: Pick<EpochContext, 'observe'>, contents: ProposalContents): boolean {
     if (!this.#addIfComplete(contents)) return false;
@@ -69,26 +72,26 @@ export class DraftStore {
   }
 
   /**
-   * Keeps a draft until the seal, across a restart too: this bank voted for it. Its certificate may be with one bank only,
-   * unseen until that bank reports it views later; if the voters had dropped the draft by then, nobody could repeat it and
-   * no view would ever end in a decision.
+   * Keeps a draft that this bank voted for until the seal, across restarts too. Its certificate may be known
+   * to a single bank, which reports it views later. If the voters had dropped the draft by then, no leader
+   * could repropose it and no view would ever decide.
    */
   pin({ wal }: EpochContext, contents: ProposalContents): void {
     wal.write({ type: 'draft-stored', contents });
     this.#pinned.add(toHex(draftDigest(contents.draft.header)));
   }
 
-  /** Takes over what a log says that this bank voted for. */
+  /** Restores a pinned draft from the log. */
   restore(contents: ProposalContents): void {
     if (this.#addIfComplete(contents)) this.#pinned.add(toHex(draftDigest(contents.draft.header)));
   }
 
-  /** Whether the draft of this digest (hex) is here. */
+  /** Whether the draft with this digest, in hex, is stored. */
   hasDraft(digest: string): boolean {
     return this.#drafts.has(digest);
   }
 
-  /** Drops all drafts but the pinned ones and those behind the values given. */
+  /** Drops all drafts except the pinned ones and those of the given values. */
   prune(needed: readonly Uint8Array[]): void {
     const names = new Set(needed.flatMap((value) => this.digestOf(value) ?? []).map(toHex));
     for (const name of this.#drafts.keys())

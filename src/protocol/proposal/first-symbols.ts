@@ -3,16 +3,17 @@ import type { EpochContext } from '../context.js';
 import { differenceLimit } from './draft.js';
 
 /**
- * Symbols that travel with the Commitment to so many records, at most. They go to a leader that has shown nothing, and that may
- * have differed on purpose in the epoch before: they are to list a small part of the book.
+ * Returns the most symbols that may accompany a commitment to `records` records. The leader has revealed
+ * nothing yet, and may have differed on purpose in the previous epoch, so they must decode only a small part
+ * of the dataset.
  */
 export const maxFirstSymbols = (records: number, initial = FIRST_SYMBOLS): number =>
   Math.max(initial, Math.floor(records / 4));
 
 /**
- * How many symbols travel with this bank's Commitment: what lists about as many differences as it had from this leader in the
- * epoch before, or as most banks had, since few may have been luck. `FIRST_SYMBOLS` where these are not known. A
- * guess: too few cost a request for more, and nothing else rests on it.
+ * Returns the number of symbols to send with this bank's commitment. They cover as many differences as the
+ * bank had from this leader in the previous epoch, or the median of all inputs if that is more. Without that
+ * history it is `initialSymbols`. This is only a heuristic: too few symbols cost one more request.
  */
 export function firstSymbols(
   { manifest, lastAgreed, self, own, initialSymbols }: EpochContext,

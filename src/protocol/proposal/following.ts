@@ -16,7 +16,7 @@ import { isMadeUnder, type VerifiedNewView, verifyViewProofs } from './opening.j
 import { hasRightOverrides } from './overrides.js';
 import type { DecodedDraft } from './reading.js';
 
-/** This bank's commitment of the epoch: one, the same in every view. */
+/** Signs this bank's commitment for the epoch. */
 export function makeCommitment(context: EpochContext): SignedCommitment {
   const { manifest, chain, self, own, wal } = context;
   const commitment = {
@@ -30,7 +30,10 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
   return { ...commitment, signature: wal.sign(commitmentStatement(commitment)) };
 }
 
-/** A part of this bank's sketch under a view's key: so many symbols, or the list of all its items. */
+/**
+ * Returns an unsigned part of this bank's sketch: `count` symbols starting at `from`, or the list of all its
+ * items.
+ */
 export function sketchPart(
   context: EpochContext,
   opened: VerifiedNewView,
@@ -44,13 +47,16 @@ export function sketchPart(
   return { epoch: context.chain.epoch, view: opened.view, part, symbols, records };
 }
 
-/** The same, signed. */
+/** Returns a signed part of this bank's sketch. */
 export function makeSketchPart(...[context, ...which]: Parameters<typeof sketchPart>): SketchPart {
   const unsigned = sketchPart(context, ...which);
   return { ...unsigned, signature: context.wal.sign(sketchStatement(unsigned)) };
 }
 
-/** Whether the leader of the view signed this Open and its proof holds. */
+/**
+ * Verifies the leader's signature and VRF proofs in a new-view message. An invalid proof under a valid
+ * signature becomes evidence.
+ */
 export function checkNewView(
   context: EpochContext,
   from: number,
@@ -64,7 +70,7 @@ export function checkNewView(
   return opened;
 }
 
-/** Why a draft was not attested. */
+/** The reasons why a draft is not attested. */
 export type DraftRefusal =
   | 'wrong-chain'
   | 'wrong-opening'
@@ -82,12 +88,12 @@ export type DraftRefusal =
   | 'inclusion-request-wrong';
 
 /**
- * The checks that stand before an attestation. All of C passing them proves that the inputs hold identical data
- * outside the table, and that every column is its bank's own. Returns what is wrong, null when nothing is.
+ * Runs the checks that precede an attestation, and returns the first failure or null. If all inputs pass
+ * them, the inputs hold identical records outside the conflict table, and every column is correct.
  *
- * @param read the draft as it decodes under the Open this bank took in its view; null when it does not decode
+ * @param decoded the draft as decoded under this view's sketch key; null if it does not decode
  * @param commitment this bank's own commitment
- * @param inclusion judges the symbols of a thin draft, and the banks that a draft takes in
+ * @param inclusion checks the symbols of a partial draft, and the banks that are included by request
  */
 export function checkDraft(
   context: EpochContext,
@@ -124,7 +130,8 @@ export function checkDraft(
   if (column < 0) return null;
   if (!sameCommitment(draft.commitments[column]!, commitment)) return 'own-commitment-wrong';
   const keyed = own.keyed(opened.sketchKey);
-  // The draft cannot speak of a record that stands aside. Should all inputs have it, it would be in no result.
+  // A draft cannot describe a record whose key id collides with another. If all inputs had that record, it
+  // would be missing from the result.
   if (keyed.colliding.length > 0 && !header.includedByRequest.includes(self)) return 'ids-collide';
   if (checkColumn(read.table, column, (id) => keyed.find(toHex(id))?.version ?? null)) return 'column-wrong';
   const common = own.common(opened.sketchKey, new Set(read.rows.keys()));

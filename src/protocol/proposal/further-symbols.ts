@@ -1,27 +1,35 @@
 import type { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { minDifferences, symbolsFor, symbolsForBound } from '../../data/sketch/sketch-estimate.js';
 
-/** Times that a leader may ask one bank for more symbols in a view. */
+/** The most requests for more symbols that a leader may send to one bank in a view. */
 export const MAX_PARTS = 3;
-/** Symbols that are given for one that the leader showed in the same request and before. */
+/** The most symbols in one part for each symbol that the leader has revealed so far. */
 const MAX_GROWTH = 16;
-/** Symbols that are given at once however few were shown, 120 kB: the difference is then known to a few per cent. */
+/**
+ * The symbols that one part may always have, 120 kB. With them the difference can be estimated to a few per
+ * cent.
+ */
 const ALWAYS_ALLOWED = 1 << 12;
-/** Symbols in all for each difference that is estimated, at most, and besides: what an estimate from few is off by costs a round. */
+/** The most symbols in total for each estimated difference. */
 const MAX_PER_DIFFERENCE = 3;
+/** The symbols allowed on top of that, because a low estimate from few symbols would cost another round. */
 const MAX_EXTRA = 64;
-/** The share of those received that is asked for at least: what did not decode may lack hardly any. */
+/**
+ * The smallest part, as a fraction of the symbols received so far. A sketch that did not decode may lack very
+ * few.
+ */
 const MIN_GROWTH = 1 / 4;
 
 /**
- * How many symbols a leader is given after those that both sides have shown each other, in which they do not find their
- * whole difference; null when the two differ on more keys than allowed. Both compute it from the same symbols, so the
- * leader cannot ask for more, nor the bank give fewer.
+ * Returns the size of the next part of a sketch that has not decoded yet, or null if the two banks differ on
+ * too many keys. Both sides compute it from the same symbols, so the leader cannot ask for more, nor the bank
+ * send fewer.
  *
- * At most 16 times as many as the leader showed, or 4,096; and all together no more than three for each difference that is
- * estimated and 64, or a quarter more than before. From 8 first symbols on, three parts list 2^18 altered keys.
+ * A part has at most 16 times as many symbols as the leader revealed, or 4,096. The total is at most three
+ * for each estimated difference plus 64, or a quarter more than before. Starting from 8 symbols, three parts
+ * decode 2^18 changed keys.
  *
- * @param keys on which a bank may differ from the leader
+ * @param keys the most keys on which a bank may differ from the leader
  */
 export function furtherSymbols(
   { estimate, surplus, received }: { estimate: number; surplus: number; received: number },
@@ -37,18 +45,22 @@ export function furtherSymbols(
   );
 }
 
-/** Further symbols beyond one a record, before a list takes their place: small differences have a long tail. */
+/**
+ * The further symbols allowed beyond one for each record before a list is sent instead. Small differences
+ * have a long tail.
+ */
 const LIST_MARGIN = 128;
 
 /**
- * Whether a bank gives the list of its items in place of the next part of its sketch, and nothing after it. An estimate is the
- * leader's to drive up, by showing records that nobody has; how many records the bank has, both know from its Commitment.
+ * Whether a bank sends the list of its items in place of the next part, and nothing after it. A leader can
+ * inflate the estimate by claiming records that nobody has, but both sides know the bank's record count from
+ * its commitment.
  *
- * @param further symbols after the first part, the next part included
+ * @param further the number of symbols after part 0, including the next part
  */
 export const shouldSendList = (further: number, records: number): boolean => further > records + LIST_MARGIN;
 
-/** What a decoder says of the difference so far. */
+/** Returns a decoder's current estimate of the difference. */
 export function observedDifference(decoder: SketchDecoder): {
   readonly estimate: number;
   readonly surplus: number;
@@ -57,11 +69,14 @@ export function observedDifference(decoder: SketchDecoder): {
   return { estimate: decoder.estimate(), surplus: decoder.surplus, received: decoder.received };
 }
 
-/** Keys on which two sides differ at least, whatever luck the estimate had. */
+/** Returns a lower bound on the number of differing keys that allows for the error of the estimate. */
 export const minDifferingKeys = (seen: { estimate: number; surplus: number; received: number }): number =>
   estimateDifferingKeys({ estimate: minDifferences(seen.estimate, seen.received), surplus: seen.surplus });
 
-/** Keys on which two sides differ at least: one that both hold in different versions is two differences. */
+/**
+ * Returns the fewest keys that explain an estimated number of differing items. A key with two different
+ * versions counts as two items.
+ */
 export function estimateDifferingKeys({ estimate, surplus }: { estimate: number; surplus: number }): number {
   return Math.ceil((Math.max(estimate, surplus) + surplus) / 2);
 }

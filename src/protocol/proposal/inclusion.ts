@@ -17,45 +17,39 @@ import { type DraftHeader, isPartial } from './draft.js';
 import { isValidOffer } from './overrides.js';
 import type { DecodedDraft } from './reading.js';
 
-/** What a well-formed amendment says. */
+/** A well-formed inclusion request, with the differences between its sender's records and this bank's. */
 export interface ValidInclusionRequest {
   readonly request: InclusionRequest;
   readonly differences: VersionDifferences;
 }
 
-/**
- * Who must not be left out, in one view: the rule of thin drafts.
- *
- * A draft with |C| < q + f inputs is shown to every bank that it leaves out; such a bank answers whoever shows it with its
- * *amendment*: its Commitment and a signed sketch of all its records. Whoever holds a well-formed one does not attest. The
- * leader then drafts again with that bank, and shows the amendment: as it binds the bank to its column and to U, the
- * others check the column against it, and the bank's own attestation is not needed.
- *
- * So an honest bank is an input whatever the leader does, as long as Δ holds: nothing that the leader shows it, or shows
- * others, nor whatever it has voted for or given up on, keeps it from answering within 2 Δ, and nobody waits for more of
- * it than that. Who had its 2 Δ once and said nothing has no more say in that view: so all liars that hold their amendments
- * back cost a view two drafts together, one without them and one with them.
- */
+/** Sends, collects and checks the inclusion requests of one view. */
 export class InclusionTracker {
-  /** The last draft, if it is thin and has this bank: then this bank holds U, and can judge amendments of it. */
+  /**
+   * The last draft, if it is partial and lists this bank. Only then does this bank hold the common records
+   * that requests are checked against.
+   */
   #partial: DecodedDraft | null = null;
-  /** By bank, what the well-formed amendments of that draft say. */
+  /** The well-formed requests for that draft, by bank. */
   readonly #valid = new Map<number, ValidInclusionRequest>();
-  /** Banks that a thin draft of this view left out and that did not amend it in time. */
+  /** The banks that a partial draft of this view left out, and that did not request inclusion in time. */
   readonly #unresponsive = new Set<number>();
-  /** Banks whose amendment of that draft was read: reading one takes long, and each has one. */
+  /**
+   * The banks whose request for that draft has been decoded. Decoding is expensive, so each bank gets one
+   * attempt.
+   */
   readonly #decodedBanks = new Set<number>();
-  /** Who was given an amendment, by slot index and bank: each is answered once a slot. */
+  /** The banks to which this bank has sent its request, keyed by slot index and bank. */
   readonly #answered = new Set<string>();
-  /** The last amendment that this bank made. */
+  /** The last request that this bank made. */
   #own: { readonly digest: string; readonly amendment: InclusionRequest | null } | null = null;
   #common: { readonly root: string; readonly sketch: Sketch } | null = null;
 
   constructor(private readonly context: EpochContext) {}
 
   /**
-   * Shows a draft that this bank finds right to those that it takes in by their amendment, and a thin one to the banks that
-   * it leaves out: the leader may not have done so.
+   * Forwards an accepted draft to the banks that it includes by request and, if it is partial, to those that
+   * it leaves out. The leader may not have sent it to them.
    */
   forward(read: DecodedDraft, forward: ForwardedDraft): void {
     const { manifest, self, sender } = this.context;
@@ -66,7 +60,10 @@ export class InclusionTracker {
         sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: inputs.includes(bank) });
   }
 
-  /** From now on amendments are of this draft, or of none that this bank can judge by. */
+  /**
+   * Starts collecting requests for this draft, if this bank can check them, and drops those for the previous
+   * one.
+   */
   expect(read: DecodedDraft): void {
     const { inputs } = read.draft.header;
     const { manifest, self } = this.context;
@@ -75,7 +72,7 @@ export class InclusionTracker {
     this.#decodedBanks.clear();
   }
 
-  /** A bank shows a thin draft that leaves this bank out: it gets this bank's amendment. */
+  /** Sends this bank's inclusion request to a bank that forwarded a partial draft that leaves it out. */
   answer(to: number, read: DecodedDraft, commitment: SignedCommitment): void {
     const { manifest, self, sender } = this.context;
     const { inputs, slot } = read.draft.header;
@@ -88,7 +85,7 @@ export class InclusionTracker {
     if (this.#own.amendment) sender.send(to, { type: 'inclusion-request', ...this.#own.amendment });
   }
 
-  /** Takes an amendment, from its sender or shown by another bank. Returns a word for why it was refused, or null. */
+  /** Checks and stores a request, from its sender or relayed. Returns a refusal code, or null. */
   onRequest(amendment: InclusionRequest): string | null {
     const read = this.#partial;
     const { bank } = amendment.commitment;
@@ -104,12 +101,12 @@ export class InclusionTracker {
     return null;
   }
 
-  /** Whether a draft leaves out banks that have not had their time to amend one. */
+  /** Whether a draft leaves out a bank that has not already let its time for a request pass in this view. */
   mustWait({ inputs }: Pick<DraftHeader, 'inputs'>): boolean {
     return this.#outside(inputs).some((bank) => !this.#unresponsive.has(bank));
   }
 
-  /** The time for amendments of the draft of {@link expect} is over. Returns those on which this bank refuses it. */
+  /** Ends the wait for requests, and returns those for which this bank refuses the draft. */
   endWait(): readonly InclusionRequest[] {
     const heeded = this.wronglyLeftOut().filter(
       ({ request: amendment }) => !this.#unresponsive.has(amendment.commitment.bank),
@@ -120,14 +117,15 @@ export class InclusionTracker {
     return heeded.map(({ request: amendment }) => amendment);
   }
 
-  /** Banks that the draft of {@link expect} wrongly leaves out: those with a well-formed amendment of it, late ones as well. */
+  /** Returns all well-formed requests for the current draft, including late ones. */
   wronglyLeftOut(): readonly ValidInclusionRequest[] {
     return [...this.#valid.values()];
   }
 
   /**
-   * Whether a draft has the banks that it takes in as their amendments say. Only for its inputs: they hold U.
-   * @param amendments those that came with it
+   * Whether a draft describes the banks that it includes by request as their requests do. Only inputs can
+   * check this.
+   * @param inclusionRequests the requests that came with the draft
    */
   matchesRequests(read: DecodedDraft, inclusionRequests: readonly InclusionRequest[]): boolean {
     const { includedByRequest: amended, slot, commonRoot } = read.draft.header;
@@ -139,7 +137,7 @@ export class InclusionTracker {
     });
   }
 
-  /** The symbols that a thin draft must carry. */
+  /** Returns the symbols that a partial draft must carry. */
   symbolsOf(commonRoot: Uint8Array, read: Pick<DecodedDraft, 'newView' | 'rows'>): Uint8Array {
     return this.#sketchOf(commonRoot, read).symbols(0, FIRST_SYMBOLS);
   }
@@ -159,7 +157,7 @@ export class InclusionTracker {
     return [...this.context.manifest.banks.keys()].filter((bank) => !inputs.includes(bank));
   }
 
-  /** Sketch of the records under U, kept for the last U asked for. */
+  /** Returns the sketch of the common records, cached for the last root. */
   #sketchOf(commonRoot: Uint8Array, read: Pick<DecodedDraft, 'newView' | 'rows'>): Sketch {
     const root = toHex(commonRoot);
     if (this.#common?.root !== root) this.#common = { root, sketch: commonSketch(this.context, read) };

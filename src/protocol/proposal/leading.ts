@@ -39,12 +39,15 @@ import { isValidOffer } from './overrides.js';
 import type { ProofDeadlines } from './proof-deadlines.js';
 import { agreedValue } from './value.js';
 
-/** Timers of the leader of a view. */
+/** Fires when commitments or parts of sketches are overdue. */
 export const COLLECT_TIMER = 'collect';
-/** Runs out when objections to a draft are overdue, and then when attestations are. */
+/**
+ * Fires when objections to a draft are overdue, then when attestations are, and then when refusals of the
+ * agreed slices are.
+ */
 export const ATTEST_TIMER = 'attest';
 
-/** Waits of 2 Δ for commitments and parts of sketches, at most: what liars send late does not lengthen them. */
+/** The most waits of 2Δ for commitments and parts of sketches, however late Byzantine banks send theirs. */
 const MAX_COLLECT_WAITS = 4;
 
 /** What a leader asks of the epoch around it. */
@@ -70,33 +73,41 @@ export interface LeadingHost {
 /** The leader's last draft. */
 interface OwnDraft {
   readonly header: DraftHeader;
-  /** Rows of its table. */
+  /** The rows of its conflict table. */
   readonly rows: readonly ConflictRow[];
   readonly tally: AttestationTally;
-  /** Banks that refuse it, because it leaves out one that amends it. */
+  /** The banks that have refused it. */
   readonly refusing: Set<number>;
-  /** What it waits for: to hear whom it leaves out wrongly, for all attestations, for those that proofs delay, or for no more than a quorum. */
+  /**
+   * The stage of the wait: for objections, for all attestations, for those that proofs delay, or only for a
+   * quorum.
+   */
   waiting: 'objections' | 'attestations' | 'proofs' | 'quorum';
-  /** Banks whose acknowledgement the last proposal of its W has; null while there is none. */
+  /**
+   * The banks whose acknowledgements are in the last proposal of its agreed slices; null before the first
+   * proposal.
+   */
   proposed: readonly number[] | null;
-  /** Whether honest banks may still refuse its W, all of them for what came within one wait: see `AcknowledgementTracker`. */
+  /** Whether refusals of that proposal from honest banks may still arrive: see `AcknowledgementTracker`. */
   refusable: boolean;
 }
 
 /**
- * The leader's work in one view: open, collect, draft, draft once more with those that were left out, and propose W.
+ * The leader's work in one view. It sends the new-view message, collects sketches, proposes a draft, drafts
+ * once more if banks were wrongly left out, and proposes the agreed slices if the attestations do not form a
+ * certificate.
  *
- * However many liars there are, they cost it no more time than one of them: all that were left out object to one draft, those
- * that do not attest are vouched for by what they had signed, and none is waited for twice.
+ * Any number of Byzantine banks costs it no more time than one: all banks that were left out object to the
+ * same draft, non-attesting banks are covered by what they signed earlier, and no bank is awaited twice.
  */
 export class Proposer {
   readonly #newView: VerifiedNewView;
   readonly #collector: SketchCollector;
   readonly #builder: DraftBuilder;
   #slot: Slot;
-  /** Waits for commitments and symbols that are over. */
+  /** The number of times that the collection timer has fired. */
   #waits = 0;
-  /** Whether no more symbols are waited for. */
+  /** Whether the leader has stopped waiting for symbols. */
   #collectionEnded = false;
   #lastDraft: OwnDraft | null = null;
   /** Δ in this view. */
@@ -134,7 +145,7 @@ export class Proposer {
     if (!justification?.certificate) context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
   }
 
-  /** A bank's commitment with the first part of its sketch. Returns false when it does not verify. */
+  /** Handles a bank's commitment with the first part of its sketch. Returns false if it is invalid. */
   onCommitment(from: number, message: MessageOf<'commitment'>): boolean {
     const { manifest, suite, chain } = this.context;
     const { commitment, sketch } = message;
@@ -143,16 +154,17 @@ export class Proposer {
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
     if (!isValidOffer(this.context, commitment)) return false;
     if (!verifyAndObserve(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
-    // Banks that a liar showed another justification commit in a view that repeats: a draft would take the repetition's slot.
+    // A Byzantine bank can forward another justification and so make banks send commitments in a view that
+    // reproposes. A draft would then take the slot of the reproposal.
     if (this.justification?.certificate) return true;
     if (this.#lastDraft || this.#collector.commitment(from)) return true;
     this.#progress(from, this.#collector.add(from, commitment, sketch));
     return true;
   }
 
-  /** The symbols that a bank was asked for. Returns false when they are not signed by it. */
+  /** Handles a requested part of a sketch. Returns false if it is invalid. */
   onSketch(from: number, message: MessageOf<'sketch'>): boolean {
-    // What a bank signs of each part is remembered: of parts that there are not it could sign any number.
+    // The equivocation detector remembers every signed part, so the number of parts must be bounded first.
     if (message.part > MAX_PARTS) return false;
     if (!verifyAndObserve(this.context, from, sketchStatement(message), message.signature)) return false;
     const { part, symbols } = message;
@@ -161,7 +173,7 @@ export class Proposer {
     return true;
   }
 
-  /** The time for commitments, or for symbols that were asked for in it, is over. */
+  /** Ends one wait for commitments or requested symbols. */
   onCollectTimer(): void {
     this.#waits++;
     if (this.#waits < MAX_COLLECT_WAITS && this.#collector.wait())
@@ -170,15 +182,16 @@ export class Proposer {
     this.#draftIfReady();
   }
 
-  /** Something that the last draft waits for came, or is not to be waited for any more. */
+  /** Continues with the last draft after something that it waits for has arrived or timed out. */
   advance(): void {
     const drafted = this.#pending;
     if (drafted?.proposed === null) this.#proceed(drafted);
   }
 
   /**
-   * A bank does not vote: a bank was wrongly left out of the draft, then the next one takes it in; or W does without an
-   * acknowledgement, then it is proposed again with it. What the refusal shows was taken before.
+   * Handles a refusal, whose inclusion requests and acknowledgements the attester has already stored. A
+   * refused draft may be redrafted with the banks that it left out; refused agreed slices are proposed again
+   * with the missing acknowledgements.
    */
   onRefusal(from: number, { slot }: MessageOf<'refusal'>): void {
     const drafted = this.#pending;
@@ -194,7 +207,7 @@ export class Proposer {
     if (this.host.acknowledged(header).some(({ bank }) => !counted(bank))) this.#proposeSlices(drafted);
   }
 
-  /** Objections to the draft are overdue, or attestations are, or refusals of W. */
+  /** Ends the wait for objections, for attestations, or for refusals of the agreed slices. */
   onAttestTimer(): void {
     const drafted = this.#pending;
     if (!drafted) return;
@@ -213,7 +226,7 @@ export class Proposer {
     this.#proceed(drafted);
   }
 
-  /** Proposes again the value that the view before may have decided. */
+  /** Proposes again the value that an earlier view may have decided. */
   repropose(contents: ProposalContents): void {
     const { epoch } = this.context.chain;
     const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
@@ -223,7 +236,7 @@ export class Proposer {
     this.context.sender.broadcast({ type: 'reproposal', slot, contents, signature });
   }
 
-  /** The last draft, as long as something may be proposed after it. */
+  /** The last draft, unless a proposal of this view is already certified. */
   get #pending(): OwnDraft | null {
     return this.host.isCertified() ? null : this.#lastDraft;
   }
@@ -250,7 +263,8 @@ export class Proposer {
   #draftIfReady(): void {
     const { manifest, outbox, own } = this.context;
     const decoded = this.#collector.decoded;
-    // Who has let its own view pass without a word, not even a timeout, was waited for then.
+    // Do not wait again for a bank that led an earlier view of this epoch and has sent nothing at all, not
+    // even a timeout.
     const { chain, self } = this.context;
     const gone = chain.schedule
       .slice(0, this.#slot.view)
@@ -258,15 +272,16 @@ export class Proposer {
     const everyone = this.#waits > 0 || this.#collector.answered + gone.length === manifest.size;
     const ready = this.#collectionEnded || (everyone && this.#collector.settled);
     if (this.#lastDraft || !ready || decoded.length < manifest.quorum) return;
-    // It could not attest its own draft. The next view has another key.
+    // A leader whose key ids collide could not attest its own draft. The next view has another sketch key.
     if (own.keyed(this.#newView.sketchKey).colliding.length > 0) return;
     outbox.timer(COLLECT_TIMER, null);
     this.#draft(this.#builder.withoutOutliers(decoded));
   }
 
   /**
-   * Goes on from the last draft as soon as it can: to another one, when everybody has attested or refused it while objections
-   * are due, or when too few attest it; or else to W. Liars that object later would cost the view time that it has not.
+   * Moves on from the last draft as soon as possible. It redrafts if every bank has attested or refused
+   * during the time for objections, or if too few attest in the end. Otherwise it proposes the agreed slices.
+   * Later objections are ignored, because the view has no time for them.
    */
   #proceed(drafted: OwnDraft): void {
     const { header, tally, refusing } = drafted;
@@ -287,7 +302,7 @@ export class Proposer {
     const acknowledged = this.host.acknowledged(header);
     const banks = acknowledged.map(({ bank }) => bank);
     if (!this.host.isAcknowledged(header, banks)) return;
-    // The leader, too, may have attested something else in this slot before it restarted.
+    // The leader itself may be non-attesting, if it attested something else in this slot before a restart.
     const own = () => makeSketchPart(this.context, this.#newView, 0, 0, 0);
     const silentInput = (bank: number) =>
       this.#collector.nonAttester(bank, rows, header.inputs.indexOf(bank), own);
@@ -303,7 +318,10 @@ export class Proposer {
     sender.broadcast({ type: 'proposal', slot, header, attestations, signature });
   }
 
-  /** Drafts again with the banks that a draft leaves out wrongly, if anybody refuses it for that. Returns whether it did. */
+  /**
+   * Drafts again with the banks that were wrongly left out, if any bank refused the draft. Returns whether it
+   * did.
+   */
   #draftAgain({ header, refusing }: OwnDraft): boolean {
     const leftOut = this.host.wronglyLeftOut();
     if (refusing.size === 0 || leftOut.length === 0) return false;

@@ -5,26 +5,28 @@ import type { Suite } from '../signing/suite.js';
 import { saltVrfInput, seedVrfInput, sketchKeyOf } from './commitment.js';
 import type { DraftProposal } from './draft.js';
 
-/** The Open of a view, checked. */
+/** The verified VRF proofs of a view, with what derives from them. */
 export interface VerifiedNewView {
   readonly view: number;
   readonly proof: Uint8Array;
-  /** The proof that no header shows. */
+  /** The second proof, which appears in no header. */
   readonly saltProof: Uint8Array;
-  /** VRF output of `proof`, 64 bytes. */
+  /** The VRF output of `proof`, 64 bytes. */
   readonly output: Uint8Array;
-  /** Key of the view's sketches and of its drafts' key ids, 32 bytes. */
+  /** The key of the view's sketches and of the key ids in its drafts, 32 bytes. */
   readonly sketchKey: Uint8Array;
 }
 
-/** What a proof of an epoch's seed is checked with. */
+/** The context that is needed to verify something against the current chain state. */
 interface ChainPosition {
   readonly manifest: Manifest;
   readonly suite: Suite;
   readonly chain: ChainState;
 }
 
-/** VRF output (64 bytes) of the proof that stands in headers; null when it does not hold. */
+/**
+ * Verifies the public VRF proof of a view's leader. Returns its output, 64 bytes, or null if it is invalid.
+ */
 export function leaderOutputOf(
   { manifest, suite, chain }: ChainPosition,
   view: number,
@@ -37,7 +39,7 @@ export function leaderOutputOf(
   );
 }
 
-/** Checks both VRF proofs of an Open, or of a draft that was made under it. */
+/** Verifies both VRF proofs of a view. Returns null if either is invalid. */
 export function verifyViewProofs(
   context: ChainPosition,
   view: number,
@@ -52,7 +54,7 @@ export function verifyViewProofs(
   return { view, proof, saltProof, output, sketchKey: sketchKeyOf(manifest, secret) };
 }
 
-/** The Open that a draft names; null when a proof does not hold. */
+/** Verifies the two VRF proofs that a draft carries. Returns null if either is invalid. */
 export function verifyDraftProofs(
   context: ChainPosition,
   { header, saltProof }: DraftProposal,
@@ -60,7 +62,7 @@ export function verifyDraftProofs(
   return verifyViewProofs(context, header.slot.view, header.vrfProof, saltProof);
 }
 
-/** Whether a draft is made under this Open. */
+/** Whether a draft has the view and the VRF proofs of this new-view message. */
 export function isMadeUnder(opened: VerifiedNewView, { header, saltProof }: DraftProposal): boolean {
   return (
     header.slot.view === opened.view &&

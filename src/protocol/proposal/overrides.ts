@@ -1,3 +1,8 @@
+/**
+ * Chooses the override set of an epoch. Each bank offers the latest valid version that it knows with its
+ * commitment, and a draft must use the latest that any of its inputs offers.
+ */
+
 import { compareBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -22,17 +27,23 @@ interface ChainPosition {
   readonly chain: ChainState;
 }
 
-/** What a bank brings to an epoch: the edition that its Commitment names, and the register behind that. */
+/**
+ * The override set that a bank offers, with the id that its commitment names. Both are absent if it offers
+ * none.
+ */
 export type OverrideOffer = Pick<SignedCommitment, 'overrides' | 'overrideSet'>;
 
-/** Later editions first; of rivals, the lesser digest. */
+/** Orders later versions first, and competing versions of the same number by digest. */
 const precedence = (a: OverrideSetId, b: OverrideSetId): number =>
   b.number - a.number || compareBytes(a.digest, b.digest);
 
 const latest = <T extends OverrideOffer>(all: readonly T[]): T | undefined =>
   all.filter(({ overrides }) => overrides).sort((a, b) => precedence(a.overrides!, b.overrides!))[0];
 
-/** Whether the edition that a Commitment names, if any, comes with it, is signed, and may hold in this epoch. */
+/**
+ * Whether the version that a commitment names, if any, is attached, has enough signatures and may apply in
+ * this epoch.
+ */
 export function isValidOffer(
   { manifest, suite, chain }: ChainPosition,
   { overrides, overrideSet: register }: OverrideOffer,
@@ -45,8 +56,9 @@ export function isValidOffer(
 }
 
 /**
- * What this bank brings, of the registers that it knows.
- * @param signed its Commitment of this epoch from before a restart: what has come since waits for the next epoch
+ * Selects the override set that this bank offers among those that it knows.
+ * @param signed the commitment that it signed for this epoch before a restart. Versions that arrived since
+ * wait for the next epoch.
  */
 export function selectOverrideOffer(
   place: ChainPosition,
@@ -62,7 +74,10 @@ export function selectOverrideOffer(
   return latest(offers.filter((each) => isFree(each.overrides) && isValidOffer(place, each))) ?? {};
 }
 
-/** Commitments as a draft lists them: the register travels once, with the first that names the foremost edition. */
+/**
+ * Strips the override set from all commitments but the first that names the latest version, so a draft
+ * carries it once.
+ */
 export function withOneOverrideSet(commitments: readonly SignedCommitment[]): SignedCommitment[] {
   const carrier = latest(commitments);
   return commitments.map((commitment) => {
@@ -71,11 +86,14 @@ export function withOneOverrideSet(commitments: readonly SignedCommitment[]): Si
   });
 }
 
-/** The register that holds under a draft. */
+/** Returns the override set that applies under a draft. */
 export const overrideSetIn = ({ commitments }: Pick<DraftProposal, 'commitments'>): OverrideSet | undefined =>
   latest(commitments)?.overrideSet;
 
-/** Whether a draft has the foremost edition that any of its inputs names, and no other: the leader has no say in it. */
+/**
+ * Whether a draft has exactly the latest version that any of its inputs names. The leader has no choice in
+ * this.
+ */
 export function hasRightOverrides(place: ChainPosition, { header, commitments }: DraftProposal): boolean {
   const carrier = latest(commitments);
   if (commitments.some((each) => each.overrideSet && each !== carrier)) return false;

@@ -1,8 +1,3 @@
-// The only waits that include the manifest's `provingTime`. Every wait of a view first runs for its usual multiple of Δ. After that
-// it continues only for a bank whose slices have arrived, and only until a deadline that is counted from the draft. Honest dealers
-// send their slices before they prove, so a bank that sends none costs no proving time, and the waits under one draft share one
-// `provingTime`. docs/security.md, "Time for proofs", has the argument.
-
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { deltaIn, paceOf, provingTimeIn } from '../consensus/pacemaker.js';
 import type { EpochContext } from '../context.js';
@@ -11,7 +6,7 @@ import type { ForwardedDraft } from '../wire/view-messages.js';
 import { type DraftHeader, draftDigest } from './draft.js';
 import type { DecodedDraft } from './reading.js';
 
-/** Prefix of the timers that mark the deadlines of a draft. */
+/** The prefix of the timers that mark the proof deadlines of a draft. */
 export const PROOF_TIMER = 'proofs/';
 
 /** The deadlines of a draft in order. They pass 4 Δ, 6 Δ, 8 Δ and 10 Δ plus `provingTime` after this bank took the draft. */
@@ -28,9 +23,16 @@ interface TimedDraft {
   passed: number;
 }
 
-/** Tracks the deadlines of the drafts of one view that list this bank as an input and require proofs. */
+/**
+ * Tracks the deadlines of the drafts of one view that list this bank as an input and require proofs.
+ *
+ * Every wait of a view first runs for its usual multiple of Δ. After that it continues only for a bank whose
+ * slices have arrived, and only until a deadline that is counted from the draft. Honest dealers send their
+ * slices before they prove, so a bank that sends none costs no proving time, and the waits under one draft
+ * share one `provingTime`. docs/security.md, "Time for proofs", has the argument.
+ */
 export class ProofDeadlines {
-  /** By the draft's digest in hex. */
+  /** The drafts by digest in hex. */
   readonly #drafts = new Map<string, TimedDraft>();
 
   constructor(

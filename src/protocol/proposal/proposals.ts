@@ -7,8 +7,8 @@ import type { ProposalNotice } from '../wire/agreement-messages.js';
 import { proposalStatement } from './draft.js';
 
 /**
- * What leaders proposed, as far as this bank has seen it: the first proposal of each slot of the last two views. Two of
- * one slot prove the leader faulty; banks show one another their notices so that the halves of a split view find out.
+ * Remembers the first proposal that this bank saw in each slot of the last two views. Two different proposals
+ * in one slot prove that the leader equivocates, so banks exchange notices of what they saw.
  */
 export class ProposalTracker {
   readonly #first = new Map<
@@ -24,8 +24,8 @@ export class ProposalTracker {
   constructor(private readonly context: Pick<EpochContext, 'manifest' | 'suite' | 'chain' | 'observe'>) {}
 
   /**
-   * Whether the leader of its view signed this proposal; the first one of a slot of `view` is remembered. True also for
-   * a proposal that says nothing to this bank, because it is of a view to come or of a slot that does not exist.
+   * Verifies the leader's signature on a proposal, and remembers it if it is the first in a slot of `view`. A
+   * proposal for a future view or a nonexistent slot is ignored and passes.
    */
   check(notice: ProposalNotice, view: number): boolean {
     const { slot, subject, signature } = notice;
@@ -43,13 +43,16 @@ export class ProposalTracker {
     return true;
   }
 
-  /** Whether this is what was first proposed in its slot. A leader that proposes more gets no room for them. */
+  /** Whether this is the first proposal of its slot. Later ones are not stored. */
   isFirst(slot: Slot, subject: Uint8Array): boolean {
     const first = this.#first.get(slotKey(slot));
     return first !== undefined && equalBytes(first.notice.subject, subject);
   }
 
-  /** True the first time it is asked of a slot: a proposal that comes again is not checked again. */
+  /**
+   * Marks a slot's proposal as checked, so that copies of it are not checked again. Returns false if it
+   * already was.
+   */
   markExamined(slot: Slot): boolean {
     const first = this.#first.get(slotKey(slot));
     if (!first || first.examined) return false;
@@ -58,8 +61,9 @@ export class ProposalTracker {
   }
 
   /**
-   * The same of what a bank shows, which may not be all that the leader signed for: until something {@link markExamined}d holds,
-   * each bank has one try a slot, and the leader one more with an abridged table.
+   * Uses up a sender's attempt at a slot, and returns whether it had one. Parts of a proposal are not signed
+   * by the leader, so a bad copy must not block the slot. Until the slot is marked as examined, each bank has
+   * one attempt, and the leader has one more with an abridged table.
    */
   takeAttempt(slot: Slot, from: number | 'abridged'): boolean {
     const first = this.#first.get(slotKey(slot));
@@ -68,12 +72,12 @@ export class ProposalTracker {
     return true;
   }
 
-  /** Whether a proposal of this slot was examined. */
+  /** Whether the proposal of this slot has been checked. */
   isExamined(slot: Slot): boolean {
     return this.#first.get(slotKey(slot))?.examined ?? false;
   }
 
-  /** The last proposal seen in a view, null when there was none. */
+  /** Returns the last proposal seen in a view, or null. */
   last(view: number): ProposalNotice | null {
     let last: ProposalNotice | null = null;
     for (const { notice } of this.#first.values())
@@ -82,9 +86,10 @@ export class ProposalTracker {
   }
 
   /**
-   * The proposal that others contradict who attested or prepared something in its slot, the first time it is asked for.
-   * @param draft the digest of the draft behind that value, null when this bank does not know it: then it may be another draft
-   * than the one it saw
+   * Returns the proposal that this bank saw in a slot if other banks attested or prepared something else in
+   * it, at most once.
+   * @param draft the digest of the value's draft. If it is null because this bank does not know it, the draft
+   * may be a different one.
    */
   contradictedBy(
     { slot, value }: Pick<QuorumCertificate, 'slot' | 'value'>,
@@ -98,7 +103,7 @@ export class ProposalTracker {
     return first.notice;
   }
 
-  /** Forgets what was proposed before this view. */
+  /** Forgets the proposals of earlier views than this one. */
   pruneBefore(view: number): void {
     for (const [name, { notice }] of this.#first) if (notice.slot.view < view) this.#first.delete(name);
   }

@@ -18,23 +18,26 @@ import { type DraftProposal, draftDigest, maxTableRows, tableRule } from './draf
 import type { VerifiedNewView } from './opening.js';
 import { overrideSetIn } from './overrides.js';
 
-/** A draft, decoded, with all that follows from it alone. Whether it is right is another question: see `checkDraft`. */
+/**
+ * A draft with its decoded conflict table and everything that follows from it. It is not yet validated: see
+ * `checkDraft`.
+ */
 export interface DecodedDraft {
   readonly draft: DraftProposal;
-  /** `draftDigest` of its header. */
+  /** The `draftDigest` of its header. */
   readonly digest: Uint8Array;
   readonly newView: VerifiedNewView;
   readonly table: ConflictTable;
-  /** Rows by key id (hex). */
+  /** The rows of the table by key id in hex. */
   readonly rows: ReadonlyMap<string, ConflictRow>;
   readonly plan: DisclosurePlan;
-  /** Indices of the banks that deal under it, ascending: all inputs, when statistics are dealt. */
+  /** The indices of the banks that deal under the draft, ascending. If statistics are on, all inputs deal. */
   readonly dealers: readonly number[];
 }
 
 /**
- * Decodes a draft; null when its table is malformed.
- * @param opened the Open it was made under
+ * Decodes a draft. Returns null if it is malformed.
+ * @param newView the verified VRF proofs of the draft's view
  */
 export function decodeDraft(
   context: EpochContext,
@@ -68,7 +71,7 @@ function decodeTable(manifest: Manifest, draft: DraftProposal, rule: TableRule):
   return unlessRefused(() => decode(codec, draft.table));
 }
 
-/** The versions that a bank has to open under a draft, by what its column says. */
+/** Returns the versions that a dealer has to open under a draft, according to its column. */
 export function claimsOf({ draft, newView: opened, table, plan }: DecodedDraft, dealer: number): Claims {
   const place = draft.header.inputs.indexOf(dealer);
   const items = dealtBy(table, plan, place).map(({ row, version }) =>
@@ -77,12 +80,15 @@ export function claimsOf({ draft, newView: opened, table, plan }: DecodedDraft, 
   return { key: opened.sketchKey, items };
 }
 
-/** The Commitment in a draft of a bank that is an input. */
+/** Returns the commitment of one of the draft's inputs. */
 export function commitmentIn({ draft }: DecodedDraft, bank: number): SignedCommitment {
   return draft.commitments[draft.header.inputs.indexOf(bank)]!;
 }
 
-/** The overrides that hold under a draft, by the row of their key; nothing where it has no register. */
+/**
+ * Returns the overrides that apply under a draft, by the row of their key. The result is empty if the draft
+ * has no override set.
+ */
 export function overridesUnder(
   { manifest, own }: EpochContext,
   { draft, newView: opened, rows }: DecodedDraft,

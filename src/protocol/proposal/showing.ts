@@ -18,22 +18,29 @@ import {
 } from './further-symbols.js';
 import type { VerifiedNewView } from './opening.js';
 
-/** What this bank does about a request for symbols: answers, says nothing, or refuses for a reason in a word. */
+/**
+ * The reaction to a sketch request: the next part, or a refusal code, which is null if the request is ignored
+ * silently.
+ */
 export type SketchResponse =
-  /** `differences`: keys on which the leader's symbols differ from this bank's, at least. */
+  /**
+   * `differences` is a lower bound on the number of keys on which the leader's symbols differ from this
+   * bank's.
+   */
   | { readonly part: SketchPart; readonly differences: number }
   | { readonly refused: string | null; readonly suspected?: string };
 
 /**
- * What a bank shows the leader of one view of its records: first symbols unasked, and more only for as many of the leader's
- * own, by which it sees itself how many the leader lacks. So a leader is shown what its difference from this bank takes and
- * no more, whatever it would like; of the difference that *it shows*, since nobody else knows what a leader holds.
+ * A follower's side of set reconciliation in one view. It sends the first symbols unasked. It sends more only
+ * in exchange for as many of the leader's own, from which it computes how many the leader needs. A leader
+ * thus gets no more than its claimed difference requires; {@link LeaderSketchAudit} checks that claim
+ * afterwards.
  */
 export class SketchResponder {
   readonly #decoder: SketchDecoder;
-  /** Symbols that this bank has shown. */
+  /** The number of symbols that this bank has sent. */
   #sent: number;
-  /** Those of them that the leader asked for. */
+  /** The number of those that were sent on request. */
   #further = 0;
   #parts = 0;
 
@@ -50,8 +57,8 @@ export class SketchResponder {
   }
 
   /**
-   * The first symbols, which travel with the Commitment. Null where this bank may not sign them: before a restart it knew the
-   * epoch before, and gave another number.
+   * Returns the first symbols, which accompany the commitment. Returns null if the log forbids signing them:
+   * before a restart, the bank may have known the previous epoch and sent a different number.
    */
   first(): SketchPart | null {
     const { wal } = this.context;
@@ -60,7 +67,7 @@ export class SketchResponder {
     return wal.permits(statement) ? { ...part, signature: wal.sign(statement) } : null;
   }
 
-  /** The leader's request for the next part, whose signature holds. Each part is given once. */
+  /** Answers a request for the next part, whose signature the caller has verified. Each part is sent once. */
   answer({ part, symbols }: MessageOf<'sketch-request'>): SketchResponse {
     const { wal, chain, manifest } = this.context;
     const place = {
@@ -68,7 +75,8 @@ export class SketchResponder {
       epoch: chain.epoch,
       slot: { view: this.opened.view, index: part },
     } as const;
-    // What was given before a restart is not given again: the parts before it are not here.
+    // A part that was sent before a restart is not sent again, because the state of the earlier parts is
+    // lost.
     if (part > MAX_PARTS || part !== this.#parts + 1 || wal.signed(place)) return { refused: null };
     this.#parts = part;
     const decoder = this.#decoder;

@@ -2,22 +2,24 @@ import type { EpochContext } from '../context.js';
 import type { DecodedDraft } from './reading.js';
 
 /**
- * The books that the leaders of an epoch showed this bank, to be given symbols for what they lack, held against what each of
- * them is an input with. Nobody knows what a leader holds while it asks. The agreed table tells on how many keys it differs
- * from this bank: if its symbols differed in more, it showed another book than its own, and had this bank list records for
- * nothing.
+ * Detects leaders that requested symbols for a dataset other than their own. While a leader asks, nobody
+ * knows what it holds. The agreed conflict table later shows on how many keys it differs from this bank; if
+ * its symbols differed on more, it made this bank reveal records for nothing.
  */
 export class LeaderSketchAudit {
   readonly #differences = new Map<number, number>();
 
   constructor(private readonly context: EpochContext) {}
 
-  /** @param keys on which the book that a leader shows differs from this bank's, at least */
+  /** Records that a leader's symbols differed from this bank's on at least `keys` keys. */
   record(leader: number, keys: number): void {
     this.#differences.set(leader, Math.max(keys, this.#differences.get(leader) ?? 0));
   }
 
-  /** The inputs are agreed: reports leaders that showed other books than they are inputs with. No proof of a fault. */
+  /**
+   * Reports as `suspected` each leader whose symbols do not fit its column of the agreed draft. This is not
+   * provable to others.
+   */
   report({ draft, table }: DecodedDraft): void {
     const { self, chain, outbox } = this.context;
     const { inputs } = draft.header;
@@ -25,7 +27,7 @@ export class LeaderSketchAudit {
     for (const [bank, keys] of this.#differences) {
       const place = inputs.indexOf(bank);
       if (own < 0 || place < 0) continue;
-      // Two that are listed in one version of which the table shows no digest may hold different ones.
+      // Two banks that are listed with the same hidden version may still hold different ones.
       const most = table.rows.filter(({ column, digests }) => {
         const version = column[own]!;
         return version !== column[place] || (version > 0 && !digests[version - 1]);

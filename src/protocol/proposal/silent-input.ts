@@ -7,19 +7,20 @@ import type { Suite } from '../signing/suite.js';
 import { type DraftHeader, MAX_TABLE_ROWS } from './draft.js';
 
 /**
- * An input that did not attest a draft. It had signed for all its records with the first part of its sketch, so whoever holds
- * the records under U can tell whether the draft has its column right: nobody need wait for it, nor draft without it.
+ * An input that did not attest a draft. It signed the digest of all its records with the first part of its
+ * sketch, so any bank that holds the common records can check its column. The leader need neither wait for it
+ * nor redraft without it.
  */
 export interface NonAttester {
-  /** Index of the bank. */
+  /** The index of the bank. */
   readonly bank: number;
-  /** Digest of all its records under the view's key, 32 bytes, as it stands in the first part of its sketch. */
+  /** The digest of all its records under the sketch key, 32 bytes, from the first part of its sketch. */
   readonly records: Uint8Array;
-  /** Digest of the symbols that it signed with it, 32 bytes. */
+  /** The digest of the symbols in that part, 32 bytes. */
   readonly symbols: Uint8Array;
-  /** Its Ed25519 signature over the first part of its sketch, 64 bytes. */
+  /** The bank's Ed25519 signature over that part, 64 bytes. */
   readonly signature: Uint8Array;
-  /** Its versions, 16 bytes each, in the rows of the draft's table that show no digest of them, one after the other. */
+  /** The bank's versions in the rows where the conflict table hides them, 16 bytes each, concatenated. */
   readonly versions: Uint8Array;
 }
 
@@ -31,24 +32,27 @@ export const nonAttesterCodec: Codec<NonAttester> = struct<NonAttester>({
   versions: bytes(VERSION_DIGEST_LENGTH * MAX_TABLE_ROWS, 'versions'),
 });
 
-/** A part of a sketch as it is signed. */
+/** A part of a sketch with its symbols replaced by their digest. */
 export interface HashedSketchPart {
   readonly epoch: number;
   readonly view: number;
   readonly part: number;
-  /** Digest of its symbols, 32 bytes. */
+  /** The digest of the symbols, 32 bytes. */
   readonly symbols: Uint8Array;
-  /** Digest of all records of the bank; null but in part 0. */
+  /** The digest of all the bank's records; null except in part 0. */
   readonly records: Uint8Array | null;
 }
 
-/** What a bank signs with a part of its sketch: whoever is shown later that it signed for its records need not see the symbols. */
+/**
+ * Returns the statement for a part of a sketch. It has the symbols by digest, so the signature can be
+ * verified without them.
+ */
 export function hashedSketchStatement({ epoch, view, part, symbols, records }: HashedSketchPart): Statement {
   const body = records ? hash('statement', symbols, records) : symbols;
   return { type: 'sketch', epoch, slot: { view, index: part }, body };
 }
 
-/** Whether a bank signed for these records in the view of the draft. */
+/** Verifies that a non-attesting bank signed for these records in the view of the draft. */
 export function verifyNonAttester(
   manifest: Manifest,
   suite: Suite,

@@ -4,27 +4,30 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 
 /**
- * A dealer's slices under one signed header. Acknowledgements, W, releases and evidence name both: a dealer may have
- * signed two headers, and slices of one are no use for the other.
+ * Identifies a dealer's slices under one signed header. The root is needed because a Byzantine dealer may
+ * sign two headers, whose slices cannot be combined.
  */
 export interface Holding {
-  /** Index of the dealer. */
+  /** The index of the dealer. */
   readonly dealer: number;
-  /** Root of the header, 32 bytes. */
+  /** The root of the header, 32 bytes. */
   readonly root: Uint8Array;
 }
 
 export const holdingCodec: Codec<Holding> = struct<Holding>({ dealer: u16, root: fixed(32, 'slices root') });
 
-/** Holdings, by dealer ascending; one for a dealer at most unless said otherwise. */
+/** The codec of a list of holdings. It does not check their order: see {@link areHoldings}. */
 export const holdingsCodec = list(holdingCodec, MAX_BANKS, 'holdings') as Codec<readonly Holding[]>;
 const dealersCodec = list(u16, MAX_BANKS, 'dealers') as Codec<readonly number[]>;
 
-/** What of the dealt slices is agreed besides the draft. */
+/**
+ * The part of the agreed value that concerns dispersal: which slices are available, and whose statistics are
+ * summed.
+ */
 export interface AgreedSlices {
-  /** W: slices that a quorum of attesters holds, so that f + 1 honest banks can give back every one. */
+  /** The slices that a quorum of banks holds, so that f + 1 honest banks can release each of them. */
   readonly holdings: readonly Holding[];
-  /** Dealers whose statistics are added up: f + 1 honest banks hold the shares of all of them. */
+  /** The dealers whose statistics are added up. At least f + 1 honest banks hold shares from all of them. */
   readonly summed: readonly number[];
 }
 
@@ -33,15 +36,15 @@ export const agreedCodec: Codec<AgreedSlices> = struct<AgreedSlices>({
   summed: dealersCodec,
 });
 
-/** The members of a manifest that decide which dealings are agreed and summed. */
+/** The members of a manifest that decide which slices are agreed and summed. */
 export type DispersalTerms = Pick<Manifest, 'quorum' | 'faults' | 'statistics'>;
 
-/** What is agreed when nothing was dealt. */
+/** The agreed slices when nothing was dealt. */
 export const NOTHING_DEALT: AgreedSlices = { holdings: [], summed: [] };
 
 /**
- * The agreed value, 32 bytes: H(draft, W, statistics dealers). Certificates stay outside it, so that every quorum
- * certifies the same value.
+ * Returns the value that consensus decides, 32 bytes: a hash of the draft, the agreed slices and the summed
+ * dealers. It does not cover signatures, so every quorum certifies the same value.
  *
  * @param draft the draft's digest
  */
@@ -49,7 +52,7 @@ export function agreedValue(draft: Uint8Array, { holdings, summed }: AgreedSlice
   return hash('value', draft, encode(holdingsCodec, holdings), encode(dealersCodec, summed));
 }
 
-/** Whether holdings are one for each of some of these banks, in their order. */
+/** Whether holdings are in strictly ascending order of dealer, and name only these dealers. */
 export function areHoldings(holdings: readonly Holding[], dealers: readonly number[]): boolean {
   let previous = -1;
   for (const { dealer } of holdings) {
@@ -60,24 +63,25 @@ export function areHoldings(holdings: readonly Holding[], dealers: readonly numb
 }
 
 /**
- * Fewest dealers whose statistics are added up: a quorum, and f + 3. Who knows the total takes away its own figures and
- * those of f liars that tell it theirs; of f + 3 dealers at least two others' are left, and only their sum is known. With
- * f + 2 it would be the figures of one bank, exactly.
+ * Returns the fewest dealers whose statistics are summed: a quorum, and at least f + 3. A bank can subtract
+ * from the total its own figures and those of f colluding banks. With f + 3 dealers it then learns only the
+ * sum of two others; with f + 2 it would learn one bank's exact figures.
  */
 export const minSummedDealers = ({ quorum, faults }: Pick<Manifest, 'quorum' | 'faults'>): number =>
   Math.max(quorum, faults + 3);
 
 /**
- * What is agreed when the attesters of a draft hold these slices. The same for everybody who has the same lists.
+ * Computes the agreed slices from the lists that the banks signed. The same lists always give the same
+ * result.
  *
- * W has every pair that at least q list: at least q − f of them are honest, which is as many as rebuild a dealing, and
- * two roots of one dealer cannot both be in it.
+ * A holding is agreed if at least q banks list it. At least q − f of them are honest, which is enough to
+ * reconstruct the payload, and two roots of one dealer cannot both be agreed.
  *
- * A sum needs banks that hold all its parts. The q attesters who list most of W (the first of them, where equally many)
- * have at least f + 1 honest banks among them, and what all q list is summed; but nothing when that is fewer than
- * {@link minSummedDealers} dealers, for a total over few banks tells too much of each.
+ * A sum needs banks that hold shares from all its dealers. The q banks that list the most agreed holdings
+ * (lowest index first on a tie) include f + 1 honest ones, and the dealers that all q list are summed.
+ * Nothing is summed if those are fewer than {@link minSummedDealers}.
  *
- * @param lists by attester, each sorted by dealer
+ * @param lists the holdings of each bank, sorted by dealer
  */
 export function agreedFrom(
   manifest: DispersalTerms,
@@ -97,7 +101,7 @@ export function agreedFrom(
   return { holdings, summed: summedOf(manifest, lists, holdings) };
 }
 
-/** What is agreed when every attester lists the same. */
+/** Computes the agreed slices when every attester lists the same holdings. */
 export function agreedUnanimously(manifest: DispersalTerms, holdings: readonly Holding[]): AgreedSlices {
   const dealers = holdings.map(({ dealer }) => dealer);
   const sums = manifest.statistics === 'aggregate' && dealers.length >= minSummedDealers(manifest);

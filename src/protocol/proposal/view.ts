@@ -1,3 +1,13 @@
+/**
+ * The proposal phase: from the start of a view to a value that consensus can decide. It is our own
+ * construction; docs/protocol.md specifies it.
+ *
+ * The leader finds each bank's differences from its own dataset by set reconciliation (`sketch-exchange.ts`),
+ * and proposes a draft with the common set and its conflict table (`proposer.ts`). Every input checks its own
+ * column, disperses its disputed records and attests (`attester.ts`). Banks that the leader left out can
+ * demand to be included (`inclusion.ts`). This file dispatches the messages of one view to those roles.
+ */
+
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isAbridged } from '../../data/conflict/abridged.js';
 import { leaderOf } from '../config/chain.js';
@@ -40,40 +50,46 @@ export type ViewMessage = MessageOf<
   | 'reproposal'
 >;
 
-/** What a view shares with the rest of its epoch. */
+/** The state of the epoch that a view uses. */
 export interface ViewParts {
   readonly consensus: EpochConsensus;
   readonly drafts: DraftStore;
   readonly slices: SliceStore;
   readonly proposals: ProposalTracker;
-  /** This bank's Commitment of the epoch. */
+  /** Returns this bank's commitment for the epoch. */
   readonly commitment: () => SignedCommitment;
-  /** This bank's prepare certificate of the view, if it has one. */
+  /** Returns this bank's prepare certificate of the current view, if it has one. */
   readonly lock: () => QuorumCertificate | null;
   readonly leaderSketches: LeaderSketchAudit;
-  /** Banks of which any message of this epoch has come. */
+  /** The banks from which a message of this epoch has arrived. */
   readonly activeBanks: ReadonlySet<number>;
-  /** What stands behind some value came: something may have waited for it. */
+  /** Called when the contents of a value have been stored. */
   readonly onDraftStored: () => void;
 }
 
 /** A bank's part in collecting the sketches of a view. */
 type Role =
   | { readonly kind: 'leader'; readonly leading: Proposer }
-  /** A follower that has not sent its sketch: the Open has not arrived, or the view repeats a prepared value. */
+  /**
+   * A follower that has not sent its sketch: the new-view message has not arrived, or the view reproposes a
+   * prepared value.
+   */
   | { readonly kind: 'follower' }
   /** A follower that has sent its first symbols, and answers the leader's requests for more. */
   | { readonly kind: 'responder'; readonly showing: SketchResponder }
-  /** A bank whose log forbids it to sign its Open or its sketch. It may still attest and vote. */
+  /** A bank whose log forbids it to sign its new-view message or its sketch. It may still attest and vote. */
   | { readonly kind: 'passive' };
 
-/** The state of a view from its leader's Open on. */
+/** The state of a view once its new-view message has arrived. */
 interface ActiveState {
   readonly phase: 'active';
   role: Role;
   readonly opened: VerifiedNewView;
   readonly attesting: Attester;
-  /** The leader's last repetition of a value that the justification at hand does not name: it may have overtaken its Open. */
+  /**
+   * The leader's last reproposal that the current justification does not demand. It may have overtaken the
+   * justification that does.
+   */
   unjustified: MessageOf<'reproposal'> | null;
 }
 
@@ -84,15 +100,14 @@ type ViewState =
   | { readonly phase: 'ended' };
 
 /**
- * One view of one bank, from its Open to a decision or the next view: what its leader sends, and what this bank does if
- * it is the leader. Every proposal is checked for its leader's signature, taken once a slot, and voted on through
- * agreement alone.
+ * One view of one bank, from its new-view message to a decision or the next view. It checks the leader's
+ * signature on every proposal, accepts one proposal in each slot, and votes only through consensus.
  */
 export class View {
   readonly #leader: number;
   #state: ViewState;
 
-  /** @param justification what ended the view before; null in view 0 */
+  /** @param justification the timeout certificate of the previous view; null in view 0 */
   constructor(
     private readonly context: EpochContext,
     private readonly parts: ViewParts,
@@ -103,17 +118,16 @@ export class View {
     this.#state = { phase: 'awaiting-new-view', role: { kind: this.leads ? 'passive' : 'follower' } };
   }
 
-  /** The phase of this view. */
   get phase(): ViewState['phase'] {
     return this.#state.phase;
   }
 
-  /** Whether this bank leads. */
+  /** Whether this bank is the leader. */
   get leads(): boolean {
     return this.#leader === this.context.self;
   }
 
-  /** Begins to lead, if this bank is the leader. */
+  /** Starts the leader's work, if this bank is the leader. */
   begin(): void {
     if (!this.leads) return;
     const host = {
@@ -134,12 +148,12 @@ export class View {
     this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', leading } };
   }
 
-  /** Leader: proposes the value that the view before may have decided. */
+  /** As the leader, proposes the value that an earlier view may have decided. */
   repropose(contents: ProposalContents): void {
     this.#proposer?.repropose(contents);
   }
 
-  /** Ends the view: nothing is led or attested in it any more, and nothing that leading signs is signed. */
+  /** Ends the view. Nothing more is proposed or attested in it. */
   end(): void {
     this.#attester?.deadlines.close();
     this.#state = { phase: 'ended' };
@@ -147,7 +161,7 @@ export class View {
       this.context.outbox.timer(timer, null);
   }
 
-  /** A timer of this part ran out. Returns whether it is one. */
+  /** Handles an expired timer. Returns false if it is not one of the view's. */
   onTimer(id: string): boolean {
     if (id === COLLECT_TIMER) this.#proposer?.onCollectTimer();
     else if (id === ATTEST_TIMER) this.#proposer?.onAttestTimer();
@@ -156,22 +170,26 @@ export class View {
     return true;
   }
 
-  /** The host has proven or verified. */
+  /** Handles the host's answer to a `prove` or `verify` output. */
   onProofAnswer(answer: ProofAnswer): void {
     this.#attester?.onProofAnswer(answer);
   }
 
-  /** Somebody was proven faulty. */
+  /** Rechecks the attester's waits after a bank was proven faulty. */
   onEvidence(): void {
     this.#attester?.retry();
   }
 
-  /** The leader's Open, justified. Returns a word for why it was refused, or null. */
+  /**
+   * Handles the leader's new-view message, whose justification consensus has verified. Returns a refusal
+   * code, or null.
+   */
   onNewView(message: MessageOf<'new-view'>): string | null {
     const state = this.#state;
     if (state.phase === 'ended') return null;
     if (state.phase === 'active') {
-      // The other half of an equivocation, if the leader signed it: banks shown two Opens could not agree on a draft.
+      // A second, different new-view message is checked so that the equivocation becomes evidence. Banks with
+      // different sketch keys could not agree on a draft.
       const { proof, saltProof } = state.opened;
       const isSame = equalBytes(message.proof, proof) && equalBytes(message.saltProof, saltProof);
       if (isSame) this.#onJustified(state);
@@ -195,8 +213,8 @@ export class View {
   }
 
   /**
-   * Does what the view's justification asks for. That is under no signature of the Open: a liar may have brought this bank here
-   * with another one, before the leader's own came.
+   * Acts on the view's current justification. The leader's signature does not cover it, so a Byzantine bank
+   * may have brought this bank into the view with a different one before the leader's own arrived.
    */
   #onJustified(state: ActiveState): void {
     if (state.unjustified) this.#onReproposal(state, this.#leader, state.unjustified);
@@ -204,7 +222,7 @@ export class View {
       this.#sendCommitment(state);
   }
 
-  /** Sends the leader this bank's Commitment with the first symbols. */
+  /** Sends the leader this bank's commitment with the first symbols. */
   #sendCommitment(state: ActiveState): void {
     const { commitment } = this.parts;
     const showing = new SketchResponder(this.context, state.opened);
@@ -215,7 +233,7 @@ export class View {
     this.context.sender.send(this.#leader, { type: 'commitment', ...answer });
   }
 
-  /** Handles a message of this view that the routing table lets through. Returns a word for why it was refused, or null. */
+  /** Handles a message of this view that the routing table lets through. Returns a refusal code, or null. */
   handle(from: number, message: ViewMessage): string | null {
     if (message.type === 'refusal') return this.#onRefusal(from, message);
     const state = this.#state;
@@ -251,8 +269,9 @@ export class View {
   }
 
   /**
-   * A draft that another bank shows. The leader signed it: nobody else is believed. Whoever shows it waits for an answer.
-   * @param fresh whether it came with a proof that fresh drafts may be made in the view, be it this bank's or not
+   * Handles a draft that another bank forwards, and answers that bank. Only the leader's signature is
+   * trusted.
+   * @param fresh whether the forwarded justification allows fresh drafts, although this bank's own does not
    */
   onForward(
     from: number,
@@ -273,13 +292,16 @@ export class View {
     return null;
   }
 
-  /** A vote: counted, if this bank leads or votes go to all. */
+  /** Counts a vote, if this bank leads or votes go to all banks. */
   onVote(from: number, message: MessageOf<'vote'>): void {
     this.parts.consensus.onVote(from, message);
     if (message.phase === 'prepare') this.#proposer?.advance();
   }
 
-  /** A certified value may be that of the draft in its slot, attested with the slices that this bank holds. */
+  /**
+   * Records a certified value if it is that of the accepted draft in its slot, with the slices that this bank
+   * holds.
+   */
   recognize({ slot, value }: QuorumCertificate): void {
     const read = this.#attester?.read;
     if (!read || slot.view !== this.number || read.draft.header.slot.index !== slot.index) return;
@@ -288,13 +310,16 @@ export class View {
     if (equalBytes(agreedValue(read.digest, agreed), value)) drafts.addValue(read.digest, agreed);
   }
 
-  /** The leader's work, for timers and votes, which may occur in any phase; null at other banks and after the view has ended. */
+  /**
+   * The proposer, for events that may occur in any phase; null at other banks than the leader, and after the
+   * view has ended.
+   */
   get #proposer(): Proposer | null {
     const state = this.#state;
     return state.phase !== 'ended' && state.role.kind === 'leader' ? state.role.leading : null;
   }
 
-  /** The attester's work, for events that may occur in any phase; null unless the view is open. */
+  /** The attester, for events that may occur in any phase; null unless the view is active. */
   get #attester(): Attester | null {
     return this.#state.phase === 'active' ? this.#state.attesting : null;
   }
@@ -319,7 +344,10 @@ export class View {
     return answer.refused;
   }
 
-  /** What is left out for one reader is under no signature: a wrong part spends the leader's one try at that, and not the slot. */
+  /**
+   * Restores and handles an abridged draft. The abridgement is unsigned, so a wrong one uses up the leader's
+   * attempt but not the slot.
+   */
   #onAbridged(state: ActiveState, from: number, message: MessageOf<'draft'>): string | null {
     const { header } = message.draft;
     const unsigned = this.#checkProposal(from, header.slot, draftDigest(header), message.signature);
@@ -340,7 +368,8 @@ export class View {
     const refusal = this.#checkProposal(from, slot, draftDigest(draft.header), signature);
     if (refusal) return refusal;
     if (!matchesHeader(draft)) return 'not-whole';
-    // Nobody may vote for it, so nobody deals for it either; unless the leader may have justified the view otherwise to others.
+    // No bank may vote for a fresh draft in a view that must repropose, so none deals for it, unless the
+    // leader gave other banks a justification that allows it.
     if (!fresh && this.parts.consensus.justification?.certificate) return 'not-prepared';
     const { proposals } = this.parts;
     if (!proposals.takeAttempt(slot, shownBy)) return null;
@@ -348,7 +377,8 @@ export class View {
     const commitment = this.parts.commitment();
     const { inclusion } = attesting;
     const wrong = checkDraft(this.context, message, opened, read, commitment, inclusion);
-    // The amendments are not under the leader's signature: another bank may show the right ones.
+    // The leader's signature does not cover the inclusion requests, so another bank may still forward the
+    // right ones.
     if (wrong !== 'inclusion-request-wrong') proposals.markExamined(slot);
     if (wrong || !read) return wrong;
     this.parts.drafts.add(draft);
@@ -392,10 +422,12 @@ export class View {
     const value = agreedValue(digest, agreed);
     const refusal = this.#checkProposal(from, slot, value, signature);
     if (refusal) return refusal;
-    // The leader may have shown this bank another draft: those who attested this one have the other half of the proof.
+    // The leader may have sent this bank a different draft. The attesters then hold the other half of the
+    // evidence.
     const notice = proposals.contradictedBy({ slot: header.slot, value }, digest);
     if (notice) this.context.sender.broadcast({ type: 'proposal-notice', ...notice });
-    // What silent inputs signed is not under the leader's signature: it has one try to show it.
+    // The leader's signature does not cover what the non-attesting banks signed, so the leader gets only one
+    // attempt.
     if (!proposals.takeAttempt(slot, from)) return null;
     if (!attesting.verifyNonAttesters(message)) return 'input-not-vouched-for';
     proposals.markExamined(slot);
@@ -416,7 +448,8 @@ export class View {
     const value = agreedValue(digest, contents.agreed);
     const refusal = this.#checkProposal(from, slot, value, signature);
     if (refusal) return refusal;
-    // Nobody checks a repeated draft's contents again, so only what its inputs once prepared may be repeated.
+    // The contents of a reproposed draft are not checked again, so only a value that was prepared may be
+    // reproposed.
     const prepared = agreement.justification?.certificate;
     state.unjustified = prepared && equalBytes(prepared.value, value) ? null : message;
     if (state.unjustified) return 'not-prepared';

@@ -1,7 +1,7 @@
 import type { Bls } from '../../crypto/bls/bls.js';
 import type { Suite } from './suite.js';
 
-/** How often a bank signed and verified. A check of an aggregate counts once. */
+/** Counts of a bank's signature operations. Verifying an aggregate counts once. */
 export interface SignatureCounts {
   /** Signatures and VRF proofs made. */
   signatures: number;
@@ -9,7 +9,7 @@ export interface SignatureCounts {
   verifications: number;
 }
 
-/** A suite that counts one bank's work. */
+/** Wraps a suite so that it adds its signature operations to `work`. */
 export function countingSuite(suite: Suite, work: SignatureCounts): Suite {
   const signed = <T>(result: T): T => {
     work.signatures++;
@@ -45,7 +45,7 @@ export function countingSuite(suite: Suite, work: SignatureCounts): Suite {
   };
 }
 
-/** A copy of which single methods can be replaced. */
+/** Copies a BLS backend into a plain object, so that single methods can be replaced. */
 export function methodsOf(bls: Bls): Bls {
   return {
     name: bls.name,

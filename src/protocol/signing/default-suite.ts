@@ -14,9 +14,10 @@ const dispersal: DispersalScheme = {
 };
 
 /**
- * The suite every bank of a consortium runs on: ECVRF-EDWARDS25519-SHA512-ELL2, strict Ed25519, and these backends.
- * @param ristretto under the `private` profile, pass `await oprf.loadRistretto()`: the default, noble, gives the same bytes
- * several times more slowly
+ * Returns the suite that every bank runs on: ECVRF-EDWARDS25519-SHA512-ELL2, strict Ed25519, and the given
+ * backends.
+ * @param ristretto under the `private` profile, pass `await oprf.loadRistretto()`: the default, noble, gives
+ * the same bytes several times more slowly
  */
 export function defaultSuite(bls: Bls, ristretto: Ristretto = nobleRistretto): Suite {
   return { bls, vrf: ell2, identity, dispersal, ristretto };

@@ -1,11 +1,11 @@
 import { type Codec, struct, u16, u32, varint } from '../../crypto/encoding/encoding.js';
 import { encodingError } from '../../crypto/encoding/encoding-io.js';
 
-/** A round of agreement: the `index`-th of a view. Slots of an epoch are totally ordered, by view, then by index. */
+/** The position of one proposal in an epoch. Slots are totally ordered: by view, then by index. */
 export interface Slot {
   /** The view, from 0. */
   readonly view: number;
-  /** The place in the view, from 0. */
+  /** The position within the view, from 0. */
   readonly index: number;
 }
 
@@ -20,24 +20,32 @@ const varintUpTo = (limit: number, what: string): Codec<number> => {
   };
 };
 
-/** The same slots in two bytes as a rule, for what every bank is sent in every epoch. */
+/** A shorter encoding of slots, usually two bytes, for messages that every bank receives in every epoch. */
 export const shortSlotCodec: Codec<Slot> = struct<Slot>({
   view: varintUpTo(2 ** 32 - 1, 'view'),
   index: varintUpTo(2 ** 16 - 1, 'index'),
 });
 
-/** Names a slot in a map: no two slots of an epoch have one name. */
+/** Returns a map key that is unique for each slot of an epoch. */
 export const slotKey = ({ view, index }: Slot): string => `${view}.${index}`;
 
-/** Negative when `a` comes before `b`, zero when they are the same slot. */
+/**
+ * Returns a negative number if `a` comes before `b`, zero if they are equal, and a positive number otherwise.
+ */
 export function compareSlots(a: Slot, b: Slot): number {
   return a.view - b.view || a.index - b.index;
 }
 
-/** The last slot index for fresh drafts: the first one, and one with whoever that leaves out wrongly. */
+/**
+ * The last slot index for a fresh draft. A view has at most two: the second adds the banks that the first
+ * wrongly left out.
+ */
 export const LAST_DRAFT_INDEX = 1;
 
-/** The last slot index of a view: two drafts, W, and W once more for each liar that shows late which slices it holds. */
+/**
+ * Returns the last slot index of a view. There are slots for two drafts, for one proposal of the agreed
+ * slices, and for one more such proposal for each Byzantine bank that acknowledges its slices late.
+ */
 export function lastSlotIndex(faults: number): number {
   return LAST_DRAFT_INDEX + 1 + faults;
 }

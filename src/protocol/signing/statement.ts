@@ -1,12 +1,26 @@
+/**
+ * Signed statements. A bank signs the digest of a statement, which binds the signature to one protocol
+ * version, consortium, purpose, epoch and slot. This folder also has the slots and the cryptographic suite
+ * that the rest of the protocol signs with.
+ */
+
 import { uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { bytes, type Codec, encode, nullable, oneOf, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type Slot, slotCodec } from './slot.js';
 
-/** The version that stands in every signed statement; a bank of another version verifies nothing of ours. */
+/**
+ * The protocol version. It is part of every signed statement, so banks of different versions reject each
+ * other's signatures.
+ */
 export const PROTOCOL_VERSION = 4;
 
-/** Everything a bank ever signs within an epoch. */
+/**
+ * The types of statement that a bank signs. These strings are hashed and their order is encoded, so both are
+ * part of the format. Some differ from the labels of their messages: `open` is signed in a new-view message,
+ * `symbols` in a sketch request, `amendment` in an inclusion request, `missing` in a release request and
+ * `compare` in a common-sketch request; `succession` approves a reconfiguration.
+ */
 export const STATEMENT_TYPES = [
   'open',
   'commitment',
@@ -29,12 +43,13 @@ export const STATEMENT_TYPES = [
   'claim',
 ] as const;
 
-/** What a statement is about; part of what is signed, so that no signature serves two purposes. */
+/** The purpose of a statement. It is signed too, so that no signature serves two purposes. */
 export type StatementType = (typeof STATEMENT_TYPES)[number];
 
 /**
- * Requests, envelopes, one for each receiver, and claims, whose proofs are random: a bank may sign as many as it likes. Of every other statement it signs
- * one for each type, epoch and slot.
+ * The types of which a bank may sign any number: requests, envelopes (one for each receiver) and claims
+ * (their proofs are randomised). A bank signs at most one statement of any other type for each epoch and
+ * slot.
  */
 export const REPEATABLE: ReadonlySet<StatementType> = new Set([
   'symbols',
@@ -46,21 +61,21 @@ export const REPEATABLE: ReadonlySet<StatementType> = new Set([
   'claim',
 ]);
 
-/** What a signature is made over: its domain (type, epoch, slot) and a body whose encoding the type fixes. */
+/** The content of a signature: a domain (type, epoch, slot) and a body. */
 export interface Statement {
-  /** What it is about: keeps a signature from serving two purposes. */
+  /** The purpose of the statement. */
   readonly type: StatementType;
-  /** The epoch it is made in. */
+  /** The epoch of the statement. */
   readonly epoch: number;
-  /** The slot; view-wide statements use index 0, epoch-wide ones have none. */
+  /** The slot. Statements about a whole view use index 0, and those about a whole epoch have none. */
   readonly slot: Slot | null;
-  /** The type's own encoding; its digest is what is signed. */
+  /** The payload, in an encoding that depends on the type. */
   readonly body: Uint8Array;
 }
 
 /**
- * Bytes of a statement's body, at most: a result has the longest one, with a number for each of 256 banks. A proof of fault
- * shows two of them, and goes from every bank to others.
+ * The maximum length of a body in bytes. The longest is that of a result, with a number for each of 256
+ * banks. The bound matters because evidence contains two statements, and every bank relays evidence.
  */
 const MAX_BODY = 1 << 11;
 
@@ -74,8 +89,8 @@ export const statementCodec: Codec<Statement> = struct<Statement>({
 const slotOrNone = nullable(slotCodec);
 
 /**
- * The 32 bytes that are signed for a statement: a hash over protocol version, consortium, type, epoch, slot and body,
- * each length-prefixed. A signature therefore holds in one consortium, epoch and slot, and for one purpose.
+ * Returns the 32 bytes that are signed for a statement: a hash over protocol version, consortium, type,
+ * epoch, slot and body, each length-prefixed.
  */
 export function statementDigest(consortiumId: Uint8Array, statement: Statement): Uint8Array {
   return hash(

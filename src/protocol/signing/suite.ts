@@ -6,37 +6,40 @@ import type { Dealing, DealingHeader, DealingShape } from '../../crypto/slices/d
 
 /** Ed25519 (RFC 8032) as the protocol uses it. */
 export interface IdentityScheme {
-  /** 64 bytes, deterministic. */
+  /** Returns a deterministic signature of 64 bytes. */
   sign(secretKey: Uint8Array, message: Uint8Array): Uint8Array;
-  /** False on anything malformed; never throws. */
+  /** Verifies a signature. Returns false for malformed input, and never throws. */
   verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
 }
 
-/** Verifiable dispersal: the parts of it that decode group elements, which costs a subgroup check for each. */
+/**
+ * The expensive parts of verifiable dispersal: those that decode group elements, with a subgroup check for
+ * each.
+ */
 export interface DispersalScheme {
-  /** As `Dealing.accept`, which says what is thrown: typed errors only. */
+  /** Validates a dispersal header like `Dealing.accept`, and throws the same typed errors. */
   dealing(header: DealingHeader, context: Uint8Array, shape: DealingShape, maxLength: number): Dealing;
   /**
-   * The commitments of a Pedersen sharing of `width` numbers, as `SharingCommitments.decode` gives them.
+   * Decodes the commitments of a Pedersen sharing of `width` numbers, like `SharingCommitments.decode`.
    * @throws `SharingError`, or `PedersenError` `PEDERSEN_TOO_MANY_VALUES`.
    */
   statistics(threshold: number, width: number, commitments: readonly Uint8Array[]): SharingCommitments;
-  /** As `SharingCommitments.sum`, which is used where this is left out. */
+  /** Adds up sharings. Defaults to `SharingCommitments.sum`. */
   sum?(sharings: readonly SharingCommitments[]): SharingCommitments;
 }
 
 /**
- * The public-key cryptography a bank runs on. A simulator passes one that counts, and that remembers pure
- * verifications across the banks it hosts; everybody else passes {@link defaultSuite}.
+ * The public-key cryptography that a bank runs on, normally {@link defaultSuite}. The simulator passes one
+ * that counts operations and shares verification results among its banks.
  */
 export interface Suite {
-  /** Votes, timeouts and results: what is aggregated. */
+  /** Signs the statements that are aggregated: votes, timeouts and results. */
   readonly bls: Bls;
-  /** The keys of views, and the seeds that order the leaders. */
+  /** Derives the sketch keys of views and the seeds that order the leaders. */
   readonly vrf: Vrf;
-  /** Everything else that a bank says in its own name. */
+  /** Signs all other statements. */
   readonly identity: IdentityScheme;
-  /** How slices are dealt, checked and opened. */
+  /** Validates dispersed slices and shared statistics. */
   readonly dispersal: DispersalScheme;
   /** The group of the OPRF and of its key generation. Only the `private` profile uses it. */
   readonly ristretto: Ristretto;

@@ -4,9 +4,9 @@ import type { ProposalNotice } from './agreement-messages.js';
 import type { MessageSender } from './courier.js';
 
 /**
- * Agreement's words as messages of an epoch.
- * @param lastProposal the last proposal that this bank saw in a view, shown to the others when it gives up on it: so two halves
- * of a split view find each other
+ * Sends the votes, certificates and timeouts of consensus as messages of an epoch.
+ * @param lastProposal returns the last proposal that this bank saw in a view. It is attached to timeouts, so
+ * that an equivocating leader is detected.
  */
 export function consensusSender(
   sender: MessageSender,

@@ -3,7 +3,10 @@ import { messageCodec } from './message-codec.js';
 import type { Message } from './messages.js';
 import type { Outbox } from './outbox.js';
 
-/** Encodes messages for the wire. What a bank sends to itself does not travel: it waits here until the step's end. */
+/**
+ * Encodes messages and puts them into the outbox. Messages to the bank itself are queued, and delivered later
+ * in the same step.
+ */
 export class MessageSender {
   readonly #codec: Codec<Message>;
   #loopback: Message[] = [];
@@ -16,30 +19,29 @@ export class MessageSender {
     this.#codec = messageCodec(banks);
   }
 
-  /** To one bank, perhaps itself. */
+  /** Sends a message to one bank, which may be this one. */
   send(to: number, message: Message): void {
     if (to === this.self) this.#loopback.push(message);
     else this.outbox.send(to, this.encode(message));
   }
 
-  /** To every bank, itself included. */
+  /** Sends a message to every bank, including this one. */
   broadcast(message: Message): void {
     const encoded = this.encode(message);
     for (let to = 0; to < this.banks; to++) if (to !== this.self) this.outbox.send(to, encoded);
     this.#loopback.push(message);
   }
 
-  /** The next message this bank sent to itself. */
+  /** Removes and returns the oldest message that this bank sent to itself. */
   nextLoopback(): Message | undefined {
     return this.#loopback.shift();
   }
 
-  /** The bytes of a message. */
   encode(message: Message): Uint8Array {
     return encode(this.#codec, message);
   }
 
-  /** @throws an encoding error on anything that is not exactly one message. */
+  /** @throws an encoding error unless the bytes are exactly one message */
   decode(bytes: Uint8Array): Message {
     return decode(this.#codec, bytes);
   }

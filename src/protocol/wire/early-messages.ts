@@ -3,44 +3,46 @@ import { compareSlots, LAST_DRAFT_INDEX, type Slot } from '../signing/slot.js';
 import type { Message } from './messages.js';
 import { addressOf, type EpochProgress, type MessageAddress, routeOf } from './routing.js';
 
-/** A message as it came. */
+/** An encoded message with its sender. */
 export interface ReceivedMessage {
   readonly from: number;
   readonly encoded: Uint8Array;
 }
 
-/** A buffered message, with all that is known of it while it waits. */
+/** A buffered message, with the fields that are needed to route it without decoding it again. */
 interface Buffered extends ReceivedMessage {
   readonly address: MessageAddress;
   /** Whether it counts against the bound on a leader's proposals. */
   readonly isProposal: boolean;
-  /** For a forward, the slot of its draft; null otherwise. */
+  /** The slot of the draft if the message is a `forward`, otherwise null. */
   readonly slot: Slot | null;
 }
 
 /**
- * Bytes of one sender that are kept before they can be checked, at most, in all stores of a bank together, besides a leader's
- * proposals: its slices under one draft have half as many. Slices that are dropped are asked for.
+ * The most unverified bytes from one sender that all buffers of a bank hold together, not counting a leader's
+ * proposals. A sender's slices under one draft take at most half of it. Slices that are dropped are requested
+ * again.
  */
 export const MAX_EARLY_BYTES = 1 << 25;
-/** Bytes of a leader's proposals that are kept, at most: its longest draft has 96 MiB, and hardly any other has one. */
+/** The most bytes of buffered proposals from one leader. The longest possible draft has 96 MiB. */
 const MAX_PROPOSAL_BYTES = 1 << 27;
 
 /**
- * One message of each sender and type that came before its time, of slices one for each slot of a view, of votes one for each
- * phase: a bounded store, whoever floods it, and of a bounded size. A bank deals for every draft that has it, and does not deal twice.
+ * Buffers messages that arrive before the bank can handle them. It keeps one message of each sender and type,
+ * so flooding cannot fill it. Votes are kept for each phase, and slices and proofs for each draft slot,
+ * because a dealer sends those only once.
  *
- * Kept are the bytes: what is read from them may take ten times as many in memory, where it is a list of many small things.
+ * Messages are stored encoded: a decoded list of many small items can take ten times as much memory.
  */
 export class EarlyMessages {
   readonly #buffered = new Map<string, Buffered>();
 
-  /** @param keptElsewhere bytes of a bank that other stores keep before they can be checked */
+  /** @param keptElsewhere returns the unverified bytes from a sender that other buffers hold */
   constructor(private readonly keptElsewhere: (sender: number) => number = () => 0) {}
 
   /**
-   * Keeps a message if the routing table assigns it to this buffer and it is within the bounds.
-   * @param message the decoded contents of the letter
+   * Buffers a message if the routing table assigns it to this buffer and it is within the bounds.
+   * @param message the decoded form of `encoded`
    */
   add(
     { from, encoded }: ReceivedMessage,
@@ -61,16 +63,16 @@ export class EarlyMessages {
     if (replaced && isSuperseded({ address, slot }, replaced)) return;
     const room = isProposal ? MAX_PROPOSAL_BYTES - this.#bytesOf(from, true) : this.bufferSpaceFor(from);
     if (encoded.length > room + (replaced?.encoded.length ?? 0)) return;
-    // A copy: the host may use its buffer again, and a view would keep all of it.
+    // Copy the bytes: the host may reuse its buffer, and a subarray would keep all of that buffer alive.
     this.#buffered.set(name, { from, encoded: new Uint8Array(encoded), address, isProposal, slot });
   }
 
-  /** How many bytes more may be kept of what a bank sends before it can be checked, here or elsewhere. */
+  /** Returns how many more unverified bytes from a sender may be buffered, here or elsewhere. */
   bufferSpaceFor(sender: number): number {
     return MAX_EARLY_BYTES - this.#bytesOf(sender, false) - this.keptElsewhere(sender);
   }
 
-  /** Bytes that are kept here of what a bank sent, besides its proposals as a leader. */
+  /** Returns the bytes from a sender that this buffer holds, not counting its proposals as a leader. */
   bytesOf(sender: number): number {
     return this.#bytesOf(sender, false);
   }
@@ -103,7 +105,10 @@ function isFromUpcomingLeader(
   return epoch === chain.epoch && view! <= (progress?.view ?? -1) + 1 && from === leaderOf(chain, view!);
 }
 
-/** Whether an earlier forward of the same sender is of a higher slot: it waits for an answer to that one only. */
+/**
+ * Whether the buffered `forward` of the same sender is for a higher slot. The sender waits only for the
+ * answer to its highest.
+ */
 function isSuperseded({ slot, address }: Pick<Buffered, 'slot' | 'address'>, earlier: Buffered): boolean {
   if (!slot || !earlier.slot) return false;
   return (address.epoch! - earlier.address.epoch! || compareSlots(slot, earlier.slot)) < 0;

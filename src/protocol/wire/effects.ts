@@ -12,48 +12,58 @@ import type { Slot } from '../signing/slot.js';
 import type { ProofAnswer, ProofRequest, ProofStatus } from './proof-messages.js';
 import type { CheckpointOffer, HistoryRequestMessage } from './settling-messages.js';
 
-/** What the host feeds a {@link Bank}. The host owns clock, network, disk and randomness; the bank owns none. */
+/**
+ * An event that the host passes to a {@link Bank}. The host owns the clock, the network, the disk and
+ * randomness.
+ */
 export type Input =
   /** The answer to a `prove` or `verify` output. */
   | ProofAnswer
-  /** Begin the next epoch with these records. Ignored while an epoch is under way. */
+  /** Starts the next epoch with these records. It is ignored while an epoch is under way. */
   | {
       readonly type: 'start';
       readonly dataset: Dataset;
-      /** Registers of overrides, of which the bank brings the latest that may hold; after a restart also the one it brought. */
+      /**
+       * The override sets that the host knows. The bank offers the latest that may apply. After a restart,
+       * include the one that it offered before.
+       */
       readonly overrideSets?: readonly OverrideSet[] | undefined;
     }
-  /** Bytes that the authenticated link with bank `from` delivered. Anything at all may be in them. */
+  /** Bytes that arrived on the authenticated link from bank `from`. They may be arbitrary. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
-  /** A timer the bank asked for has run out. */
+  /** A timer that the bank set has expired. */
   | { readonly type: 'timer'; readonly id: string }
   /** The answer to a `reconcile` output of this epoch. */
   | { readonly type: 'reconciled'; readonly epoch: number; readonly outcome: Outcome }
-  /** Ask the other banks what was sealed while this one was away: for a host that starts. */
+  /**
+   * Asks the other banks for the epochs that were sealed while this one was offline. Hosts send it at
+   * startup.
+   */
   | { readonly type: 'catch-up' }
   /**
-   * Sign that this manifest succeeds the one in force from this epoch on, as `reconfigurationStatement` says. The host has
-   * found the banks to be at one about it: who signs takes no part in that epoch under the old manifest any more.
+   * Signs that `successor` replaces the current manifest from this epoch on. The host must first make sure
+   * that the banks agree on it, because a bank that signs no longer takes part in that epoch under the old
+   * manifest.
    */
   | { readonly type: 'reconfigure'; readonly epoch: number; readonly successor: Manifest }
-  /** The answer to a `recall` output: what `historyPageOf` takes of the stored epochs, none when there are none. */
+  /** The answer to a `history-request` output: one page of the stored epochs, or none if there are none. */
   | {
       readonly type: 'history-response';
       readonly request: HistoryRequest;
       readonly epochs: readonly Uint8Array[];
     }
-  /** The answer to a `recall` output for an epoch whose seal the host does not keep. */
+  /** The answer to a `history-request` output for an epoch whose seal the host no longer stores. */
   | { readonly type: 'pruned'; readonly request: HistoryRequest; readonly offer: CheckpointOffer };
 
-/** Another bank asks what was sealed from an epoch on. */
+/** Another bank's request for the sealed epochs from a given one on. */
 export interface HistoryRequest extends HistoryRequestMessage {
-  /** Index of the bank that asks: the answer goes to it alone. */
+  /** The index of the requesting bank, which alone receives the response. */
   readonly to: number;
 }
 
 /** A message for one bank. */
 export interface OutgoingMessage {
-  /** Index of the receiver. */
+  /** The index of the receiver. */
   readonly to: number;
   /** The encoded message. */
   readonly bytes: Uint8Array;
@@ -61,15 +71,18 @@ export interface OutgoingMessage {
 
 /** Sets timer `id` to fire `after` milliseconds from now, replacing an earlier one; `null` cancels it. */
 export interface TimerRequest {
-  /** Names the timer among those of this bank; comes back in a `timer` input. */
+  /** The id of the timer, unique within this bank. It comes back in a `timer` input. */
   readonly id: string;
   /** Milliseconds from now, 0 or more; null cancels. */
   readonly after: number | null;
 }
 
-/** What happened, for the application above. None of it needs to be done for the protocol except `reconcile`, `prove` and `verify`. */
+/**
+ * An event that a bank reports to its host. An epoch makes progress only if the host answers `reconcile`,
+ * `prove` and `verify`.
+ */
 export type Output =
-  /** Only where the manifest requires proofs. */
+  /** Emitted only if the manifest requires proofs. */
   | ProofRequest
   /** This bank entered a view. */
   | { readonly type: 'view'; readonly epoch: number; readonly view: number }
@@ -80,58 +93,73 @@ export type Output =
       readonly slot: Slot;
       readonly value: Uint8Array;
     }
-  /** The host owes a `reconciled` input with `reconcileOutcome` (of the data layer) of this request, computed outside `step`. */
+  /**
+   * Asks the host to run `reconcileOutcome` on the request, outside `step`, and to answer with a `reconciled`
+   * input.
+   */
   | { readonly type: 'reconcile'; readonly epoch: number; readonly request: ReconcileRequest }
   /**
-   * The epoch is over. `outcome` is null for a bank that holds the seal but not the data (it is behind), and `table` too
-   * for one that was away and learnt of the seal afterwards. It is a `SealedEpoch`, to be kept for banks that are away.
+   * The epoch is over. `outcome` is null if the bank has the seal but not the data, and `table` is null too
+   * if it was offline and received the seal afterwards. This output is a `SealedEpoch`, which the host stores
+   * for banks that are offline.
    */
   | {
       readonly type: 'sealed';
       readonly epoch: number;
       readonly seal: Seal;
-      /** The agreed draft, with its salts and the register of overrides: confidential. Left out where the bank was away. */
+      /**
+       * The agreed draft. It is confidential, because it has the salts and the override set. Missing if the
+       * bank was offline.
+       */
       readonly draft?: DraftProposal;
       readonly outcome: Outcome | null;
-      /** Of each input, where the manifest requires proofs and this bank has the result. */
+      /** The status of each input's proof, if the manifest requires proofs and this bank has the result. */
       readonly proofs?: readonly ProofStatus[];
       readonly table: ConflictTable | null;
       readonly inputs: readonly number[];
     }
   /**
-   * Another bank asks for sealed epochs. A host that stores them owes a `recalled` input with those from
-   * `request.epoch` on, as encoded by `encodeSealedEpoch`.
+   * Another bank requests sealed epochs. A host that stores them answers with a `history-response` input that
+   * has those from `request.epoch` on, encoded by `encodeSealedEpoch`.
    */
   | { readonly type: 'history-request'; readonly request: HistoryRequest }
   /**
-   * This bank's own signatures were shown to it that its log does not have: the log is not its own any more, or somebody
-   * else signs with its keys. It signs nothing until other banks have told it how far the consortium is.
+   * This bank saw a signature of its own that is missing from its log: the log is incomplete, or somebody
+   * else signs with its keys. It signs nothing until other banks have reported which epoch the consortium is
+   * in.
    */
   | { readonly type: 'amnesia'; readonly epoch: number }
-  /** The answer to a `succeed` input: what `assembleReconfiguration` takes of this bank. */
+  /** The answer to a `reconfigure` input: this bank's signature, to be assembled with those of the others. */
   | {
       readonly type: 'reconfiguration-signed';
       readonly epoch: number;
       readonly signed: { readonly bank: number; readonly signature: Uint8Array };
     }
   /**
-   * The others have pruned epoch `since`: this bank goes on at a checkpoint that f + 1 of them name. It gets no `sealed` for the
-   * epochs from `since` up to that of `chain`, which is the next to begin.
+   * The other banks have pruned epoch `since`, so this bank resumes at a checkpoint that f + 1 of them
+   * report. There is no `sealed` output for the epochs from `since` up to, but not including, that of
+   * `chain`.
    */
   | { readonly type: 'skipped'; readonly since: number; readonly chain: ChainState }
-  /** Enough banks were heard: this bank follows, but signs nothing, up to and with epoch `through`. */
+  /**
+   * Recovery from amnesia is complete. The bank follows the epochs up to and including `through` without
+   * signing.
+   */
   | { readonly type: 'recovered'; readonly epoch: number; readonly through: number }
-  /** A bank was proven faulty; the proof has been sent to everyone. */
+  /** A bank was proven faulty. The evidence has been sent to the other banks. */
   | { readonly type: 'evidence'; readonly evidence: Evidence }
-  /** A raw record left this bank for another, which lacks it and is entitled to it, or for everybody (null): it is disputed. */
+  /**
+   * A raw record left this bank. It went to a bank that lacks it and is entitled to it, or to all banks (`to`
+   * is null) because it is disputed.
+   */
   | {
       readonly type: 'disclosed';
       readonly epoch: number;
       readonly to: number | null;
-      /** As the bank's data set has it: a tag, where that is tagged. */
+      /** The digest of the record's key as the dataset has it: an OPRF output under the `private` profile. */
       readonly keyDigest: Uint8Array;
     }
-  /** A bank did something that no honest one does, and that nobody can prove to others. */
+  /** A bank did something that no honest bank does, but that cannot be proven to others. */
   | {
       readonly type: 'suspected';
       readonly epoch: number;
@@ -139,9 +167,10 @@ export type Output =
       readonly reason: string;
     }
   /**
-   * This bank led a view and found that its records and another bank's differ on more keys than the manifest's
-   * `maxDifferences` allows: the other is no input of its drafts, and which of the two is as it should be it cannot tell.
-   * `keys`: on how many at least, as far as could be seen; `limit`: how many are allowed.
+   * This bank, as a leader, found that another bank's records differ from its own on more keys than the
+   * manifest's `maxDifferences` allows. That bank is left out of its drafts; the leader cannot tell which of
+   * the two datasets is right. `keys` is an estimated lower bound on the number of differing keys, and
+   * `limit` is the number allowed.
    */
   | {
       readonly type: 'too-different';
@@ -151,25 +180,27 @@ export type Output =
       readonly keys: number;
       readonly limit: number;
     }
-  /** A message was refused. Says nothing about who is at fault: a link may corrupt, a peer may be slow. */
+  /** A message was refused. This does not imply a fault: a link may corrupt bytes, and a peer may be slow. */
   | { readonly type: 'refused'; readonly from: number; readonly code: string };
 
 /** The effects of one step, in the order in which a host carries them out. */
 export interface StepEffects<O> {
-  /** Entries to append to the log, durable before anything of this step is sent. */
+  /**
+   * Entries to append to the write-ahead log. They must be durable before any message of this step is sent.
+   */
   readonly persist: readonly Uint8Array[];
-  /** Messages for others. */
+  /** Messages to other banks. */
   readonly send: readonly OutgoingMessage[];
   /** Timers to set or to cancel. */
   readonly timers: readonly TimerRequest[];
-  /** What happened, in order. */
+  /** Events for the host, in order. */
   readonly output: readonly O[];
 }
 
 /**
- * What a step asks of its host, in this order: make `persist` durable, then hand `send` to the network, then set
- * `timers`. A signature is in `send` only if its statement is in `persist` of this step or an earlier one; requests, of
- * which a bank may sign as many as it likes, are not logged.
+ * The effects of one step of a bank. The host makes `persist` durable, then hands `send` to the network, then
+ * sets `timers`. A signature appears in `send` only if its statement is in `persist` of this or an earlier
+ * step. Statements of which a bank may sign any number, such as requests, are not logged.
  */
 export type Effects = StepEffects<Output>;
 

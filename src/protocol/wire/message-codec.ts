@@ -81,6 +81,7 @@ const signature64 = fixed(64, 'signature');
 const signature96 = fixed(96, 'signature');
 const incarnation = fixed(INCARNATION_LENGTH, 'incarnation');
 
+/** The message types in the order of their type bytes, which is also the order of the union below. */
 const TYPES = [
   'new-view',
   'commitment',
@@ -117,12 +118,12 @@ const TYPES = [
   'pruned',
 ] as const satisfies readonly MessageType[];
 
-/** The type that the first byte of an encoded message names, `unknown` when it names none. */
+/** Returns the type of an encoded message from its first byte, or `unknown` if that byte is not a type. */
 export function messageTypeOf(encoded: Uint8Array): MessageType | 'unknown' {
   return TYPES[encoded[0] ?? TYPES.length] ?? 'unknown';
 }
 
-/** Strict codec of all messages in a consortium of `banks` banks. The first byte is the type. */
+/** Returns the strict codec of all messages in a consortium of `banks` banks. The first byte is the type. */
 export function messageCodec(banks: number): Codec<Message> {
   const certificate = certificateCodec(banks);
   const draft = draftCodec(banks);
@@ -152,7 +153,7 @@ export function messageCodec(banks: number): Codec<Message> {
   });
   const vote = struct<VoteMessage>({
     phase: oneOf(VOTE_PHASES),
-    // Votes may go from every bank to every other.
+    // Variable-length integers keep votes short, since every bank may send them to every other.
     epoch: varint,
     slot: struct<VoteMessage['slot']>({ view: varint, index: varint }),
     value: fixed(32, 'value'),
@@ -179,7 +180,7 @@ export function messageCodec(banks: number): Codec<Message> {
   });
   const signedDraft = struct<DraftMessage>({
     draft,
-    // A quorum of its inputs attests a draft: fewer than half are in it by their amendment.
+    // A quorum of the inputs must attest a draft, so fewer than half of the banks are included by request.
     inclusionRequests: list(amendment, Math.floor((banks - 1) / 2), 'amendments') as Codec<
       readonly InclusionRequest[]
     >,

@@ -40,82 +40,84 @@ import type {
 
 /** Every message on the wire, by type. */
 export type MessageTypes = {
-  /** Leader to all, at the beginning of a view. */
+  /** Leader to all, to start a view. */
   'new-view': NewViewMessage;
-  /** A bank to the leader, in answer to its Open. */
+  /** A bank to the leader, in answer to `new-view`. */
   commitment: CommitmentMessage;
-  /** Leader to a bank whose differences the first symbols do not list. */
+  /** Leader to a bank whose symbols so far do not decode. */
   'sketch-request': SketchRequestMessage;
-  /** That bank to the leader. */
+  /** A bank to the leader, in answer to `sketch-request`. */
   sketch: SketchPart;
   /** Leader to all. */
   draft: DraftMessage;
-  /** Every input to every bank, under one draft. */
+  /** Every dealer to every bank, once for each draft. */
   slices: SlicesMessage;
-  /** A bank to those that may not have the leader's draft. */
+  /** A bank to banks that may not have received the leader's draft. */
   forward: ForwardMessage;
-  /** A bank that a thin draft leaves out to those that show it the draft. */
+  /** A bank that a partial draft leaves out, to each bank that forwards that draft to it. */
   'inclusion-request': InclusionRequest;
-  /** A bank to the leader whose proposal it may not vote for. */
+  /** A bank to the leader, when it cannot vote for a proposal. */
   refusal: RefusalMessage;
-  /** A bank in a draft by its amendment to all others. */
+  /**
+   * An input that does not attest, to all if it was included by request and otherwise to the banks that ask.
+   */
   acknowledgement: AcknowledgementMessage;
-  /** Leader to all, when the attesters hold different slices. */
+  /** Leader to all, when the attestations list different slices or some are missing. */
   proposal: ProposalMessage;
-  /** Leader of a later view to all, when a value is prepared already. */
+  /** The leader of a later view to all, when a value is already prepared. */
   reproposal: ReproposalMessage;
-  /** A bank to all others, some of which may have seen another proposal of that slot. */
+  /** A bank to all, when others may have seen a different proposal in the same slot. */
   'proposal-notice': ProposalNotice;
-  /** A bank to all others, one of which may hold a contradiction to it. */
+  /** A bank to all, when another may hold a conflicting statement. */
   'signed-statement': SignedStatementMessage;
-  /** A bank to the leader, in either phase; among up to 32 banks to the others as well. */
+  /** A bank to the leader. With up to 32 banks, final votes go to all banks. */
   vote: VoteMessage;
-  /** Whoever has one to all, and to a bank that is behind. */
+  /** Leader to all; any bank to the leader, or to a bank that is behind. */
   certificate: CertificateMessage;
   /** A bank to all others. */
   timeout: TimeoutMessage;
-  /** A bank to another that may have what it lacks. */
+  /** A bank to one that may have the draft or the seal that it lacks. */
   want: WantMessage;
-  /** The answer to a `want` of a draft. */
+  /** The answer to a `want` for a draft. */
   'draft-copy': DraftCopyMessage;
-  /** A bank to one that holds the records, after agreement. */
+  /** A bank to one that holds records that it lacks, after the decision. */
   fetch: FetchMessage;
-  /** Records that the receiver lacks: unasked, or the answer to a `fetch`. */
+  /** Records that the receiver lacks, pushed without a request or in answer to `fetch`. */
   records: RecordsMessage;
-  /** A bank to all others, after agreement. */
+  /** A bank to all others, after the decision. */
   release: ReleaseMessage;
-  /** A bank to one whose release has not come. */
+  /** A bank to one whose `release` has not arrived. */
   'release-request': ReleaseRequestMessage;
-  /** A bank that was left out to one that holds the records under U. */
+  /** A bank that was left out, to one that holds the common records. */
   'common-sketch-request': CommonSketchRequestMessage;
-  /** The answer to a `compare`. */
+  /** The answer to a `common-sketch-request`. */
   'common-sketch': CommonSketchMessage;
   /** Executor to the collector, and to executors that may not be able to compute the result. */
   result: ResultMessage;
-  /** The collector to all, and whoever has it to a bank that wants it. */
+  /** The collector to all, and any bank in answer to a `want` for the seal. */
   seal: SealMessage;
-  /** Whoever finds a proof of fault to all. */
+  /** A bank that finds evidence of a fault, to all. */
   evidence: EvidenceMessage;
-  /** A bank that was away to all others. */
+  /** A bank that was offline or lost its log, to other banks. */
   'history-request': HistoryRequestMessage;
-  /** The answer to a `recall`. */
+  /** The answer to a `history-request`. */
   'history-response': HistoryResponseMessage;
-  /** The answer to a `recall` for an epoch that is not kept any more. */
+  /** The answer to a `history-request` for an epoch that is no longer stored. */
   pruned: PrunedMessage;
-  /** The collector to those whose votes are in its seal, in place of it. */
+  /** The collector to the signers of its seal, in place of the full seal. */
   'compact-seal': CompactSealMessage;
-  /** Every input to every input, under one draft, where proofs are required. */
+  /** Every input to every input, once for each draft, if proofs are required. */
   proof: ProofMessage;
 };
 
-/** Names of all message types, in the order of their tags. */
+/** The label of a message type. */
 export type MessageType = keyof MessageTypes;
-/** Any message, told apart by `type`. */
+/** Any message, discriminated by `type`. */
 export type Message = { [T in MessageType]: { readonly type: T } & MessageTypes[T] }[MessageType];
 /** A message of one type. */
 export type MessageOf<T extends MessageType> = Extract<Message, { readonly type: T }>;
 
-/** Evidence, and what is said of sealed epochs, belongs to no epoch; everything else does. */
+/** A message that belongs to one epoch: any but evidence and the messages of history sync. */
 export type EpochMessage = Exclude<
   Message,
   { type: 'evidence' | 'history-request' | 'history-response' | 'pruned' }
@@ -129,7 +131,7 @@ export function isEpochMessage(message: Message): message is EpochMessage {
   );
 }
 
-/** The epoch a message belongs to. */
+/** Returns the epoch that a message belongs to. */
 export function epochOf(message: EpochMessage): number {
   switch (message.type) {
     case 'commitment':
@@ -156,7 +158,10 @@ export function epochOf(message: EpochMessage): number {
   }
 }
 
-/** The view a message belongs to, null for those that any view may hear. An Open brings its own view about. */
+/**
+ * Returns the view that a message belongs to, or null if it can be handled in any view. A new-view message
+ * has null, because it takes the receiver into its view.
+ */
 export function viewOf(message: EpochMessage): number | null {
   switch (message.type) {
     case 'commitment':

@@ -15,7 +15,7 @@ export class Outbox<O = Output> {
     this.#send.push({ to, bytes });
   }
 
-  /** Sets timer `id` to run out after so many milliseconds, in place of an earlier one; null cancels it. */
+  /** Sets timer `id` to fire after `after` milliseconds, replacing an earlier one; null cancels it. */
   timer(id: string, after: number | null): void {
     this.#timers.push({ id, after });
   }
@@ -24,7 +24,7 @@ export class Outbox<O = Output> {
     this.#output.push(output);
   }
 
-  /** The effects so far; the outbox is empty afterwards. */
+  /** Returns the effects collected so far, and empties the outbox. */
   take(): StepEffects<O> {
     const effects = { persist: this.#persist, send: this.#send, timers: this.#timers, output: this.#output };
     this.#persist = [];

@@ -3,21 +3,23 @@ import type { ChunkWitness } from '../../crypto/proofs/chunk.js';
 import type { Claim } from '../../crypto/proofs/groth16.js';
 import { type Slot, slotCodec } from '../signing/slot.js';
 
-/** A dealer's proof that its statistics are those of the records under U and of its rows of the table. */
+/**
+ * A dealer's proof that its statistics are those of the common records plus its records in the conflict
+ * table.
+ */
 export interface ProofMessage {
   /** The epoch of the draft. */
   readonly epoch: number;
   /** The slot of the draft. */
   readonly slot: Slot;
-  /** Its digest, 32 bytes: a leader may have shown the dealer another. */
+  /** The digest of the draft, 32 bytes. An equivocating leader may have sent the dealer a different one. */
   readonly draft: Uint8Array;
-  /** A `StatisticsProof`, encoded. It is read only when the draft says how long it may be. */
+  /** An encoded `StatisticsProof`. It is decoded only once the draft gives a bound on its length. */
   readonly proof: Uint8Array;
-  /** The dealer's over the claim of each chunk, 64 bytes each, joined. */
+  /** The dealer's signatures over the claim of each chunk, 64 bytes each, concatenated. */
   readonly signatures: Uint8Array;
 }
 
-/** The wire form of {@link ProofMessage}. */
 export const proofMessageCodec: Codec<ProofMessage> = struct<ProofMessage>({
   epoch: varint,
   slot: slotCodec,
@@ -26,9 +28,12 @@ export const proofMessageCodec: Codec<ProofMessage> = struct<ProofMessage>({
   signatures: bytes(1 << 19, 'signatures'),
 });
 
-/** Work on proofs that takes too long for a step. The host owes a {@link ProofAnswer} with the same `job`, unless `view` is over. */
+/**
+ * Work on proofs that takes too long for a step. The host answers with a {@link ProofAnswer} that has the
+ * same `job`, unless `view` has ended.
+ */
 export type ProofRequest =
-  /** Prove these chunks. The witnesses are secret: they go to the prover and nowhere else. */
+  /** Asks to prove these chunks. The witnesses are secret, and must go only to the prover. */
   | {
       readonly type: 'prove';
       readonly epoch: number;
@@ -36,7 +41,7 @@ export type ProofRequest =
       readonly job: string;
       readonly witnesses: readonly ChunkWitness[];
     }
-  /** Verify the claims of one dealer under the manifest's key, as `findFalseClaim` does. */
+  /** Asks to verify one dealer's claims under the manifest's verification key, as `findFalseClaim` does. */
   | {
       readonly type: 'verify';
       readonly epoch: number;
@@ -45,29 +50,34 @@ export type ProofRequest =
       readonly claims: readonly Claim[];
     };
 
-/** What a host answers to a {@link ProofRequest}. An answer that nothing waits for is ignored. */
+/** The host's answer to a {@link ProofRequest}. An answer that is no longer awaited is ignored. */
 export type ProofAnswer =
-  /** One proof for each witness, verified by the host: the bank signs them, and a false one would prove it faulty. */
+  /**
+   * One proof for each witness. The host must verify them first: the bank signs them, and a false one is
+   * evidence against it.
+   */
   | { readonly type: 'proved'; readonly job: string; readonly proofs: readonly Uint8Array[] }
-  /** The place of a claim that does not hold; null when all do. */
+  /** The index of a false claim, or null if all claims hold. */
   | { readonly type: 'verified'; readonly job: string; readonly falseClaim: number | null };
 
-/** What became of one input's proof: the same at every bank that has the result. */
+/** The outcome of one input's proof. It is the same at every bank that has the result. */
 export interface ProofStatus {
-  /** Index of the input. */
+  /** The bank index of the input. */
   readonly bank: number;
   /**
-   * - `proven`: a quorum verified its proof, and its row commitments are those of the records that the table names;
-   * - `unproven`: no quorum held its slices with a true proof in time, and it is not summed;
-   * - `false-rows`: a row commitment turned out false when the records were opened;
-   * - `unopened-rows`: a version that it claims was not opened, so its row commitments cannot be checked;
-   * - `not-asked`: some input has more than `maxRows` rows, and nobody proves.
-   *
-   * There are totals only if all that are summed are `proven`.
+   * The outcome. Totals exist only if every summed input is `proven`.
+   * - `proven`: a quorum verified its proof, and its row commitments match the records in the conflict table.
+   * - `unproven`: no quorum held its slices with a valid proof in time, so it is not summed.
+   * - `false-rows`: a row commitment turned out to be false when the records were opened.
+   * - `unopened-rows`: a version that it claims was not opened, so its row commitments cannot be checked.
+   * - `not-asked`: some input has more than `maxRows` rows, so no bank proves.
    */
   readonly state: 'proven' | 'unproven' | 'false-rows' | 'unopened-rows' | 'not-asked';
-  /** Rows of the table in which it holds a record. */
+  /** The number of rows of the conflict table in which the input holds a record. */
   readonly rows: number;
-  /** Those whose version the table does not name: they are proven to be within the schema's bounds, and no more. */
+  /**
+   * The number of those rows whose version the table hides. They are only proven to be within the schema's
+   * bounds.
+   */
   readonly unchecked: number;
 }

@@ -13,14 +13,14 @@ import type {
 } from './settling-messages.js';
 import type { InclusionRequest, NewViewMessage, SketchPart, SketchRequestMessage } from './view-messages.js';
 
-/** Keys that one fetch asks for, at most. */
+/** The most keys that one `fetch` message requests. */
 export const MAX_FETCH = 4096;
 
-/** Bytes that tell one life of a bank's process from the next. */
+/** The length in bytes of the nonce that distinguishes one run of a bank's process from the next. */
 export const INCARNATION_LENGTH = 16;
-/** Bytes of an encoded sealed epoch, at most: twice the evidence that fits into a seal. */
+/** The most bytes of an encoded sealed epoch: twice the evidence that fits into a seal. */
 export const MAX_SEALED_EPOCH_BYTES = 1 << 17;
-/** Sealed epochs in one answer, at most. */
+/** The most sealed epochs in one history response. */
 export const PAGE_EPOCHS = 32;
 
 /** What the leader of a view signs when it opens it. The justification proves itself and stays outside. */
@@ -35,26 +35,29 @@ export function newViewStatement({
   return { type: 'open', epoch, slot: { view, index: 0 }, body };
 }
 
-/** What a bank signs with each part of its sketch: one for each view and part. */
+/** Returns the statement that a bank signs for a part of its sketch. It signs one for each view and part. */
 export function sketchStatement(part: Omit<SketchPart, 'signature'>): Statement {
   return hashedSketchStatement({ ...part, symbols: hashSymbols(part.symbols) });
 }
 
-/** Digest of symbols, 32 bytes. */
+/** Returns the digest of encoded symbols, 32 bytes. */
 export const hashSymbols = (symbols: Uint8Array): Uint8Array => hash('statement', symbols);
 
-/** What the leader signs when it asks for more symbols. */
+/** Returns the statement that the leader signs to request more symbols. */
 export function sketchRequestStatement(request: Omit<SketchRequestMessage, 'signature'>): Statement {
   const slot = { view: request.view, index: request.part };
   return { type: 'symbols', epoch: request.epoch, slot, body: hash('statement', request.symbols) };
 }
 
-/** What a bank signs when it asks for a draft or a seal. */
+/** Returns the statement that a bank signs to request a draft or a seal. */
 export function wantStatement(want: Omit<WantMessage, 'signature'>): Statement {
   return { type: 'want', epoch: want.epoch, slot: null, body: encode(nullable(fixed(32)), want.value) };
 }
 
-/** What a bank signs when it asks for raw records: the holder keeps it as the reason for the disclosure. */
+/**
+ * Returns the statement that a bank signs to request raw records. The holder logs it as the reason for the
+ * disclosure.
+ */
 export function fetchStatement(fetch: Omit<FetchMessage, 'signature'>): Statement {
   return {
     type: 'fetch',
@@ -66,7 +69,10 @@ export function fetchStatement(fetch: Omit<FetchMessage, 'signature'>): Statemen
 
 const rowsCodec = list(fixed(SKETCH_ITEM_LENGTH), MAX_TABLE_ROWS);
 
-/** What a left-out bank signs when it wants to be an input: once a slot. Its Commitment is signed apart. */
+/**
+ * Returns the statement of an inclusion request. A bank signs one for each slot; its commitment is signed
+ * separately.
+ */
 export function inclusionRequestStatement({
   epoch,
   slot,
@@ -82,7 +88,7 @@ export function inclusionRequestStatement({
   };
 }
 
-/** What a bank signs when it asks for a release once more. */
+/** Returns the statement that a bank signs to have a release sent again. */
 export function releaseRequestStatement({
   epoch,
   value,
@@ -90,7 +96,7 @@ export function releaseRequestStatement({
   return { type: 'missing', epoch, slot: null, body: value };
 }
 
-/** What a bank signs when it asks for symbols of the common records: the holder keeps it as the reason to answer. */
+/** Returns the statement that a bank signs to request symbols of the common records. */
 export function commonSketchRequestStatement({
   epoch,
   value,

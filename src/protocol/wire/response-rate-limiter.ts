@@ -1,41 +1,45 @@
 import type { Outbox } from './outbox.js';
 
-/** Runs out when banks that were given much may be given some again. */
+/** Fires when the buckets may be refilled. */
 export const RATE_LIMIT_TIMER = 'rateLimiter';
 
-/** How often one bank is given the same thing before anything comes back: an answer may be lost, and asked for again. */
+/** The default size of a bucket. It is two because a response may be lost and requested again. */
 export const DEFAULT_BURST = 2;
 
-/** Times that the pause until something comes back doubles, at most: from 4 Δ to 4,096 Δ. */
+/** The refill interval doubles at most this often: from 4Δ to 4,096Δ. */
 const MAX_DOUBLINGS = 10;
 
-/** What a bank asks for. */
+/** The cost of one response, and the bucket that it is charged to. */
 export interface ResponseCost {
-  /** The bank that is to get it. */
+  /** The bank that receives the response. */
   readonly to: number;
-  /** What it is; what is named alike counts together. */
+  /** The name of the bucket. Responses with the same name and receiver share one. */
   readonly resource: string;
-  /** How much of it this is; 1 by default. */
+  /** The cost of this response; 1 by default. */
   readonly amount?: number;
-  /** How much of it is given before anything comes back; {@link DEFAULT_BURST} by default. */
+  /** The size of the bucket; {@link DEFAULT_BURST} by default. */
   readonly burst?: number;
-  /** How much comes back each time; 1 by default. */
+  /** The amount that each refill returns to the bucket; 1 by default. */
   readonly refill?: number;
 }
 
 interface Bucket {
+  /** The amount that has been spent and not yet refilled. */
   amount: number;
   readonly refill: number;
-  /** Turns of the timer until something comes back, and how many that will be the next time. */
+  /** The number of timer ticks until the next refill. */
   ticksLeft: number;
+  /** The current number of ticks between refills. */
   interval: number;
 }
 
 /**
- * What this bank has given each other bank on request in an epoch, of things that weigh more than the request. The core has no
- * clock: a timer of 4 Δ gives some back, after twice as long each time. So answers that a network loses are given again, at the
- * latest when it has worked for as long as it had not; and a liar that does nothing but ask for a day gets each thing some thirty
- * times, where an even pace would give it thousands.
+ * Limits large responses to each peer within an epoch, against amplification attacks. It is a token bucket
+ * with exponential backoff, driven by a timer of 4Δ because the core has no clock.
+ *
+ * A response that was lost is sent again at the latest when the network has been healthy for as long as it
+ * was down. A Byzantine bank that requests the same thing for a whole day gets it about thirty times, where a
+ * constant rate would allow thousands.
  */
 export class ResponseRateLimiter {
   readonly #buckets = new Map<string, Bucket>();
@@ -46,7 +50,9 @@ export class ResponseRateLimiter {
     private readonly delta: number,
   ) {}
 
-  /** Counts this, if the bank may have it now. */
+  /**
+   * Charges a response to its bucket. Returns false, and charges nothing, if the bucket cannot pay for it.
+   */
   take({
     to,
     resource: what,
@@ -63,7 +69,7 @@ export class ResponseRateLimiter {
     return true;
   }
 
-  /** The time is over: something comes back. */
+  /** Refills each bucket that is due. */
   onTimer(): void {
     this.#armed = false;
     for (const bucket of this.#buckets.values()) {
@@ -75,7 +81,7 @@ export class ResponseRateLimiter {
     if ([...this.#buckets.values()].some(({ amount }) => amount > 0)) this.#arm();
   }
 
-  /** Another epoch has begun: what was given in the ones before does not count any more. */
+  /** Refills all buckets, at the start of an epoch. */
   reset(): void {
     this.#buckets.clear();
   }

@@ -6,9 +6,9 @@ import { epochOf, isEpochMessage, type Message, type MessageType, viewOf } from 
 
 /**
  * The phase of an epoch that has started.
- * - `rejoining`: the bank restarted after it gave up on a view, and is in no view until it sees a timeout certificate.
- * - `awaiting-new-view`: it is in a view, and the leader's Open has not arrived.
- * - `open`: it has the Open of its view.
+ * - `rejoining`: the bank restarted after it abandoned a view, and waits for a timeout certificate.
+ * - `awaiting-new-view`: it is in a view, and the leader's new-view message has not arrived.
+ * - `active`: it has the new-view message of its view.
  * - `decided`: it has a commit certificate, but not the draft that was decided.
  * - `finalizing`: it has that draft, exchanges records, computes the result and waits for the seal.
  * - `finished`: it has reported the sealed result.

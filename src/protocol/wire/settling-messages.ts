@@ -7,65 +7,74 @@ import type { Evidence } from '../evidence/evidence.js';
 import type { ProposalContents } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
 
-/** Asks for a draft, or for the seal of the epoch. */
+/** Requests a draft, or the seal of the epoch. */
 export interface WantMessage {
-  /** The epoch it is about. */
+  /** The epoch of the draft or the seal. */
   readonly epoch: number;
-  /** The value whose draft is wanted; null asks for the seal. */
+  /** The value whose draft is requested; null requests the seal. */
   readonly value: Uint8Array | null;
   /** The sender's Ed25519 signature over the request, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** A slices header of a dealer, as far as the draft does not give it. */
+/** A dealer's signed slices header, without the fields that follow from the draft. */
 export interface SignedDispersal {
-  /** Index of the bank that deals. */
+  /** The index of the dealer. */
   readonly dealer: number;
-  /** Its header without what the draft says, and its signature. */
+  /** The remaining fields of the header, and the dealer's signature. */
   readonly part: SlicesHeaderPart;
 }
 
-/** Answers {@link WantMessage}; checked against the value, so unsigned. */
+/** Answers a {@link WantMessage}. It is unsigned, because the receiver checks it against the value. */
 export interface DraftCopyMessage {
-  /** What is behind the value that was asked for. */
+  /** The draft and the agreed slices that hash to the requested value. */
   readonly contents: ProposalContents;
-  /** The headers of W that the sender has. */
+  /** The headers of the agreed slices, as far as the sender has them. */
   readonly dispersals: readonly SignedDispersal[];
 }
 
-/** Asks for the raw records of settled keys that the sender lacks. */
+/** Requests the raw records of settled keys that the sender lacks. */
 export interface FetchMessage {
-  /** The epoch that was agreed on. */
+  /** The decided epoch. */
   readonly epoch: number;
   /** The agreed value, 32 bytes. */
   readonly value: Uint8Array;
-  /** Key ids under the agreed draft's key. */
+  /** The ids of the keys, under the sketch key of the agreed draft. */
   readonly ids: readonly Uint8Array[];
-  /** The sender's Ed25519 signature over the request, 64 bytes: who asks is entitled, or not, by name. */
+  /**
+   * The sender's Ed25519 signature over the request, 64 bytes. The right to a record depends on who requests
+   * it.
+   */
   readonly signature: Uint8Array;
 }
 
-/** Sent unasked on the decision, or answers {@link FetchMessage}; each record is checked against the table, so unsigned. */
+/**
+ * Raw records, pushed after the decision or in answer to a {@link FetchMessage}. It is unsigned, because the
+ * receiver checks each record against the agreed draft.
+ */
 export interface RecordsMessage {
-  /** The epoch that was agreed on. */
+  /** The decided epoch. */
   readonly epoch: number;
-  /** Key id (8 bytes) and canonical bytes of each record that the sender gives. */
+  /** The key id (8 bytes) and the canonical bytes of each record. */
   readonly records: readonly { readonly id: Uint8Array; readonly record: Uint8Array }[];
 }
 
-/** Gives back slices of W. Carries the commit certificate: before it, nobody gives anything back. */
+/**
+ * Releases the sender's share of the agreed slices. No bank releases anything before it has the commit
+ * certificate.
+ */
 export interface ReleaseMessage {
-  /** The commit certificate of the value under which they were dealt. */
+  /** The commit certificate of the value that names these slices. */
   readonly certificate: QuorumCertificate;
-  /** The sender's slice of each dealer in W that dealt a payload, by dealer index. */
+  /** The sender's slice from each agreed dealer that dispersed a payload, by dealer index. */
   readonly slices: readonly { readonly dealer: number; readonly slice: Slice }[];
-  /** The sender's share of the summed statistics: it and f more give the totals. */
+  /** The sender's share of the summed statistics. Any f + 1 shares give the totals. */
   readonly share: readonly bigint[] | null;
 }
 
-/** Asks a bank to release its slices once more. */
+/** Asks a bank to send its release again. */
 export interface ReleaseRequestMessage {
-  /** The epoch that was agreed on. */
+  /** The decided epoch. */
   readonly epoch: number;
   /** The agreed value, 32 bytes. */
   readonly value: Uint8Array;
@@ -73,31 +82,39 @@ export interface ReleaseRequestMessage {
   readonly signature: Uint8Array;
 }
 
-/** A bank that was left out asks for symbols of the sketch of the records under U. */
+/** Requests symbols of the sketch of the common records, for a bank that was left out of the agreed draft. */
 export interface CommonSketchRequestMessage {
-  /** The epoch that was agreed on. */
+  /** The decided epoch. */
   readonly epoch: number;
   /** The agreed value, 32 bytes. */
   readonly value: Uint8Array;
-  /** Number of the first symbol asked for, from 0. */
+  /** The index of the first requested symbol, from 0. */
   readonly from: number;
-  /** How many symbols are asked for. */
+  /** The number of requested symbols. */
   readonly count: number;
   /** The sender's Ed25519 signature over the request, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** Answers {@link CommonSketchRequestMessage}; what comes of it is checked against U, so unsigned. */
+/**
+ * Answers a {@link CommonSketchRequestMessage}. It is unsigned, because the receiver checks what it decodes
+ * against the draft's common root.
+ */
 export interface CommonSketchMessage {
-  /** As in the request. */
+  /** The epoch of the request. */
   readonly epoch: number;
-  /** As in the request, 32 bytes. */
+  /** The value of the request, 32 bytes. */
   readonly value: Uint8Array;
-  /** Number of the first symbol, as in the request. */
+  /** The index of the first symbol, as requested. */
   readonly from: number;
-  /** Whether all records under U are listed, since that takes fewer bytes than the symbols asked for. */
+  /**
+   * Whether the message lists all common records, which it does if that takes fewer bytes than the requested
+   * symbols.
+   */
   readonly listed: boolean;
-  /** The symbols' bytes, one after the other; or key id and version digest of every record, 24 bytes each. */
+  /**
+   * The concatenated symbols or, if `listed`, the key id and version digest of every record, 24 bytes each.
+   */
   readonly symbols: Uint8Array;
 }
 
@@ -105,64 +122,73 @@ export interface CommonSketchMessage {
 export interface ResultMessage {
   /** The epoch of the result. */
   readonly epoch: number;
-  /** The agreed value that the result is of, 32 bytes. */
+  /** The agreed value from which the result was computed, 32 bytes. */
   readonly value: Uint8Array;
-  /** Merkle root of the result, 32 bytes. */
+  /** The Merkle root of the result, 32 bytes. */
   readonly root: Uint8Array;
-  /** How many keys fell into which class. */
+  /** The number of keys in each class. */
   readonly totals: Totals;
-  /** For each input, how many versions it claimed that were to be opened and never were. */
+  /** The number of versions that each input claimed and had to open, but never did. */
   readonly unopened: readonly number[];
   /** The executor's BLS signature over all of these, 96 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** The end of an epoch. */
+/** Carries the seal that ends an epoch. */
 export interface SealMessage {
-  /** It proves itself, so the message is unsigned. */
+  /** The seal. It can be verified on its own, so the message is unsigned. */
   readonly seal: Seal;
 }
 
-/** A proof of fault, sent to everyone by whoever finds it. */
+/** Carries evidence of a fault. */
 export interface EvidenceMessage {
-  /** It proves itself, so the message is unsigned. */
+  /** The evidence. It can be verified on its own, so the message is unsigned. */
   readonly evidence: Evidence;
 }
 
-/** Asks what was sealed from an epoch on. */
+/** Requests the sealed epochs from a given one on. */
 export interface HistoryRequestMessage {
   /** The first epoch that the sender does not know to be sealed. */
   readonly epoch: number;
-  /** Chosen by the sender's host at random, 16 bytes: the answer repeats it. */
+  /** A random nonce of 16 bytes from the sender's host. The response repeats it. */
   readonly incarnation: Uint8Array;
 }
 
-/** Answers {@link HistoryRequestMessage}; every sealed epoch proves itself, so unsigned. */
+/**
+ * Answers a {@link HistoryRequestMessage}. It is unsigned, because every sealed epoch can be verified on its
+ * own.
+ */
 export interface HistoryResponseMessage {
-  /** As in the request. */
+  /** The epoch of the request. */
   readonly epoch: number;
-  /** As in the request, 16 bytes. */
+  /** The nonce of the request, 16 bytes. */
   readonly incarnation: Uint8Array;
-  /** Encoded `SealedEpoch`s, from `epoch` on and one after the other; none when the sender knows of none. */
+  /** Consecutive encoded `SealedEpoch`s from `epoch` on; empty if the sender has none. */
   readonly epochs: readonly Uint8Array[];
 }
 
-/** What a host has in the place of sealed epochs that it does not keep. */
+/** The checkpoints that a host offers in place of sealed epochs that it has pruned. */
 export interface CheckpointOffer {
-  /** The epoch from which on it has all seals that it knows of. */
+  /** The first epoch from which the host has all seals that it knows of. */
   readonly first: number;
-  /** States of the chain that its bank has been in: see `checkpointsAt`. */
+  /** Chain states that the host's bank has been in: see `checkpointsAt`. */
   readonly checkpoints: readonly ChainState[];
 }
 
-/** Answers a {@link HistoryRequestMessage}, which it repeats, for an epoch that was pruned. Proves nothing: f + 1 banks must say the same. */
+/**
+ * Answers a {@link HistoryRequestMessage} for a pruned epoch, and repeats its fields. It cannot be verified,
+ * so f + 1 banks must report the same checkpoint.
+ */
 export interface PrunedMessage extends HistoryRequestMessage, CheckpointOffer {}
 
-/** A seal without evidence, for a bank whose result vote is in it: all the rest that bank has signed itself. */
+/**
+ * A seal without evidence, shortened for one of its signers, who can fill in the rest from its own result
+ * vote.
+ */
 export interface CompactSealMessage {
   /** The seal's commit certificate. */
   readonly certificate: QuorumCertificate;
-  /** Who signed the result, ascending. */
+  /** The indices of the banks that signed the result, ascending. */
   readonly executors: readonly number[];
   /** Their aggregate BLS signature, 96 bytes. */
   readonly signature: Uint8Array;

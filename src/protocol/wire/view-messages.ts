@@ -6,37 +6,52 @@ import type { SignedCommitment } from '../proposal/commitment.js';
 import type { DraftHeader, DraftProposal, ProposalContents } from '../proposal/draft.js';
 import type { Slot } from '../signing/slot.js';
 
-/** Opens a view: the key of its sketches, and from view 1 on what ended the view before. */
+/**
+ * Starts a view. It fixes the view's sketch key and, from view 1 on, proves that the previous view has ended.
+ */
 export interface NewViewMessage {
   /** The epoch of the view. */
   readonly epoch: number;
-  /** The view that is opened, from 0. */
+  /** The view that starts, from 0. */
   readonly view: number;
-  /** The epoch's seed, 32 bytes: stated, so that a proof that does not hold for it proves the leader faulty. */
+  /**
+   * The epoch's seed, 32 bytes. It is signed together with the VRF proofs, so an invalid proof is evidence
+   * against the leader.
+   */
   readonly seed: Uint8Array;
-  /** VRF proof on (seed, view), 80 bytes: headers show it, and the seed of a later epoch comes of it. */
+  /**
+   * A VRF proof on (seed, view), 80 bytes. It appears in draft headers, and its output seeds the next epoch.
+   */
   readonly proof: Uint8Array;
-  /** Another on the same, 80 bytes, that no header shows: the view's key and the salt of its drafts come of it. */
+  /**
+   * A second VRF proof on (seed, view), 80 bytes, that appears in no header. The sketch key and the salts of
+   * drafts derive from it.
+   */
   readonly saltProof: Uint8Array;
-  /** A quorum's timeouts of the view before; null in view 0 only. */
+  /** The timeout certificate of the previous view; null only in view 0. */
   readonly justification: TimeoutCertificate | null;
   /** The leader's Ed25519 signature over the seed and both proofs, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** Coded symbols of the sender's records under the view's key. */
+/** Coded symbols of the sender's records under the view's sketch key. */
 export interface SketchPart {
   /** The epoch of the view. */
   readonly epoch: number;
-  /** The view under whose key the symbols are. */
+  /** The view whose sketch key is used. */
   readonly view: number;
-  /** 0 for the symbols sent with the commitment, above it the part that was asked for. */
+  /**
+   * The number of the part: 0 for the symbols sent with the commitment, otherwise the number in the request.
+   */
   readonly part: number;
-  /** The symbols' bytes, one after the other; or all its items, where further symbols would be more than its records. */
+  /**
+   * The concatenated symbols, or the list of all items if further symbols would outnumber the sender's
+   * records.
+   */
   readonly symbols: Uint8Array;
   /**
-   * With part 0 the digest of all the sender's records under the view's key, 32 bytes, else null: what a draft says of a bank
-   * that then falls silent is checked against it.
+   * The digest of all the sender's records under the sketch key, 32 bytes; null except in part 0. If the
+   * sender does not attest, other banks check its column of the conflict table against this digest.
    */
   readonly records: Uint8Array | null;
   /** The sender's Ed25519 signature over part, symbols and records, 64 bytes. */
@@ -45,101 +60,116 @@ export interface SketchPart {
 
 /** A bank's commitment with the first symbols of its sketch. */
 export interface CommitmentMessage {
-  /** The same in every view of an epoch. */
+  /** The commitment, which is the same in every view of an epoch. */
   readonly commitment: SignedCommitment;
-  /** Of the committed records, under the view's key. */
+  /** Part 0 of the sketch of the committed records. */
   readonly sketch: SketchPart;
 }
 
-/** The leader's request for more symbols, by which it shows as many of its own as it was shown. */
+/**
+ * The leader's request for more symbols. The leader must reveal as many symbols of its own as it has
+ * received.
+ */
 export interface SketchRequestMessage {
   /** The epoch of the view. */
   readonly epoch: number;
-  /** The view whose leader asks. */
+  /** The view of the requesting leader. */
   readonly view: number;
-  /** Which part of the sketch is asked for, from 1 on. */
+  /** The number of the requested part, from 1. */
   readonly part: number;
   /**
-   * The leader's own symbols, from where its last request to this bank ended, up to as many as it has of the bank's: then
-   * both know the same of their difference, and so how many more it takes (`furtherSymbols`).
+   * The leader's own symbols, from the end of its last request to this bank up to the number that it has
+   * received. Both sides then have the same estimate of their difference, and compute the size of the next
+   * part from it.
    */
   readonly symbols: Uint8Array;
   /** The leader's Ed25519 signature over the request, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** A fresh draft, in the slot its header names. */
+/** Proposes a fresh draft in the slot that its header names. */
 export interface DraftMessage {
   /** The leader's draft of the inputs. */
   readonly draft: DraftProposal;
-  /** One of each bank that the draft takes in by its amendment, in the order of `header.amended`. */
+  /** The request of each bank in `header.includedByRequest`, in that order. */
   readonly inclusionRequests: readonly InclusionRequest[];
   /** The leader's Ed25519 signature over the draft's digest in its slot, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** What a dealer gives one bank under a draft: its header, as far as the receiver does not know it, and its slices. */
+/** A dealer's dispersal to one bank under a draft: the signed header and the receiver's slice. */
 export interface SlicesMessage {
   /** The epoch of the draft. */
   readonly epoch: number;
   /** The slot of the draft. */
   readonly slot: Slot;
-  /** The header without what the draft says, and the dealer's signature. */
+  /** The header without the fields that follow from the draft, and the dealer's signature. */
   readonly dispersal: SlicesHeaderPart;
-  /** The receiver's slice and share, signed for it alone. */
+  /** The receiver's slice and share, signed for that receiver alone. */
   readonly envelope: Envelope;
 }
 
-/** A draft with the Open it was made under. Both are the leader's, signed by it. */
+/** A draft with the new-view message of its view. Both carry the leader's signature. */
 export interface ForwardedDraft {
-  /** What opened the view of the draft. */
+  /** The new-view message of the draft's view. */
   readonly newView: NewViewMessage;
-  /** With the amendments that it takes in. */
+  /** The draft with its inclusion requests. */
   readonly draft: DraftMessage;
 }
 
-/** A draft that another bank may not have. The sender waits for the receiver's slices, its amendment or its acknowledgement. */
+/**
+ * Forwards a draft to a bank that may not have it. The sender waits for that bank's slices, inclusion request
+ * or acknowledgement.
+ */
 export interface ForwardMessage extends ForwardedDraft {
-  /** Whether it waits for the acknowledgement: an input that only is to deal need not say which slices it holds. */
+  /**
+   * Whether the sender waits for an acknowledgement. An input that is only asked to deal need not send one.
+   */
   readonly wantsAcknowledgement: boolean;
 }
 
-/** A bank that a thin draft leaves out wants to be an input of it. */
+/** A bank's request to become an input, in answer to a partial draft that leaves it out. */
 export interface InclusionRequest {
   /** The epoch of the draft. */
   readonly epoch: number;
   /** The slot of the draft. */
   readonly slot: Slot;
-  /** Its commitment to its records, as it would have been in the draft. */
+  /** The sender's commitment, as the draft would have listed it. */
   readonly commitment: SignedCommitment;
-  /** `recordsDigest` of all its records under the view's key, 32 bytes: what rows and symbols list must come to it. */
+  /**
+   * The digest of all the sender's records under the sketch key, 32 bytes. The records that `rows` and
+   * `symbols` describe must match it.
+   */
   readonly records: Uint8Array;
-  /** What it holds of the rows of the draft's table: key id and version digest, 24 bytes each, by key id ascending. */
+  /**
+   * The sender's versions of the keys in the conflict table: key id and version digest, 24 bytes each, by
+   * ascending key id.
+   */
   readonly rows: readonly Uint8Array[];
-  /** As many symbols of all its records under the view's key as list its other differences from the records under U. */
+  /** Enough symbols of the sender's sketch to decode its remaining differences from the common records. */
   readonly symbols: Uint8Array;
-  /** Its Ed25519 signature over the amendment, 64 bytes. */
+  /** The sender's Ed25519 signature over the request, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
 /**
- * Why a proposal gets no vote: a prepare certificate stands against it, a draft leaves out a bank that amends it, or W does
- * without a bank's acknowledgement.
+ * Tells the leader why a proposal gets no vote: the sender is locked on another value, the draft leaves out a
+ * bank that requested inclusion, or the agreed slices were computed without a bank's acknowledgement.
  */
 export interface RefusalMessage {
-  /** The epoch of what is refused. */
+  /** The epoch of the refused proposal. */
   readonly epoch: number;
-  /** The slot of what is refused. */
+  /** The slot of the refused proposal. */
   readonly slot: Slot;
-  /** The sender's prepare certificate, against which the proposal does not stand. */
+  /** The prepare certificate that the sender is locked on, if that is the reason. */
   readonly certificate: QuorumCertificate | null;
-  /** Of banks that the draft should have taken in. */
+  /** The requests of banks that the draft should have included. */
   readonly inclusionRequests: readonly InclusionRequest[];
-  /** Those that W should have counted. */
+  /** The acknowledgements that the proposal should have counted. */
   readonly acknowledgements: readonly AcknowledgementMessage[];
 }
 
-/** What an input that did not attest a draft, or need not, holds under it. */
+/** Lists the slices that an input holds under a draft that it has not attested, or need not attest. */
 export interface AcknowledgementMessage extends Acknowledgement {
   /** The epoch of the draft. */
   readonly epoch: number;
@@ -149,23 +179,28 @@ export interface AcknowledgementMessage extends Acknowledgement {
   readonly draft: Uint8Array;
 }
 
-/** W of a draft whose electorate attested it with different slices, or not all of it, with the attestations. */
+/**
+ * Proposes a draft's agreed slices, when its attestations list different slices or some of its electorate did
+ * not attest.
+ */
 export interface ProposalMessage {
-  /** The slot it is proposed in. */
+  /** The slot of this proposal. */
   readonly slot: Slot;
-  /** The draft's header; its digest and what the attestations give make the value. */
+  /**
+   * The draft's header. The value is the hash of its digest and the slices that follow from the attestations.
+   */
   readonly header: DraftHeader;
-  /** Who holds which slices, under the signatures of those who attested. */
+  /** The signed lists of the slices that each bank holds. */
   readonly attestations: Attestations;
   /** The leader's Ed25519 signature over the value in its slot, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** A prepared value proposed again in a later view, with what demands it. */
+/** Proposes a value again that was prepared in an earlier view. */
 export interface ReproposalMessage {
-  /** The slot it is proposed in. */
+  /** The slot of this proposal. */
   readonly slot: Slot;
-  /** What is behind the prepared value. */
+  /** The draft and the agreed slices that hash to the prepared value. */
   readonly contents: ProposalContents;
   /** The leader's Ed25519 signature over the value in its slot, 64 bytes. */
   readonly signature: Uint8Array;

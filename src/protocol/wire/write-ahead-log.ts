@@ -32,22 +32,26 @@ import type { Suite } from '../signing/suite.js';
 import type { Outbox } from './outbox.js';
 import { MAX_FETCH } from './requests.js';
 
-/** Why a signature was not made. */
+/** The reasons why the log refuses a signature. */
 export type WriteAheadLogError =
   | { readonly code: 'WAL_CONFLICT'; readonly type: string; readonly epoch: number }
-  /** A succession for an epoch after `latest`: what is promised for so long may be lost with the log. */
+  /**
+   * A reconfiguration for an epoch after `latest`. Recovery from a lost log would not cover a signature so
+   * far ahead.
+   */
   | { readonly code: 'WAL_TOO_FAR_AHEAD'; readonly epoch: number; readonly latest: number };
 
 /**
- * How many epochs after the first that is not known to be sealed a succession may be signed for. Statements of other types
- * are of that epoch. Whoever lost its log abstains for as many epochs more: see `Bank`.
+ * The number of epochs after the first unsealed one for which a reconfiguration may be signed. All other
+ * statements belong to the first unsealed epoch itself. A bank that lost its log abstains for this many
+ * additional epochs.
  */
 export const MAX_RECONFIGURATION_LEAD = 1;
 
 /** One durable entry of a bank's log. */
 export type LogEntry = Decoded<ReturnType<typeof logEntryCodec>>;
 
-/** One dealer's slices as they stand in the log. */
+/** One dealer's signed header and this bank's fragment, as they are logged. */
 export interface StoredFragment {
   readonly dealer: number;
   readonly part: SlicesHeaderPart;
@@ -60,16 +64,19 @@ const storedFragmentCodec: Codec<StoredFragment> = struct<StoredFragment>({
   fragment: avidFragmentCodec,
 });
 
-/** Encoding of log entries in a consortium of `banks` banks. */
+/** Returns the codec of log entries in a consortium of `banks` banks. */
 export function logEntryCodec(banks: number) {
   return union<{
     /** A statement was about to be signed. */
     signed: { readonly statement: Statement };
     /** The bank's lock moved to this prepare certificate. */
     locked: { readonly certificate: QuorumCertificate };
-    /** This bank voted for a value: it keeps what stands behind it until the seal. */
+    /** The bank voted for the value with these contents, and keeps them until the seal. */
     'draft-stored': { readonly contents: ProposalContents };
-    /** This bank attested that it holds these slices under a draft: it gives them back when that draft is agreed. */
+    /**
+     * The bank declared that it holds these slices under a draft, and must release them if that draft is
+     * agreed.
+     */
     'slices-stored': {
       readonly epoch: number;
       readonly draft: Uint8Array;
@@ -77,9 +84,12 @@ export function logEntryCodec(banks: number) {
     };
     /** The epoch's inputs were agreed. */
     committed: { readonly certificate: QuorumCertificate };
-    /** The epoch is sealed: nothing of the epochs before it is signed any more. */
+    /** The epoch is sealed. The bank signs nothing for earlier epochs any more. */
     sealed: { readonly epoch: number };
-    /** Raw records with some of these key ids are about to go to a bank that signed this request for them. */
+    /**
+     * Raw records with some of these key ids are about to be sent to the bank that signed this request for
+     * them.
+     */
     disclosed: {
       readonly to: number;
       readonly epoch: number;
@@ -87,7 +97,10 @@ export function logEntryCodec(banks: number) {
       readonly ids: readonly Uint8Array[];
       readonly signature: Uint8Array;
     };
-    /** Raw records with these key ids are about to go, unasked, to an input that the table of this decided value lists without them. */
+    /**
+     * Raw records with these key ids are about to be pushed to an input that lacks them according to the
+     * agreed conflict table.
+     */
     pushed: {
       readonly to: number;
       readonly epoch: number;
@@ -96,13 +109,19 @@ export function logEntryCodec(banks: number) {
     };
     /** A bank was proven faulty. */
     proven: { readonly evidence: Evidence };
-    /** What an earlier log said is lost: nothing is signed before other banks were asked. */
+    /** An earlier log was lost. The bank signs nothing until enough other banks have answered. */
     amnesia: object;
-    /** They were: a statement of this epoch or an earlier one may have been signed, so none is. */
+    /**
+     * Recovery from amnesia is complete. The bank may have signed statements up to epoch `through`, so it
+     * signs none in those epochs.
+     */
     abstained: { readonly through: number };
-    /** What let this bank into a view above 0: after a restart it still takes those there who are behind. */
+    /**
+     * The timeout certificate with which the bank entered a view. After a restart it can still send it to
+     * banks that are behind.
+     */
     entered: { readonly proof: TimeoutCertificate };
-    /** A seal of the chain has a proof against this bank: later ones need none. */
+    /** A seal of the chain contains evidence against this bank, so later seals need not repeat it. */
     published: { readonly accused: number };
   }>({
     signed: struct({ statement: statementCodec }),
@@ -137,35 +156,42 @@ export function logEntryCodec(banks: number) {
 }
 
 /**
- * The log of a bank that may have signed what its log does not have, because its disk was lost: with this entry at the
- * end, nothing is signed until other banks have been heard. A host puts it into the new log in the step that makes it.
+ * Returns the initial log of a bank whose disk was lost. With it, the bank signs nothing until enough other
+ * banks have reported how far the consortium is. The host must write these entries in the same step that
+ * creates the new log.
  */
 export function recoveryLog(banks: number): Uint8Array[] {
   return [encode(logEntryCodec(banks), { type: 'amnesia' })];
 }
 
-/** Whether an entry still counts when a later epoch has begun: of the others nothing is signed or asked for any more. */
+/** Whether an entry must be kept after a later epoch has started. */
 export function outlivesItsEpoch(entry: LogEntry): boolean {
   if (entry.type === 'signed') return entry.statement.type === 'succession';
   return ['proven', 'published', 'amnesia', 'abstained'].includes(entry.type);
 }
 
 /**
- * The only way to a signature. Every statement goes into the log of the same step before it is signed, and of the
- * statements that must be unique a second, different one for the same type, epoch and slot is never signed: not after
- * a restart either, since {@link WriteAheadLog.restore} replays the log.
+ * The write-ahead log, and the guard against double signing: a bank signs statements only through this class.
+ * A statement that must be unique is logged in the step that signs it, and a different one of the same type,
+ * epoch and slot is never signed. This also holds after a restart, because {@link WriteAheadLog.restore}
+ * replays the log.
  */
 export class WriteAheadLog {
+  /** The bodies of the signed statements, by {@link statementKey}. */
   readonly #signed = new Map<string, Uint8Array>();
-  /** What was signed in epochs before this one is forgotten, so nothing of them may be signed again. */
+  /**
+   * Statements of earlier epochs than this one have been dropped, so nothing may be signed for those epochs.
+   */
   #floor = 0;
-  /** What an earlier log said is lost, and other banks have not been heard yet. */
   #hasAmnesia = false;
   /** The last epoch that is known to be sealed. */
   #lastSealed = -1;
-  /** The first epoch of the manifest's successor that was signed: of it and later ones nothing is signed any more. */
+  /**
+   * The epoch from which a signed reconfiguration takes effect. Nothing more is signed for it or for later
+   * epochs.
+   */
   #reconfigurationEpoch: number | null = null;
-  /** In epochs up to this one an earlier log, now lost, may have had anything. */
+  /** A lost log may have had statements for the epochs up to this one. */
   #abstainsThrough = -1;
   readonly #codec: Codec<LogEntry>;
 
@@ -181,7 +207,9 @@ export class WriteAheadLog {
     this.#codec = logEntryCodec(options.banks) as Codec<LogEntry>;
   }
 
-  /** Whether this statement could be signed: nothing different was signed in its place, as far back as is remembered. */
+  /**
+   * Whether the statement may be signed, because it conflicts with nothing that was or may have been signed.
+   */
   permits(statement: Statement): boolean {
     if (REPEATABLE.has(statement.type)) return true;
     const earlier = this.#signed.get(statementKey(statement));
@@ -192,8 +220,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Whether nothing but requests is signed in an epoch: because a successor of the manifest was signed that is in force by
-   * then, or this bank {@link abstains}.
+   * Whether the bank signs only repeatable statements in an epoch, because it {@link abstains} or has signed
+   * a reconfiguration that takes effect by then.
    */
   isMuted(epoch: number): boolean {
     return (
@@ -201,7 +229,10 @@ export class WriteAheadLog {
     );
   }
 
-  /** Whether an epoch is not sealed, nothing was signed in it or later, and no successor: then a succession may be. */
+  /**
+   * Whether a reconfiguration may be signed: the epoch is unsealed, nothing is signed for it or later, and no
+   * other is pending.
+   */
   #mayReconfigureAt(epoch: number): boolean {
     if (
       this.#reconfigurationEpoch !== null ||
@@ -213,17 +244,19 @@ export class WriteAheadLog {
     return true;
   }
 
-  /** Whether what an earlier log said is lost, and other banks have not been heard yet. */
+  /** Whether an earlier log was lost and not enough other banks have answered yet. */
   get hasAmnesia(): boolean {
     return this.#hasAmnesia;
   }
 
-  /** Whether nothing but requests is signed in an epoch, because what was signed in it is lost. */
+  /**
+   * Whether the bank signs only repeatable statements in an epoch, because its log of that epoch was lost.
+   */
   abstains(epoch: number): boolean {
     return this.#hasAmnesia || epoch <= this.#abstainsThrough;
   }
 
-  /** Whether this could be a statement of this bank's own that its log does not know of. */
+  /** Whether a statement that carries this bank's signature should be in the log but is not. */
   isForeign(statement: Statement): boolean {
     if (REPEATABLE.has(statement.type)) return false;
     if (statement.epoch < this.#floor || this.abstains(statement.epoch)) return false;
@@ -231,7 +264,10 @@ export class WriteAheadLog {
     return known === undefined || !equalBytes(known, statement.body);
   }
 
-  /** Whether nothing was signed in an epoch, as far as this log goes: of one that it no longer remembers that is not said. */
+  /**
+   * Whether the log shows that nothing was signed in an epoch. Returns false for an epoch that the log does
+   * not cover.
+   */
   isUnsigned(epoch: number): boolean {
     if (epoch < this.#floor || this.abstains(epoch)) return false;
     for (const key of this.#signed.keys()) if (key.startsWith(`${epoch}/`)) return false;
@@ -239,8 +275,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * A BLS signature (96 bytes) over the statement.
-   * @throws {@link WriteAheadLogError} when a different statement was signed in its place.
+   * Logs a statement and returns its BLS signature, 96 bytes.
+   * @throws {@link WriteAheadLogError} if it conflicts with the log
    */
   signVote(statement: Statement): Uint8Array {
     const { suite, secrets } = this.options;
@@ -249,8 +285,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * An Ed25519 signature (64 bytes) over the statement.
-   * @throws {@link WriteAheadLogError} when a different statement was signed in its place.
+   * Logs a statement and returns its Ed25519 signature, 64 bytes.
+   * @throws {@link WriteAheadLogError} if it conflicts with the log
    */
   sign(statement: Statement): Uint8Array {
     const { suite, secrets } = this.options;
@@ -258,13 +294,13 @@ export class WriteAheadLog {
     return secrets.use('identity', (key) => suite.identity.sign(key, digest));
   }
 
-  /** Puts an entry that is not a signature into the log. */
+  /** Appends an entry other than a signed statement. */
   write(entry: LogEntry): void {
     this.options.outbox.persist(encode(this.#codec, entry));
     this.#apply(entry);
   }
 
-  /** Takes over one entry of an earlier run's log. */
+  /** Replays one entry of an earlier run's log. */
   restore(entry: LogEntry): void {
     if (entry.type === 'signed') this.#remember(entry.statement);
     this.#apply(entry);
@@ -279,17 +315,21 @@ export class WriteAheadLog {
     }
   }
 
-  /** The bank goes on at this epoch: a log may have dropped what was signed in earlier ones, so nothing of them is. */
+  /**
+   * Sets the epoch at which the bank resumes. The log may have dropped earlier epochs, so nothing is signed
+   * for them.
+   */
   beginAt(epoch: number): void {
     this.#floor = Math.max(this.#floor, epoch);
     this.#lastSealed = Math.max(this.#lastSealed, epoch - 1);
   }
 
-  /** What was signed in this place, if anything. */
+  /** Returns the body of the statement that was signed for this type, epoch and slot, if any. */
   signed(statement: Omit<Statement, 'body'>): Uint8Array | undefined {
     return this.#signed.get(statementKey(statement));
   }
 
+  /** Checks and logs a statement, and returns the digest to sign. */
   #record(statement: Statement): Uint8Array {
     const latest = this.#lastSealed + 1 + MAX_RECONFIGURATION_LEAD;
     if (statement.type === 'succession' && statement.epoch > latest)
@@ -317,8 +357,9 @@ export class WriteAheadLog {
   }
 
   #onSealed(epoch: number): void {
-    // Sealed under the old manifest all the same: no quorum signed that succession, or one honest bank had done both.
     this.#lastSealed = Math.max(this.#lastSealed, epoch);
+    // If the epoch of a signed reconfiguration was sealed under the old manifest, that reconfiguration has no
+    // quorum: otherwise an honest bank would have signed both.
     if (this.#reconfigurationEpoch !== null && this.#lastSealed >= this.#reconfigurationEpoch)
       this.#reconfigurationEpoch = null;
     this.#floor = Math.max(this.#floor, epoch);
@@ -326,7 +367,7 @@ export class WriteAheadLog {
   }
 }
 
-/** Names where a statement stands: a bank signs one in each place. */
+/** Returns the key under which a bank signs at most one statement: its epoch, type and slot. */
 export function statementKey(statement: Omit<Statement, 'body'>): string {
   const slot = statement.slot === null ? '' : `${statement.slot.view}.${statement.slot.index}`;
   return `${statement.epoch}/${statement.type}/${slot}`;
