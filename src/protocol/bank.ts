@@ -225,7 +225,7 @@ export class Bank {
     return this.#wal.abstains(this.#chain.epoch);
   }
 
-  #start({ dataset, overrideSets: registers = [] }: Extract<Input, { type: 'start' }>): void {
+  #start({ dataset, overrideSets = [] }: Extract<Input, { type: 'start' }>): void {
     if (this.#wal.hasAmnesia) return;
     expectOprfKey(this.options.manifest.oprf?.commitments[0], dataset);
     expectProvable(this.options.manifest, dataset);
@@ -254,7 +254,7 @@ export class Bank {
         secrets,
         own,
         initialSymbols: this.options.initialSymbols ?? FIRST_SYMBOLS,
-        overrideOffer: selectOverrides(setting, registers, this.#log),
+        overrideOffer: selectOverrides(setting, overrideSets, this.#log),
         sender: this.#sender,
         outbox: this.#outbox,
         wal: this.#wal,
@@ -319,8 +319,8 @@ export class Bank {
       }
       const own = this.#sender.nextLoopback();
       if (own) {
-        const letter = { from: this.options.index, message: own, encoded: null };
-        this.#guard(letter.from, () => this.#deliver(letter));
+        const delivered = { from: this.options.index, message: own, encoded: null };
+        this.#guard(delivered.from, () => this.#deliver(delivered));
         continue;
       }
       // New evidence: the epoch may be waiting for the bank that was just proven faulty.
@@ -352,8 +352,8 @@ export class Bank {
       case 'buffer':
         if (route.store === 'records') this.#epoch?.bufferRecords(from, message);
         else {
-          const letter = { from, encoded: encoded ?? this.#sender.encode(message) };
-          this.#early.add(letter, message, this.#chain, this.#epoch);
+          const delivered = { from, encoded: encoded ?? this.#sender.encode(message) };
+          this.#early.add(delivered, message, this.#chain, this.#epoch);
         }
         break;
       case 'drop':

@@ -322,16 +322,16 @@ export class Epoch implements ConsensusApplication {
    * trusted.
    */
   #onForward(from: number, message: MessageOf<'forward'>): string | null {
-    const { newView: open, draft } = message;
+    const { newView, draft } = message;
     const { slot, epoch } = draft.draft.header;
-    if (open.epoch !== epoch || slot.view !== open.view) return 'forward-invalid';
-    const leader = this.leader(open.view);
+    if (newView.epoch !== epoch || slot.view !== newView.view) return 'forward-invalid';
+    const leader = this.leader(newView.view);
     if (this.context.isProvenFaulty(leader)) this.context.sendEvidence(leader, from);
-    const fresh = this.#mayBeFresh(open);
+    const fresh = this.#mayBeFresh(newView);
     // The justification is unsigned, so the forwarder may have replaced it. A bank that is already in the
     // view keeps the one that it has.
-    const justification = open.view === this.view ? this.#consensus.justification : open.justification;
-    const refusal = this.#onNewView(leader, { type: 'new-view', ...open, justification });
+    const justification = newView.view === this.view ? this.#consensus.justification : newView.justification;
+    const refusal = this.#onNewView(leader, { type: 'new-view', ...newView, justification });
     if (refusal || slot.view !== this.view) return refusal;
     return this.#current?.onForward(from, message, fresh) ?? null;
   }

@@ -179,8 +179,12 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
   expectTolerance(banks.length, rest.faults);
   const reason = proofTermsFault({ ...rest, banks, dryRun: false });
   if (reason) refuse({ code: 'SETUP_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
-  const misfit = postQuantumFault(banks);
-  if (misfit) refuse({ code: 'SETUP_POST_QUANTUM_INVALID', reason: misfit }, `proposal refused: ${misfit}`);
+  const postQuantumProblem = postQuantumFault(banks);
+  if (postQuantumProblem)
+    refuse(
+      { code: 'SETUP_POST_QUANTUM_INVALID', reason: postQuantumProblem },
+      `proposal refused: ${postQuantumProblem}`,
+    );
   for (const bank of banks) expectValidKeys(bank, bls);
   const sorted = [...banks].sort((a, b) => (a.id < b.id ? -1 : 1));
   const proposal = {
@@ -345,11 +349,11 @@ export function buildManifestBody(
     ...bank,
     genesisShare: shares.get(bank.id)!,
   }));
-  const { oprf: guessing, profile: _profile, ...rest } = proposal;
+  const { oprf, profile: _profile, ...rest } = proposal;
   // This is never a dry run, because each bank keeps its own keys.
   const body = { ...rest, dryRun: false, banks };
-  if (!guessing) return body;
-  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD } = guessing;
+  if (!oprf) return body;
+  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD } = oprf;
   return {
     ...body,
     oprf: {

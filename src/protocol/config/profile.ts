@@ -11,8 +11,7 @@ import type { Profile, ProtocolParameters } from './parameters.js';
 export const DEFAULT_PROFILE: Profile = 'private';
 
 /** The profile of a manifest's body: `private` if it has OPRF terms, otherwise `shared`. */
-export const profileOf = ({ oprf: guessing }: Pick<PrivacyTerms, 'oprf'>): Profile =>
-  guessing ? 'private' : 'shared';
+export const profileOf = ({ oprf }: Pick<PrivacyTerms, 'oprf'>): Profile => (oprf ? 'private' : 'shared');
 
 /** The reasons why the profile of a proposal or a manifest is refused. */
 export type ProfileError =
@@ -111,11 +110,11 @@ export interface PrivacyTerms {
  * @param terms a proposal, or the body of a manifest
  */
 export function privacyNotice(terms: PrivacyTerms): readonly string[] {
-  const { oprf: guessing, faults } = terms;
+  const { oprf, faults } = terms;
   const rateLimit = 'disclosure rate limit is renewed in every epoch, so it is no privacy bound.';
   const ranges = (terms.schema.partition?.count ?? 1) > 1 ? ', in each partition' : '';
   const metadata = `every member sees how many records each bank has${ranges} and, for every key that it holds or guesses, which banks hold that key and which of them agree`;
-  if (!guessing)
+  if (!oprf)
     return [
       'Records: every member gets the agreed table, and Byzantine members can obtain any record of any bank.',
       'Guesses: digests are plain hashes, so any member can run a dictionary attack on keys and records, without limit.',
@@ -125,7 +124,7 @@ export function privacyNotice(terms: PrivacyTerms): readonly string[] {
     ];
   return [
     `Records: a record leaves a bank only if ${2 * faults + 1} banks claim its key. A claim can be false, so any key that ${faults + 1} honest banks hold can be disclosed to all members, with every version of it.`,
-    `Guesses: testing a guess of a key or a record costs OPRF budget. ${guessBoundText(terms, guessing)}`,
+    `Guesses: testing a guess of a key or a record costs OPRF budget. ${guessBoundText(terms, oprf)}`,
     `Metadata: ${metadata}; OPRF requests show how much a bank's data changes.`,
     `Totals: ${totalsNotice(terms)}`,
     `Limits: nothing is protected against more than ${byzantineBanks(faults)}. The ${rateLimit}`,
@@ -145,8 +144,8 @@ function guessBoundText({ banks, faults, schema }: PrivacyTerms, limits: OprfLim
 
 function totalsNotice({ schema, parameters: { statistics } }: PrivacyTerms): string {
   if (statistics === 'none' || statisticsFields(schema).length === 0) return 'no statistics are opened.';
-  const opened = statistics === 'open' ? "each bank's own column totals" : 'column totals over all banks';
-  return `${opened} are opened. A series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will.`;
+  const newView = statistics === 'open' ? "each bank's own column totals" : 'column totals over all banks';
+  return `${newView} are opened. A series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will.`;
 }
 
 const byzantineBanks = (faults: number): string => `${faults} Byzantine bank${faults === 1 ? '' : 's'}`;

@@ -73,11 +73,11 @@ export interface GenesisReveal {
  * Returns the digest that identifies a proposal, 32 bytes. It covers everything in the manifest but shares
  * and signatures.
  */
-export function proposalDigest({ oprf: guessing, ...proposal }: ManifestProposal): Uint8Array {
+export function proposalDigest({ oprf, ...proposal }: ManifestProposal): Uint8Array {
   const banks = proposal.banks.map((bank) => ({ ...bank, genesisShare: new Uint8Array(32) }));
   const digest = hash('proposal', manifestDigest({ ...proposal, dryRun: false, banks }));
-  if (!guessing) return digest;
-  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor = null } = guessing;
+  if (!oprf) return digest;
+  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor = null } = oprf;
   return dkgHash(
     'proposal',
     digest,
@@ -92,8 +92,8 @@ export function proposalDigest({ oprf: guessing, ...proposal }: ManifestProposal
  * @throws `DkgError`, `PROFILE_HASH_PARTITION`
  */
 export function dkgOf(proposal: ManifestProposal): Dkg | null {
-  const { oprf: guessing, faults, banks } = proposal;
-  if (!guessing) {
+  const { oprf, faults, banks } = proposal;
+  if (!oprf) {
     const bank = banks.find(({ keyOffer }) => keyOffer)?.id;
     if (bank === undefined) return null;
     dkgError(
@@ -102,9 +102,9 @@ export function dkgOf(proposal: ManifestProposal): Dkg | null {
     );
   }
   expectNoHashPartition('private', proposal.schema);
-  const fault = oprfNumbersFault({ ...guessing, period: guessing.period ?? DEFAULT_BUDGET_PERIOD });
+  const fault = oprfNumbersFault({ ...oprf, period: oprf.period ?? DEFAULT_BUDGET_PERIOD });
   if (fault) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, fault);
-  const { version, predecessor = null } = guessing;
+  const { version, predecessor = null } = oprf;
   return new Dkg(
     { context: proposalDigest(proposal), version, predecessor, faults, banks, offers: offersOf(banks) },
     identity,

@@ -121,15 +121,15 @@ const bounded = bytes(MAX_OVERRIDE_SET_BYTES, 'register');
 
 /** The strict codec of an override set: at most 1,024 overrides and 64 KiB. */
 export const overrideSetCodec: Codec<OverrideSet> = {
-  write: (writer, register) => bounded.write(writer, encode(wholeCodec, register)),
+  write: (writer, overrideSet) => bounded.write(writer, encode(wholeCodec, overrideSet)),
   read: (reader) => decode(wholeCodec, bounded.read(reader)),
 };
 
 /** Returns the id of a version within a consortium. It does not depend on the signatures. */
-export function overrideSetId(consortiumId: Uint8Array, edition: OverrideSetVersion): OverrideSetId {
+export function overrideSetId(consortiumId: Uint8Array, version: OverrideSetVersion): OverrideSetId {
   return {
-    number: edition.number,
-    digest: hash('overrides', consortiumId, encode(termsCodec, edition), edition.contents),
+    number: version.number,
+    digest: hash('overrides', consortiumId, encode(termsCodec, version), version.contents),
   };
 }
 
@@ -144,11 +144,11 @@ export const requiredOverrideSigners = ({ faults, schema }: Manifest): number =>
 export function isCertified(
   manifest: Manifest,
   suite: Suite,
-  edition: OverrideSetVersion,
+  version: OverrideSetVersion,
   least = requiredOverrideSigners(manifest),
 ): boolean {
-  const { digest } = overrideSetId(manifest.consortiumId, edition);
-  const { signatures } = edition;
+  const { digest } = overrideSetId(manifest.consortiumId, version);
+  const { signatures } = version;
   return (
     signatures.length >= least &&
     signatures.every(
@@ -167,14 +167,14 @@ export function isCertified(
 export function mayApply(
   { consortiumId }: Manifest,
   chain: { readonly epoch: number; readonly overrides?: OverrideSetId | undefined },
-  edition: OverrideSetVersion,
+  version: OverrideSetVersion,
 ): boolean {
   const last = chain.overrides ?? { number: 0, digest: consortiumId };
-  if (equalBytes(overrideSetId(consortiumId, edition).digest, last.digest)) return true;
+  if (equalBytes(overrideSetId(consortiumId, version).digest, last.digest)) return true;
   return (
-    edition.number === last.number + 1 &&
-    equalBytes(edition.previous, last.digest) &&
-    chain.epoch <= edition.until
+    version.number === last.number + 1 &&
+    equalBytes(version.previous, last.digest) &&
+    chain.epoch <= version.until
   );
 }
 
@@ -182,27 +182,27 @@ export function mayApply(
  * Checks that the overrides match the version's digest and fit the schema. It does not check signatures.
  * @throws {@link OverrideSetError}, `VALUE_INVALID`, `ENCODING_TOO_LARGE`
  */
-export function checkOverrideSet({ schema, oprf: guessing }: Manifest, register: OverrideSet): OverrideSet {
-  const { version: edition, salt, overrides } = register;
-  encode(overrideSetCodec, register);
-  if (!equalBytes(contentsOf(salt, overrides), edition.contents))
+export function checkOverrideSet({ schema, oprf }: Manifest, overrideSet: OverrideSet): OverrideSet {
+  const { version, salt, overrides } = overrideSet;
+  encode(overrideSetCodec, overrideSet);
+  if (!equalBytes(contentsOf(salt, overrides), version.contents))
     refuse('its overrides are not those that were signed');
   const numbers = overrides.map(({ number }) => number);
   if (
-    numbers.join() !== edition.active.join() ||
-    numbers.some((n, i) => n <= (numbers[i - 1] ?? 0) || n > edition.issued)
+    numbers.join() !== version.active.join() ||
+    numbers.some((n, i) => n <= (numbers[i - 1] ?? 0) || n > version.issued)
   )
     refuse('its overrides are misnumbered');
   if (overrides.some(({ reason }) => !reasonsOf(schema).includes(reason)))
     refuse(`a reason is none of ${reasonsOf(schema).join(', ')}`);
-  if (overrides.some(({ oprfElement: witness }) => !witness !== !guessing))
+  if (overrides.some(({ oprfElement: witness }) => !witness !== !oprf))
     refuse('an override has the witness of its key under the private profile, and only there');
   if (
     new Set(overrides.map(({ oprfElement: _, ...plain }) => toHex(readOverride(schema, plain).keyDigest)))
       .size < overrides.length
   )
     refuse('a key has two overrides: reverse the first');
-  return register;
+  return overrideSet;
 }
 
 /** The changes from one version of the override set to the next. */
@@ -234,7 +234,7 @@ export function nextOverrideSet(
     ...(last?.overrides ?? []).filter(({ number }) => !reverse.includes(number)),
     ...add.map((each, i) => ({ ...each, number: issued + 1 + i })),
   ];
-  const edition = {
+  const version = {
     number: (last?.version.number ?? 0) + 1,
     previous: last ? overrideSetId(manifest.consortiumId, last.version).digest : manifest.consortiumId,
     until,
@@ -243,13 +243,13 @@ export function nextOverrideSet(
     contents: contentsOf(salt, overrides),
     signatures: [],
   };
-  return checkOverrideSet(manifest, { version: edition, salt, overrides });
+  return checkOverrideSet(manifest, { version: version, salt, overrides });
 }
 
 /** Returns the overrides that a set adds to the previous one, and the numbers that it reverses. */
-export function overrideSetChange(last: OverrideSet | null, { version: edition, overrides }: OverrideSet) {
+export function overrideSetChange(last: OverrideSet | null, { version, overrides }: OverrideSet) {
   const add = overrides.filter(({ number }) => number > (last?.version.issued ?? 0));
-  const reverse = (last?.version.active ?? []).filter((number) => !edition.active.includes(number));
+  const reverse = (last?.version.active ?? []).filter((number) => !version.active.includes(number));
   return { add, reverse };
 }
 
@@ -262,24 +262,24 @@ export function overrideSetChange(last: OverrideSet | null, { version: edition, 
 export function signOverrideSet(
   manifest: Manifest,
   last: OverrideSet | null,
-  register: OverrideSet,
+  overrideSet: OverrideSet,
   bank: number,
   sign: (digest: Uint8Array) => Uint8Array,
 ): OverrideSet {
-  const { version: edition, salt } = checkOverrideSet(manifest, register);
+  const { version, salt } = checkOverrideSet(manifest, overrideSet);
   const due = nextOverrideSet(manifest, last, {
-    ...overrideSetChange(last, register),
+    ...overrideSetChange(last, overrideSet),
     salt,
-    until: edition.until,
+    until: version.until,
   }).version;
-  const { digest } = overrideSetId(manifest.consortiumId, edition);
+  const { digest } = overrideSetId(manifest.consortiumId, version);
   if (!equalBytes(overrideSetId(manifest.consortiumId, due).digest, digest))
     refuse('it does not follow from the edition in force');
   const signatures = [
-    ...edition.signatures.filter((each) => each.bank !== bank),
+    ...version.signatures.filter((each) => each.bank !== bank),
     { bank, signature: sign(digest) },
   ];
-  return { ...register, version: { ...edition, signatures: signatures.sort((a, b) => a.bank - b.bank) } };
+  return { ...overrideSet, version: { ...version, signatures: signatures.sort((a, b) => a.bank - b.bank) } };
 }
 
 function refuse(reason: string): never {

@@ -109,7 +109,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /** Whether this bank leads the current view. */
-  get leading(): boolean {
+  get proposer(): boolean {
     return this.#view >= 0 && this.deps.application.leader(this.#view) === this.deps.self;
   }
 
@@ -377,20 +377,20 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   #resendTimeout(): void {
     if (this.#decision) return;
     this.#scheduleResend();
-    const { safety, epoch, wal: ledger } = this.deps;
+    const { safety, epoch, wal } = this.deps;
     const view = safety.abandoned;
     const statement = { type: 'timeout', epoch, slot: { view, index: 0 } } as const;
-    const body = ledger.signed(statement);
+    const body = wal.signed(statement);
     if (!body) return;
     // After a restart, fall back to the logged justification: what this bank sent for the previous view may
     // have been lost, and is not sent again.
     const justification = this.#justification ?? safety.entered;
-    this.#sendTimeout(view, ledger.signVote({ ...statement, body }), justification);
+    this.#sendTimeout(view, wal.signVote({ ...statement, body }), justification);
   }
 
   #sendTimeout(view: number, signature: Uint8Array, justification: TimeoutCertificate | null): void {
-    const { sender: speaker, epoch, safety } = this.deps;
-    speaker.timeout({ epoch, view, certificate: safety.reported, justification, signature });
+    const { sender, epoch, safety } = this.deps;
+    sender.timeout({ epoch, view, certificate: safety.reported, justification, signature });
   }
 
   #scheduleResend(): void {

@@ -167,9 +167,9 @@ export function timeoutCertificateCodec(banks: number): Codec<TimeoutCertificate
 }
 
 /** Returns the highest slot of a list, or null if it has none. */
-export function highestSlot(highs: readonly (Slot | null)[]): Slot | null {
+export function highestSlot(highSlots: readonly (Slot | null)[]): Slot | null {
   let highest: Slot | null = null;
-  for (const high of highs)
+  for (const high of highSlots)
     if (high !== null && (!highest || compareSlots(high, highest) > 0)) highest = high;
   return highest;
 }

@@ -169,15 +169,15 @@ export class TimeoutCollector {
   }
 
   #assemble(view: number, chosen: readonly (readonly [number, Timeout])[]): TimeoutCertificate | null {
-    const highs = chosen.map(([, timeout]) => timeout.certificate?.slot ?? null);
-    const highest = highestSlot(highs);
-    const holder = chosen[highs.indexOf(highest)]?.[1];
+    const highSlots = chosen.map(([, timeout]) => timeout.certificate?.slot ?? null);
+    const highest = highestSlot(highSlots);
+    const holder = chosen[highSlots.indexOf(highest)]?.[1];
     try {
       return {
         epoch: this.epoch,
         view,
         signers: chosen.map(([bank]) => bank),
-        highSlots: highs,
+        highSlots: highSlots,
         certificate: highest === null ? null : (holder?.certificate ?? null),
         signature: this.suite.bls.aggregate(chosen.map(([, timeout]) => timeout.signature)),
       };

@@ -49,13 +49,13 @@ export class VoteRouter<V extends SignedBallot, A> {
 
   /** Sends a vote of this bank. */
   cast(vote: SignedBallot, attachment: A | null, final: boolean): void {
-    const { manifest, sender: speaker, application } = this.deps;
+    const { manifest, sender, application } = this.deps;
     const leader = application.leader(vote.slot.view);
     if (this.#cast.has(roundKey(vote))) return;
-    speaker.vote(leader, vote, attachment);
+    sender.vote(leader, vote, attachment);
     if (!this.#pool || !final) return;
     this.#cast.add(roundKey(vote));
-    for (const bank of manifest.banks.keys()) if (bank !== leader) speaker.vote(bank, vote, null);
+    for (const bank of manifest.banks.keys()) if (bank !== leader) sender.vote(bank, vote, null);
   }
 
   /**

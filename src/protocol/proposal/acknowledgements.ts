@@ -22,13 +22,13 @@ export interface Acknowledgement {
 }
 
 /** Returns the statement of an acknowledgement. `slot` is the draft's slot, and `draft` is its digest. */
-export function acknowledgementStatement(said: {
+export function acknowledgementStatement(acknowledgement: {
   readonly epoch: number;
   readonly slot: Slot;
   readonly draft: Uint8Array;
   readonly holdings: readonly Holding[];
 }): Statement {
-  const { epoch, slot, draft, holdings } = said;
+  const { epoch, slot, draft, holdings } = acknowledgement;
   const body = hash('statement', draft, encode(holdingsCodec, holdings));
   return { type: 'acknowledgement', epoch, slot, body };
 }

@@ -11,7 +11,7 @@ export const ACKNOWLEDGE_TIMER = 'acknowledge/';
 
 /** A draft that this bank has yet to acknowledge. */
 interface PendingAcknowledgement {
-  readonly read: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>;
+  readonly decoded: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>;
   /**
    * The banks that asked for the acknowledgement; null if it goes to all, because this bank was included by
    * request.
@@ -53,9 +53,9 @@ export class AcknowledgementSender {
    */
   answer(to: number, read: DecodedDraft, forward: ForwardedDraft): void {
     const { index } = read.draft.header.slot;
-    const said = this.#sent.get(index);
+    const acknowledgement = this.#sent.get(index);
     const name = `${index}/${to}`;
-    if (!said) {
+    if (!acknowledgement) {
       const waiting = this.#pending.get(index);
       if (waiting) waiting.askers?.add(to);
       else this.#begin(read, forward, new Set([to]));
@@ -63,12 +63,12 @@ export class AcknowledgementSender {
     }
     if (this.#answered.has(name)) return;
     this.#answered.add(name);
-    this.context.sender.send(to, { type: 'acknowledgement', ...said });
+    this.context.sender.send(to, { type: 'acknowledgement', ...acknowledgement });
   }
 
   /** Acknowledges each draft whose slices are complete, or are overdue with no proof left to wait for. */
   retry(): void {
-    for (const [index, { read, overdue }] of this.#pending) {
+    for (const [index, { decoded: read, overdue }] of this.#pending) {
       const isOver = overdue && !this.deadlines.awaitsProof(read);
       if (isOver || this.slices.missing(read).length === 0) this.#send(index);
     }
@@ -88,7 +88,7 @@ export class AcknowledgementSender {
     const { manifest, outbox, sender } = this.context;
     if (read.dealers.length === 0) return;
     const { index, view } = read.draft.header.slot;
-    this.#pending.set(index, { read, askers, overdue: false });
+    this.#pending.set(index, { decoded: read, askers, overdue: false });
     for (const bank of this.slices.undelivered(read))
       sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: false });
     outbox.timer(ACKNOWLEDGE_TIMER + index, 2 * deltaIn(paceOf(manifest), view));
@@ -100,18 +100,18 @@ export class AcknowledgementSender {
     const waiting = this.#pending.get(index);
     if (!waiting) return;
     this.#pending.delete(index);
-    const { read, askers } = waiting;
-    const said = {
+    const { decoded: read, askers } = waiting;
+    const acknowledgement = {
       epoch: chain.epoch,
       slot: read.draft.header.slot,
       draft: read.digest,
       holdings: this.slices.holdings(read.digest),
     };
-    const statement = acknowledgementStatement(said);
+    const statement = acknowledgementStatement(acknowledgement);
     // Before a restart, this bank may have acknowledged other slices.
     if (!wal.permits(statement)) return;
     this.slices.persist(read.digest);
-    const message = { bank, ...said, signature: wal.sign(statement) };
+    const message = { bank, ...acknowledgement, signature: wal.sign(statement) };
     this.#sent.set(index, message);
     if (!askers) sender.broadcast({ type: 'acknowledgement', ...message });
     else for (const to of askers) sender.send(to, { type: 'acknowledgement', ...message });

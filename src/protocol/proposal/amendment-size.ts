@@ -61,13 +61,13 @@ export function areInclusionRequestsBounded(
   { draft, rows }: Pick<DecodedDraft, 'draft' | 'rows'>,
   inclusionRequests: readonly InclusionRequest[],
 ): boolean {
-  const { includedByRequest: amended, commonRecords } = draft.header;
+  const { includedByRequest: included, commonRecords } = draft.header;
   // Every key of the sender, and of the common records of the earlier draft that it answered, is in this
   // draft.
   const forBothDatasets = symbolsForBound(2 * (commonRecords + rows.size));
   const bytes = MAX_SYMBOL_LENGTH * Math.min(maxRequestSymbols(rows.size), forBothDatasets);
   return (
-    inclusionRequests.length === amended.length &&
+    inclusionRequests.length === included.length &&
     inclusionRequests.every(
       (each) => each.symbols.length <= bytes && each.rows.length <= commonRecords + rows.size,
     )

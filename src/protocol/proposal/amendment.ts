@@ -22,10 +22,10 @@ import { commitmentIn, type DecodedDraft } from './reading.js';
  * Returns the sketch of a draft's common records, which is the same at all its inputs. A partial draft
  * carries its first symbols.
  */
-export function commonSketch(context: EpochContext, read: Pick<DecodedDraft, 'newView' | 'rows'>): Sketch {
+export function commonSketch(context: EpochContext, decoded: Pick<DecodedDraft, 'newView' | 'rows'>): Sketch {
   const { own } = context;
-  const { entries } = own.common(read.newView.sketchKey, new Set(read.rows.keys()));
-  return new Sketch(SketchItems.fromRecords(own.keyed(read.newView.sketchKey).key, entries));
+  const { entries } = own.common(decoded.newView.sketchKey, new Set(decoded.rows.keys()));
+  return new Sketch(SketchItems.fromRecords(own.keyed(decoded.newView.sketchKey).key, entries));
 }
 
 /**
@@ -41,9 +41,9 @@ function symbolLimit(manifest: Manifest): number {
  * Returns the digest of all of a bank's records and its versions in the conflict table, as an inclusion
  * request states them.
  */
-export function recordsIn(own: OwnData, read: DecodedDraft): Pick<InclusionRequest, 'records' | 'rows'> {
-  const keyed = own.keyed(read.newView.sketchKey);
-  const rows = [...read.rows].flatMap(([id, row]) => {
+export function recordsIn(own: OwnData, decoded: DecodedDraft): Pick<InclusionRequest, 'records' | 'rows'> {
+  const keyed = own.keyed(decoded.newView.sketchKey);
+  const rows = [...decoded.rows].flatMap(([id, row]) => {
     const held = keyed.find(id);
     return held ? [concatBytes(row.id, held.version)] : [];
   });
@@ -61,26 +61,26 @@ export function recordsIn(own: OwnData, read: DecodedDraft): Pick<InclusionReque
  */
 export function makeInclusionRequest(
   context: EpochContext,
-  read: DecodedDraft,
+  decoded: DecodedDraft,
   commitment: SignedCommitment,
 ): InclusionRequest | null {
   const { manifest, own, wal, chain } = context;
-  const keyed = own.keyed(read.newView.sketchKey);
-  const decoder = new SketchDecoder(commonSketch(context, read), symbolLimit(manifest));
+  const keyed = own.keyed(decoded.newView.sketchKey);
+  const decoder = new SketchDecoder(commonSketch(context, decoded), symbolLimit(manifest));
   // If the draft's symbols are malformed, send as many as any amendment may have.
   let wanted = maxRequestSymbols(0);
   try {
-    decoder.add(read.draft.symbols);
-    const most = symbolsForBound(keyed.size + read.draft.header.commonRecords);
+    decoder.add(decoded.draft.symbols);
+    const most = symbolsForBound(keyed.size + decoded.draft.header.commonRecords);
     wanted = Math.min(symbolsToList(keyed.key, decoder), most);
   } catch (error) {
     if (!isConcordatError(error)) throw error;
   }
   const symbols = keyed.sketch.symbols(0, Math.min(wanted, symbolLimit(manifest)));
-  const { records, rows } = recordsIn(own, read);
-  const amendment = { epoch: chain.epoch, slot: read.draft.header.slot, commitment, records, rows, symbols };
-  const statement = inclusionRequestStatement(amendment);
-  return wal.permits(statement) ? { ...amendment, signature: wal.sign(statement) } : null;
+  const { records, rows } = recordsIn(own, decoded);
+  const request = { epoch: chain.epoch, slot: decoded.draft.header.slot, commitment, records, rows, symbols };
+  const statement = inclusionRequestStatement(request);
+  return wal.permits(statement) ? { ...request, signature: wal.sign(statement) } : null;
 }
 
 /**
@@ -96,12 +96,12 @@ export function makeInclusionRequest(
  */
 export function decodeInclusionRequest(
   context: EpochContext,
-  read: DecodedDraft,
+  decoded: DecodedDraft,
   common: Sketch,
   { commitment, records, rows, symbols }: InclusionRequest,
 ): VersionDifferences | null {
   const { manifest, own } = context;
-  const claimed = rowsOf(read, rows);
+  const claimed = rowsOf(decoded, rows);
   if (!claimed) return null;
   const decoder = new SketchDecoder(common, symbolLimit(manifest));
   try {
@@ -112,7 +112,7 @@ export function decodeInclusionRequest(
     throw error;
   }
   if (!decoder.complete || decoder.remoteCount > commitment.records) return null;
-  const keyed = own.keyed(read.newView.sketchKey);
+  const keyed = own.keyed(decoded.newView.sketchKey);
   const differences = new Map<string, Uint8Array | null>();
   for (const item of decoder.localOnly) differences.set(toHex(item.subarray(0, 8)), null);
   const seen = new Set<string>();
@@ -120,7 +120,7 @@ export function decodeInclusionRequest(
     const id = toHex(item.subarray(0, 8));
     // A second version of a common record cancels with nothing, so its key must be among those whose common
     // version the sender lacks.
-    if (read.rows.has(id) || seen.has(id) || (keyed.find(id) && !differences.has(id))) return null;
+    if (decoded.rows.has(id) || seen.has(id) || (keyed.find(id) && !differences.has(id))) return null;
     seen.add(id);
     differences.set(id, item.subarray(8));
   }
@@ -128,9 +128,10 @@ export function decodeInclusionRequest(
   if (decoder.received > maxRequestSymbols(differences.size)) return null;
   // An estimate from few symbols can allow far more than would decode both datasets entirely, which is where
   // an honest bank stops.
-  if (decoder.received > symbolsForBound(decoder.remoteCount + read.draft.header.commonRecords)) return null;
+  if (decoder.received > symbolsForBound(decoder.remoteCount + decoded.draft.header.commonRecords))
+    return null;
   // Keys in the conflict table are not common records, so the sender lacks those that it does not list.
-  for (const [id, version] of differencesInRows(context, read, claimed)) differences.set(id, version);
+  for (const [id, version] of differencesInRows(context, decoded, claimed)) differences.set(id, version);
   return equalBytes(keyed.digest.of(differences).digest, records) ? differences : null;
 }
 
@@ -147,14 +148,14 @@ export function decodeInclusionRequest(
  */
 export function matchesInclusionRequest(
   context: EpochContext,
-  read: DecodedDraft,
+  decoded: DecodedDraft,
   common: Sketch,
   { commitment, records, rows, symbols }: InclusionRequest,
 ): boolean {
-  const listed = commitmentIn(read, commitment.bank);
+  const listed = commitmentIn(decoded, commitment.bank);
   if (!equalBytes(commitmentStatement(listed).body, commitmentStatement(commitment).body)) return false;
-  const place = read.draft.header.inputs.indexOf(commitment.bank);
-  const { told: known, hidden } = columnOf(context, read, place, rows);
+  const place = decoded.draft.header.inputs.indexOf(commitment.bank);
+  const { told: known, hidden } = columnOf(context, decoded, place, rows);
   const held = new Map(known.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)]));
   const decoder = new SketchDecoder(common, symbolLimit(context.manifest));
   try {
@@ -175,8 +176,8 @@ export function matchesInclusionRequest(
     held.set(id, item.subarray(8));
   }
   if (hidden.size > 0) return false;
-  const { digest } = context.own.keyed(read.newView.sketchKey);
-  return equalBytes(digest.of(differencesInRows(context, read, held)).digest, records);
+  const { digest } = context.own.keyed(decoded.newView.sketchKey);
+  return equalBytes(digest.of(differencesInRows(context, decoded, held)).digest, records);
 }
 
 /**
@@ -185,12 +186,12 @@ export function matchesInclusionRequest(
  */
 export function differencesInRows(
   { own }: EpochContext,
-  read: DecodedDraft,
+  decoded: DecodedDraft,
   held: ReadonlyMap<string, Uint8Array>,
 ): VersionDifferences {
-  const keyed = own.keyed(read.newView.sketchKey);
+  const keyed = own.keyed(decoded.newView.sketchKey);
   const differences = new Map<string, Uint8Array | null>();
-  for (const id of read.rows.keys()) {
+  for (const id of decoded.rows.keys()) {
     const version = held.get(id) ?? null;
     const mine = keyed.find(id)?.version ?? null;
     const alike = mine === null ? version === null : version !== null && equalBytes(mine, version);
@@ -203,12 +204,12 @@ export function differencesInRows(
  * Returns the versions in an inclusion request by key id in hex. Returns null unless they are rows of the
  * draft in strictly ascending order.
  */
-function rowsOf(read: DecodedDraft, rows: readonly Uint8Array[]): Map<string, Uint8Array> | null {
+function rowsOf(decoded: DecodedDraft, rows: readonly Uint8Array[]): Map<string, Uint8Array> | null {
   const claimed = new Map<string, Uint8Array>();
   let previous = '';
   for (const item of rows) {
     const id = toHex(item.subarray(0, 8));
-    if (id <= previous || !read.rows.has(id)) return null;
+    if (id <= previous || !decoded.rows.has(id)) return null;
     claimed.set(id, item.subarray(8));
     previous = id;
   }
@@ -221,23 +222,23 @@ function rowsOf(read: DecodedDraft, rows: readonly Uint8Array[]): Map<string, Ui
  */
 function columnOf(
   { own, self }: EpochContext,
-  read: DecodedDraft,
+  decoded: DecodedDraft,
   place: number,
   rows: readonly Uint8Array[],
 ) {
   const named = new Map(rows.map((item) => [toHex(item.subarray(0, 8)), item]));
-  const mine = read.draft.header.inputs.indexOf(self);
-  const keyed = own.keyed(read.newView.sketchKey);
+  const mine = decoded.draft.header.inputs.indexOf(self);
+  const keyed = own.keyed(decoded.newView.sketchKey);
   const known: Uint8Array[] = [];
   const hidden = new Map<string, ConflictRow>();
-  for (const [id, row] of read.rows) {
+  for (const [id, row] of decoded.rows) {
     const version = row.column[place]!;
     if (version === 0) continue;
     const digest =
       row.digests[version - 1] ?? (row.column[mine] === version ? keyed.find(id)?.version : undefined);
-    const amended = named.get(id);
+    const included = named.get(id);
     if (digest) known.push(concatBytes(row.id, digest));
-    else if (amended && mayBeVersion(row, version, amended.subarray(8))) known.push(amended);
+    else if (included && mayBeVersion(row, version, included.subarray(8))) known.push(included);
     else hidden.set(id, row);
   }
   return { told: known, hidden };

@@ -84,7 +84,7 @@ export interface PackedAcknowledgement {
 export function attestationsCodec(banks: number): Codec<Attestations> {
   const pairs = list(holdingCodec, banks * banks, 'pairs');
   const listsOf = (size: number) => list(bitmapCodec(size, banks), banks, 'lists');
-  const silent = list(nonAttesterCodec, banks, 'silent inputs');
+  const nonAttesters = list(nonAttesterCodec, banks, 'silent inputs');
   const signature = fixed(96, 'signature');
   const own = fixed(64, 'signature');
   const acknowledgedOf = (size: number) =>
@@ -100,16 +100,16 @@ export function attestationsCodec(banks: number): Codec<Attestations> {
         writer,
         value.lists.map((each) => [...each]),
       );
-      silent.write(writer, [...value.nonAttesters]);
+      nonAttesters.write(writer, [...value.nonAttesters]);
       acknowledgedOf(value.pairs.length).write(writer, [...value.acknowledged]);
       signature.write(writer, value.signature);
     },
     read: (reader: Reader) => {
       const read = pairs.read(reader);
       const lists = listsOf(read.length).read(reader);
-      const unheard = silent.read(reader);
+      const absent = nonAttesters.read(reader);
       const acknowledged = acknowledgedOf(read.length).read(reader);
-      return { pairs: read, lists, nonAttesters: unheard, acknowledged, signature: signature.read(reader) };
+      return { pairs: read, lists, nonAttesters: absent, acknowledged, signature: signature.read(reader) };
     },
   };
 }
@@ -163,14 +163,14 @@ export function verifyAttestations(
   manifest: Manifest,
   suite: Suite,
   header: DraftHeader,
-  { pairs, lists, nonAttesters: silent, acknowledged, signature }: Attestations,
+  { pairs, lists, nonAttesters, acknowledged, signature }: Attestations,
 ): { readonly agreed: AgreedSlices; readonly lists: ReadonlyMap<number, readonly Holding[]> } | null {
   const members = electorateOf(header);
-  const unheard = silent.map(({ bank }) => bank);
-  if (!areAscending(unheard, manifest.size) || unheard.some((bank) => !members.includes(bank))) return null;
-  const electorate = members.filter((bank) => !unheard.includes(bank));
+  const absent = nonAttesters.map(({ bank }) => bank);
+  if (!areAscending(absent, manifest.size) || absent.some((bank) => !members.includes(bank))) return null;
+  const electorate = members.filter((bank) => !absent.includes(bank));
   if (electorate.length < manifest.quorum || lists.length !== electorate.length) return null;
-  if (!silent.every((each) => verifyNonAttester(manifest, suite, header, each))) return null;
+  if (!nonAttesters.every((each) => verifyNonAttester(manifest, suite, header, each))) return null;
   const places = [...lists, ...acknowledged.map(({ list }) => list)].flat();
   if (places.some((place) => pairs[place] === undefined)) return null;
   const named = (list: readonly number[]) => list.map((place) => pairs[place]!);
@@ -264,10 +264,10 @@ export class AttestationTally implements Tally<EpochVote> {
     const { missing } = this;
     if (!groups || (missing.length === 0 && groups.length < 2)) return null;
     const attesters = this.#electorate.filter((bank) => !missing.includes(bank));
-    const said = acknowledgements.filter(({ bank }) => !attesters.includes(bank));
+    const unattested = acknowledgements.filter(({ bank }) => !attesters.includes(bank));
     const pairs = new Map<string, Holding>();
     const nameOf = ({ dealer, root }: Holding): string => `${String(dealer).padStart(5, '0')}/${toHex(root)}`;
-    for (const { holdings } of [...groups, ...said])
+    for (const { holdings } of [...groups, ...unattested])
       for (const holding of holdings) pairs.set(nameOf(holding), holding);
     const names = [...pairs.keys()].sort();
     const place = new Map(names.map((name, i) => [name, i]));
@@ -276,7 +276,7 @@ export class AttestationTally implements Tally<EpochVote> {
       pairs: names.map((name) => pairs.get(name)!),
       lists: attesters.map((bank) => placesOf(this.#attested.get(bank)!.holdings)),
       nonAttesters: silentInput ? missing.map(silentInput) : [],
-      acknowledged: said.map(({ bank, holdings, signature }) => {
+      acknowledged: unattested.map(({ bank, holdings, signature }) => {
         return { bank, list: placesOf(holdings), signature };
       }),
       signature: this.suite.bls.aggregate(groups.map((group) => group.signature)),

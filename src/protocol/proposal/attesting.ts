@@ -39,7 +39,7 @@ export const INCLUSION_TIMER = 'thin';
 
 /** A draft that passed this bank's checks, with the form in which it is forwarded. */
 interface AcceptedDraft {
-  readonly read: DecodedDraft;
+  readonly decoded: DecodedDraft;
   readonly forward: ForwardedDraft;
 }
 
@@ -103,8 +103,8 @@ export class Attester {
   }
 
   /** The last fresh draft of the view that passed this bank's checks. */
-  get read(): DecodedDraft | null {
-    return this.#accepted?.read ?? null;
+  get decoded(): DecodedDraft | null {
+    return this.#accepted?.decoded ?? null;
   }
 
   /**
@@ -123,14 +123,20 @@ export class Attester {
     if (header.includedByRequest.includes(self)) this.#ackSender.onDraft(read, forward);
     this.inclusion.forward(read, forward);
     if (read.dealers.length > 0) this.acknowledgements.begin(header, header.includedByRequest);
-    if (this.read && compareSlots(header.slot, this.read.draft.header.slot) < 0) return;
-    this.#accepted = { read, forward };
+    if (this.decoded && compareSlots(header.slot, this.decoded.draft.header.slot) < 0) return;
+    this.#accepted = { decoded: read, forward };
     this.#pending = null;
     this.#proposal = null;
     for (const timer of [SLICES_TIMER, INCLUSION_TIMER]) outbox.timer(timer, null);
     this.inclusion.expect(read);
     if (!header.inputs.includes(self) || header.includedByRequest.includes(self)) return;
-    const pending: PendingDraft = { read, forward, waiting: 'nothing', awaitsInclusion: false, done: false };
+    const pending: PendingDraft = {
+      decoded: read,
+      forward,
+      waiting: 'nothing',
+      awaitsInclusion: false,
+      done: false,
+    };
     this.#pending = pending;
     if (this.slices.missing(read).length > 0) {
       pending.waiting = 'slices';
@@ -170,12 +176,12 @@ export class Attester {
    * it can forward it to them. If it is an input, their columns must also match what they signed. Every
    * quorum of voters contains an honest input.
    */
-  verifyNonAttesters({ header, attestations: { nonAttesters: silent } }: MessageOf<'proposal'>): boolean {
-    if (silent.length === 0) return true;
+  verifyNonAttesters({ header, attestations: { nonAttesters } }: MessageOf<'proposal'>): boolean {
+    if (nonAttesters.length === 0) return true;
     const read = this.#acceptedWith(header);
     if (!read) return false;
     if (!header.inputs.includes(this.context.self)) return true;
-    return silent.every((each) => matchesSignedColumn(this.context, read, each));
+    return nonAttesters.every((each) => matchesSignedColumn(this.context, read, each));
   }
 
   /**
@@ -230,15 +236,15 @@ export class Attester {
   }
 
   /** Handles an inclusion request, from its sender or relayed by another bank. */
-  onInclusionRequest(amendment: InclusionRequest): string | null {
-    const refusal = this.inclusion.onRequest(amendment);
+  onInclusionRequest(request: InclusionRequest): string | null {
+    const refusal = this.inclusion.onRequest(request);
     this.retry();
     return refusal;
   }
 
   /** Handles an acknowledgement, from its sender or relayed by another bank. */
-  onAcknowledgement(said: AcknowledgementMessage): string | null {
-    const refusal = this.acknowledgements.add(said);
+  onAcknowledgement(acknowledgement: AcknowledgementMessage): string | null {
+    const refusal = this.acknowledgements.add(acknowledgement);
     this.retry();
     return refusal;
   }
@@ -267,7 +273,7 @@ export class Attester {
     if (this.#proposal) this.#voteForProposal(this.#proposal);
     const pending = this.#pending;
     if (!pending || pending.done || pending.awaitsInclusion) return;
-    const { read } = pending;
+    const { decoded: read } = pending;
     if (pending.waiting !== 'nothing' && this.slices.missing(read).length > 0) return;
     if (this.deadlines.awaitsProof(read)) return;
     pending.done = true;
@@ -289,7 +295,7 @@ export class Attester {
 
   /** Returns the last accepted draft if it has this header. */
   #acceptedWith(header: DraftHeader): DecodedDraft | null {
-    const { read } = this;
+    const { decoded: read } = this;
     return read && equalBytes(read.digest, draftDigest(header)) ? read : null;
   }
 
@@ -300,7 +306,7 @@ export class Attester {
     const inclusionRequests = this.inclusion.endWait();
     if (inclusionRequests.length === 0) return;
     pending.done = true;
-    this.#refuse(pending.read.draft.header.slot, { inclusionRequests });
+    this.#refuse(pending.decoded.draft.header.slot, { inclusionRequests });
   }
 
   #attest(read: DecodedDraft): void {
@@ -357,8 +363,8 @@ export class Attester {
   #forwardToDealers(pending: PendingDraft): void {
     pending.waiting = 'dealers';
     // A draft with proof deadlines is forwarded by their timer, at this same moment.
-    if (this.deadlines.isBefore(pending.read.draft.header, 'proofs')) return;
-    for (const bank of this.slices.missing(pending.read))
+    if (this.deadlines.isBefore(pending.decoded.draft.header, 'proofs')) return;
+    for (const bank of this.slices.missing(pending.decoded))
       this.context.sender.send(bank, { type: 'forward', ...pending.forward, wantsAcknowledgement: false });
   }
 

@@ -83,17 +83,25 @@ export class AcknowledgementTracker {
   }
 
   /** Verifies and stores an acknowledgement, from its sender or relayed. Returns a refusal code, or null. */
-  add(said: AcknowledgementMessage): string | null {
+  add(acknowledgement: AcknowledgementMessage): string | null {
     const { manifest, chain } = this.context;
-    const { bank, slot, draft } = said;
+    const { bank, slot, draft } = acknowledgement;
     const known = this.#waits.get(toHex(draft));
     const early = this.#early.get(earlyKey(slot.index, bank));
-    if (known?.received.has(bank) || (early && equalBytes(early.signature, said.signature))) return null;
-    if (bank >= manifest.size || said.epoch !== chain.epoch) return 'acknowledgement-invalid';
-    if (!verifyAndObserve(this.context, bank, acknowledgementStatement(said), said.signature))
+    if (known?.received.has(bank) || (early && equalBytes(early.signature, acknowledgement.signature)))
+      return null;
+    if (bank >= manifest.size || acknowledgement.epoch !== chain.epoch) return 'acknowledgement-invalid';
+    if (
+      !verifyAndObserve(
+        this.context,
+        bank,
+        acknowledgementStatement(acknowledgement),
+        acknowledgement.signature,
+      )
+    )
       return 'acknowledgement-unsigned';
-    if (known) return this.#take(said);
-    if (!early) this.#early.set(earlyKey(slot.index, bank), said);
+    if (known) return this.#take(acknowledgement);
+    if (!early) this.#early.set(earlyKey(slot.index, bank), acknowledgement);
     return null;
   }
 
@@ -115,15 +123,15 @@ export class AcknowledgementTracker {
     return !wait || banks.every((bank) => wait.received.has(bank) || wait.late.has(bank));
   }
 
-  #take(said: AcknowledgementMessage): string | null {
-    const wait = this.#waits.get(toHex(said.draft));
+  #take(acknowledgement: AcknowledgementMessage): string | null {
+    const wait = this.#waits.get(toHex(acknowledgement.draft));
     const { header } = wait ?? {};
     const fitting =
-      header?.inputs.includes(said.bank) &&
-      header.slot.index === said.slot.index &&
-      areHoldings(said.holdings, header.inputs);
+      header?.inputs.includes(acknowledgement.bank) &&
+      header.slot.index === acknowledgement.slot.index &&
+      areHoldings(acknowledgement.holdings, header.inputs);
     if (!wait || !fitting) return 'acknowledgement-invalid';
-    if (!wait.received.has(said.bank)) wait.received.set(said.bank, said);
+    if (!wait.received.has(acknowledgement.bank)) wait.received.set(acknowledgement.bank, acknowledgement);
     return null;
   }
 }

@@ -20,18 +20,18 @@ export function* rowsWithHiddenVersion(rows: Iterable<ConflictRow>, place: numbe
  */
 export function matchesSignedColumn(
   context: EpochContext,
-  read: DecodedDraft,
+  decoded: DecodedDraft,
   nonAttester: NonAttester,
 ): boolean {
   const { versions } = nonAttester;
-  const place = read.draft.header.inputs.indexOf(nonAttester.bank);
+  const place = decoded.draft.header.inputs.indexOf(nonAttester.bank);
   const held = new Map<string, Uint8Array>();
-  for (const row of read.table.rows) {
+  for (const row of decoded.table.rows) {
     const digest = row.digests[row.column[place]! - 1];
     if (digest) held.set(toHex(row.id), digest);
   }
   let from = 0;
-  for (const row of rowsWithHiddenVersion(read.table.rows, place)) {
+  for (const row of rowsWithHiddenVersion(decoded.table.rows, place)) {
     const version = versions.subarray(from, from + VERSION_DIGEST_LENGTH);
     from += VERSION_DIGEST_LENGTH;
     // A hidden version must not be one that the table shows for another class.
@@ -39,12 +39,12 @@ export function matchesSignedColumn(
     held.set(toHex(row.id), version);
   }
   if (from !== versions.length) return false;
-  const { digest } = context.own.keyed(read.newView.sketchKey);
-  const dataset = digest.of(differencesInRows(context, read, held));
+  const { digest } = context.own.keyed(decoded.newView.sketchKey);
+  const dataset = digest.of(differencesInRows(context, decoded, held));
   // A bank whose key ids collide has fewer records here than it committed to. Such a bank joins by an
   // inclusion request instead.
   return (
-    dataset.records === commitmentIn(read, nonAttester.bank).records &&
+    dataset.records === commitmentIn(decoded, nonAttester.bank).records &&
     equalBytes(dataset.digest, nonAttester.records)
   );
 }

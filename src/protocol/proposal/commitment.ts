@@ -77,8 +77,8 @@ export const signedCommitmentCodec: Codec<SignedCommitment> = {
   },
   read(reader) {
     const bare = bareCommitmentCodec.read(reader);
-    const register = bare.overrides && attachedCodec.read(reader);
-    return register ? { ...bare, overrideSet: register } : bare;
+    const overrideSet = bare.overrides && attachedCodec.read(reader);
+    return overrideSet ? { ...bare, overrideSet: overrideSet } : bare;
   },
 };
 

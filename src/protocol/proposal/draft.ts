@@ -242,9 +242,9 @@ export function isPartial(manifest: Manifest, inputs: readonly number[]): boolea
 /** Returns the inputs whose attestations together certify a draft: all but those included by request. */
 export function electorateOf({
   inputs,
-  includedByRequest: amended,
+  includedByRequest: included,
 }: Pick<DraftHeader, 'inputs' | 'includedByRequest'>): readonly number[] {
-  return inputs.filter((bank) => !amended.includes(bank));
+  return inputs.filter((bank) => !included.includes(bank));
 }
 
 /** Whether a draft's commitments, conflict table and symbols match the digests in its header. */

@@ -34,14 +34,14 @@ export class DraftBuilder {
 
   constructor(
     private readonly context: EpochContext,
-    private readonly opened: VerifiedNewView,
+    private readonly newView: VerifiedNewView,
     private readonly collector: SketchCollector,
   ) {}
 
   /** Makes a bank available to later drafts, as its inclusion request describes it. */
-  include({ request: amendment, differences }: ValidInclusionRequest): void {
-    this.collector.include(amendment.commitment, differences);
-    this.#inclusionRequests.set(amendment.commitment.bank, amendment);
+  include({ request, differences }: ValidInclusionRequest): void {
+    this.collector.include(request.commitment, differences);
+    this.#inclusionRequests.set(request.commitment.bank, request);
   }
 
   /**
@@ -51,7 +51,7 @@ export class DraftBuilder {
    */
   withoutOutliers(decoded: readonly number[]): readonly number[] {
     const { manifest, own, initialSymbols } = this.context;
-    const cap = Math.max(initialSymbols, own.dataset.size / 2) * 2 ** Math.min(this.opened.view, 30);
+    const cap = Math.max(initialSymbols, own.dataset.size / 2) * 2 ** Math.min(this.newView.view, 30);
     let inputs = decoded;
     while (inputs.length > 1) {
       const { others, most } = this.collector.withoutMostDifferent(inputs);
@@ -71,34 +71,34 @@ export class DraftBuilder {
   ): Omit<DraftMessage, 'signature'> & { readonly rows: readonly ConflictRow[] } {
     const { chain, own, manifest } = this.context;
     const { inputs, table, encodedTable } = this.#tableOf(candidates);
-    const amended = inputs.filter((bank) => this.#inclusionRequests.has(bank));
+    const included = inputs.filter((bank) => this.#inclusionRequests.has(bank));
     const rows = new Map(table.rows.map((row) => [toHex(row.id), row]));
-    const common = own.common(this.opened.sketchKey, new Set(rows.keys()));
+    const common = own.common(this.newView.sketchKey, new Set(rows.keys()));
     const commitments = withOneOverrideSet(inputs.map((bank) => this.collector.commitment(bank)!));
-    const register = overrideSetIn({ commitments });
+    const overrideSet = overrideSetIn({ commitments });
     const symbols = isPartial(manifest, inputs)
-      ? commonSketch(this.context, { newView: this.opened, rows }).symbols(0, FIRST_SYMBOLS)
+      ? commonSketch(this.context, { newView: this.newView, rows }).symbols(0, FIRST_SYMBOLS)
       : new Uint8Array(0);
-    const { saltProof } = this.opened;
+    const { saltProof } = this.newView;
     const salt = draftSalt(saltProof);
     const header: DraftHeader = {
       epoch: chain.epoch,
       slot,
       parent: chain.parent,
       schedule: chain.schedule,
-      vrfProof: this.opened.proof,
+      vrfProof: this.newView.proof,
       inputs,
-      includedByRequest: amended,
+      includedByRequest: included,
       commonRoot: saltedRoot(salt, common.root),
       commonRecords: common.size,
       table: tableDigest(salt, encodedTable),
       commitments: commitmentsDigest(commitments),
       symbols: symbolsDigest(salt, symbols),
-      ...(register && { overrides: register.version }),
+      ...(overrideSet && { overrides: overrideSet.version }),
     };
     return {
       draft: { header, saltProof, commitments, table: encodedTable, symbols },
-      inclusionRequests: amended.map((bank) => this.#inclusionRequests.get(bank)!),
+      inclusionRequests: included.map((bank) => this.#inclusionRequests.get(bank)!),
       rows: table.rows,
     };
   }

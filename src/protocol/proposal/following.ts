@@ -36,15 +36,15 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
  */
 export function sketchPart(
   context: EpochContext,
-  opened: VerifiedNewView,
+  newView: VerifiedNewView,
   part: number,
   from: number,
   count: number | 'list',
 ): Omit<SketchPart, 'signature'> {
-  const { sketch, digest } = context.own.keyed(opened.sketchKey);
+  const { sketch, digest } = context.own.keyed(newView.sketchKey);
   const symbols = count === 'list' ? sketch.items.list() : sketch.symbols(from, count);
   const records = part === 0 ? digest.of().digest : null;
-  return { epoch: context.chain.epoch, view: opened.view, part, symbols, records };
+  return { epoch: context.chain.epoch, view: newView.view, part, symbols, records };
 }
 
 /** Returns a signed part of this bank's sketch. */
@@ -65,9 +65,9 @@ export function checkNewView(
   const statement = newViewStatement(open);
   if (!equalBytes(open.seed, context.chain.seed)) return null;
   if (!verifyAndObserve(context, from, statement, open.signature)) return null;
-  const opened = verifyViewProofs(context, open.view, open.proof, open.saltProof);
-  if (!opened) context.accuse(badProof(from, { statement, signature: open.signature }));
-  return opened;
+  const newView = verifyViewProofs(context, open.view, open.proof, open.saltProof);
+  if (!newView) context.accuse(badProof(from, { statement, signature: open.signature }));
+  return newView;
 }
 
 /** The reasons why a draft is not attested. */
@@ -98,8 +98,8 @@ export type DraftRefusal =
 export function checkDraft(
   context: EpochContext,
   { draft, inclusionRequests }: Pick<DraftMessage, 'draft' | 'inclusionRequests'>,
-  opened: VerifiedNewView,
-  read: DecodedDraft | null,
+  newView: VerifiedNewView,
+  decoded: DecodedDraft | null,
   commitment: SignedCommitment,
   inclusion: Pick<InclusionTracker, 'symbolsOf' | 'matchesRequests'>,
 ): DraftRefusal | null {
@@ -111,7 +111,7 @@ export function checkDraft(
     header.schedule.some((bank, i) => bank !== chain.schedule[i])
   )
     return 'wrong-chain';
-  if (!isMadeUnder(opened, draft)) return 'wrong-opening';
+  if (!isMadeUnder(newView, draft)) return 'wrong-opening';
   if (header.slot.index > LAST_DRAFT_INDEX) return 'wrong-slot';
   if (header.includedByRequest.some((bank) => !header.inputs.includes(bank)))
     return 'inclusion-request-wrong';
@@ -122,25 +122,26 @@ export function checkDraft(
     context.observe(input.bank, commitmentStatement(input), input.signature, true);
   }
   if (!hasRightOverrides(context, draft)) return 'overrides-wrong';
-  if (!read) return 'table-malformed';
+  if (!decoded) return 'table-malformed';
   const thin = isPartial(manifest, header.inputs);
   if (draft.symbols.length > (thin ? MAX_SYMBOL_LENGTH * FIRST_SYMBOLS : 0)) return 'symbols-wrong';
-  if (!areInclusionRequestsBounded(read, inclusionRequests)) return 'inclusion-request-wrong';
+  if (!areInclusionRequestsBounded(decoded, inclusionRequests)) return 'inclusion-request-wrong';
   const column = header.inputs.indexOf(self);
   if (column < 0) return null;
   if (!sameCommitment(draft.commitments[column]!, commitment)) return 'own-commitment-wrong';
-  const keyed = own.keyed(opened.sketchKey);
+  const keyed = own.keyed(newView.sketchKey);
   // A draft cannot describe a record whose key id collides with another. If all inputs had that record, it
   // would be missing from the result.
   if (keyed.colliding.length > 0 && !header.includedByRequest.includes(self)) return 'ids-collide';
-  if (checkColumn(read.table, column, (id) => keyed.find(toHex(id))?.version ?? null)) return 'column-wrong';
-  const common = own.common(opened.sketchKey, new Set(read.rows.keys()));
+  if (checkColumn(decoded.table, column, (id) => keyed.find(toHex(id))?.version ?? null))
+    return 'column-wrong';
+  const common = own.common(newView.sketchKey, new Set(decoded.rows.keys()));
   const salt = draftSalt(draft.saltProof);
   const root = saltedRoot(salt, common.root);
   if (common.size !== header.commonRecords || !equalBytes(root, header.commonRoot))
     return 'common-root-wrong';
-  if (thin && !equalBytes(inclusion.symbolsOf(root, read), draft.symbols)) return 'symbols-wrong';
-  if (!inclusion.matchesRequests(read, inclusionRequests)) return 'inclusion-request-wrong';
+  if (thin && !equalBytes(inclusion.symbolsOf(root, decoded), draft.symbols)) return 'symbols-wrong';
+  if (!inclusion.matchesRequests(decoded, inclusionRequests)) return 'inclusion-request-wrong';
   return null;
 }
 

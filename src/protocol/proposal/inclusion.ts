@@ -42,7 +42,7 @@ export class InclusionTracker {
   /** The banks to which this bank has sent its request, keyed by slot index and bank. */
   readonly #answered = new Set<string>();
   /** The last request that this bank made. */
-  #own: { readonly digest: string; readonly amendment: InclusionRequest | null } | null = null;
+  #own: { readonly digest: string; readonly request: InclusionRequest | null } | null = null;
   #common: { readonly root: string; readonly sketch: Sketch } | null = null;
 
   constructor(private readonly context: EpochContext) {}
@@ -51,10 +51,10 @@ export class InclusionTracker {
    * Forwards an accepted draft to the banks that it includes by request and, if it is partial, to those that
    * it leaves out. The leader may not have sent it to them.
    */
-  forward(read: DecodedDraft, forward: ForwardedDraft): void {
+  forward(decoded: DecodedDraft, forward: ForwardedDraft): void {
     const { manifest, self, sender } = this.context;
-    const { inputs, includedByRequest: amended } = read.draft.header;
-    const shown = isPartial(manifest, inputs) ? [...amended, ...this.#outside(inputs)] : amended;
+    const { inputs, includedByRequest: included } = decoded.draft.header;
+    const shown = isPartial(manifest, inputs) ? [...included, ...this.#outside(inputs)] : included;
     for (const bank of shown)
       if (bank !== self)
         sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: inputs.includes(bank) });
@@ -64,38 +64,38 @@ export class InclusionTracker {
    * Starts collecting requests for this draft, if this bank can check them, and drops those for the previous
    * one.
    */
-  expect(read: DecodedDraft): void {
-    const { inputs } = read.draft.header;
+  expect(decoded: DecodedDraft): void {
+    const { inputs } = decoded.draft.header;
     const { manifest, self } = this.context;
-    this.#partial = isPartial(manifest, inputs) && inputs.includes(self) ? read : null;
+    this.#partial = isPartial(manifest, inputs) && inputs.includes(self) ? decoded : null;
     this.#valid.clear();
     this.#decodedBanks.clear();
   }
 
   /** Sends this bank's inclusion request to a bank that forwarded a partial draft that leaves it out. */
-  answer(to: number, read: DecodedDraft, commitment: SignedCommitment): void {
+  answer(to: number, decoded: DecodedDraft, commitment: SignedCommitment): void {
     const { manifest, self, sender } = this.context;
-    const { inputs, slot } = read.draft.header;
+    const { inputs, slot } = decoded.draft.header;
     const name = `${slot.index}/${to}`;
     if (inputs.includes(self) || !isPartial(manifest, inputs) || this.#answered.has(name)) return;
     this.#answered.add(name);
-    const digest = toHex(read.digest);
+    const digest = toHex(decoded.digest);
     if (this.#own?.digest !== digest)
-      this.#own = { digest, amendment: makeInclusionRequest(this.context, read, commitment) };
-    if (this.#own.amendment) sender.send(to, { type: 'inclusion-request', ...this.#own.amendment });
+      this.#own = { digest, request: makeInclusionRequest(this.context, decoded, commitment) };
+    if (this.#own.request) sender.send(to, { type: 'inclusion-request', ...this.#own.request });
   }
 
   /** Checks and stores a request, from its sender or relayed. Returns a refusal code, or null. */
   onRequest(amendment: InclusionRequest): string | null {
-    const read = this.#partial;
+    const decoded = this.#partial;
     const { bank } = amendment.commitment;
-    if (!read || compareSlots(read.draft.header.slot, amendment.slot) !== 0) return null;
-    if (read.draft.header.inputs.includes(bank) || this.#valid.has(bank)) return null;
+    if (!decoded || compareSlots(decoded.draft.header.slot, amendment.slot) !== 0) return null;
+    if (decoded.draft.header.inputs.includes(bank) || this.#valid.has(bank)) return null;
     if (!this.#isSigned(amendment)) return 'inclusion-request-invalid';
     if (this.#decodedBanks.has(bank)) return null;
     this.#decodedBanks.add(bank);
-    const common = this.#sketchOf(read.draft.header.commonRoot, read);
-    const differences = decodeInclusionRequest(this.context, read, common, amendment);
+    const common = this.#sketchOf(decoded.draft.header.commonRoot, decoded);
+    const differences = decodeInclusionRequest(this.context, decoded, common, amendment);
     if (!differences) return 'inclusion-request-malformed';
     this.#valid.set(bank, { request: amendment, differences });
     return null;
@@ -127,19 +127,19 @@ export class InclusionTracker {
    * check this.
    * @param inclusionRequests the requests that came with the draft
    */
-  matchesRequests(read: DecodedDraft, inclusionRequests: readonly InclusionRequest[]): boolean {
-    const { includedByRequest: amended, slot, commonRoot } = read.draft.header;
-    if (inclusionRequests.length !== amended.length) return false;
+  matchesRequests(decoded: DecodedDraft, inclusionRequests: readonly InclusionRequest[]): boolean {
+    const { includedByRequest: included, slot, commonRoot } = decoded.draft.header;
+    if (inclusionRequests.length !== included.length) return false;
     return inclusionRequests.every((amendment, i) => {
-      if (amendment.commitment.bank !== amended[i] || amendment.slot.view !== slot.view) return false;
+      if (amendment.commitment.bank !== included[i] || amendment.slot.view !== slot.view) return false;
       if (!this.#isSigned(amendment)) return false;
-      return matchesInclusionRequest(this.context, read, this.#sketchOf(commonRoot, read), amendment);
+      return matchesInclusionRequest(this.context, decoded, this.#sketchOf(commonRoot, decoded), amendment);
     });
   }
 
   /** Returns the symbols that a partial draft must carry. */
-  symbolsOf(commonRoot: Uint8Array, read: Pick<DecodedDraft, 'newView' | 'rows'>): Uint8Array {
-    return this.#sketchOf(commonRoot, read).symbols(0, FIRST_SYMBOLS);
+  symbolsOf(commonRoot: Uint8Array, decoded: Pick<DecodedDraft, 'newView' | 'rows'>): Uint8Array {
+    return this.#sketchOf(commonRoot, decoded).symbols(0, FIRST_SYMBOLS);
   }
 
   #isSigned(amendment: InclusionRequest): boolean {
@@ -158,9 +158,9 @@ export class InclusionTracker {
   }
 
   /** Returns the sketch of the common records, cached for the last root. */
-  #sketchOf(commonRoot: Uint8Array, read: Pick<DecodedDraft, 'newView' | 'rows'>): Sketch {
+  #sketchOf(commonRoot: Uint8Array, decoded: Pick<DecodedDraft, 'newView' | 'rows'>): Sketch {
     const root = toHex(commonRoot);
-    if (this.#common?.root !== root) this.#common = { root, sketch: commonSketch(this.context, read) };
+    if (this.#common?.root !== root) this.#common = { root, sketch: commonSketch(this.context, decoded) };
     return this.#common.sketch;
   }
 }

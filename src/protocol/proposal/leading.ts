@@ -327,7 +327,7 @@ export class Proposer {
     if (refusing.size === 0 || leftOut.length === 0) return false;
     if (this.#slot.index === LAST_DRAFT_INDEX || !this.#nextSlot()) return false;
     for (const claimed of leftOut) this.#builder.include(claimed);
-    const taken = leftOut.map(({ request: amendment }) => amendment.commitment.bank);
+    const taken = leftOut.map(({ request }) => request.commitment.bank);
     this.#draft([...header.inputs, ...taken].sort((a, b) => a - b));
     return true;
   }

@@ -63,10 +63,10 @@ export function verifyDraftProofs(
 }
 
 /** Whether a draft has the view and the VRF proofs of this new-view message. */
-export function isMadeUnder(opened: VerifiedNewView, { header, saltProof }: DraftProposal): boolean {
+export function isMadeUnder(newView: VerifiedNewView, { header, saltProof }: DraftProposal): boolean {
   return (
-    header.slot.view === opened.view &&
-    equalBytes(header.vrfProof, opened.proof) &&
-    equalBytes(saltProof, opened.saltProof)
+    header.slot.view === newView.view &&
+    equalBytes(header.vrfProof, newView.proof) &&
+    equalBytes(saltProof, newView.saltProof)
   );
 }

@@ -46,13 +46,13 @@ const latest = <T extends OverrideOffer>(all: readonly T[]): T | undefined =>
  */
 export function isValidOffer(
   { manifest, suite, chain }: ChainPosition,
-  { overrides, overrideSet: register }: OverrideOffer,
+  { overrides, overrideSet }: OverrideOffer,
 ): boolean {
-  if (!overrides || !register) return !overrides && !register;
-  if (precedence(overrides, overrideSetId(manifest.consortiumId, register.version)) !== 0) return false;
-  if (!mayApply(manifest, chain, register.version)) return false;
-  if (!isCertified(manifest, suite, register.version)) return false;
-  return unlessRefused(() => checkOverrideSet(manifest, register)) !== null;
+  if (!overrides || !overrideSet) return !overrides && !overrideSet;
+  if (precedence(overrides, overrideSetId(manifest.consortiumId, overrideSet.version)) !== 0) return false;
+  if (!mayApply(manifest, chain, overrideSet.version)) return false;
+  if (!isCertified(manifest, suite, overrideSet.version)) return false;
+  return unlessRefused(() => checkOverrideSet(manifest, overrideSet)) !== null;
 }
 
 /**
@@ -65,9 +65,9 @@ export function selectOverrideOffer(
   known: readonly OverrideSet[],
   signed: Commitment | undefined,
 ): OverrideOffer {
-  const offers = known.map((register) => ({
-    overrideSet: register,
-    overrides: overrideSetId(place.manifest.consortiumId, register.version),
+  const offers = known.map((overrideSet) => ({
+    overrideSet: overrideSet,
+    overrides: overrideSetId(place.manifest.consortiumId, overrideSet.version),
   }));
   const isFree = (mark: OverrideSetId) =>
     !signed || (signed.overrides && precedence(signed.overrides, mark) === 0);
@@ -81,8 +81,8 @@ export function selectOverrideOffer(
 export function withOneOverrideSet(commitments: readonly SignedCommitment[]): SignedCommitment[] {
   const carrier = latest(commitments);
   return commitments.map((commitment) => {
-    const { overrideSet: register, ...bare } = commitment;
-    return register && commitment !== carrier ? bare : commitment;
+    const { overrideSet, ...bare } = commitment;
+    return overrideSet && commitment !== carrier ? bare : commitment;
   });
 }
 

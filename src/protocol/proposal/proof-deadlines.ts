@@ -16,7 +16,7 @@ const DEADLINES = ['proofs', 'attestations', 'acknowledgements', 'refusals'] as 
 export type ProofDeadline = (typeof DEADLINES)[number];
 
 interface TimedDraft {
-  readonly read: DecodedDraft;
+  readonly decoded: DecodedDraft;
   /** The draft as it is forwarded to dealers that have sent no slices after 2 Δ; null once that is done. */
   forward: ForwardedDraft | null;
   /** The number of deadlines that have passed. */
@@ -44,7 +44,7 @@ export class ProofDeadlines {
   begin(read: DecodedDraft, forward: ForwardedDraft): void {
     const { manifest, outbox } = this.context;
     const name = toHex(read.digest);
-    this.#drafts.set(name, { read, forward, passed: 0 });
+    this.#drafts.set(name, { decoded: read, forward, passed: 0 });
     outbox.timer(PROOF_TIMER + name, 2 * deltaIn(paceOf(manifest), read.draft.header.slot.view));
   }
 
@@ -71,11 +71,11 @@ export class ProofDeadlines {
     const draft = this.#drafts.get(id.slice(PROOF_TIMER.length));
     if (!draft) return;
     const { manifest, outbox, sender } = this.context;
-    const { view } = draft.read.draft.header.slot;
+    const { view } = draft.decoded.draft.header.slot;
     const step = 2 * deltaIn(paceOf(manifest), view);
     if (draft.forward) {
       // The deadlines assume that every honest dealer has the draft 3 Δ after this bank, whatever the leader has proposed since.
-      for (const bank of this.slices.undelivered(draft.read))
+      for (const bank of this.slices.undelivered(draft.decoded))
         sender.send(bank, { type: 'forward', ...draft.forward, wantsAcknowledgement: false });
       draft.forward = null;
       outbox.timer(id, step + provingTimeIn(manifest, view));

@@ -42,11 +42,11 @@ export interface DecodedDraft {
 export function decodeDraft(
   context: EpochContext,
   draft: DraftProposal,
-  opened: VerifiedNewView,
+  newView: VerifiedNewView,
 ): DecodedDraft | null {
   const { manifest, chain } = context;
-  const { inputs, includedByRequest: amended } = draft.header;
-  if (amended.some((bank) => !inputs.includes(bank))) return null;
+  const { inputs, includedByRequest: included } = draft.header;
+  if (included.some((bank) => !inputs.includes(bank))) return null;
   const rule = tableRule(manifest, chain, draft.header);
   const table = decodeTable(manifest, draft, rule);
   if (!table) return null;
@@ -58,7 +58,7 @@ export function decodeDraft(
   return {
     draft,
     digest: draftDigest(draft.header),
-    newView: opened,
+    newView: newView,
     table,
     rows: new Map(table.rows.map((row) => [toHex(row.id), row])),
     plan,
@@ -72,12 +72,12 @@ function decodeTable(manifest: Manifest, draft: DraftProposal, rule: TableRule):
 }
 
 /** Returns the versions that a dealer has to open under a draft, according to its column. */
-export function claimsOf({ draft, newView: opened, table, plan }: DecodedDraft, dealer: number): Claims {
+export function claimsOf({ draft, newView, table, plan }: DecodedDraft, dealer: number): Claims {
   const place = draft.header.inputs.indexOf(dealer);
   const items = dealtBy(table, plan, place).map(({ row, version }) =>
     concatBytes(row.id, row.digests[version - 1]!),
   );
-  return { key: opened.sketchKey, items };
+  return { key: newView.sketchKey, items };
 }
 
 /** Returns the commitment of one of the draft's inputs. */
@@ -91,9 +91,9 @@ export function commitmentIn({ draft }: DecodedDraft, bank: number): SignedCommi
  */
 export function overridesUnder(
   { manifest, own }: EpochContext,
-  { draft, newView: opened, rows }: DecodedDraft,
+  { draft, newView, rows }: DecodedDraft,
 ): Pick<ReconcileRequest, 'overrides'> {
-  const { key } = own.keyed(opened.sketchKey);
+  const { key } = own.keyed(newView.sketchKey);
   const placed = overrideSetIn(draft)?.overrides.flatMap((override) => {
     const row = rows.get(toHex(key.keyId(readOverride(manifest.schema, override).keyDigest)));
     return row ? [[row, override] as const] : [];

@@ -46,14 +46,14 @@ export class SketchResponder {
 
   constructor(
     private readonly context: EpochContext,
-    private readonly opened: VerifiedNewView,
+    private readonly newView: VerifiedNewView,
   ) {
     const { manifest, own } = context;
     this.#decoder = new SketchDecoder(
-      own.keyed(opened.sketchKey).sketch,
+      own.keyed(newView.sketchKey).sketch,
       symbolsForBound(differenceLimit(manifest)),
     );
-    this.#sent = firstSymbols(context, leaderOf(context.chain, opened.view));
+    this.#sent = firstSymbols(context, leaderOf(context.chain, newView.view));
   }
 
   /**
@@ -62,7 +62,7 @@ export class SketchResponder {
    */
   first(): SketchPart | null {
     const { wal } = this.context;
-    const part = sketchPart(this.context, this.opened, 0, 0, this.#sent);
+    const part = sketchPart(this.context, this.newView, 0, 0, this.#sent);
     const statement = sketchStatement(part);
     return wal.permits(statement) ? { ...part, signature: wal.sign(statement) } : null;
   }
@@ -73,7 +73,7 @@ export class SketchResponder {
     const place = {
       type: 'sketch',
       epoch: chain.epoch,
-      slot: { view: this.opened.view, index: part },
+      slot: { view: this.newView.view, index: part },
     } as const;
     // A part that was sent before a restart is not sent again, because the state of the earlier parts is
     // lost.
@@ -102,7 +102,7 @@ export class SketchResponder {
     this.#further += count;
     const lists = shouldSendList(this.#further, this.context.own.dataset.size);
     if (lists) this.#parts = MAX_PARTS;
-    const given = makeSketchPart(this.context, this.opened, part, this.#sent, lists ? 'list' : count);
+    const given = makeSketchPart(this.context, this.newView, part, this.#sent, lists ? 'list' : count);
     this.#sent += count;
     return { part: given, differences: minDifferingKeys(seen) };
   }

@@ -69,14 +69,14 @@ export interface ViewParts {
 
 /** A bank's part in collecting the sketches of a view. */
 type Role =
-  | { readonly kind: 'leader'; readonly leading: Proposer }
+  | { readonly kind: 'leader'; readonly proposer: Proposer }
   /**
    * A follower that has not sent its sketch: the new-view message has not arrived, or the view reproposes a
    * prepared value.
    */
   | { readonly kind: 'follower' }
   /** A follower that has sent its first symbols, and answers the leader's requests for more. */
-  | { readonly kind: 'responder'; readonly showing: SketchResponder }
+  | { readonly kind: 'responder'; readonly responder: SketchResponder }
   /** A bank whose log forbids it to sign its new-view message or its sketch. It may still attest and vote. */
   | { readonly kind: 'passive' };
 
@@ -84,8 +84,8 @@ type Role =
 interface ActiveState {
   readonly phase: 'active';
   role: Role;
-  readonly opened: VerifiedNewView;
-  readonly attesting: Attester;
+  readonly newView: VerifiedNewView;
+  readonly attester: Attester;
   /**
    * The leader's last reproposal that the current justification does not demand. It may have overtaken the
    * justification that does.
@@ -145,7 +145,7 @@ export class View {
     };
     const commitment = this.parts.commitment();
     const leading = new Proposer(this.context, host, this.number, this.justification, commitment);
-    this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', leading } };
+    this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', proposer: leading } };
   }
 
   /** As the leader, proposes the value that an earlier view may have decided. */
@@ -190,7 +190,7 @@ export class View {
     if (state.phase === 'active') {
       // A second, different new-view message is checked so that the equivocation becomes evidence. Banks with
       // different sketch keys could not agree on a draft.
-      const { proof, saltProof } = state.opened;
+      const { proof, saltProof } = state.newView;
       const isSame = equalBytes(message.proof, proof) && equalBytes(message.saltProof, saltProof);
       if (isSame) this.#onJustified(state);
       else checkNewView(this.context, this.#leader, message);
@@ -198,16 +198,22 @@ export class View {
     }
     const opened = checkNewView(this.context, this.#leader, message);
     if (!opened) return 'new-view-invalid';
-    const { drafts, slices, consensus: agreement, lock } = this.parts;
-    agreement.onLeaderAlive();
+    const { drafts, slices, consensus, lock } = this.parts;
+    consensus.onLeaderAlive();
     const host = {
-      vote: agreement.vote.bind(agreement),
+      vote: consensus.vote.bind(consensus),
       lock,
       leader: () => this.#leader,
-      justification: () => agreement.justification,
+      justification: () => consensus.justification,
     };
     const attesting = new Attester(this.context, host, drafts, slices, message);
-    this.#state = { phase: 'active', role: state.role, opened, attesting, unjustified: null };
+    this.#state = {
+      phase: 'active',
+      role: state.role,
+      newView: opened,
+      attester: attesting,
+      unjustified: null,
+    };
     this.#onJustified(this.#state);
     return null;
   }
@@ -225,9 +231,9 @@ export class View {
   /** Sends the leader this bank's commitment with the first symbols. */
   #sendCommitment(state: ActiveState): void {
     const { commitment } = this.parts;
-    const showing = new SketchResponder(this.context, state.opened);
+    const showing = new SketchResponder(this.context, state.newView);
     const sketch = showing.first();
-    state.role = sketch ? { kind: 'responder', showing } : { kind: 'passive' };
+    state.role = sketch ? { kind: 'responder', responder: showing } : { kind: 'passive' };
     if (!sketch) return;
     const answer = { commitment: commitment(), sketch };
     this.context.sender.send(this.#leader, { type: 'commitment', ...answer });
@@ -238,16 +244,16 @@ export class View {
     if (message.type === 'refusal') return this.#onRefusal(from, message);
     const state = this.#state;
     invariant(state.phase === 'active', 'only refusals are routed to a view before its Open');
-    const { role, attesting } = state;
+    const { role, attester: attesting } = state;
     switch (message.type) {
       case 'commitment':
-        return role.kind === 'leader' && !role.leading.onCommitment(from, message)
+        return role.kind === 'leader' && !role.proposer.onCommitment(from, message)
           ? 'commitment-invalid'
           : null;
       case 'sketch-request':
-        return role.kind === 'responder' ? this.#onSketchRequest(role.showing, from, message) : null;
+        return role.kind === 'responder' ? this.#onSketchRequest(role.responder, from, message) : null;
       case 'sketch':
-        return role.kind === 'leader' && !role.leading.onSketch(from, message) ? 'sketch-invalid' : null;
+        return role.kind === 'leader' && !role.proposer.onSketch(from, message) ? 'sketch-invalid' : null;
       case 'draft':
         return isAbridged(message.draft.table)
           ? this.#onAbridged(state, from, message)
@@ -275,20 +281,20 @@ export class View {
    */
   onForward(
     from: number,
-    { draft, wantsAcknowledgement: asks }: MessageOf<'forward'>,
+    { draft, wantsAcknowledgement }: MessageOf<'forward'>,
     fresh: boolean,
   ): string | null {
     const state = this.#state;
     if (state.phase !== 'active') return null;
-    const { opened, attesting } = state;
+    const { newView: opened, attester: attesting } = state;
     const message = { type: 'draft', ...draft } as const;
     const refusal = this.#onDraft(state, this.#leader, message, from, fresh);
     if (refusal) return refusal;
-    const last = attesting.read;
+    const last = attesting.decoded;
     const isLast = last && equalBytes(last.digest, draftDigest(message.draft.header));
-    const read = isLast ? last : decodeDraft(this.context, message.draft, opened);
-    if (read) attesting.onForwarded(from, read, this.parts.commitment());
-    if (read && asks) attesting.onAcknowledgementRequest(from, read, draft);
+    const decoded = isLast ? last : decodeDraft(this.context, message.draft, opened);
+    if (decoded) attesting.onForwarded(from, decoded, this.parts.commitment());
+    if (decoded && wantsAcknowledgement) attesting.onAcknowledgementRequest(from, decoded, draft);
     return null;
   }
 
@@ -303,11 +309,11 @@ export class View {
    * holds.
    */
   recognize({ slot, value }: QuorumCertificate): void {
-    const read = this.#attester?.read;
-    if (!read || slot.view !== this.number || read.draft.header.slot.index !== slot.index) return;
+    const decoded = this.#attester?.decoded;
+    if (!decoded || slot.view !== this.number || decoded.draft.header.slot.index !== slot.index) return;
     const { drafts, slices } = this.parts;
-    const agreed = agreedUnanimously(this.context.manifest, slices.holdings(read.digest));
-    if (equalBytes(agreedValue(read.digest, agreed), value)) drafts.addValue(read.digest, agreed);
+    const agreed = agreedUnanimously(this.context.manifest, slices.holdings(decoded.digest));
+    if (equalBytes(agreedValue(decoded.digest, agreed), value)) drafts.addValue(decoded.digest, agreed);
   }
 
   /**
@@ -316,12 +322,12 @@ export class View {
    */
   get #proposer(): Proposer | null {
     const state = this.#state;
-    return state.phase !== 'ended' && state.role.kind === 'leader' ? state.role.leading : null;
+    return state.phase !== 'ended' && state.role.kind === 'leader' ? state.role.proposer : null;
   }
 
   /** The attester, for events that may occur in any phase; null unless the view is active. */
   get #attester(): Attester | null {
-    return this.#state.phase === 'active' ? this.#state.attesting : null;
+    return this.#state.phase === 'active' ? this.#state.attester : null;
   }
 
   #onSketchRequest(
@@ -352,12 +358,12 @@ export class View {
     const { header } = message.draft;
     const unsigned = this.#checkProposal(from, header.slot, draftDigest(header), message.signature);
     if (unsigned || !this.parts.proposals.takeAttempt(header.slot, 'abridged')) return unsigned;
-    const draft = restoreDraft(this.context, message.draft, state.opened);
+    const draft = restoreDraft(this.context, message.draft, state.newView);
     return draft ? this.#onDraft(state, from, { ...message, draft }, from) : 'not-whole';
   }
 
   #onDraft(
-    { opened, attesting }: ActiveState,
+    { newView: opened, attester: attesting }: ActiveState,
     from: number,
     message: MessageOf<'draft'>,
     shownBy: number,
@@ -373,17 +379,21 @@ export class View {
     if (!fresh && this.parts.consensus.justification?.certificate) return 'not-prepared';
     const { proposals } = this.parts;
     if (!proposals.takeAttempt(slot, shownBy)) return null;
-    const read = decodeDraft(this.context, draft, opened);
+    const decoded = decodeDraft(this.context, draft, opened);
     const commitment = this.parts.commitment();
     const { inclusion } = attesting;
-    const wrong = checkDraft(this.context, message, opened, read, commitment, inclusion);
+    const wrong = checkDraft(this.context, message, opened, decoded, commitment, inclusion);
     // The leader's signature does not cover the inclusion requests, so another bank may still forward the
     // right ones.
     if (wrong !== 'inclusion-request-wrong') proposals.markExamined(slot);
-    if (wrong || !read) return wrong;
+    if (wrong || !decoded) return wrong;
     this.parts.drafts.add(draft);
-    this.parts.consensus.extend(requiresProving(this.context.manifest, read));
-    attesting.onDraft(read, { draft, inclusionRequests: message.inclusionRequests, signature }, commitment);
+    this.parts.consensus.extend(requiresProving(this.context.manifest, decoded));
+    attesting.onDraft(
+      decoded,
+      { draft, inclusionRequests: message.inclusionRequests, signature },
+      commitment,
+    );
     this.parts.onDraftStored();
     return null;
   }
@@ -396,23 +406,30 @@ export class View {
     if (inclusionRequests.some(({ slot }) => !this.#isSlot(slot))) return 'inclusion-request-invalid';
     if (acknowledgements.some(({ slot }) => !this.#isSlot(slot))) return 'acknowledgement-invalid';
     const refusals = [
-      ...inclusionRequests.map((amendment) => attesting.onInclusionRequest(amendment)),
-      ...acknowledgements.map((said) => attesting.onAcknowledgement(said)),
+      ...inclusionRequests.map((request) => attesting.onInclusionRequest(request)),
+      ...acknowledgements.map((acknowledgement) => attesting.onAcknowledgement(acknowledgement)),
     ];
     this.#proposer.onRefusal(from, message);
     return refusals.find((refusal) => refusal !== null) ?? null;
   }
 
-  #onAcknowledgement({ attesting }: ActiveState, message: MessageOf<'acknowledgement'>): string | null {
+  #onAcknowledgement(
+    { attester: attesting }: ActiveState,
+    message: MessageOf<'acknowledgement'>,
+  ): string | null {
     if (!this.#isSlot(message.slot)) return 'acknowledgement-invalid';
     const refusal = attesting.onAcknowledgement(message);
     this.#proposer?.advance();
     return refusal;
   }
 
-  #onProposal({ attesting }: ActiveState, from: number, message: MessageOf<'proposal'>): string | null {
+  #onProposal(
+    { attester: attesting }: ActiveState,
+    from: number,
+    message: MessageOf<'proposal'>,
+  ): string | null {
     const { slot, header, signature } = message;
-    const { proposals, drafts, consensus: agreement } = this.parts;
+    const { proposals, drafts, consensus } = this.parts;
     if (from !== this.#leader) return 'not-the-leader';
     if (proposals.isExamined(slot)) return null;
     if (header.slot.view !== slot.view || compareSlots(header.slot, slot) >= 0) return 'no-such-slot';
@@ -432,7 +449,7 @@ export class View {
     if (!attesting.verifyNonAttesters(message)) return 'input-not-vouched-for';
     proposals.markExamined(slot);
     drafts.addValue(digest, agreed);
-    agreement.extend();
+    consensus.extend();
     attesting.onProposal(message, value, () => {
       const contents = drafts.get(value);
       if (contents) drafts.pin(this.context, contents);
@@ -443,22 +460,22 @@ export class View {
 
   #onReproposal(state: ActiveState, from: number, message: MessageOf<'reproposal'>): string | null {
     const { slot, contents, signature } = message;
-    const { proposals, drafts, consensus: agreement } = this.parts;
+    const { proposals, drafts, consensus } = this.parts;
     const digest = draftDigest(contents.draft.header);
     const value = agreedValue(digest, contents.agreed);
     const refusal = this.#checkProposal(from, slot, value, signature);
     if (refusal) return refusal;
     // The contents of a reproposed draft are not checked again, so only a value that was prepared may be
     // reproposed.
-    const prepared = agreement.justification?.certificate;
+    const prepared = consensus.justification?.certificate;
     state.unjustified = prepared && equalBytes(prepared.value, value) ? null : message;
     if (state.unjustified) return 'not-prepared';
     if (!proposals.markExamined(slot)) return null;
     if (!drafts.addCertified(this.context, contents)) return 'not-whole';
-    agreement.extend();
+    consensus.extend();
     const { epoch } = this.context.chain;
     const ballot = { phase: 'prepare', epoch, slot, value, electorate: null } as const;
-    if (agreement.vote({ ballot, attachment: null, validated: false, final: true }))
+    if (consensus.vote({ ballot, attachment: null, validated: false, final: true }))
       drafts.pin(this.context, contents);
     this.parts.onDraftStored();
     return null;

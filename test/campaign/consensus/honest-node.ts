@@ -170,7 +170,7 @@ export class EngineCore implements ConsensusApplication {
     const view = this.#agreement.view;
     if (
       this.#agreement.decision ||
-      !this.#agreement.leading ||
+      !this.#agreement.proposer ||
       this.#nextIndex > lastSlotIndex(manifest.faults)
     )
       return;

@@ -118,7 +118,7 @@ export const bounds = [
       },
       {
         file: 'protocol/proposal/amendment.ts',
-        find: 'decoder.received > symbolsForBound(decoder.remoteCount + read.draft.header.commonRecords)',
+        find: 'decoder.received > symbolsForBound(decoder.remoteCount + decoded.draft.header.commonRecords)',
         replace: 'false',
       },
     ],

@@ -24,7 +24,7 @@ export const drafts = [
     edits: [
       {
         file: 'protocol/proposal/following.ts',
-        find: "  if (checkColumn(read.table, column, (id) => keyed.find(toHex(id))?.version ?? null)) return 'column-wrong';\n",
+        find: "  if (checkColumn(decoded.table, column, (id) => keyed.find(toHex(id))?.version ?? null)) return 'column-wrong';\n",
         replace: '  void checkColumn;\n',
       },
     ],
@@ -85,9 +85,9 @@ export const drafts = [
     edits: [
       {
         file: 'protocol/proposal/view.ts',
-        find: 'const draft = restoreDraft(this.context, message.draft, state.opened);',
+        find: 'const draft = restoreDraft(this.context, message.draft, state.newView);',
         replace:
-          'const draft = restoreDraft(this.context, message.draft, state.opened); if (!draft || !matchesHeader(draft)) this.parts.proposals.markExamined(header.slot);',
+          'const draft = restoreDraft(this.context, message.draft, state.newView); if (!draft || !matchesHeader(draft)) this.parts.proposals.markExamined(header.slot);',
       },
     ],
     rings: /^inclusion/,

@@ -138,8 +138,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attesting.ts',
-        find: 'return silent.every((each) => matchesSignedColumn(this.context, read, each));',
-        replace: 'return silent.every(() => matchesSignedColumn !== null);',
+        find: 'return nonAttesters.every((each) => matchesSignedColumn(this.context, read, each));',
+        replace: 'return nonAttesters.every(() => matchesSignedColumn !== null);',
       },
     ],
     rings: /^result: .*the table/,
@@ -221,7 +221,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/awaiting.ts',
-        find: "    if (!verifyAndObserve(this.context, bank, acknowledgementStatement(said), said.signature))\n      return 'acknowledgement-unsigned';\n",
+        find: "    if (!verifyAndObserve(this.context, bank, acknowledgementStatement(acknowledgement), acknowledgement.signature))\n      return 'acknowledgement-unsigned';\n",
         replace: '    void [verifyAndObserve, acknowledgementStatement];\n',
       },
     ],
@@ -249,7 +249,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/following.ts',
-        find: "  if (thin && !equalBytes(inclusion.symbolsOf(root, read), draft.symbols)) return 'symbols-wrong';\n",
+        find: "  if (thin && !equalBytes(inclusion.symbolsOf(root, decoded), draft.symbols)) return 'symbols-wrong';\n",
         replace: '',
       },
     ],

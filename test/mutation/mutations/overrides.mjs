@@ -21,7 +21,7 @@ export const overrides = [
     does: 'does not hold an edition against the chain',
     attack: 'replayed',
     file: 'protocol/proposal/overrides.ts',
-    find: '!mayApply(manifest, chain, register.version)',
+    find: '!mayApply(manifest, chain, overrideSet.version)',
     replace: 'false',
   },
   {
@@ -29,7 +29,7 @@ export const overrides = [
     does: 'takes the next number, whatever it replaces',
     attack: 'un-reversed by a fork',
     file: 'protocol/config/register.ts',
-    find: 'equalBytes(edition.previous, last.digest)',
+    find: 'equalBytes(version.previous, last.digest)',
     replace: 'true',
   },
   {
@@ -37,7 +37,7 @@ export const overrides = [
     does: 'takes an edition after its time',
     attack: 'sprung too late',
     file: 'protocol/config/register.ts',
-    find: 'chain.epoch <= edition.until',
+    find: 'chain.epoch <= version.until',
     replace: 'true',
   },
   {
@@ -61,7 +61,7 @@ export const overrides = [
     does: 'does not hold overrides against their digest',
     attack: 'another value',
     file: 'protocol/config/register.ts',
-    find: '!equalBytes(contentsOf(salt, overrides), edition.contents)',
+    find: '!equalBytes(contentsOf(salt, overrides), version.contents)',
     replace: 'false',
   },
   {

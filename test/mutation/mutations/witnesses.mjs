@@ -104,7 +104,7 @@ export const witnesses = [
     does: 'takes an override without a witness',
     attack: 'an override without the witness of its key, or twice under two',
     file: 'protocol/config/register.ts',
-    find: '!witness !== !guessing',
+    find: '!witness !== !oprf',
     replace: 'false',
   },
   {

@@ -142,7 +142,7 @@ describe('a bank with a draft that it found right', () => {
     const later = see(1, THREE);
     see(0, ALL);
     expect(slots()).toEqual([]);
-    expect(attesting.read).toBe(later);
+    expect(attesting.decoded).toBe(later);
     attesting.onTimer(INCLUSION_TIMER);
     expect(slots()).toEqual([1]);
   });
