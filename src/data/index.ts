@@ -1,19 +1,10 @@
 /**
- * Schemas, records and what they turn into: canonical bytes, digests, sketches, the conflict table, reconcile rules.
+ * The data model: schemas, records and datasets, sketches, the conflict table, the rules that resolve
+ * conflicts, and the outcome of an epoch. Readers for files and databases are in `concordat/sources`.
  *
  * @packageDocumentation
  */
 
-export type { DebitMarks, Debits } from '../sources/dialects/debits.js';
-export * from '../sources/dialects/dialect.js';
-export { plainNumber } from '../sources/dialects/plain-number.js';
-export { ENCODINGS, type Encoding } from '../sources/encodings/encodings.js';
-export type { BankStatementError } from '../sources/readers/bank-statements/bank-statement.js';
-export { STATEMENT_SCHEMAS, statementSchema } from '../sources/readers/bank-statements/schemas.js';
-export * from '../sources/readers/csv/read-csv.js';
-export type { CellSample, ColumnSummary } from '../sources/table/column-summary.js';
-export type { SourceRow, TableInfo } from '../sources/table/source-row.js';
-export * from '../sources/table/table-error.js';
 export { type BreakPattern, breakPatterns } from './advice/patterns.js';
 export { TRANSFORMATIONS, type Transformation } from './advice/transformations.js';
 export { type Advice, type AdvisedCell, discoverTruth } from './advice/truth-discovery.js';
@@ -24,7 +15,6 @@ export { type MissingElements, OprfElementCache, type OprfElementError } from '.
 export type { BreakSide, RowDecision } from './outcome/breaks.js';
 export type { FieldDecision, KeyDecision } from './outcome/decide.js';
 export type { DecideKey, DisputedKey, KeyAnswer, ReconcileRules } from './outcome/host-rules.js';
-export type { LearnedElement } from './outcome/learnt.js';
 export * from './outcome/outcome.js';
 export type { Override } from './outcome/override.js';
 export type { ReconcileRequest } from './outcome/request.js';

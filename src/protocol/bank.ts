@@ -1,6 +1,6 @@
 import { decode } from '../crypto/encoding/encoding.js';
 import { type ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
-import { expectOprfKey } from '../data/oprf/tagged-records.js';
+import { expectOprfKey } from '../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
 import type { BankOptions } from './bank-options.js';
 import { type ChainState, genesisChain } from './config/chain.js';

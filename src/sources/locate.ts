@@ -2,7 +2,7 @@ import { dirname, extname, resolve } from 'node:path';
 import * as v from 'valibot';
 import type { SourceOptions } from './source.js';
 import { sourceError } from './source-error.js';
-import { SourceFile } from './source-file.js';
+import { readWholeFile } from './source-file.js';
 
 /** The suffix of a description file, which gives the location and options of a source. */
 const DESCRIPTION = /\.source\.json$/i;
@@ -94,16 +94,8 @@ function readDescription(name: string): v.InferOutput<typeof description> {
   }
 }
 
-function readSmallFile(path: string): string {
-  const file = new SourceFile(path);
-  try {
-    if (file.size > MAX_DESCRIPTION_BYTES)
-      sourceError('SOURCE_TOO_LARGE', path, `it is larger than ${MAX_DESCRIPTION_BYTES} bytes`);
-    return new TextDecoder().decode(file.read(0, file.size));
-  } finally {
-    file.close();
-  }
-}
+const readSmallFile = (path: string): string =>
+  new TextDecoder().decode(readWholeFile(path, MAX_DESCRIPTION_BYTES));
 
 /**
  * Returns a source name without its extension, sheet or table, or the database name of a URL. The stem names

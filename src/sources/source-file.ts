@@ -47,3 +47,17 @@ export class SourceFile {
     this.#descriptor = -1;
   }
 }
+
+/**
+ * Reads a whole regular file of at most `limit` bytes.
+ * @throws `SOURCE_TOO_LARGE`, `SOURCE_UNREADABLE`
+ */
+export function readWholeFile(path: string, limit: number): Buffer {
+  const file = new SourceFile(path);
+  try {
+    if (file.size > limit) sourceError('SOURCE_TOO_LARGE', path, `it is larger than ${limit} bytes`);
+    return file.read(0, file.size);
+  } finally {
+    file.close();
+  }
+}

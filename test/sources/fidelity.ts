@@ -1,7 +1,8 @@
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
-import { defineSchema, type SourceRow } from '../../src/data/index.js';
+import { defineSchema } from '../../src/data/index.js';
 import { formatValue } from '../../src/data/schema/value.js';
 import { defineDialect } from '../../src/sources/dialects/dialect.js';
+import type { SourceRow } from '../../src/sources/index.js';
 import { readCellAt } from '../../src/sources/table/cell.js';
 
 export interface Case {

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { type DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
 import { strToU8, zipSync } from 'fflate';
-import type { SourceRow } from '../../src/data/index.js';
+import type { SourceRow } from '../../src/sources/index.js';
 import { openSource, type Source, type SourceOptions } from '../../src/sources/index.js';
 
 /** All rows of a source, which is closed. */

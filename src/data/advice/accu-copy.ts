@@ -59,9 +59,9 @@ export class AccuCopy {
     const { accuracy, sources } = this;
     const copied = this.#copied.get(field) ?? this.#copied.get(null);
     const order = [...holders].sort((a, b) => accuracy[b]! - accuracy[a]! || a - b);
-    return order.reduce((sum, a, place) => {
+    return order.reduce((sum, a, position) => {
       let vote = Math.max(0, Math.log((FALSE_VALUES * accuracy[a]!) / (1 - accuracy[a]!)));
-      for (let i = 0; i < place; i++) vote *= 1 - (copied?.[a * sources + order[i]!] ?? 0);
+      for (let i = 0; i < position; i++) vote *= 1 - (copied?.[a * sources + order[i]!] ?? 0);
       return sum + vote;
     }, 0);
   }
@@ -111,7 +111,8 @@ export class AccuCopy {
     const ofRecords = [new Float64Array(sources ** 2), new Float64Array(sources ** 2).fill(1)] as const;
     count(null, ...ofRecords);
     for (const field of new Set(items.map((item) => item.field))) {
-      const [shared, differing] = [ofRecords[0].slice(), ofRecords[1].slice()];
+      const shared = ofRecords[0].slice();
+      const differing = ofRecords[1].slice();
       if (field !== null) count(field, shared, differing);
       this.#copied.set(
         field,

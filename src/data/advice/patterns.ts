@@ -39,10 +39,10 @@ export function breakPatterns(
   breaks: readonly Break[],
   transformations: readonly Transformation[] = TRANSFORMATIONS,
 ): BreakPattern[] {
-  const places = new Map<string | null, number>(schema.fields.map(({ name }, f) => [name, f]));
+  const positions = new Map<string | null, number>(schema.fields.map(({ name }, f) => [name, f]));
   const counts = schema.fields.map(() => new Map<string, { of: number; readonly rows: number[] }>());
   for (const { field, agreed, sides } of breaks) {
-    const f = places.get(field);
+    const f = positions.get(field);
     if (f === undefined || agreed === undefined) continue;
     for (const { holds, entry, banks } of sides) {
       if (holds !== 'other' || !entry) continue;

@@ -64,8 +64,8 @@ export function discoverTruth(
   const open = breaks.filter(({ state, field }) => state === 'unresolved' && field !== null);
   if (open.length === 0) return [];
   const names = open[0]!.sides.flatMap(({ banks }) => banks).sort();
-  const places = new Map(names.map((name, place) => [name, place]));
-  const placed = (banks: readonly string[]): number[] => banks.map((name) => places.get(name)!);
+  const positions = new Map(names.map((name, position) => [name, position]));
+  const placed = (banks: readonly string[]): number[] => banks.map((name) => positions.get(name)!);
   const claimsOf = ({ sides }: Break, f: number): FieldClaim[] =>
     canonicalClaims(
       sides.flatMap(({ entry, holds, banks }) =>
@@ -111,7 +111,7 @@ export function discoverTruth(
       .sort((a, b) => b.votes - a.votes);
     if (!best || best.votes - (second?.votes ?? 0) < 1e-6) return [];
     const { value } = best;
-    const banks = supportersOf(value, claims, null).map((place) => names[place]!);
+    const banks = supportersOf(value, claims, null).map((position) => names[position]!);
     return [
       {
         rule: 'trust',

@@ -29,14 +29,14 @@ const viewOf = (id: Uint8Array): DataView => new DataView(id.buffer, id.byteOffs
  */
 const lowBits = (rows: number): number => 32 - (bitsFor(rows + 2) - 1);
 
-/** Returns whether a list of `places` indexes is shorter than a bitmap of all inputs. */
-const isListShorter = (places: number, inputs: number): boolean => places * bitsFor(inputs) < inputs;
+/** Returns whether a list of `positions` indexes is shorter than a bitmap of all inputs. */
+const isListShorter = (positions: number, inputs: number): boolean => positions * bitsFor(inputs) < inputs;
 
 /**
  * Returns a function that encodes the table for one recipient, given by its index in the common set. With ten
  * inputs, a row in which one input differs takes 9 bytes, plus 16 bytes for the input that differs.
  */
-export function abridgeTable({ inputs, rows }: ConflictTable): (place: number) => Uint8Array {
+export function abridgeTable({ inputs, rows }: ConflictTable): (position: number) => Uint8Array {
   const writer = new Writer();
   const out = new BitWriter(writer);
   out.bits(0, 8);
@@ -55,11 +55,11 @@ export function abridgeTable({ inputs, rows }: ConflictTable): (place: number) =
     out.gamma((row.prefixes?.bits ?? 0) + 1);
   }
   out.finish();
-  return (place) => {
+  return (position) => {
     const unknown = new Writer();
     for (const { column, digests, prefixes } of rows) {
       for (const [v, digest] of digests.entries())
-        if (digest && column[place] !== v + 1) unknown.bytes(digest);
+        if (digest && column[position] !== v + 1) unknown.bytes(digest);
       for (const prefix of prefixes?.values ?? []) if (prefix) unknown.bytes(prefix);
     }
     return concatBytes(writer.view(), unknown.view());
@@ -73,25 +73,26 @@ function writeColumn(
 ): void {
   // Versions are numbered by support, so the largest group is version 1 or absence and fits in one bit.
   const base = largestGroup(column, versions);
-  const places = [...column.keys()].filter((place) => column[place] !== base);
+  const positions = [...column.keys()].filter((position) => column[position] !== base);
   out.gamma(versions);
   out.bits(base, 1);
-  out.gamma(places.length);
-  if (isListShorter(places.length, inputs)) for (const place of places) out.bits(place, bitsFor(inputs));
+  out.gamma(positions.length);
+  if (isListShorter(positions.length, inputs))
+    for (const position of positions) out.bits(position, bitsFor(inputs));
   else for (const version of column) out.bits(version === base ? 0 : 1, 1);
-  for (const place of places) out.bits(Math.max(0, column[place]! - 1), bitsFor(versions));
+  for (const position of positions) out.bits(Math.max(0, column[position]! - 1), bitsFor(versions));
 }
 
 function readColumn(bits: BitReader, inputs: number, versions: number): number[] {
   const base = bits.bits(1);
   const column = new Array<number>(inputs).fill(base);
   const length = bits.gamma(inputs);
-  const places = isListShorter(length, inputs)
+  const positions = isListShorter(length, inputs)
     ? Array.from({ length }, () => bits.below(inputs))
     : [...column.keys()].filter(() => bits.bits(1) === 1);
-  for (const place of places) {
+  for (const position of positions) {
     const other = bits.below(versions);
-    column[place] = other < base ? other : other + 1;
+    column[position] = other < base ? other : other + 1;
   }
   return column;
 }
@@ -116,7 +117,7 @@ export interface TableRecipient {
  */
 export function restoreTable(
   bytes: Uint8Array,
-  { inputs, position: place, ownDigest: held }: TableRecipient,
+  { inputs, position, ownDigest: held }: TableRecipient,
   rule: ClassRule,
   maxRows: number,
 ): ConflictTable {
@@ -139,7 +140,7 @@ export function restoreTable(
   const rows = bare.map(({ id, column, shown, first }): ConflictRow => {
     const digests = shown.map((isShown, v) => {
       if (!isShown) return null;
-      if (column[place] !== v + 1) return reader.bytes(VERSION_DIGEST_LENGTH, 'version digest');
+      if (column[position] !== v + 1) return reader.bytes(VERSION_DIGEST_LENGTH, 'version digest');
       return held(id) ?? encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'own version' });
     });
     const prefix = (isShown: boolean) => (isShown ? null : reader.bytes(Math.ceil(first / 8), 'first bits'));

@@ -53,7 +53,10 @@ export class BitReader {
   bits(width: number): number {
     let value = 0;
     for (let i = 0; i < width; i++) {
-      if (this.#left === 0) [this.#byte, this.#left] = [this.reader.uint(1, 'bits'), 8];
+      if (this.#left === 0) {
+        this.#byte = this.reader.uint(1, 'bits');
+        this.#left = 8;
+      }
       value = 2 * value + ((this.#byte >> --this.#left) & 1);
     }
     return value;

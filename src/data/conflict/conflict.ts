@@ -70,7 +70,7 @@ function numberVersions(holdings: Holdings): { column: number[]; versions: Uint8
 }
 
 /** Returns whether all inputs hold the same version of a key, or all lack it. */
-export const isUnanimous = (held: Holdings): boolean => {
+const isUnanimous = (held: Holdings): boolean => {
   const first = held[0] ?? null;
   return held.every((own) => (own === null || first === null ? own === first : equalBytes(own, first)));
 };

@@ -72,11 +72,11 @@ export interface DealtVersion {
  * Not guaranteed: the rate limit is renewed in every epoch, so it keeps no record secret. Honest disputes are not served first.
  */
 export function planDisclosures(table: ConflictTable, rule: DisclosureRule): DisclosurePlan {
-  const { faults, minHolders = 0, rateLimit, penalties: owed = [] } = rule;
+  const { faults, minHolders = 0, rateLimit, penalties = [] } = rule;
   const dealers = new Map<ConflictRow, readonly (readonly number[])[]>();
   const servers = new Map<ConflictRow, readonly number[]>();
   const closed = new Map<ConflictRow, ClosedReason>();
-  const remaining = Array.from({ length: table.inputs }, (_, input) => rateLimit - (owed[input] ?? 0));
+  const remaining = Array.from({ length: table.inputs }, (_, input) => rateLimit - (penalties[input] ?? 0));
   /** Returns the holders of each version (at index `version − 1`) that are below their rate limit. */
   const eligibleHolders = ({ column, digests }: ConflictRow): number[][] => {
     const eligible: number[][] = digests.map(() => []);
@@ -99,9 +99,9 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
         closed.set(row, 'rate-limit');
         continue;
       }
-      const dealing = eligible.map((supporters) => supporters.slice(0, faults + 1));
-      dealers.set(row, dealing);
-      charge(dealing.flat());
+      const rowDealers = eligible.map((supporters) => supporters.slice(0, faults + 1));
+      dealers.set(row, rowDealers);
+      charge(rowDealers.flat());
     } else if (classification.support < 2 * faults + 1) {
       const serving = eligibleHolders(row)[classification.winner! - 1]!;
       if (serving.length <= faults) {

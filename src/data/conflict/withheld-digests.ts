@@ -75,7 +75,7 @@ export function minimalPrefixes(
     if (!mayHideSettled(row, shown, (version) => toHex(of[version - 1]!), rule))
       return bits === 0 ? null : { bits, values: of };
   }
-  return null; // all bits tell the versions apart, and the row is what its column says
+  return null; // Even full digests leave a settled key, so the row's own column is settled.
 }
 
 /** Returns whether the prefixes have exactly the length that {@link minimalPrefixes} would choose. */

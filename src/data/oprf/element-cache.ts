@@ -5,6 +5,7 @@
  */
 
 import {
+  concatBytes,
   copyBytes,
   equalBytes,
   expectAnyBytes,
@@ -12,13 +13,21 @@ import {
   joinBytes,
 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, messageOf } from '../../crypto/encoding/error.js';
+import { hashEach } from '../../crypto/hashes/hash.js';
 import { tagOf } from '../../crypto/oprf/voprf.js';
-import { type Dataset, expectPlain } from '../records/dataset.js';
-import { DIGEST } from '../records/record-store.js';
+import { Dataset, expectPlain } from '../records/dataset.js';
+import { KeyIndex, searchKey, sortByKey } from '../records/key-order.js';
+import {
+  copyInto,
+  DIGEST,
+  type DigestBlock,
+  type Entry,
+  entryAt,
+  type RecordStorage,
+  RecordStore,
+} from '../records/record-store.js';
 import { copyDigest } from '../records/records-root.js';
-import { oprfDataset } from './tagged-records.js';
 import { OPRF_ELEMENT_LENGTH } from './wire-record.js';
-import { ElementTable } from './witness-table.js';
 
 /** The reason why an {@link OprfElementCache} could not load bytes or convert a dataset. */
 export type OprfElementError =
@@ -27,7 +36,7 @@ export type OprfElementError =
   /** The elements were evaluated under another OPRF key. */
   | { readonly code: 'OPRF_ELEMENTS_OTHER_KEY' }
   /** The dataset needs `missing` more elements. */
-  | { readonly code: 'OPRF_ELEMENTS_MISSING'; readonly lacking: number };
+  | { readonly code: 'OPRF_ELEMENTS_MISSING'; readonly missing: number };
 
 /** The digests of a dataset that still need an OPRF evaluation. */
 export interface MissingElements {
@@ -37,7 +46,8 @@ export interface MissingElements {
   readonly total: number;
 }
 
-const countMissing = (found: Int32Array): number => found.reduce((sum, row) => sum + Number(row < 0), 0);
+const countMissing = (tableRows: Int32Array): number =>
+  tableRows.reduce((sum, row) => sum + Number(row < 0), 0);
 
 function refuse(detail: OprfElementError): never {
   throw new ConcordatError<OprfElementError>(detail, messageOf(detail));
@@ -75,8 +85,8 @@ export class OprfElementCache {
    */
   add(digest: Uint8Array, element: Uint8Array, output?: Uint8Array): void {
     expectBytes(digest, DIGEST, 'digest');
-    expectBytes(element, OPRF_ELEMENT_LENGTH, 'witness');
-    this.#table.add(digest, element, expectBytes(output ?? tagOf(digest, element), DIGEST, 'tag'));
+    expectBytes(element, OPRF_ELEMENT_LENGTH, 'OPRF element');
+    this.#table.add(digest, element, expectBytes(output ?? tagOf(digest, element), DIGEST, 'OPRF output'));
   }
 
   /**
@@ -90,15 +100,15 @@ export class OprfElementCache {
 
   /** Returns the digests of a dataset that have no element yet, in the order of its plain key digests. */
   missing(dataset: Dataset): MissingElements {
-    const found = this.#find(dataset);
-    const total = countMissing(found);
+    const tableRows = this.#find(dataset);
+    const total = countMissing(tableRows);
     const digests = new Uint8Array(DIGEST * total);
     let end = 0;
-    for (let place = 0; end < digests.length; place++) {
-      const row = dataset.rows[place]!;
+    for (let position = 0; end < digests.length; position++) {
+      const row = dataset.rows[position]!;
       const block = dataset.store.digestsAround(row);
-      if (found[2 * place]! < 0) end = copyDigest(block.keyDigests, row - block.first, digests, end);
-      if (found[2 * place + 1]! < 0) end = copyDigest(block.digests, row - block.first, digests, end);
+      if (tableRows[2 * position]! < 0) end = copyDigest(block.keyDigests, row - block.first, digests, end);
+      if (tableRows[2 * position + 1]! < 0) end = copyDigest(block.digests, row - block.first, digests, end);
     }
     return { digests, total };
   }
@@ -109,10 +119,10 @@ export class OprfElementCache {
    * @throws {@link OprfElementError} `OPRF_ELEMENTS_MISSING` unless every record has both its elements
    */
   withOprfOutputs(dataset: Dataset): Dataset {
-    const found = this.#find(dataset);
-    const lacking = countMissing(found);
-    if (lacking > 0) refuse({ code: 'OPRF_ELEMENTS_MISSING', lacking });
-    return oprfDataset(dataset, this.publicKey, this.#table, found);
+    const tableRows = this.#find(dataset);
+    const missing = countMissing(tableRows);
+    if (missing > 0) refuse({ code: 'OPRF_ELEMENTS_MISSING', missing });
+    return oprfDataset(dataset, this.publicKey, this.#table, tableRows);
   }
 
   /**
@@ -143,9 +153,9 @@ export class OprfElementCache {
    * checksum. Pruning changes the indexes.
    */
   toBytes(from = 0, to: number = this.size): Uint8Array {
-    const { keyDigests, elements: witnesses, outputs: tags, size } = this.#table;
+    const { keyDigests, elements, outputs, size } = this.#table;
     const part = (column: Uint8Array) => column.subarray(DIGEST * from, DIGEST * Math.min(to, size));
-    return joinBytes([this.publicKey, ...[keyDigests, witnesses, tags].map(part)]);
+    return joinBytes([this.publicKey, ...[keyDigests, elements, outputs].map(part)]);
   }
 
   /**
@@ -153,14 +163,14 @@ export class OprfElementCache {
    * @throws {@link OprfElementError} without adding anything
    */
   load(bytes: Uint8Array): void {
-    const rows = (expectAnyBytes(bytes, 'witnesses').length - DIGEST) / (3 * DIGEST);
+    const rows = (expectAnyBytes(bytes, 'OPRF elements').length - DIGEST) / (3 * DIGEST);
     if (!Number.isInteger(rows)) refuse({ code: 'OPRF_ELEMENTS_MALFORMED', length: bytes.length });
     if (!equalBytes(bytes.subarray(0, DIGEST), this.publicKey)) refuse({ code: 'OPRF_ELEMENTS_OTHER_KEY' });
-    const [digests, witnesses, tags] = [0, 1, 2].map((column) =>
+    const [digests, elements, outputs] = [0, 1, 2].map((column) =>
       bytes.subarray(DIGEST * (1 + column * rows)),
     );
     this.#table.reserve(rows);
-    for (let row = 0; row < rows; row++) this.#table.add(digests!, witnesses!, tags!, row);
+    for (let row = 0; row < rows; row++) this.#table.add(digests!, elements!, outputs!, row);
   }
 
   /**
@@ -169,12 +179,140 @@ export class OprfElementCache {
    */
   #find(dataset: Dataset): Int32Array {
     const { store, rows } = expectPlain(dataset);
-    const found = new Int32Array(2 * rows.length);
-    for (let place = 0; place < rows.length; place++) {
-      const { first, keyDigests, digests } = store.digestsAround(rows[place]!);
-      found[2 * place] = this.#table.find(keyDigests, rows[place]! - first);
-      found[2 * place + 1] = this.#table.find(digests, rows[place]! - first);
+    const tableRows = new Int32Array(2 * rows.length);
+    for (let position = 0; position < rows.length; position++) {
+      const { first, keyDigests, digests } = store.digestsAround(rows[position]!);
+      tableRows[2 * position] = this.#table.find(keyDigests, rows[position]! - first);
+      tableRows[2 * position + 1] = this.#table.find(digests, rows[position]! - first);
     }
-    return found;
+    return tableRows;
+  }
+}
+
+/**
+ * A view of a plain dataset in which OPRF outputs replace the digests. Its row numbers are positions in that
+ * dataset.
+ */
+class OprfRecords implements RecordStorage {
+  readonly size: number;
+  readonly #block: DigestBlock;
+  readonly #entries = new Map<number, Entry>();
+
+  constructor(
+    private readonly plain: Dataset,
+    private readonly table: ElementTable,
+    private readonly tableRows: Int32Array,
+  ) {
+    const { size } = plain;
+    const keyDigests = new Uint8Array(DIGEST * size);
+    const digests = new Uint8Array(DIGEST * size);
+    const both = (row: number, memory: Uint8Array, at: number): number => {
+      copyDigest(table.outputs, tableRows[2 * row]!, keyDigests, DIGEST * row);
+      return copyDigest(
+        table.outputs,
+        tableRows[2 * row + 1]!,
+        memory,
+        copyDigest(keyDigests, row, memory, at),
+      );
+    };
+    hashEach('tagged-record', [], size, both, digests);
+    this.size = size;
+    this.#block = { first: 0, keyDigests, digests };
+  }
+
+  digestsAround(): DigestBlock {
+    return this.#block;
+  }
+
+  entry(row: number): Entry {
+    const { plain, table, tableRows } = this;
+    if (!this.#entries.has(row)) {
+      const elements = concatBytes(
+        table.element(tableRows[2 * row]!),
+        table.element(tableRows[2 * row + 1]!),
+      );
+      this.#entries.set(row, { ...entryAt(plain.schema, this, row), oprfElements: elements });
+    }
+    return this.#entries.get(row)!;
+  }
+
+  bytes(row: number): Uint8Array {
+    return this.plain.store.bytes(this.plain.rows[row]!);
+  }
+
+  write(row: number, memory: Uint8Array, to: number): number {
+    return this.plain.store.write(this.plain.rows[row]!, memory, to);
+  }
+}
+
+/**
+ * Returns a dataset with OPRF outputs, sorted by the OPRF outputs of its keys.
+ * @param found the rows of `table` for each record: that of its key digest, then that of its record digest
+ */
+function oprfDataset(
+  dataset: Dataset,
+  publicKey: Uint8Array,
+  table: ElementTable,
+  tableRows: Int32Array,
+): Dataset {
+  const { schema } = dataset;
+  // Pages are sorted by plain key digest, so reading them in the order of OPRF outputs would load a page for
+  // every record. Copy them into memory instead.
+  const plain =
+    dataset.store instanceof RecordStore
+      ? dataset
+      : Dataset.sorted(schema, RecordStore.of(schema, dataset.store, dataset.rows));
+  const store = new OprfRecords(plain, table, tableRows);
+  const positions = Uint32Array.from({ length: plain.size }, (_, position) => position);
+  return Dataset.withOprfOutputs(store, sortByKey(store.digestsAround(), positions), {
+    publicKey,
+    plain,
+    find(keyDigest) {
+      const position = searchKey(plain.store, plain.rows, keyDigest);
+      return position >= 0 ? store.entry(position) : undefined;
+    },
+  });
+}
+
+/**
+ * Plain digests with their OPRF elements and outputs, in three columns of 32 bytes a row. A row never
+ * changes.
+ */
+class ElementTable {
+  size = 0;
+  /** The lookup column: plain digests of both keys and records. */
+  keyDigests = new Uint8Array(0);
+  elements = new Uint8Array(0);
+  outputs = new Uint8Array(0);
+  readonly #index = new KeyIndex(this);
+
+  /** Returns the row of the `i`-th digest in `digests`, or −1. */
+  find(digests: Uint8Array, i = 0): number {
+    return this.#index.find(digests, DIGEST * i);
+  }
+
+  /** Adds the `i`-th entry of the three columns, unless its digest is already present. */
+  add(digests: Uint8Array, elements: Uint8Array, outputs: Uint8Array, i = 0): void {
+    if (this.find(digests, i) >= 0) return;
+    this.reserve(1);
+    const at = DIGEST * this.size;
+    copyDigest(digests, i, this.keyDigests, at);
+    copyDigest(elements, i, this.elements, at);
+    copyDigest(outputs, i, this.outputs, at);
+    this.#index.add(this.size++);
+  }
+
+  /** Ensures capacity for `rows` more rows. */
+  reserve(rows: number): void {
+    if (DIGEST * (this.size + rows) <= this.outputs.length) return;
+    const length = DIGEST * Math.ceil(1.25 * (this.size + rows) + 8);
+    this.keyDigests = copyInto(new Uint8Array(length), this.keyDigests);
+    this.elements = copyInto(new Uint8Array(length), this.elements);
+    this.outputs = copyInto(new Uint8Array(length), this.outputs);
+  }
+
+  /** Returns a copy of a row's element. */
+  element(row: number): Uint8Array {
+    return this.elements.slice(DIGEST * row, DIGEST * (row + 1));
   }
 }

@@ -18,14 +18,14 @@ export const MAX_WIRE_RECORD_BYTES: number = MAX_RECORD_BYTES + 2 * OPRF_ELEMENT
  * only a 64-bit key id would bind the key's element, and for common records nothing would. The hash domain
  * `tagged-record` is part of the format.
  */
-export function oprfEntry(plain: Entry, witnesses: Uint8Array): Entry {
-  const keyDigest = tagOf(plain.keyDigest, witnesses.subarray(0, OPRF_ELEMENT_LENGTH));
-  const recordTag = tagOf(plain.digest, witnesses.subarray(OPRF_ELEMENT_LENGTH));
+export function oprfEntry(plain: Entry, oprfElements: Uint8Array): Entry {
+  const keyDigest = tagOf(plain.keyDigest, oprfElements.subarray(0, OPRF_ELEMENT_LENGTH));
+  const recordOutput = tagOf(plain.digest, oprfElements.subarray(OPRF_ELEMENT_LENGTH));
   return {
     ...plain,
     keyDigest,
-    digest: hash('tagged-record', concatBytes(keyDigest, recordTag)),
-    oprfElements: witnesses,
+    digest: hash('tagged-record', concatBytes(keyDigest, recordOutput)),
+    oprfElements,
   };
 }
 
@@ -43,33 +43,33 @@ export const oprfElementBytes = ({ oprf }: Pick<WireRecordFormat, 'oprf'>): numb
  * Encodes a record for sending to another bank: its canonical bytes, followed by its OPRF elements if it has
  * any.
  */
-export const encodeWireRecord = ({ bytes, oprfElements: witnesses }: Entry): Uint8Array =>
-  witnesses ? concatBytes(bytes, witnesses) : bytes;
+export const encodeWireRecord = ({ bytes, oprfElements }: Entry): Uint8Array =>
+  oprfElements ? concatBytes(bytes, oprfElements) : bytes;
 
 /** Returns the canonical bytes within the output of {@link encodeWireRecord}. */
-export const withoutOprfElements = (terms: WireRecordFormat, bytes: Uint8Array): Uint8Array =>
-  bytes.subarray(0, Math.max(0, bytes.length - oprfElementBytes(terms)));
+export const withoutOprfElements = (format: WireRecordFormat, bytes: Uint8Array): Uint8Array =>
+  bytes.subarray(0, Math.max(0, bytes.length - oprfElementBytes(format)));
 
 /**
  * Decodes untrusted output of {@link encodeWireRecord}, or returns null if it is invalid. The caller must
  * compare the entry's digests with the agreed ones.
  */
-export function decodeWireRecord(terms: WireRecordFormat, bytes: Uint8Array): Entry | null {
+export function decodeWireRecord(format: WireRecordFormat, bytes: Uint8Array): Entry | null {
   // No record is empty, so a record that decodes is followed by both elements in full.
-  const plain = unlessRefused(() => entryOf(terms.schema, withoutOprfElements(terms, bytes)));
-  return plain && terms.oprf ? oprfEntry(plain, bytes.slice(plain.bytes.length)) : plain;
+  const plain = unlessRefused(() => entryOf(format.schema, withoutOprfElements(format, bytes)));
+  return plain && format.oprf ? oprfEntry(plain, bytes.slice(plain.bytes.length)) : plain;
 }
 
 /**
  * Returns the OPRF element of an entry's key as an object to spread into a row. The object is empty for a
  * plain entry.
  */
-export const keyElementOf = ({ oprfElements: witnesses }: Entry): { oprfElement?: Uint8Array } =>
-  witnesses ? { oprfElement: witnesses.subarray(0, OPRF_ELEMENT_LENGTH) } : {};
+export const keyElementOf = ({ oprfElements }: Entry): { oprfElement?: Uint8Array } =>
+  oprfElements ? { oprfElement: oprfElements.subarray(0, OPRF_ELEMENT_LENGTH) } : {};
 
 /**
  * Returns the value that identifies a key in tables and results: its OPRF output if it has an element, or
  * else its plain digest.
  */
-export const keyDigestOrOprfOutput = (digest: Uint8Array, witness: Uint8Array | undefined): Uint8Array =>
-  witness ? tagOf(digest, witness) : digest;
+export const keyDigestOrOprfOutput = (digest: Uint8Array, oprfElement: Uint8Array | undefined): Uint8Array =>
+  oprfElement ? tagOf(digest, oprfElement) : digest;

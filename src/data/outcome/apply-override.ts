@@ -53,12 +53,12 @@ export function applyOverride(request: ReconcileRequest, row: ConflictRow, ruled
     ];
   });
   const unresolved = before.unresolved.filter(({ field }) => !fields.some((each) => each.field === field));
-  const { oprfElement: witness } = override;
+  const { oprfElement } = override;
   return {
     type: 'decided',
     decision: {
       keyDigest: given.keyDigest,
-      ...(witness && { oprfElement: witness }),
+      ...(oprfElement && { oprfElement }),
       values,
       fields,
       unresolved,

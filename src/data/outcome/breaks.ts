@@ -1,7 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { existenceBound, settledBound } from '../conflict/key-class.js';
-import { anyRecord, knownRecord } from '../conflict/known-records.js';
 import type { Entry } from '../records/dataset.js';
 import { listedNames } from '../resolve/bank-names.js';
 import { agree } from '../resolve/claims.js';
@@ -9,6 +8,7 @@ import { isAbstention, mayAbstain } from '../schema/field.js';
 import type { Value } from '../schema/value.js';
 import type { KeyDecision } from './decide.js';
 import type { ReconcileRequest } from './request.js';
+import { anyRecord, banksWithVersion, knownRecord } from './request.js';
 
 /** A group of inputs that hold the same version of a key in a break. */
 export interface BreakSide {
@@ -95,15 +95,6 @@ export interface RowFindings {
   readonly tolerated: readonly ToleratedDifference[];
 }
 
-/** Returns the names of the inputs whose version in a row (0 for absence) passes `test`. */
-export function banksWithVersion(
-  request: ReconcileRequest,
-  row: ConflictRow,
-  test: (version: number) => boolean,
-): string[] {
-  return request.banks.filter((_, input) => test(row.column[input]!));
-}
-
 /**
  * Returns the breaks and tolerated differences of a row. If two inputs differ there is at least one break,
  * with three exceptions: numbers within the field's tolerance of the agreed value, empty fields that are
@@ -152,7 +143,7 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
     sides: sidesOf(request, row, (version) => (version === 0 ? 'none' : 'other')),
   };
   const whole = { ...common, about: 'record' as const, state: 'unresolved' as const };
-  const voices = `best version has ${classification.support} of ${classification.voterCount} voices`;
+  const votes = `best version has ${classification.support} of ${classification.voterCount} votes`;
   const closed = request.closed.get(row);
   if (closed === 'too-few-holders')
     return {
@@ -162,7 +153,7 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
   if (closed === 'rate-limit')
     return {
       ...whole,
-      reason: `${voices}; it stays closed in this epoch: its holders reached the disclosure rate limit`,
+      reason: `${votes}; it stays closed in this epoch: its holders reached the disclosure rate limit`,
     };
   if (classification.class === 'unvouched')
     return {
@@ -178,7 +169,7 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
       reason: `${classification.holderCount} of ${banks.length} hold it, ${banks.length - classification.holderCount} do not; ${existenceBound(banks.length, faults)} decide whether it exists`,
     };
   const bound = settledBound(classification.voterCount, faults);
-  return { ...whole, reason: `${voices}, ${bound} settle it; its versions were not opened` };
+  return { ...whole, reason: `${votes}, ${bound} settle it; its versions were not opened` };
 }
 
 /** Returns the break for a key that was agreed not to exist. Its holders are the dissenters. */
@@ -247,7 +238,8 @@ class RowComparison {
     const entry = this.#record(version);
     if (!entry) return 'hidden';
     const field = this.request.schema.fields[f]!;
-    const [value, agreed] = [entry.values[f]!, this.#agreed(f)];
+    const value = entry.values[f]!;
+    const agreed = this.#agreed(f);
     if (value === agreed) return 'agreed';
     if (isAbstention(field, value)) return 'empty';
     if (agreed === undefined) return 'other';

@@ -6,6 +6,7 @@ import { guarded, type HostFunctions } from '../resolve/host.js';
 import { type Schema, schemaCodec } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
 import type { ReconcileRequest } from './request.js';
+import { banksWithVersion } from './request.js';
 
 /** Custom reconciliation rules that the host application supplies. They must be the same at every bank. */
 export interface ReconcileRules {
@@ -71,8 +72,8 @@ export function hostDecider(
   // Encoding and decoding gives a deep copy, so the host cannot change the schema that digests depend on.
   const schema = decode(schemaCodec, encode(schemaCodec, request.schema));
   const statistics = frozenCopy(request.statistics);
-  const holders = (row: ConflictRow, test: (version: number) => boolean): readonly string[] =>
-    Object.freeze(request.banks.filter((_, input) => row.column[input]! > 0 && test(row.column[input]!)));
+  const banksWith = (row: ConflictRow, test: (version: number) => boolean): readonly string[] =>
+    Object.freeze(banksWithVersion(request, row, test));
   return (row, versions) =>
     guarded<HostAnswer>(
       'function',
@@ -82,7 +83,7 @@ export function hostDecider(
             ? [
                 Object.freeze({
                   values: Object.freeze([...entry.values]),
-                  banks: holders(row, (version) => version === v + 1),
+                  banks: banksWith(row, (version) => version === v + 1),
                 }),
               ]
             : [],
@@ -91,8 +92,8 @@ export function hostDecider(
           schema,
           faults: request.faults,
           versions: Object.freeze(open),
-          withheld: holders(row, (version) => !versions[version - 1]),
-          lacking: Object.freeze(request.banks.filter((_, input) => row.column[input] === 0)),
+          withheld: banksWith(row, (version) => version > 0 && !versions[version - 1]),
+          lacking: banksWith(row, (version) => version === 0),
           statistics,
         });
         return readAnswer(decide(key), request.schema, open[0]!.values);

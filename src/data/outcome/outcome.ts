@@ -5,32 +5,24 @@
  * same root from the same request.
  */
 
-import { compareBytes } from '../../crypto/encoding/bytes.js';
+import { compareBytes, equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { rootOfLeaves } from '../../crypto/merkle/merkle-layers.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { isOpened, type KeyClass, settledBound } from '../conflict/key-class.js';
-import { knownRecord } from '../conflict/known-records.js';
-import { keyElementOf } from '../oprf/wire-record.js';
+import { keyElementOf, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
 import type { Entry } from '../records/dataset.js';
-import { recordDigest } from '../records/record.js';
+import { keyDigest, recordDigest } from '../records/record.js';
 import { encodeStatistics, type OpenedStatistics } from '../records/statistics.js';
 import { agree } from '../resolve/claims.js';
 import { isAbstention } from '../schema/field.js';
 import type { Value } from '../schema/value.js';
 import { annotateOverride, applyOverride } from './apply-override.js';
-import {
-  type Break,
-  banksWithVersion,
-  differencesIn,
-  type RowDecision,
-  type ToleratedDifference,
-} from './breaks.js';
+import { type Break, differencesIn, type RowDecision, type ToleratedDifference } from './breaks.js';
 import { decideFields, type FieldDecision, type HostRules } from './decide.js';
 import { hostDecider, type ReconcileRules } from './host-rules.js';
-import { type LearnedElement, learnedElementsOf } from './learnt.js';
-import type { ReconcileRequest } from './request.js';
+import { banksWithVersion, knownRecord, type ReconcileRequest } from './request.js';
 import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
 
 export type { Break, BreakSide, ToleratedDifference } from './breaks.js';
@@ -169,8 +161,8 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
     rows.push({ keyDigest, values, ...keyElementOf(entry) });
     leaves.push({ keyDigest, digest: entry.oprfElements ? recordDigest(schema, entry.bytes) : entry.digest });
   };
-  const addDecided = ({ keyDigest, values, oprfElement: witness }: OutcomeRow): void => {
-    rows.push({ keyDigest, values, ...(witness && { oprfElement: witness }) });
+  const addDecided = ({ keyDigest, values, oprfElement }: OutcomeRow): void => {
+    rows.push({ keyDigest, values, ...(oprfElement && { oprfElement }) });
     leaves.push({ keyDigest, digest: rowDigest(schema, values) });
   };
 
@@ -195,8 +187,8 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
   rows.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
   leaves.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
   if (request.overrides)
-    for (const [place, { override }] of leaves.entries())
-      if (override) byOverride.rows.push([place, override]);
+    for (const [position, { override }] of leaves.entries())
+      if (override) byOverride.rows.push([position, override]);
   const learnedElements = learnedElementsOf(request);
   const tree: TreeOpening = {
     ...(byOverride.rows.length + byOverride.absent > 0 && { overridden: byOverride }),
@@ -284,14 +276,11 @@ function explainSettled(request: ReconcileRequest, row: ConflictRow, winner: Ent
       const entry = version === row.classification.winner ? winner : knownRecord(request, row, input);
       // An input that abstains on the field is neither a supporter nor a dissenter.
       if (entry && isAbstention(field, entry.values[f]!) && winner.values[f] !== null) continue;
-      const side = isKey
-        ? supporters
-        : !entry
-          ? hidden
-          : agree(entry.values[f]!, winner.values[f]!, field.tolerance)
-            ? supporters
-            : dissenters;
-      side.push(banks[input]!);
+      const bank = banks[input]!;
+      if (isKey) supporters.push(bank);
+      else if (!entry) hidden.push(bank);
+      else if (agree(entry.values[f]!, winner.values[f]!, field.tolerance)) supporters.push(bank);
+      else dissenters.push(bank);
     }
     return {
       keyDigest: winner.keyDigest,
@@ -305,4 +294,38 @@ function explainSettled(request: ReconcileRequest, row: ConflictRow, winner: Ent
       margin: row.classification.support - settledBound(row.classification.voterCount, faults),
     };
   });
+}
+
+/**
+ * An OPRF element that came with another bank's record and is known to be true. Pass it to
+ * `OprfElementCache.add`.
+ */
+export interface LearnedElement {
+  /** The plain digest of a key or a record, 32 bytes. */
+  readonly digest: Uint8Array;
+  /** The OPRF element of that digest, 32 bytes. */
+  readonly oprfElement: Uint8Array;
+}
+
+/**
+ * Returns the OPRF elements of the versions that this bank lacks and that more than f banks hold. At least
+ * one honest bank has verified them against the OPRF key.
+ */
+function learnedElementsOf({ schema, faults, versions, local }: ReconcileRequest): LearnedElement[] {
+  return [...versions].flatMap(([row, entries]) =>
+    entries.flatMap((entry, v) => {
+      if (!entry?.oprfElements || equalOrAbsent(local.get(row)?.digest ?? null, entry.digest)) return [];
+      if (row.column.filter((version) => version === v + 1).length <= faults) return [];
+      return [
+        {
+          digest: keyDigest(schema, entry.values),
+          oprfElement: entry.oprfElements.slice(0, OPRF_ELEMENT_LENGTH),
+        },
+        {
+          digest: recordDigest(schema, entry.bytes),
+          oprfElement: entry.oprfElements.slice(OPRF_ELEMENT_LENGTH),
+        },
+      ];
+    }),
+  );
 }

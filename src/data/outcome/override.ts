@@ -32,12 +32,12 @@ export interface Override {
  */
 export function readOverride(
   schema: Schema,
-  { cells, oprfElement: witness }: Override,
+  { cells, oprfElement }: Override,
 ): { keyDigest: Uint8Array; values: (Value | undefined)[] } {
   if (cells.length !== schema.fields.length) valueError(schema.name, 'has other fields than the override');
   const values = cells.map((cell, f) => (cell === null ? undefined : parseValue(schema.fields[f]!, cell)));
   const record = values.map((value) => value ?? null);
   const digest = keyDigest(schema, record);
   expectInRange(schema, record);
-  return { keyDigest: keyDigestOrOprfOutput(digest, witness), values };
+  return { keyDigest: keyDigestOrOprfOutput(digest, oprfElement), values };
 }

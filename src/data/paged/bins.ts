@@ -66,10 +66,10 @@ export class Bins {
   ) {}
 
   /** Adds a record, copying its canonical bytes and those of its key. */
-  add(record: Uint8Array, key: Uint8Array, line: number, print: Int32Array | null): void {
+  add(record: Uint8Array, key: Uint8Array, line: number, fingerprint: Int32Array | null): void {
     const batch = this.#batch;
     const at = batch.allocate(4 * wordsFor(record.length)) >>> 2;
-    copyWords(print ?? NO_FINGERPRINT, 0, batch.words, at + FINGERPRINT, FINGERPRINT_WORDS);
+    copyWords(fingerprint ?? NO_FINGERPRINT, 0, batch.words, at + FINGERPRINT, FINGERPRINT_WORDS);
     batch.words[at + LINE] = line;
     batch.words[at + LENGTH] = record.length;
     batch.bytes.set(record, 4 * (at + HEAD));
@@ -84,9 +84,9 @@ export class Bins {
    * Loads a bin into `into`, and returns the offsets of its records in key-digest order. Each bin can be
    * loaded only once.
    */
-  load(number: number, into: Bin): Uint32Array {
+  load(index: number, into: Bin): Uint32Array {
     if (this.#batchSize > 0) this.#distribute();
-    const { rest, pages, count } = this.#bins[number]!;
+    const { rest, pages, count } = this.#bins[index]!;
     const append = (bytes: Uint8Array): void => {
       const to = into.allocate(bytes.length);
       into.bytes.set(bytes, to);
@@ -94,20 +94,24 @@ export class Bins {
     into.drain();
     for (const page of pages) append(this.scratch.read(page));
     append(rest.drain());
-    const [starts, places] = [new Uint32Array(count), new Uint32Array(count)];
+    const starts = new Uint32Array(count);
+    const positions = new Uint32Array(count);
     const keys = new Int32Array(DIGEST_WORDS * count);
     for (let i = 0, at = 0; i < count; i++, at += wordsFor(into.words[at + LENGTH]!)) {
       starts[i] = at;
-      places[i] = i;
+      positions[i] = i;
       copyWords(into.words, at, keys, DIGEST_WORDS * i, DIGEST_WORDS);
     }
-    const order = sortByKey({ keyDigests: new Uint8Array(keys.buffer) }, places);
+    const order = sortByKey({ keyDigests: new Uint8Array(keys.buffer) }, positions);
     for (let i = 0; i < count; i++) order[i] = starts[order[i]!]!;
     return order;
   }
 
   #distribute(): void {
-    const [batch, starts, keyStarts, keys] = [this.#batch, this.#starts, this.#keyStarts, this.#keys.drain()];
+    const batch = this.#batch;
+    const starts = this.#starts;
+    const keyStarts = this.#keyStarts;
+    const keys = this.#keys.drain();
     const writeKey = (i: number, memory: Uint8Array, at: number): number => {
       let end = at;
       for (let from = keyStarts[i]!; from < keyStarts[i + 1]!; from++) memory[end++] = keys[from]!;

@@ -5,6 +5,7 @@
  */
 
 import {
+  copyInto,
   DIGEST,
   type DigestBlock,
   type Entry,
@@ -34,7 +35,12 @@ export interface Pages {
  * bytes, and fingerprints.
  */
 const BLOCK_ROWS = 512;
-const [DIGESTS, BYTES, FINGERPRINTS, COLUMNS] = [0, 1, 2, 3];
+// The index of each page within its block.
+const DIGESTS = 0;
+const BYTES = 1;
+const FINGERPRINTS = 2;
+/** The number of pages in a block. */
+const COLUMNS = 3;
 /** The number of blocks of each column that are cached in memory. */
 const CACHED_BLOCKS = 16;
 /** The length of a digest in 32-bit words. */
@@ -64,10 +70,8 @@ export class GrowableBuffer {
     const at = this.used;
     this.used += length;
     if (this.used > this.bytes.length) {
-      const larger = new Uint8Array(Math.ceil(1.5 * this.used));
-      larger.set(this.bytes);
-      this.bytes = larger;
-      this.words = wordsOf(larger);
+      this.bytes = copyInto(new Uint8Array(Math.ceil(1.5 * this.used)), this.bytes);
+      this.words = wordsOf(this.bytes);
     }
     return at;
   }
@@ -118,10 +122,10 @@ export class PagedRecords implements RecordStorage {
 
   /** Returns the fingerprints of all rows. */
   fingerprints(): Int32Array {
-    const prints = new Int32Array(FINGERPRINT_WORDS * this.size);
+    const fingerprints = new Int32Array(FINGERPRINT_WORDS * this.size);
     for (let row = 0; row < this.size; row += BLOCK_ROWS)
-      prints.set(this.#page(row, FINGERPRINTS).words, FINGERPRINT_WORDS * row);
-    return prints;
+      fingerprints.set(this.#page(row, FINGERPRINTS).words, FINGERPRINT_WORDS * row);
+    return fingerprints;
   }
 
   /** Copies the rows from `from` up to `to` to a writer, unchanged. */
@@ -195,14 +199,14 @@ export class PageWriter {
   }
 
   /** Appends consecutive rows of another block. `count` must not exceed {@link freeRows}. */
-  addRun(digests: Page, records: Page, prints: Page, from: number, count: number): void {
+  addRun(digests: Page, records: Page, fingerprints: Page, from: number, count: number): void {
     const row = this.size % BLOCK_ROWS;
     for (const half of [0, BLOCK_ROWS]) {
       const at = DIGEST_WORDS * (half + from);
       this.#digests.set(digests.words.subarray(at, at + DIGEST_WORDS * count), DIGEST_WORDS * (half + row));
     }
     this.#fingerprints.set(
-      prints.words.subarray(FINGERPRINT_WORDS * from, FINGERPRINT_WORDS * (from + count)),
+      fingerprints.words.subarray(FINGERPRINT_WORDS * from, FINGERPRINT_WORDS * (from + count)),
       FINGERPRINT_WORDS * row,
     );
     const start = records.words[from]!;

@@ -4,6 +4,7 @@
  * records, and `statistics.ts` computes column statistics.
  */
 
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Field } from '../schema/field.js';
 import { redactKey } from '../schema/redaction.js';
@@ -66,7 +67,8 @@ export function entryOf(schema: Schema, bytes: Uint8Array): Entry {
 }
 
 /**
- * A bank's records under a schema: every key once, in order of key digest, which is the same order at every bank.
+ * A bank's records under a schema. Each key occurs once, and records are sorted by key digest, so their order
+ * is the same at every bank.
  *
  * @example
  * ```ts
@@ -199,12 +201,12 @@ export class Dataset {
   }
 
   /**
-   * This data set with some records changed, which takes the time of the changes and little more: what stays is neither
-   * copied nor hashed again. This one stays as it is. Both share their memory, until more than half of it is of records that
-   * the new one lacks. One that is on disk is copied into memory first.
+   * Returns a new dataset with some records added, replaced or removed. Unchanged records are neither copied
+   * nor hashed again, so the time depends mainly on the number of changes. The two datasets share memory until
+   * the new one uses less than half of it. A dataset on disk is first copied into memory.
    *
-   * @throws {@link DatasetError} `DATASET_ROW_INVALID` and `DATASET_DUPLICATE_KEY` as {@link Dataset.fromRecords} does, of the
-   * records given; `DATASET_KEY_UNKNOWN`; `DATASET_NOT_PLAIN`
+   * @throws {@link DatasetError} `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY` for the given records, as
+   * {@link Dataset.fromRecords} does; `DATASET_KEY_UNKNOWN`; `DATASET_NOT_PLAIN`
    * @example
    * ```ts
    * import { Dataset, defineSchema } from 'concordat';
@@ -237,20 +239,21 @@ export class Dataset {
     }
     const changes = Dataset.fromRecords(schema, records);
     /** The new rows, and the position before which each is inserted. Both lists are sorted. */
-    const [added, before]: number[][] = [[], []];
+    const added: number[] = [];
+    const before: number[] = [];
     for (const row of changes.rows) {
       const key = changes.store.digestsAround(row).keyDigests.subarray(DIGEST * row, DIGEST * (row + 1));
       const held = searchKey(store, this.rows, key);
       const bytes = changes.store.bytes(row);
       if (held < 0) {
-        added!.push(store.add(bytes, key));
-        before!.push(-1 - held);
+        added.push(store.add(bytes, key));
+        before.push(-1 - held);
       } else {
         isRemoved[held] = 0;
         if (!store.holds(rows[held]!, bytes)) rows[held] = store.add(bytes, key);
       }
     }
-    return Dataset.#compacted(schema, store, mergeRows(rows, isRemoved, added!, before!));
+    return Dataset.#compacted(schema, store, mergeRows(rows, isRemoved, added, before));
   }
 
   /** @internal Wraps all rows of a store, which must be sorted and have unique keys. */
@@ -310,8 +313,24 @@ export function expectPlain(dataset: Dataset): Dataset {
   if (!dataset.oprf) return dataset;
   throw new ConcordatError<DatasetError>(
     { code: 'DATASET_NOT_PLAIN' },
-    'the data set is tagged: take `tagging.plain`, and tag what comes of it',
+    'this operation needs a plain dataset: use `oprf.plain`, then call `withOprfOutputs` on the result',
   );
+}
+
+/**
+ * Checks that a dataset has OPRF outputs under the given key, or that it is plain if there is no key. Under
+ * the `private` profile, plain digests would let everybody test guesses, and outputs under another key would
+ * match no other bank's.
+ * @param publicKey the manifest's OPRF public key; undefined under the `shared` profile
+ * @throws `DATASET_OPRF_REQUIRED`, `DATASET_NOT_PLAIN`
+ */
+export function expectOprfKey(publicKey: Uint8Array | undefined, dataset: Dataset): void {
+  if (!publicKey) expectPlain(dataset);
+  else if (!dataset.oprf || !equalBytes(dataset.oprf.publicKey, publicKey))
+    throw new ConcordatError<DatasetError>(
+      { code: 'DATASET_OPRF_REQUIRED' },
+      'the profile is private, but the dataset has no OPRF outputs under the key of the manifest',
+    );
 }
 
 /**
@@ -325,7 +344,8 @@ function mergeRows(
   before: readonly number[],
 ): Uint32Array {
   const out = new Uint32Array(rows.length + added.length);
-  let [end, next] = [0, 0];
+  let end = 0;
+  let next = 0;
   for (let place = 0; place <= rows.length; place++) {
     for (; before[next] === place; next++) out[end++] = added[next]!;
     if (place < rows.length && isRemoved[place] === 0) out[end++] = rows[place]!;
@@ -336,7 +356,7 @@ function mergeRows(
 function throwKeyUnknown(place: number): never {
   throw new ConcordatError<DatasetError>(
     { code: 'DATASET_KEY_UNKNOWN', place },
-    `no record has key digest ${place} of those to be removed`,
+    `key digest ${place} of those to remove matches no record`,
   );
 }
 

@@ -2,10 +2,10 @@ import { DIGEST, type RecordStorage } from './record-store.js';
 
 type Keys = { readonly keyDigests: Uint8Array };
 
-/** Compares the key digest of a row with the 32 bytes at offset `at`. */
-function compareKey({ keyDigests }: Keys, row: number, bytes: Uint8Array, at: number): number {
-  for (let i = 0, own = DIGEST * row; i < DIGEST; i++) {
-    const difference = keyDigests[own + i]! - bytes[at + i]!;
+/** Compares the digest at offset `from` of `a` with the digest at offset `at` of `b`. */
+export function compareDigests(a: Uint8Array, from: number, b: Uint8Array, at: number): number {
+  for (let i = 0; i < DIGEST; i++) {
+    const difference = a[from + i]! - b[at + i]!;
     if (difference !== 0) return difference;
   }
   return 0;
@@ -19,23 +19,25 @@ function compareKey({ keyDigests }: Keys, row: number, bytes: Uint8Array, at: nu
  * full. Crafting such a collision takes as many tries as there are possible prefixes.
  */
 export function sortByKey(store: Keys, rows: Uint32Array): Uint32Array {
-  const places = 2 ** Math.ceil(Math.log2(rows.length + 1));
-  const beginnings = 2 ** 53 / places;
+  const positions = 2 ** Math.ceil(Math.log2(rows.length + 1));
+  const prefixes = 2 ** 53 / positions;
   const { keyDigests } = store;
   const keys = new Float64Array(rows)
-    .map((row, place) => {
-      let beginning = 0;
-      for (let i = 0; i < 6; i++) beginning = beginning * 256 + keyDigests[DIGEST * row + i]!;
-      return Math.floor(beginning / (2 ** 48 / Math.min(beginnings, 2 ** 48))) * places + place;
+    .map((row, position) => {
+      let prefix = 0;
+      for (let i = 0; i < 6; i++) prefix = prefix * 256 + keyDigests[DIGEST * row + i]!;
+      return Math.floor(prefix / (2 ** 48 / Math.min(prefixes, 2 ** 48))) * positions + position;
     })
     .sort();
-  const beginningAt = (i: number): number => Math.floor(keys[i]! / places);
-  const sorted = rows.map((_, i) => rows[keys[i]! - places * beginningAt(i)]!);
+  const prefixAt = (i: number): number => Math.floor(keys[i]! / positions);
+  const sorted = rows.map((_, i) => rows[keys[i]! - positions * prefixAt(i)]!);
   for (let from = 0; from < sorted.length; ) {
     let to = from + 1;
-    while (to < sorted.length && beginningAt(to) === beginningAt(from)) to++;
+    while (to < sorted.length && prefixAt(to) === prefixAt(from)) to++;
     if (to > from + 1)
-      sorted.subarray(from, to).sort((a, b) => compareKey(store, a, store.keyDigests, DIGEST * b));
+      sorted
+        .subarray(from, to)
+        .sort((a, b) => compareDigests(keyDigests, DIGEST * a, keyDigests, DIGEST * b));
     from = to;
   }
   return sorted;
@@ -46,13 +48,14 @@ export function sortByKey(store: Keys, rows: Uint32Array): Uint32Array {
  * point if it is missing.
  */
 export function searchKey(store: RecordStorage, rows: Uint32Array, keyDigest: Uint8Array): number {
-  let [low, high] = [0, rows.length];
+  let low = 0;
+  let high = rows.length;
   // A value of the wrong length matches no row.
   if (keyDigest.length !== DIGEST) return -1;
   while (low < high) {
     const middle = (low + high) >>> 1;
     const block = store.digestsAround(rows[middle]!);
-    const order = compareKey(block, rows[middle]! - block.first, keyDigest, 0);
+    const order = compareDigests(block.keyDigests, DIGEST * (rows[middle]! - block.first), keyDigest, 0);
     if (order === 0) return middle;
     if (order < 0) low = middle + 1;
     else high = middle;
@@ -99,7 +102,7 @@ export class KeyIndex {
     const step = word(at + 4) | 1;
     for (let slot = word(at) & mask; ; slot = (slot + step) & mask) {
       const row = this.#slots[slot]! - 1;
-      if (row < 0 || compareKey(this.store, row, bytes, at) === 0) return slot;
+      if (row < 0 || compareDigests(this.store.keyDigests, DIGEST * row, bytes, at) === 0) return slot;
     }
   }
 }

@@ -17,16 +17,16 @@ export function forEachNumber(
   visit: (which: number, value: bigint) => void,
 ): void {
   const walked = schema.fields.slice(0, (fields.at(-1) ?? -1) + 1);
-  const wanted = walked.map((_, place) => fields.indexOf(place));
+  const wanted = walked.map((_, position) => fields.indexOf(position));
   const record = new Uint8Array(MAX_RECORD_BYTES);
   for (const row of rows) {
     store.write(row, record, 0);
     let at = 0;
-    for (let place = 0; place < walked.length; place++) {
-      const field = walked[place]!;
+    for (let position = 0; position < walked.length; position++) {
+      const field = walked[position]!;
       if (field.optional && record[at++] === 0) continue;
       const end = valueEnd(field, record, at);
-      const which = wanted[place]!;
+      const which = wanted[position]!;
       if (which >= 0)
         visit(which, smallInteger(record, at) ?? integerCodec.read(new Reader(record.subarray(at, end))));
       at = end;
@@ -38,7 +38,9 @@ export function forEachNumber(
 function valueEnd({ type }: Field, record: Uint8Array, at: number): number {
   if (type === 'boolean' || type === 'enum') return at + 1;
   if (type !== 'string') return at + 1 + record[at]!;
-  let [length, scale, from] = [0, 1, at];
+  let length = 0;
+  let scale = 1;
+  let from = at;
   for (; record[from]! >= 128; scale *= 128) length += (record[from++]! & 127) * scale;
   return from + 1 + length + record[from]! * scale;
 }

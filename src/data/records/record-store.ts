@@ -120,7 +120,8 @@ export class RecordStore implements RecordStorage {
 
   /** The record digests, 32 bytes a row. Those of new rows are computed on access. */
   get digests(): Uint8Array {
-    const [first, count] = [this.#digested, this.size - this.#digested];
+    const first = this.#digested;
+    const count = this.size - this.#digested;
     if (count > 0) {
       if (this.#digests.length < this.keyDigests.length)
         this.#digests = copyInto(new Uint8Array(this.keyDigests.length), this.#digests);

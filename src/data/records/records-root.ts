@@ -38,28 +38,30 @@ class BucketTree {
   }
 
   #update(rows: Uint32Array, { buckets, bounds }: StaleBuckets): void {
-    let places = buckets.map((bucket) => (1 << this.bits) + bucket);
-    this.#put(places, this.#leaves(rows, bounds));
+    let positions = buckets.map((bucket) => (1 << this.bits) + bucket);
+    this.#put(positions, this.#leaves(rows, bounds));
     for (let level = 0; level < this.bits; level++) {
-      places = places.map((place) => place >> 1).filter((place, i, all) => i === 0 || place !== all[i - 1]);
-      const pairs = new Uint8Array(2 * DIGEST * places.length);
-      for (const [i, place] of places.entries())
-        pairs.set(this.#nodes.subarray(2 * DIGEST * place, 2 * DIGEST * (place + 1)), 2 * DIGEST * i);
-      this.#put(places, layerAbove(pairs));
+      positions = positions
+        .map((position) => position >> 1)
+        .filter((position, i, all) => i === 0 || position !== all[i - 1]);
+      const pairs = new Uint8Array(2 * DIGEST * positions.length);
+      for (const [i, position] of positions.entries())
+        pairs.set(this.#nodes.subarray(2 * DIGEST * position, 2 * DIGEST * (position + 1)), 2 * DIGEST * i);
+      this.#put(positions, layerAbove(pairs));
     }
   }
 
-  #put(places: readonly number[], hashes: Uint8Array): void {
-    for (let i = 0; i < places.length; i++) copyDigest(hashes, i, this.#nodes, DIGEST * places[i]!);
+  #put(positions: readonly number[], hashes: Uint8Array): void {
+    for (let i = 0; i < positions.length; i++) copyDigest(hashes, i, this.#nodes, DIGEST * positions[i]!);
   }
 
   /**
    * Returns the bucket of the record at a position. Past the last record, it returns the number of buckets.
    */
-  #bucketAt(rows: Uint32Array, place: number): number {
-    if (place >= rows.length) return 1 << this.bits;
-    const { first, keyDigests: keys } = this.store.digestsAround(rows[place]!);
-    const at = DIGEST * (rows[place]! - first);
+  #bucketAt(rows: Uint32Array, position: number): number {
+    if (position >= rows.length) return 1 << this.bits;
+    const { first, keyDigests: keys } = this.store.digestsAround(rows[position]!);
+    const at = DIGEST * (rows[position]! - first);
     return (
       ((keys[at]! << 23) | (keys[at + 1]! << 15) | (keys[at + 2]! << 7) | (keys[at + 3]! >> 1)) >>
       (31 - this.bits)
@@ -68,12 +70,12 @@ class BucketTree {
 
   #build(rows: Uint32Array): void {
     const count = 1 << this.bits;
-    for (let first = 0, place = 0; first < count; first += BUCKETS_PER_BATCH) {
+    for (let first = 0, position = 0; first < count; first += BUCKETS_PER_BATCH) {
       const bounds: number[] = [];
       for (let bucket = first; bucket < Math.min(count, first + BUCKETS_PER_BATCH); bucket++) {
-        const from = place;
-        while (this.#bucketAt(rows, place) === bucket) place++;
-        bounds.push(from, place);
+        const from = position;
+        while (this.#bucketAt(rows, position) === bucket) position++;
+        bounds.push(from, position);
       }
       this.#nodes.set(this.#leaves(rows, bounds), DIGEST * (count + first));
     }
@@ -83,19 +85,19 @@ class BucketTree {
 
   #changed(before: Uint32Array, rows: Uint32Array): StaleBuckets {
     const stale: StaleBuckets = { buckets: [], bounds: [] };
-    for (let old = 0, place = 0; old < before.length || place < rows.length; ) {
-      if (before[old] === rows[place]) {
+    for (let old = 0, position = 0; old < before.length || position < rows.length; ) {
+      if (before[old] === rows[position]) {
         old++;
-        place++;
+        position++;
         continue;
       }
-      const bucket = Math.min(this.#bucketAt(before, old), this.#bucketAt(rows, place));
-      let from = place;
+      const bucket = Math.min(this.#bucketAt(before, old), this.#bucketAt(rows, position));
+      let from = position;
       while (from > 0 && this.#bucketAt(rows, from - 1) === bucket) from--;
       while (this.#bucketAt(before, old) === bucket) old++;
-      while (this.#bucketAt(rows, place) === bucket) place++;
+      while (this.#bucketAt(rows, position) === bucket) position++;
       stale.buckets.push(bucket);
-      stale.bounds.push(from, place);
+      stale.bounds.push(from, position);
     }
     return stale;
   }
@@ -104,10 +106,10 @@ class BucketTree {
     const length = (i: number): number => DIGEST * (bounds[2 * i + 1]! - bounds[2 * i]!);
     const write = (i: number, memory: Uint8Array, at: number): number => {
       let end = at;
-      for (let place = bounds[2 * i]!; place < bounds[2 * i + 1]!; place++) {
+      for (let position = bounds[2 * i]!; position < bounds[2 * i + 1]!; position++) {
         // This call cannot start another hash, because finding the bounds already computed these digests.
-        const { first, digests } = this.store.digestsAround(rows[place]!);
-        end = copyDigest(digests, rows[place]! - first, memory, end);
+        const { first, digests } = this.store.digestsAround(rows[position]!);
+        end = copyDigest(digests, rows[position]! - first, memory, end);
       }
       return end;
     };

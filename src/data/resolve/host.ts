@@ -79,7 +79,7 @@ function readResolution(answer: unknown, inputs: number): Resolution | null {
 const isValue = (value: unknown): value is bigint | string | boolean | null =>
   value === null || ['bigint', 'string', 'boolean'].includes(typeof value);
 
-const areInputIndexes = (places: unknown, inputs: number): places is number[] =>
-  Array.isArray(places) &&
-  places.length <= inputs &&
-  places.every((place) => Number.isInteger(place) && place >= 0 && place < inputs);
+const areInputIndexes = (indexes: unknown, inputs: number): indexes is number[] =>
+  Array.isArray(indexes) &&
+  indexes.length <= inputs &&
+  indexes.every((index) => Number.isInteger(index) && index >= 0 && index < inputs);

@@ -17,17 +17,7 @@ export type { HostFunctions } from './host.js';
 export { authority, latest, majority, median, trimmedMean };
 
 /** The information, besides the claims, that is needed to resolve the fields of one record. */
-export interface ResolveEnvironment {
-  /** The fault tolerance f. */
-  readonly faults: number;
-  /** The number of holders whose versions were not opened; see {@link ResolveContext}. */
-  readonly withheld: number;
-  /** Returns whether the version of the bank at this index was not opened. */
-  readonly withholds?: (bank: number) => boolean;
-  /** The indexes of the inputs that lack the key; none by default. */
-  readonly lacking?: readonly number[];
-  /** The names of the inputs, by index. */
-  readonly bankIds: readonly string[];
+export interface ResolveEnvironment extends Omit<ResolveContext, 'tolerance' | 'instants'> {
   /**
    * Returns a lookup of each bank's value in the given date field, which gives null for a bank that has none.
    */
@@ -52,22 +42,14 @@ export function resolveField(
   environment: ResolveEnvironment,
 ): Resolution {
   const { resolve, tolerance } = field;
-  const { faults, bankIds, withheld, withholds, lacking } = environment;
-  const context: ResolveContext = {
-    faults,
-    bankIds,
-    withheld,
-    tolerance,
-    ...(withholds && { withholds }),
-    ...(lacking && { lacking }),
-  };
+  const { instants, functions, ...shared } = environment;
+  const context: ResolveContext = { ...shared, tolerance };
   if (resolve === 'majority') return majority(claims, context);
   if (resolve === 'median') return median(claims, context);
   if (resolve === 'trimmed-mean') return trimmedMean(claims, context);
-  if ('latest' in resolve)
-    return latest(claims, { ...context, instants: environment.instants(resolve.latest) });
+  if ('latest' in resolve) return latest(claims, { ...context, instants: instants(resolve.latest) });
   if ('authority' in resolve) return authority(resolve.authority)(claims, context);
-  const rule = environment.functions?.get(resolve.function);
+  const rule = functions?.get(resolve.function);
   return rule
     ? resolveByHost(resolve.function, rule, claims, context)
     : unresolved(`no function "${resolve.function}" is registered`);

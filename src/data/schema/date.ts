@@ -110,7 +110,8 @@ export interface TimeParts {
 export function timeParts(text: string): TimeParts | null {
   const parts = text.length > 64 ? undefined : (TIMESTAMP.exec(text) ?? COMPACT.exec(text))?.groups;
   if (!parts) return null;
-  const [minute, second] = [Number(parts.minute), Number(parts.second ?? '0')];
+  const minute = Number(parts.minute);
+  const second = Number(parts.second ?? '0');
   const hour = hourOf(Number(parts.hour), parts.half);
   if (hour === null || minute > 59 || second > 59) return null;
   return {
@@ -174,7 +175,8 @@ function hourOf(hour: number, half: string | undefined): number | null {
 /** Returns a zone's offset from UTC in minutes, or null if it is invalid. */
 function offsetOf(zone: string): number | null {
   if (!/^[+-]/.test(zone)) return 0;
-  const [hour, minute] = [Number(zone.slice(1, 3)), Number(zone.slice(3).replace(':', '') || '0')];
+  const hour = Number(zone.slice(1, 3));
+  const minute = Number(zone.slice(3).replace(':', '') || '0');
   if (hour > 23 || minute > 59) return null;
   return (hour * 60 + minute) * (zone.startsWith('-') ? -1 : 1);
 }

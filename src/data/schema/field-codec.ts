@@ -169,8 +169,12 @@ const kindCodec = union<{ [K in FieldKind as K['type']]: Omit<K, 'type'> } & { b
 /** The canonical codec for a field. It enforces only size limits; `buildSchema` validates the definition. */
 export const fieldCodec: Codec<Field> = {
   write: (writer, field) => {
-    const lack = !field.optional ? 'required' : field.empty === 'abstain' ? 'abstains' : 'optional';
-    const traits = field.asOf ? 'required as-of' : field.sensitive ? (`${lack} sensitive` as const) : lack;
+    const presence = !field.optional ? 'required' : field.empty === 'abstain' ? 'abstains' : 'optional';
+    const traits = field.asOf
+      ? 'required as-of'
+      : field.sensitive
+        ? (`${presence} sensitive` as const)
+        : presence;
     commonCodec.write(writer, { ...field, traits });
     const { min = null, max = null } = field;
     const scale = field.type === 'decimal' ? field.scale : null;
@@ -178,9 +182,9 @@ export const fieldCodec: Codec<Field> = {
   },
   read: (reader) => {
     const { traits, ...common } = commonCodec.read(reader);
-    const [lack, mark] = traits.split(' ');
-    const optional = lack !== 'required';
-    const empty = lack === 'abstains' ? ({ empty: 'abstain' } as const) : {};
+    const [presence, mark] = traits.split(' ');
+    const optional = presence !== 'required';
+    const empty = presence === 'abstains' ? ({ empty: 'abstain' } as const) : {};
     return {
       ...common,
       optional,

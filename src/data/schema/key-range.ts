@@ -6,7 +6,7 @@ import { type Field, MAX_LABEL_BYTES } from './field.js';
 import { formatValue, parseValue, type Value, valueError } from './value.js';
 
 /** The maximum number of partitions of one table. */
-export const MAX_PARTITIONS = 1024;
+const MAX_PARTITIONS = 1024;
 
 /** One of the key ranges into which a table is divided. Each partition describes the whole division. */
 export interface Partition {
@@ -86,7 +86,8 @@ export function rangeOf(
       partition.bounds.map((bound) => parseValue(fields[f]!, bound)),
     );
   const bounds = parsedBounds.get(partition)!;
-  let [low, high] = [0, bounds.length];
+  let low = 0;
+  let high = bounds.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (isBelow(values[f]!, bounds[middle]!)) high = middle;
@@ -101,7 +102,8 @@ export function rangeOf(
  */
 export function expectInRange(schema: PartitionedSchema, values: readonly Value[]): void {
   if (!schema.partition) return;
-  const [found, { index }] = [rangeOf(schema, values), schema.partition];
+  const found = rangeOf(schema, values);
+  const { index } = schema.partition;
   if (found !== index)
     valueError(schema.fields[schema.keyIndexes[0]!]!.name, `belongs to partition ${found}, not to ${index}`);
 }

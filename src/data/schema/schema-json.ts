@@ -76,24 +76,28 @@ const fieldShape = v.variant('type', [
 type FieldJson = v.InferOutput<typeof fieldShape>;
 
 /**
- * The schema that a `schema.json` document describes, given as parsed JSON.
+ * Creates a schema from the parsed JSON of a `schema.json` document. Unknown members are refused, so that a
+ * misspelt one is not silently ignored.
  *
- * - `name`, `version`, `absence` (`vote` | `abstain`), `key` (field names), `fields` (name → field), all required;
- * - `partition`: none, else `index`, `count` and perhaps `bounds`, as the function `partition` makes them;
- * - `breaks`: `reasons`, the codes of the ledger of breaks, and `overrideBanks`, how many sign an override, f + 1 at least;
- * - of a field: `type` and what belongs to it (`scale` of a decimal, required; `values` of an enum, required;
- *   `maxLength` of a string, 1024 bytes; `formats`, none beyond `yyyy-MM-dd`, and `pivot`, 69, of a date);
- * - `columns`: header names, the field's own name when left out; `optional`: false; `empty`: `value`, or `abstain`, where a
- *   record that lacks the field makes no claim for it; `normalise`: no step;
- * - `resolve`: `majority`; `tolerance`: none, else a number as text, in the field's unit at its scale, in days for a date
- *   and milliseconds for a timestamp;
- * - `min`, `max` of an integer or a decimal: none, else a number as text; a record beyond them is refused;
- * - `sensitive`: false; `asOf`, beside `key`: the date field that a reading as of a day goes by, none;
- * - `questions`, which `concordat schema infer` leaves: a schema that still has one is refused.
+ * Members of the schema:
+ * - `name`, `version`, `absence` (`vote` or `abstain`), `key` (field names) and `fields` (by name) are required.
+ * - `asOf` names the date field by which records are selected as of a given day.
+ * - `partition` has `index`, `count` and optionally `bounds`, as the function `partition` produces them.
+ * - `breaks` has `reasons`, the reason codes of the break ledger, and `overrideBanks`, the number of banks
+ *   that must sign an override (always at least f + 1).
+ * - `questions` is left by `concordat schema infer`. A schema with a remaining question is refused.
  *
- * A member it does not know is refused, so that a misspelt one is not quietly without effect.
+ * Members of a field:
+ * - `type` is required. A decimal needs `scale`, and an enum needs `values`. A string may have `maxLength`
+ *   (default 1024 bytes). A date may have `formats` besides `yyyy-MM-dd`, and `pivot` (default 69).
+ * - `columns` lists the accepted column headers; the default is the field's name.
+ * - `optional` and `sensitive` default to false, `normalise` to no steps, and `resolve` to `majority`.
+ * - `empty` is `value` (the default), or `abstain` if an empty field makes no claim.
+ * - `tolerance` is a number as text: in the field's own unit, in days for a date, or in milliseconds for a
+ *   timestamp.
+ * - `min` and `max` are numbers as text, which bound an integer or decimal.
  *
- * @throws {@link SchemaError} `SCHEMA_INVALID` with the path of the first fault.
+ * @throws {@link SchemaError} `SCHEMA_INVALID` with the path of the first problem
  * @example
  * ```ts
  * import { defineSchema } from 'concordat';
@@ -167,7 +171,8 @@ function pathOf(root: string, items: readonly v.IssuePathItem[]): string {
 function defineField(name: string, json: FieldJson): Field {
   if (json.empty !== undefined && !json.optional)
     schemaError(`fields.${name}.empty`, 'is said of a field that is not optional, so never empty');
-  const [min, max] = [defineNumber(name, json, 'min'), defineNumber(name, json, 'max')];
+  const min = defineNumber(name, json, 'min');
+  const max = defineNumber(name, json, 'max');
   const common: FieldCommon = {
     name,
     columns: json.columns?.map((column) => column.normalize('NFC')) ?? [name],
@@ -202,7 +207,7 @@ function defineNumber(name: string, json: FieldJson, member: 'tolerance' | 'min'
   const written = json[member];
   if (written === undefined) return null;
   const scale = json.type === 'decimal' ? json.scale : 0;
-  if (scale > MAX_SCALE) return null; // the field is refused for it; a number of so many digits is not to be made first
+  if (scale > MAX_SCALE) return null; // The scale is refused later, so do not build a huge number first.
   return (
     parseDecimal(written, scale) ??
     schemaError(`fields.${name}.${member}`, `is not a number of at most ${scale} digits after the point`)

@@ -13,12 +13,13 @@ import { Cursors } from './sketch-mapping.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS, SYMBOL_LANES, Symbols } from './sketch-symbols.js';
 
 /**
- * Lists the differences between the local items and those of a remote sketch under the same key, by peeling: a symbol
- * of the difference of both sketches that holds one item gives that item, which is then taken out of the other symbols.
+ * Finds the differences between the local items and a remote sketch under the same sketch key, by peeling. It
+ * subtracts the two sketches, reads off any symbol that holds a single item, and removes that item from the
+ * other symbols.
  *
- * The remote bytes are untrusted. Whatever they are, memory and time are linear in their number (and in the local
- * items, once), and the decoder ends: an item is accepted once, and never more items than symbols. A sender who knows
- * the key can still claim any set it likes; that its claim is true is for the protocol's commitments to show.
+ * The remote bytes are untrusted. Memory and time are linear in their length, plus one pass over the local
+ * items. Decoding always terminates, because each item is accepted once and there are never more items than
+ * symbols. A sender who knows the sketch key can still claim any set; the protocol's commitments check that.
  *
  * @example
  * ```ts
@@ -180,11 +181,11 @@ export class SketchDecoder {
    */
   #subtract(found: number, changed: number[] | null): void {
     const cursors = this.#cursors;
-    const { lanes, hashes: tags } = this.#found;
+    const { lanes, hashes } = this.#found;
     const sign = this.#sides[found] === 1 ? -1 : 1;
     for (; cursors.next[found]! < this.#residual.length; cursors.advance(found)) {
       const symbol = cursors.next[found]!;
-      this.#residual.mix(symbol, lanes, found * ITEM_LANES, tags[found * HASH_LANES]!, sign);
+      this.#residual.mix(symbol, lanes, found * ITEM_LANES, hashes[found * HASH_LANES]!, sign);
       const count = this.#residual.counts[symbol];
       if (count === 1 || count === -1) changed?.push(symbol);
     }
@@ -238,8 +239,8 @@ export class SketchDecoder {
    * Adds an item to the found items, which are subtracted from every symbol. Returns false if it is already
    * there.
    */
-  #remember(lanes: Uint32Array, from: number, tags: Uint32Array, at: number, side: 1 | -1): boolean {
-    if (!this.#found.add(lanes, from, tags, at)) return false;
+  #remember(lanes: Uint32Array, from: number, hashes: Uint32Array, at: number, side: 1 | -1): boolean {
+    if (!this.#found.add(lanes, from, hashes, at)) return false;
     const found = this.#found.size - 1;
     this.#sides.push(side);
     this.#cursors.start(found, this.#found.hashes, found);

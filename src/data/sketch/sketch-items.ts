@@ -1,6 +1,6 @@
 import { compareBytes, expectBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
-import { DIGEST, type DigestBlock, type RecordStorage } from '../records/record-store.js';
+import { copyInto, DIGEST, type DigestBlock, type RecordStorage } from '../records/record-store.js';
 import {
   HASH_LANES,
   ITEM_LANES,
@@ -35,19 +35,19 @@ export class ItemTable {
     this.#slots = new Int32Array(2 ** Math.ceil(Math.log2(2 * room)));
   }
 
-  /** Returns whether the set contains the item at `lanes[from..]`, whose hash is at `hashes[at..]`. */
-  has(lanes: Uint32Array, from: number, tag: Uint32Array, at: number): boolean {
-    return this.#slots[this.#slot(lanes, from, tag, at)] !== 0;
+  /** Returns whether the set contains the item at `lanes[from..]`, whose hash is at `itemHash[at..]`. */
+  has(lanes: Uint32Array, from: number, itemHash: Uint32Array, at: number): boolean {
+    return this.#slots[this.#slot(lanes, from, itemHash, at)] !== 0;
   }
 
   /** Adds an item and its hash. Returns false, and adds nothing, if the item is already present. */
-  add(lanes: Uint32Array, from: number, tag: Uint32Array, at: number): boolean {
+  add(lanes: Uint32Array, from: number, itemHash: Uint32Array, at: number): boolean {
     if (2 * (this.size + 1) > this.#slots.length) this.#grow();
-    const slot = this.#slot(lanes, from, tag, at);
+    const slot = this.#slot(lanes, from, itemHash, at);
     if (this.#slots[slot] !== 0) return false;
     const position = this.size++;
     for (let i = 0; i < ITEM_LANES; i++) this.lanes[position * ITEM_LANES + i] = lanes[from + i]!;
-    for (let i = 0; i < HASH_LANES; i++) this.hashes[position * HASH_LANES + i] = tag[at + i]!;
+    for (let i = 0; i < HASH_LANES; i++) this.hashes[position * HASH_LANES + i] = itemHash[at + i]!;
     this.#slots[slot] = position + 1;
     return true;
   }
@@ -58,10 +58,10 @@ export class ItemTable {
   }
 
   /** Returns the slot that holds the item, or the empty slot where it would go. */
-  #slot(lanes: Uint32Array, from: number, tag: Uint32Array, at: number): number {
+  #slot(lanes: Uint32Array, from: number, itemHash: Uint32Array, at: number): number {
     const mask = this.#slots.length - 1;
-    const step = tag[at + 1]! | 1;
-    for (let slot = tag[at + 2]! & mask; ; slot = (slot + step) & mask) {
+    const step = itemHash[at + 1]! | 1;
+    for (let slot = itemHash[at + 2]! & mask; ; slot = (slot + step) & mask) {
       const position = this.#slots[slot]! - 1;
       if (position < 0) return slot;
       const held = position * ITEM_LANES;
@@ -72,14 +72,12 @@ export class ItemTable {
   }
 
   #grow(): void {
-    const { lanes, hashes: tags, size } = this;
-    this.lanes = new Uint32Array(2 * lanes.length);
-    this.lanes.set(lanes);
-    this.hashes = new Uint32Array(2 * tags.length);
-    this.hashes.set(tags);
+    const { lanes, hashes, size } = this;
+    this.lanes = copyInto(new Uint32Array(2 * lanes.length), lanes);
+    this.hashes = copyInto(new Uint32Array(2 * hashes.length), hashes);
     this.#slots = new Int32Array(2 * this.#slots.length);
     for (let position = 0; position < size; position++)
-      this.#slots[this.#slot(lanes, position * ITEM_LANES, tags, position * HASH_LANES)] = position + 1;
+      this.#slots[this.#slot(lanes, position * ITEM_LANES, hashes, position * HASH_LANES)] = position + 1;
   }
 }
 
@@ -128,7 +126,9 @@ export class SketchItems {
    * @internal
    */
   static fromStore(key: SketchKey, store: RecordStorage, rows: Uint32Array): SketchItems {
-    let [last, keys, records]: [DigestBlock?, DataView?, DataView?] = [];
+    let last: DigestBlock | undefined;
+    let keys: DataView;
+    let records: DataView;
     return SketchItems.#build(key, rows.length, (i, lanes) => {
       const block = store.digestsAround(rows[i]!);
       if (block !== last) {
@@ -136,7 +136,7 @@ export class SketchItems {
         keys = new DataView(block.keyDigests.buffer, block.keyDigests.byteOffset);
         records = new DataView(block.digests.buffer, block.digests.byteOffset);
       }
-      key.storedLanes(keys!, records!, DIGEST * (rows[i]! - block.first), lanes);
+      key.storedLanes(keys, records, DIGEST * (rows[i]! - block.first), lanes);
     });
   }
 
@@ -174,21 +174,21 @@ export class SketchItems {
 
   /** Returns the items that are missing from another set under the same sketch key, 24 bytes each. */
   without(other: SketchItems): Uint8Array[] {
-    const { size, lanes, hashes: tags } = this.table;
+    const { size, lanes, hashes } = this.table;
     const places = Array.from({ length: size }, (_, i) => i);
     return places
-      .filter((i) => !other.table.has(lanes, i * ITEM_LANES, tags, i * HASH_LANES))
+      .filter((i) => !other.table.has(lanes, i * ITEM_LANES, hashes, i * HASH_LANES))
       .map((i) => this.table.bytes(i));
   }
 
   static #build(key: SketchKey, size: number, load: (i: number, lanes: Uint32Array) => void): SketchItems {
     const table = new ItemTable(size);
     const lanes = new Uint32Array(ITEM_LANES);
-    const tag = new Uint32Array(HASH_LANES);
+    const itemHash = new Uint32Array(HASH_LANES);
     for (let i = 0; i < size; i++) {
       load(i, lanes);
-      key.hashItem(lanes, 0, tag);
-      if (!table.add(lanes, 0, tag, 0)) sketchError({ code: 'SKETCH_DUPLICATE_ITEM', position: i });
+      key.hashItem(lanes, 0, itemHash);
+      if (!table.add(lanes, 0, itemHash, 0)) sketchError({ code: 'SKETCH_DUPLICATE_ITEM', position: i });
     }
     return new SketchItems(key, table);
   }

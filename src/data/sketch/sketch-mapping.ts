@@ -1,3 +1,4 @@
+import { copyInto } from '../records/record-store.js';
 import { HASH_LANES } from './sketch-key.js';
 
 /**
@@ -32,11 +33,11 @@ export class Cursors {
   }
 
   /** Resets cursor `at` to symbol 0, for the item whose hash is at `position` in `hashes`. */
-  start(at: number, tags: Uint32Array, position: number): void {
+  start(at: number, hashes: Uint32Array, position: number): void {
     if (at >= this.next.length) this.#grow();
     this.next[at] = 0;
-    const low = tags[position * HASH_LANES + 2]!;
-    const high = tags[position * HASH_LANES + 3]!;
+    const low = hashes[position * HASH_LANES + 2]!;
+    const high = hashes[position * HASH_LANES + 3]!;
     // The generator must not start in the all-zero state.
     this.#state[2 * at] = low === 0 && high === 0 ? 1 : low;
     this.#state[2 * at + 1] = high;
@@ -60,11 +61,7 @@ export class Cursors {
   }
 
   #grow(): void {
-    const { next } = this;
-    this.next = new Float64Array(2 * next.length);
-    this.next.set(next);
-    const state = this.#state;
-    this.#state = new Uint32Array(2 * state.length);
-    this.#state.set(state);
+    this.next = copyInto(new Float64Array(2 * this.next.length), this.next);
+    this.#state = copyInto(new Uint32Array(2 * this.#state.length), this.#state);
   }
 }

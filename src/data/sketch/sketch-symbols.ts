@@ -1,4 +1,5 @@
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
+import { copyInto } from '../records/record-store.js';
 import { ITEM_LANES, SKETCH_ITEM_LENGTH, sketchError } from './sketch-key.js';
 
 /** The length of a symbol in lanes: the XOR of its items, then the XOR of their checksums. */
@@ -30,11 +31,8 @@ export class Symbols {
   extend(length: number): void {
     if (length > this.counts.length) {
       const capacity = Math.max(length, 2 * this.counts.length);
-      const { counts, lanes } = this;
-      this.counts = new Int32Array(capacity);
-      this.counts.set(counts);
-      this.lanes = new Uint32Array(capacity * SYMBOL_LANES);
-      this.lanes.set(lanes);
+      this.counts = copyInto(new Int32Array(capacity), this.counts);
+      this.lanes = copyInto(new Uint32Array(capacity * SYMBOL_LANES), this.lanes);
     }
     this.length = Math.max(this.length, length);
   }

@@ -57,11 +57,11 @@ export class Sketch {
     const symbols = this.#symbols;
     if (length <= symbols.length) return symbols;
     symbols.extend(length);
-    const { lanes, hashes: tags } = this.items.table;
+    const { lanes, hashes } = this.items.table;
     const cursors = this.#cursors;
     for (let i = 0; i < this.items.size; i++) {
       for (; cursors.next[i]! < length; cursors.advance(i))
-        symbols.mix(cursors.next[i]!, lanes, i * ITEM_LANES, tags[i * HASH_LANES]!, 1);
+        symbols.mix(cursors.next[i]!, lanes, i * ITEM_LANES, hashes[i * HASH_LANES]!, 1);
     }
     return symbols;
   }

@@ -1,7 +1,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decodeScalar, type Ristretto } from '../../crypto/oprf/ristretto.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
-import type { LearnedElement } from '../../data/outcome/learnt.js';
+import type { LearnedElement } from '../../data/outcome/outcome.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import type { Consortium } from '../../protocol/local/consortium.js';

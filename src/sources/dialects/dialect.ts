@@ -18,7 +18,6 @@ import { defineSteps, isPlainObject } from '../../data/schema/normalise-json.js'
 import { ENCODINGS, type Encoding } from '../encodings/encodings.js';
 import { MAX_CELLS } from '../readers/csv/parser.js';
 import { CONDITION_FORM, parseCondition } from './condition.js';
-import { type Debits, debitsProblem } from './debits.js';
 
 /** The reason why a dialect is invalid. */
 export type DialectError = {
@@ -112,6 +111,38 @@ export interface Dialect {
   readonly where: readonly string[];
 }
 
+/** A column of debit/credit indicators, such as `D` and `C`, or `S` and `H`. */
+export interface DebitMarks {
+  /** The name of the indicator column. */
+  readonly column: string;
+  /** The indicators that mean a debit. */
+  readonly debit: readonly string[];
+  /** The indicators that mean a credit. */
+  readonly credit: readonly string[];
+}
+
+/**
+ * The way a table marks an amount as a debit: the name of a separate column of debits, or an indicator
+ * column.
+ */
+export type Debits = string | DebitMarks;
+
+/** Validates the JSON of a dialect's `debits`, and returns the problem or null. */
+function debitsProblem(value: unknown): string | null {
+  const isName = (name: unknown): boolean => typeof name === 'string' && name.trim() !== '';
+  const areWords = (words: unknown): boolean =>
+    Array.isArray(words) && words.length > 0 && words.every(isName);
+  const areMarks = (marks: unknown): boolean =>
+    isPlainObject(marks) &&
+    Object.keys(marks).sort().join() === 'column,credit,debit' &&
+    isName(marks.column) &&
+    areWords(marks.debit) &&
+    areWords(marks.credit);
+  return isPlainObject(value) && Object.values(value).every((each) => isName(each) || areMarks(each))
+    ? null
+    : 'is not an object that has by a field’s name that of a column, or { column, debit: marks, credit: marks }';
+}
+
 /** The default dialect: RFC 4180 in UTF-8, with a decimal point and no thousands separator. */
 export const PLAIN_DIALECT: Dialect = {
   delimiter: ',',
@@ -153,7 +184,7 @@ const CHECKS: { readonly [M in keyof Dialect]: (value: unknown) => string | null
   thousands: oneOf(['.', ',', "'", ' ', null]),
   negative: listOf((value) => value === 'parentheses' || value === 'trailing', 2, 'parentheses, trailing'),
   encoding: oneOf([...ENCODINGS, null]),
-  skipLines: count,
+  skipLines: countProblem,
   columns: columnsProblem,
   debits: debitsProblem,
   impliedDecimals: (value) =>
@@ -163,7 +194,7 @@ const CHECKS: { readonly [M in keyof Dialect]: (value: unknown) => string | null
     )
       ? null
       : `is not an object of numbers from 1 to ${MAX_SCALE} by field`,
-  footerRows: count,
+  footerRows: countProblem,
   nulls: listOf(
     (value) => typeof value === 'string' && value.trim() === value && value !== '',
     MAX_NULLS,
@@ -171,17 +202,17 @@ const CHECKS: { readonly [M in keyof Dialect]: (value: unknown) => string | null
   ),
   normalise: normaliseProblem,
   dateFormats: formatsProblem,
-  dateFromMidnight: flag,
-  serialDates: flag,
+  dateFromMidnight: flagProblem,
+  serialDates: flagProblem,
   zone: (value) =>
     value === null || (typeof value === 'string' && /^(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$/.test(value))
       ? null
       : 'is not "Z" or an offset such as "+01:00"',
-  dropMicroseconds: flag,
+  dropMicroseconds: flagProblem,
   where: listOf((value) => parseCondition(value) !== null, MAX_FIELDS, `conditions: ${CONDITION_FORM}`),
 };
 
-function flag(value: unknown): string | null {
+function flagProblem(value: unknown): string | null {
   return typeof value === 'boolean' ? null : 'is not true or false';
 }
 
@@ -239,19 +270,21 @@ function listOf(
       : `is not a list of at most ${most} different ${what}`;
 }
 
-function count(value: unknown): string | null {
+function countProblem(value: unknown): string | null {
   return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_SKIPPED_ROWS
     ? null
     : `is not a whole number from 0 to ${MAX_SKIPPED_ROWS}`;
 }
 
 /**
- * A dialect from parsed JSON: an object with any members of {@link Dialect}, the others as in {@link PLAIN_DIALECT}.
+ * Creates a dialect from parsed JSON: an object with any members of {@link Dialect}. Omitted members have
+ * their value from {@link PLAIN_DIALECT}.
  *
- * @throws {@link DialectError}: a member that is unknown or has none of its values; one mark in two meanings.
+ * @throws {@link DialectError} for an unknown or invalid member, or if the decimal and thousands separators
+ * are the same
  * @example
  * ```ts
- * import { defineDialect } from 'concordat/data';
+ * import { defineDialect } from 'concordat/sources';
  *
  * const german = defineDialect({ delimiter: ';', decimal: ',', thousands: '.', encoding: 'windows-1252' });
  * console.log(german.encoding, german.skipLines); // windows-1252 0

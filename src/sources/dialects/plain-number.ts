@@ -23,11 +23,11 @@ export function plainNumber(dialect: Dialect, text: string): string | null {
     sign = '-';
   }
   if (/^[-+\u2212]/.test(digits)) {
-    if (sign !== '') return null; // -(12), (-12) and -12- say it twice
+    if (sign !== '') return null; // -(12), (-12) and -12- have two signs
     sign = digits.startsWith('+') ? '' : '-';
     digits = digits.slice(1);
   }
-  const mark = dialect.thousands === ' ' ? ' ' : dialect.thousands;
+  const mark = dialect.thousands;
   if (mark === ' ') digits = digits.replace(SPACES, ' ');
   const point = digits.indexOf(dialect.decimal);
   const whole = point < 0 ? digits : digits.slice(0, point);

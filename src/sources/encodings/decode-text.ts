@@ -3,11 +3,9 @@
  * invalid byte (`error-position.ts`). Files in other formats are recognised and refused with advice.
  */
 
-import { decodeWindows1252 } from '../dialects/windows-1252.js';
 import { tableError } from '../table/table-error.js';
-import { type ChunkedText, decodeUtf8InChunks } from '../table/text-pieces.js';
-import { decodeStrictly, type Encoding } from './encodings.js';
-import { hasUtf8Bom, hasUtf16Bom, legacyFault, utf8Fault, utf16Fault } from './error-position.js';
+import { decodeStrictly, decodeWindows1252, type Encoding } from './encodings.js';
+import { hasUtf8Bom, hasUtf16Bom, isUtf8, legacyFault, utf8Fault, utf16Fault } from './error-position.js';
 
 /** The decoded text of a file. */
 export interface TableText extends ChunkedText {
@@ -173,7 +171,8 @@ const AROUND = 12;
 function wordAt(bytes: Uint8Array, offset: number): Uint8Array {
   const isOfWord = (byte: number | undefined): boolean =>
     byte !== undefined && (byte >= 0x80 || /[A-Za-z0-9]/.test(String.fromCharCode(byte)));
-  let [from, to] = [offset, offset + 1];
+  let from = offset;
+  let to = offset + 1;
   while (from > 0 && offset - from < AROUND && isOfWord(bytes[from - 1])) from--;
   while (to < bytes.length && to - offset < AROUND && isOfWord(bytes[to])) to++;
   return bytes.subarray(from, to);
@@ -187,4 +186,46 @@ function notEncoded(
   reason: string,
 ): never {
   return tableError({ code: 'CSV_ENCODING', file, line, offset, byte: bytes[offset] ?? null, reason });
+}
+
+/**
+ * The number of bytes decoded at a time. The text of a whole file would take up to twice the file's size in
+ * extra memory.
+ */
+const CHUNK_BYTES = 2 ** 20;
+const LF = 0x0a;
+
+/** A text that may be delivered in chunks. */
+export interface ChunkedText {
+  /** The whole text, or its first chunk, which ends at a line end. */
+  readonly text: string;
+  /**
+   * Returns the next chunk, which ends at a line end, or null after the last. It is omitted if `text` is
+   * complete.
+   */
+  readonly more?: () => string | null;
+}
+
+/**
+ * Decodes UTF-8 without its byte-order mark, in chunks if the input is long. Returns null if the bytes are
+ * not UTF-8.
+ */
+export function decodeUtf8InChunks(bytes: Uint8Array): ChunkedText | null {
+  if (bytes.length <= CHUNK_BYTES) {
+    const text = decodeStrictly('utf-8', bytes);
+    return text === null ? null : { text };
+  }
+  if (!isUtf8(bytes)) return null;
+  let end = 0;
+  // A U+FEFF at the start of a later chunk is an ordinary character.
+  const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+  const more = (): string | null => {
+    if (end === bytes.length) return null;
+    const from = end;
+    const line = bytes.indexOf(LF, Math.min(from + CHUNK_BYTES, bytes.length) - 1);
+    end = line < 0 ? bytes.length : line + 1;
+    return decoder.decode(bytes.subarray(from, end));
+  };
+  const text = more()!;
+  return { text: text.startsWith('\ufeff') ? text.slice(1) : text, more };
 }

@@ -99,7 +99,8 @@ export function legacyFault(bytes: Uint8Array, encoding: LegacyEncoding): Encodi
     const end = bytes.indexOf(0x0a, from);
     const to = end < 0 ? bytes.length : end + 1;
     if (decodeStrictly(encoding, bytes.subarray(from, to)) === null) {
-      let [good, bad] = [from, to];
+      let good = from;
+      let bad = to;
       while (bad - good > 1) {
         const middle = (good + bad) >>> 1;
         if (isValidPrefix(encoding, bytes.subarray(from, middle))) good = middle;

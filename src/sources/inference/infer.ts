@@ -55,44 +55,44 @@ const MAX_PAIR_FIELDS = 8;
  */
 export function inferSchema(name: string, samples: readonly TableSample[]): ProposedSchema {
   const questions: Question[] = [];
-  const asking = (about: string) => (question: string) => void questions.push({ about, question });
+  const askAbout = (about: string) => (question: string) => void questions.push({ about, question });
   const dialects = new Map<string, object>();
   const byHeader = new Map<string, Column[]>();
   for (const sample of samples) {
-    const { columns, dialect } = columnsOf(sample, asking(`dialects.${sample.bank}`));
+    const { columns, dialect } = columnsOf(sample, askAbout(`dialects.${sample.bank}`));
     if (Object.keys(dialect).length > 0) dialects.set(sample.bank, dialect);
     for (const [key, column] of columns) byHeader.set(key, [...(byHeader.get(key) ?? []), column]);
   }
   const fields: ProposedSchema['fields'] = {};
   const mayIdentify = new Map<string, Column[]>();
   for (const [header, columns] of byHeader) {
-    const called = fieldName(header, fields);
-    const field = fieldOf(columns, samples, asking(`fields.${called}`));
-    fields[called] = field;
+    const fieldKey = fieldName(header, fields);
+    const field = fieldOf(columns, samples, askAbout(`fields.${fieldKey}`));
+    fields[fieldKey] = field;
     if (!field.optional && field.type !== 'decimal' && field.type !== 'boolean')
-      mayIdentify.set(called, columns);
+      mayIdentify.set(fieldKey, columns);
   }
   const [key = [], ...others] = candidateKeys(mayIdentify);
-  asking('key')(
+  askAbout('key')(
     key.length === 0
       ? 'No field or pair was found that tells all rows apart. Which fields identify a record?'
       : `No two rows of a sample have the same ${key.join(' and ')}${others.map((each) => `, nor the same ${each.join(' and ')}`).join('')}. Is a record known at every bank by ${key.join(' and ')}, as proposed?`,
   );
-  for (const called of key.filter((each) => fields[each]!.type === 'integer'))
-    asking('key')(
-      `As an integer, ${called} takes 007 and 7 for one key. Is it a number, as proposed, or a reference, so a "string"?`,
+  for (const fieldKey of key.filter((each) => fields[each]!.type === 'integer'))
+    askAbout('key')(
+      `As an integer, ${fieldKey} takes 007 and 7 for one key. Is it a number, as proposed, or a reference, so a "string"?`,
     );
-  asking('absence')(
+  askAbout('absence')(
     'Does a bank that lacks a record say nothing about it ("abstain", as proposed), or that it should not exist ("vote")?',
   );
-  asking('fields')(
+  askAbout('fields')(
     'Which fields must readers of reports not see? Give them "sensitive": true; none is proposed.',
   );
   const schema = { name, version: 1, absence: 'abstain', key, fields } as const;
   for (const sample of key.length > 0 ? samples : []) {
     const fault = trialRead(schema, dialects.get(sample.bank) ?? {}, sample);
     if (fault !== null)
-      asking(`dialects.${sample.bank}`)(
+      askAbout(`dialects.${sample.bank}`)(
         `What is proposed does not read the sample (${fault}). What does \`concordat check\` say, once the rest is settled?`,
       );
   }
@@ -118,7 +118,7 @@ function trialRead(schema: object, dialect: object, { bank, columns, rows }: Tab
 
 function columnsOf(sample: TableSample, ask: (question: string) => void) {
   const { bank, columns: headers } = sample;
-  for (const doubt of sample.questions) ask(doubt);
+  for (const question of sample.questions) ask(question);
   if (!sample.isComplete)
     ask(`Only the first ${sample.rows.length} rows were looked at. Are the others like them?`);
   if (headers.some((header) => /^[-+]?\d[\d.,/-]*$/.test(header.trim())))
@@ -167,8 +167,8 @@ function fieldOf(
 ): FieldJson {
   const banksOf = new Map<string, string[]>();
   for (const { bank, guess } of columns)
-    for (const doubt of guess.questions) banksOf.set(doubt, [...(banksOf.get(doubt) ?? []), bank]);
-  for (const [doubt, banks] of banksOf) ask(`${banks.join(', ')}: ${doubt}`);
+    for (const question of guess.questions) banksOf.set(question, [...(banksOf.get(question) ?? []), bank]);
+  for (const [question, banks] of banksOf) ask(`${banks.join(', ')}: ${question}`);
   const field: FieldJson = { ...kindOf(columns, ask), columns: [columns[0]!.header] };
   const some = (holds: (text: string) => boolean): boolean => columns.some(({ texts }) => texts.some(holds));
   const lacking = samples

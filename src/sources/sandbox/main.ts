@@ -59,7 +59,7 @@ async function serve(task: DecoderTask): Promise<void> {
       await next();
       step = await batches.next();
     }
-    file.read(0, 0); // throws if it has changed
+    file.read(0, 0); // Throws if the file has changed.
     answer({ notices: step.value, footer: decoder.footer ?? [] });
   } catch (error) {
     if (error instanceof LimitExceeded) sourceError('SOURCE_TOO_LARGE', task.path, error.message);

@@ -60,7 +60,7 @@ function otherNumbers(field: NumberField, text: string, dialect: Dialect): strin
         const declared = (['decimal', 'thousands', 'negative'] as const)
           .filter((member) => other[member] !== dialect[member])
           .map((member) => `"${member}": ${JSON.stringify(other[member])}`);
-        if (declared.length === 0) return []; // it is read as it stands, and refused for its size
+        if (declared.length === 0) return []; // The notation is right, so the value was refused for its size.
         found.set(formatValue(field, value), declared.join(' with '));
       }
   return [...found].slice(0, 2).map(([value, declared]) => `${declared} makes it ${value}`);
@@ -68,9 +68,24 @@ function otherNumbers(field: NumberField, text: string, dialect: Dialect): strin
 
 /** The date formats that are common in banks' files. */
 export const USUAL_FORMATS = [
-  ...['d.M.yyyy', 'd/M/yyyy', 'M/d/yyyy', 'd-M-yyyy', 'yyyy/M/d', 'yyyy.M.d', 'yyyyMMdd'],
-  ...['d.M.yy', 'd/M/yy', 'M/d/yy', 'd-MMM-yy', 'd-MMM-yyyy', 'd MMM yyyy', 'MMM d, yyyy'],
-  ...['dMMMyyyy', 'dMMMyy', 'yyyy.M.d.', 'd.M.yyyy.'],
+  'd.M.yyyy',
+  'd/M/yyyy',
+  'M/d/yyyy',
+  'd-M-yyyy',
+  'yyyy/M/d',
+  'yyyy.M.d',
+  'yyyyMMdd',
+  'd.M.yy',
+  'd/M/yy',
+  'M/d/yy',
+  'd-MMM-yy',
+  'd-MMM-yyyy',
+  'd MMM yyyy',
+  'MMM d, yyyy',
+  'dMMMyyyy',
+  'dMMMyy',
+  'yyyy.M.d.',
+  'd.M.yyyy.',
 ].map((format) => ({ format, read: compileDateFormat(format) }));
 
 function dateHint(text: string, dialect: Dialect): string | null {
@@ -105,8 +120,8 @@ function formatHints(text: string, what: string): string[] {
 
 function timeHint(text: string, dialect: Dialect): string | null {
   const parts = timeParts(text);
-  const remedies = parts === null ? [] : [...timePartHints(parts, dialect)];
-  return remedies.length === 0 ? null : `in a dialect, ${remedies.join(', ')}`;
+  const hints = parts === null ? [] : [...timePartHints(parts, dialect)];
+  return hints.length === 0 ? null : `in a dialect, ${hints.join(', ')}`;
 }
 
 function* timePartHints({ day, zone, fraction }: TimeParts, dialect: Dialect): Generator<string> {

@@ -10,7 +10,7 @@ import {
   type ValueError,
   valueError,
 } from '../../data/schema/value.js';
-import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { type Debits, type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
 import { plainNumber } from '../dialects/plain-number.js';
 import { serialDay } from '../dialects/serial-day.js';
 import { cellHint } from './cell-hint.js';
@@ -24,16 +24,16 @@ import type { SourceRow } from './source-row.js';
  */
 export function readCell(field: Field, text: string, dialect: Dialect): Value {
   const normalised = normalisedCell(field, text, dialect);
-  const control = controlIn(normalised);
-  if (control !== null)
+  const control = CONTROL.exec(normalised)?.[0].charCodeAt(0);
+  if (control !== undefined)
     valueError(field.name, `has the control character ${codePoint(control)}, which no table means`);
   try {
     return dialect === PLAIN_DIALECT ? parseValue(field, normalised) : readAs(field, normalised, dialect);
   } catch (error) {
     if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
-    const remedy = cellHint(field, normalised.trim(), dialect);
-    if (remedy === null) throw error;
-    return valueError(field.name, `${(error as ConcordatError<ValueError>).detail.reason}; ${remedy}`);
+    const hint = cellHint(field, normalised.trim(), dialect);
+    if (hint === null) throw error;
+    return valueError(field.name, `${(error as ConcordatError<ValueError>).detail.reason}; ${hint}`);
   }
 }
 
@@ -64,13 +64,9 @@ function normalisedCell(field: Field, text: string, dialect: Dialect): string {
 }
 
 /**
- * Returns the first control character (category Cc) other than a tab or line end, or null. Such characters
- * can drive terminals or truncate texts, and also result from reading a file in the wrong encoding.
+ * Matches control characters (category Cc) other than tabs and line ends. They can drive terminals or
+ * truncate texts, and also result from reading a file in the wrong encoding.
  */
-function controlIn(text: string): number | null {
-  return CONTROL.exec(text)?.[0].charCodeAt(0) ?? null;
-}
-
 const CONTROL = /[^\t\n\r -~\u00a0-\uffff]/;
 
 const codePoint = (unit: number): string => `U+${unit.toString(16).toUpperCase().padStart(4, '0')}`;
@@ -139,3 +135,53 @@ function dayOf(field: Extract<Field, { type: 'date' }>, text: string, dialect: D
 
 const expectedTime = ({ dateFormats, zone }: Dialect): string =>
   `after a day in ${['yyyy-MM-dd', ...dateFormats].join(', ')}${zone === null ? ', with a zone' : ''}`;
+
+/** The two cells that make up one signed amount. */
+interface DebitCells {
+  readonly row: SourceRow;
+  /** The index of the field's own column. */
+  readonly own: number;
+  /** The index of the debit column or the indicator column. */
+  readonly other: number;
+}
+
+/**
+ * Parses an amount that another column may mark as a debit. A debit becomes negative whatever sign it is
+ * written with, because some banks write a sign and others do not.
+ *
+ * @param at receives the index of the column that holds the value or the error
+ * @throws {@link ValueError}
+ */
+export function readDebit(
+  field: Field,
+  debits: Debits,
+  { row, own, other }: DebitCells,
+  dialect: Dialect,
+  at: { place: number },
+): Value {
+  const { cells } = row;
+  const read = (place: number): bigint | null => {
+    at.place = place;
+    return readCellAt(field, row, place, dialect) as bigint | null;
+  };
+  for (const place of [own, other]) if (row.faults?.has(place)) return read(place);
+  if (typeof debits !== 'string') {
+    const value = read(own);
+    const mark = cells[other]!.trim();
+    if (value === null || debits.credit.includes(mark)) return value;
+    if (debits.debit.includes(mark)) return belowZero(value);
+    at.place = other;
+    return valueError(field.name, `${quoteText(mark)} is declared neither a mark of debits nor of credits`);
+  }
+  if (cells[other]!.trim() === '') return read(own);
+  if (cells[own]!.trim() === '') return belowZero(read(other));
+  // Both cells are filled, so one of them must be a zero placeholder.
+  const credit = read(own);
+  const debit = read(other);
+  if (credit && debit) valueError(field.name, 'has a number here and in the column of credits');
+  if (debit) return belowZero(debit);
+  at.place = own;
+  return credit;
+}
+
+const belowZero = (value: bigint | null): bigint | null => (value !== null && value > 0n ? -value : value);

@@ -116,7 +116,7 @@ export class ColumnSummariser {
       text: redactValue(this.#field, text),
       value: redactValue(this.#field, value),
     });
-    const told = ({ summary: noted }: SampleCounter) =>
+    const redacted = ({ summary: noted }: SampleCounter) =>
       noted && sensitive ? { ...noted, first: hide(noted.first) } : noted;
     return {
       field: this.#field.name,
@@ -126,9 +126,9 @@ export class ColumnSummariser {
       bad: this.#bad,
       firstBad: this.#firstBad,
       samples: this.#samples.map(hide),
-      surplus: told(this.#surplus),
-      thousandfold: this.#hasPoint ? null : told(this.#grouped),
-      nullWords: told(this.#nullWords),
+      surplus: redacted(this.#surplus),
+      thousandfold: this.#hasPoint ? null : redacted(this.#grouped),
+      nullWords: redacted(this.#nullWords),
     };
   }
 }
@@ -153,8 +153,8 @@ class SampleCounter {
  * report.
  */
 export function columnNotice(reading: ColumnSummary, field: Field): string | null {
-  const told = nullNotice(reading) ?? separatorNotice(reading, field);
-  return told === null ? null : `column ${JSON.stringify(reading.column)}: ${told}`;
+  const message = nullNotice(reading) ?? separatorNotice(reading, field);
+  return message === null ? null : `column ${JSON.stringify(reading.column)}: ${message}`;
 }
 
 function nullNotice({ nullWords }: ColumnSummary): string | null {
@@ -174,8 +174,8 @@ function separatorNotice({ surplus, thousandfold }: ColumnSummary, field: Field)
     surplus === null
       ? `${count === 1 ? 'the value with a mark has' : `all ${count} values with a mark have`} three digits after it`
       : `${count} ${count === 1 ? 'value has' : 'values have'} more than ${field.scale} digits after the mark, the surplus all zeros`;
-  const told = `${what}, such as ${JSON.stringify(first.text.trim())} in line ${first.line}, read as ${first.value}`;
+  const message = `${what}, such as ${JSON.stringify(first.text.trim())} in line ${first.line}, read as ${first.value}`;
   return field.sensitive || /(^|\D)[0-9]{1,3}\D[0-9]{3}(\D|$)/.test(first.text)
-    ? `${told}; if the mark is one for thousands, declare it`
-    : told;
+    ? `${message}; if the mark is one for thousands, declare it`
+    : message;
 }

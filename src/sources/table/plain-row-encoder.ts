@@ -111,7 +111,8 @@ function kindWriter(field: Field): CellWriter {
     case 'decimal': {
       const scale = field.type === 'decimal' ? field.scale : 0;
       // Converting a bound to a number rounds it only far beyond the 15 digits that are handled here.
-      const [min, max] = [Number(field.min ?? -Infinity), Number(field.max ?? Infinity)];
+      const min = Number(field.min ?? -Infinity);
+      const max = Number(field.max ?? Infinity);
       return (text, bytes, at) => {
         const units = plainUnits(text, scale);
         return units === null || units < min || units > max ? -1 : writeSafeInteger(units, bytes, at);

@@ -8,9 +8,8 @@ import { hasSensitive, REDACTED, redactedReason, redactKey } from '../../data/sc
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value, ValueError } from '../../data/schema/value.js';
 import type { Dialect } from '../dialects/dialect.js';
-import { readCellAt } from './cell.js';
+import { readCellAt, readDebit } from './cell.js';
 import { ColumnSummariser, type ColumnSummary } from './column-summary.js';
-import { readDebit } from './debit-reading.js';
 import type { ColumnMapping } from './header.js';
 import { SorterInput } from './sorter-input.js';
 import type { SourceRow } from './source-row.js';
@@ -161,16 +160,18 @@ export class RowLoader {
     this.#hintAtFooter();
     this.#hintAtWidth();
     if (this.target instanceof SorterInput) {
-      const suspects = this.#unreadable.map(({ values, line }) => ({
+      const unreadableRows = this.#unreadable.map(({ values, line }) => ({
         line,
         keyDigest: keyDigest(this.schema, values),
       }));
-      return this.target.sorter.end(suspects, (twins, suspect) => this.#resolveDuplicates(twins, suspect));
+      return this.target.sorter.end(unreadableRows, (rows, unreadable) =>
+        this.#resolveDuplicates(rows, unreadable),
+      );
     }
     for (const { values, line } of this.#unreadable) {
-      const twin = this.target.find(values);
-      if (twin !== null && this.target.drop(twin))
-        this.#refuse(this.#lines[twin]!, unreadableDuplicate(line));
+      const duplicate = this.target.find(values);
+      if (duplicate !== null && this.target.drop(duplicate))
+        this.#refuse(this.#lines[duplicate]!, unreadableDuplicate(line));
     }
     return this.target.end();
   }
@@ -179,7 +180,7 @@ export class RowLoader {
    * Handles all rows with one key for a dataset on disk, with the same results as `#onDuplicate` and `end`
    * give in memory.
    */
-  #resolveDuplicates([first, ...later]: readonly KeyedRow[], suspect: UnreadableRow | undefined): boolean {
+  #resolveDuplicates([first, ...later]: readonly KeyedRow[], unreadable: UnreadableRow | undefined): boolean {
     const { schema } = this;
     let key: string | null = null;
     for (const { line, record } of later) {
@@ -191,8 +192,8 @@ export class RowLoader {
       key ??= redactKey(schema, formatKey(schema, decodeRecord(schema, record)));
       this.#refuseConflict(line, first!.line, key, isIn);
     }
-    if (key === null && suspect) this.#refuse(first!.line, unreadableDuplicate(suspect.line));
-    return key === null && !suspect;
+    if (key === null && unreadable) this.#refuse(first!.line, unreadableDuplicate(unreadable.line));
+    return key === null && !unreadable;
   }
 
   /** Suggests `footerRows` if a few bad rows follow the last row with a valid key. */

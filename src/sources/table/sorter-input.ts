@@ -1,5 +1,5 @@
+import { SipHasher } from '../../crypto/hashes/siphash.js';
 import type { RecordSorter } from '../../data/paged/record-sorter.js';
-import { RowFingerprinter } from '../../data/paged/row-prints.js';
 import { writeKey, writeRecord } from '../../data/records/record.js';
 import { rangeOf } from '../../data/schema/key-range.js';
 import { isNullWord } from '../../data/schema/plain-forms.js';
@@ -7,13 +7,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { readValue, type Value } from '../../data/schema/value.js';
 import type { Dialect } from '../dialects/dialect.js';
 import { PlainRowEncoder } from './plain-row-encoder.js';
-
-interface Row {
-  readonly line: number;
-  readonly cells: readonly string[];
-  readonly typed?: readonly boolean[];
-  readonly faults?: unknown;
-}
+import type { SourceRow } from './source-row.js';
 
 /**
  * Feeds rows to a `RecordSorter` by the cheapest of three paths: reusing the record from the previous read,
@@ -31,12 +25,12 @@ export class SorterInput {
     dialect: Dialect,
     readonly sorter: RecordSorter,
   ) {
-    const { fingerprintKey: printKey } = sorter.storage;
+    const { fingerprintKey } = sorter.storage;
     this.#plain = new PlainRowEncoder(schema, places.columnOf, dialect);
     this.#fingerprinter =
-      printKey &&
+      fingerprintKey &&
       new RowFingerprinter(
-        printKey,
+        fingerprintKey,
         [...places.columnOf, ...places.debitOf].filter((column) => column >= 0),
       );
   }
@@ -45,7 +39,7 @@ export class SorterInput {
    * Tries to add a row without parsing its values, and returns whether that worked. If so, apart from fields
    * with debits, a value is null exactly if its cell is empty, and no value is a word such as `NULL`.
    */
-  tryAddUnparsed({ line, cells, typed, faults }: Row): boolean {
+  tryAddUnparsed({ line, cells, typed, faults }: SourceRow): boolean {
     this.#fingerprint = null;
     if (faults) return false;
     this.#fingerprint = this.#fingerprinter?.fingerprint(cells, typed) ?? null;
@@ -70,7 +64,7 @@ export class SorterInput {
    * only if the row meets that method's guarantee.
    * @throws the errors of `encodeRecord`
    */
-  add({ line, cells }: Row, values: readonly Value[]): void {
+  add({ line, cells }: SourceRow, values: readonly Value[]): void {
     const { columnOf, debitOf } = this.places;
     const isOrdinary = values.every(
       (value, i) =>
@@ -83,5 +77,42 @@ export class SorterInput {
       line,
       isOrdinary ? this.#fingerprint : null,
     );
+  }
+}
+
+/**
+ * Computes fingerprints of unparsed rows: SipHash-2-4-128 over the cells that are read, each prefixed with
+ * its length and whether it is typed. The author of the rows must not know the key.
+ */
+export class RowFingerprinter {
+  readonly #hasher: SipHasher;
+  readonly #units: Uint16Array;
+
+  /** @param key the secret SipHash key, 16 bytes */
+  constructor(
+    key: Uint8Array,
+    private readonly columns: readonly number[],
+  ) {
+    this.#hasher = new SipHasher(key);
+    const { buffer, byteOffset, length } = this.#hasher.message;
+    this.#units = new Uint16Array(buffer, byteOffset, 2 * length);
+  }
+
+  /**
+   * Returns the fingerprint as four words, valid until the next call, or null for a row of more than about
+   * 30,000 characters.
+   */
+  fingerprint(cells: readonly string[], typed: readonly boolean[] | undefined): Int32Array | null {
+    const units = this.#units;
+    let at = 0;
+    for (const column of this.columns) {
+      const text = cells[column]!;
+      const { length } = text;
+      if (at + length >= units.length) return null;
+      units[at++] = 2 * length + (typed?.[column] ? 1 : 0);
+      for (let i = 0; i < length; i++) units[at++] = text.charCodeAt(i);
+    }
+    while (at % 4 !== 0) units[at++] = 0;
+    return this.#hasher.hash(at / 4);
   }
 }

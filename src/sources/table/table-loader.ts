@@ -38,17 +38,17 @@ export class TableLoader {
 
   constructor(
     private readonly schema: Schema,
-    private readonly head: TableInfo,
+    private readonly info: TableInfo,
     dialect: Dialect,
     private readonly skipBadRows: boolean,
     /** The destination for a dataset on disk. Without it, the dataset is built in memory. */
     sorter?: RecordSorter,
   ) {
     expectDialectFields(dialect, schema.fields);
-    this.#header = matchHeader(schema, head.name, head.header, dialect.debits, head.hint);
-    const filling = sorter ? new SorterInput(schema, this.#header, dialect, sorter) : Dataset.builder(schema);
-    this.#rows = new RowLoader(schema, this.#header, head.name, cellDialect(dialect), filling);
-    this.#filter = new RowFilter(schema, this.#header, head.name, dialect, (f, row) =>
+    this.#header = matchHeader(schema, info.name, info.header, dialect.debits, info.hint);
+    const target = sorter ? new SorterInput(schema, this.#header, dialect, sorter) : Dataset.builder(schema);
+    this.#rows = new RowLoader(schema, this.#header, info.name, cellDialect(dialect), target);
+    this.#filter = new RowFilter(schema, this.#header, info.name, dialect, (f, row) =>
       this.#rows.peek(f, row),
     );
   }
@@ -76,19 +76,19 @@ export class TableLoader {
   }
 
   end(): ReadTable {
-    const { schema, head } = this;
+    const { schema, info } = this;
     const dataset = this.#rows.end();
     this.#expectGood();
     const { columns, badRows, notices: ofRows } = this.#rows;
     const notices = [
-      ...head.notices,
+      ...info.notices,
       ...headerNotices(schema, this.#header),
       ...columns.flatMap((column, i) => columnNotice(column, schema.fields[i]!) ?? []),
       ...this.#filter.notices,
       ...ofRows,
       ...this.#footerNotice(),
       ...(dataset.size === 0 ? ['has no records'] : []),
-    ].map((notice) => `${head.name}: ${notice}`);
+    ].map((notice) => `${info.name}: ${notice}`);
     return { dataset, notices, badRows, columns };
   }
 
@@ -97,7 +97,7 @@ export class TableLoader {
    * total may parse as a record too.
    */
   #footerNotice(): string[] {
-    const lost = this.head.footer?.find((row) => this.#readsAsRecord(row));
+    const lost = this.info.footer?.find((row) => this.#readsAsRecord(row));
     return lost
       ? [`line ${lost.line} reads as a record, and is passed over by "footerRows": is the export cut short?`]
       : [];

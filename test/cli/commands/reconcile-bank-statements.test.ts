@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { defineSchema, statementSchema } from '../../../src/data/index.js';
+import { defineSchema } from '../../../src/data/index.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
-import { openSource, readSource } from '../../../src/sources/index.js';
+import { openSource, readSource, statementSchema } from '../../../src/sources/index.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 

@@ -1,14 +1,9 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import {
-  defineDialect,
-  defineSchema,
-  readCsv,
-  schemaCodec,
-  statementSchema,
-} from '../../../src/data/index.js';
+import { defineSchema, schemaCodec } from '../../../src/data/index.js';
 import { readRecords } from '../../../src/node/service/data-source.js';
 import type { Manifest } from '../../../src/protocol/index.js';
+import { defineDialect, readCsv, statementSchema } from '../../../src/sources/index.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';

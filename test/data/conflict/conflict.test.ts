@@ -132,8 +132,8 @@ describe('the bytes of a table', () => {
     expect(only.classification).toEqual({
       class: 'settled',
       winner: 1,
-      holders: 4,
-      held: 4,
+      voterCount: 4,
+      holderCount: 4,
       support: 3,
       exists: true,
     });

@@ -42,7 +42,7 @@ describe('a cache of witnesses', () => {
 
   it('tags no data set of which a record lacks a witness', () => {
     expect(() => bought(book).withOprfOutputs(ledger({ 3: 1 }))).toThrow(
-      expect.objectContaining({ detail: { code: 'OPRF_ELEMENTS_MISSING', lacking: 1 } }),
+      expect.objectContaining({ detail: { code: 'OPRF_ELEMENTS_MISSING', missing: 1 } }),
     );
   });
 

@@ -60,7 +60,7 @@ export const privacy = [
     rings: /^privacy: .*confirms guesses/,
     edits: [
       {
-        file: 'data/oprf/tagged-records.ts',
+        file: 'data/oprf/element-cache.ts',
         find: '    this.size = size;\n',
         replace: `    for (const [row, entry] of plain.entries.entries()) {
       keyDigests.set(entry.keyDigest, DIGEST * row);

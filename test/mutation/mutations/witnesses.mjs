@@ -12,7 +12,7 @@ export const witnesses = [
     name: 'witness-any-key',
     does: 'takes tags of another key',
     attack: 'a plain book, or one of another key',
-    file: 'data/oprf/tagged-records.ts',
+    file: 'data/oprf/element-cache.ts',
     find: '!equalBytes(dataset.oprf.publicKey, publicKey)',
     replace: 'false',
   },
@@ -24,7 +24,7 @@ export const witnesses = [
     find: 'concatBytes(keyDigest, recordTag)',
     replace: 'recordTag',
     also: [
-      { file: 'data/oprf/tagged-records.ts', find: 'copyDigest(keyDigests, row, memory, at)', replace: 'at' },
+      { file: 'data/oprf/element-cache.ts', find: 'copyDigest(keyDigests, row, memory, at)', replace: 'at' },
     ],
   },
   {
@@ -87,7 +87,7 @@ export const witnesses = [
     name: 'witness-learnt-from-f',
     does: 'keeps witnesses that f banks hold',
     attack: 'a made-up witness for the caches of others',
-    file: 'data/outcome/learnt.ts',
+    file: 'data/outcome/outcome.ts',
     find: '<= faults',
     replace: '< faults',
   },

@@ -1,14 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import {
-  encodeRecord,
-  entryOf,
-  partitionOf,
-  readCsv,
-  type Schema,
-  schemaCodec,
-} from '../../../src/data/index.js';
+import { encodeRecord, entryOf, partitionOf, type Schema, schemaCodec } from '../../../src/data/index.js';
 import { Dataset, defineSchema, partition, sealOverSeals, verifyPartitions } from '../../../src/index.js';
 import {
   checkSeal,
@@ -20,6 +13,7 @@ import {
 import { resultRulesOf } from '../../../src/protocol/local/result-rules.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { runConsortium } from '../../../src/sim/run/run.js';
+import { readCsv } from '../../../src/sources/index.js';
 import { concordat, refusal } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 

@@ -5,7 +5,8 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
-import { type ReadTable, readCsv } from '../../../src/sources/readers/csv/read-csv.js';
+import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
+import type { ReadTable } from '../../../src/sources/table/table-loader.js';
 
 const FOLDER = join(import.meta.dirname, '../../../examples/exports');
 const json = (name: string): unknown => JSON.parse(readFileSync(join(FOLDER, name), 'utf8'));

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeWindows1252 } from '../../../src/sources/dialects/windows-1252.js';
+import { decodeWindows1252 } from '../../../src/sources/encodings/encodings.js';
 
 const all = Uint8Array.from({ length: 256 }, (_, i) => i);
 

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { SipHasher, sipHash128 } from '../../../src/crypto/hashes/siphash.js';
-import { RowFingerprinter } from '../../../src/data/paged/row-prints.js';
 import { writeKey, writeRecord } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 import { PlainRowEncoder } from '../../../src/sources/table/plain-row-encoder.js';
+import { RowFingerprinter } from '../../../src/sources/table/sorter-input.js';
 
 const TEXTS = [
   ...[7, 8, 15, 23, 31, 32, 39, 47, 48].flatMap((bits) =>

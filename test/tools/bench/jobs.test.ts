@@ -8,9 +8,10 @@ import * as data from '../../../src/data/index.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import * as protocol from '../../../src/protocol/index.js';
 import * as sim from '../../../src/sim/index.js';
+import * as sources from '../../../src/sources/index.js';
 import { JOBS } from '../../../tools/bench/epochs/jobs.js';
 
-const build = { crypto, data, protocol, sim };
+const build = { crypto, data, protocol, sim, sources };
 const folder = mkdtempSync(join(tmpdir(), 'concordat-jobs-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 afterEach(() => vi.restoreAllMocks());

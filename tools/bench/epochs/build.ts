@@ -9,17 +9,21 @@ export interface Build {
   readonly data: typeof import('../../../src/data/index.js');
   readonly protocol: typeof import('../../../src/protocol/index.js');
   readonly sim: typeof import('../../../src/sim/index.js');
+  readonly sources: Pick<typeof import('../../../src/sources/index.js'), 'readCsv'>;
 }
 
 /** What the package in this folder exports, and nothing else of it. */
 export async function loadBuild(folder: string): Promise<Build> {
   const { exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const load = (name: keyof Build) => import(pathToFileURL(join(folder, exports[`./${name}`].default)).href);
+  const data = await load('data');
   return {
     crypto: await load('crypto'),
-    data: await load('data'),
+    data,
     protocol: await load('protocol'),
     sim: await load('sim'),
+    // Earlier builds export `readCsv` from `concordat/data`.
+    sources: 'readCsv' in data ? data : await load('sources'),
   };
 }
 

@@ -76,7 +76,8 @@ export async function oneBank(build: Build, book: Book): Promise<{ first: Cost; 
     fields: FIELDS,
   });
   const attest = await attesting(build, schema);
-  const read = (): Dataset => data.readCsv(schema, readFileSync(book.file), { file: 'book.csv' }).dataset;
+  const read = (): Dataset =>
+    build.sources.readCsv(schema, readFileSync(book.file), { file: 'book.csv' }).dataset;
   writeTable(book, (place) => row(place, false));
   const firstCost = meter();
   const dataset = read();

@@ -1,5 +1,6 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { formatDay } from '../../../data/schema/date.js';
+import { formatDecimal } from '../../../data/schema/value.js';
 import type { SourceRow } from '../../table/source-row.js';
 
 /**
@@ -120,16 +121,16 @@ const TYPED = [true];
 export function statementTable(
   statements: readonly BankStatement[],
   texts: readonly string[],
-  remarks: Diagnostics,
+  diagnostics: Diagnostics,
 ): { header: SourceRow; rows: SourceRow[] } {
-  checkRepeats(statements, remarks);
-  checkBalances(statements, remarks);
+  checkRepeats(statements, diagnostics);
+  checkBalances(statements, diagnostics);
   const all = statements.flatMap(({ account, opening: { currency }, entries }) =>
     entries.map((entry) => {
       const { line, valueDate, ownerReference } = entry;
       const reference = entry.bankReference || ownerReference || 'NONREF';
       const cells = [
-        amountText(entry.amount),
+        formatDecimal(entry.amount, AMOUNT_SCALE),
         account,
         currency,
         formatDay(entry.booked),
@@ -164,56 +165,55 @@ export function statementTable(
   return { header: { line: 1, cells: [...COLUMNS, ...texts] }, rows: all };
 }
 
-function amountText(amount: bigint): string {
-  const digits = (amount < 0n ? -amount : amount).toString().padStart(AMOUNT_SCALE + 1, '0');
-  return `${amount < 0n ? '-' : ''}${digits.slice(0, -AMOUNT_SCALE)}.${digits.slice(-AMOUNT_SCALE)}`;
-}
-
-function checkBalances(statements: readonly BankStatement[], remarks: Diagnostics): void {
-  if (statements.length === 0) remarks.refuse(1, 'there is no statement in the file');
+function checkBalances(statements: readonly BankStatement[], diagnostics: Diagnostics): void {
+  if (statements.length === 0) diagnostics.refuse(1, 'there is no statement in the file');
   const last = new Map<string, BankStatement>();
   for (const statement of statements) {
     const { account, opening, closing, entries } = statement;
     if (closing.currency !== opening.currency)
-      remarks.refuse(closing.line, 'the balances are in two currencies');
+      diagnostics.refuse(closing.line, 'the balances are in two currencies');
     if (entries.reduce((sum, { amount }) => sum + amount, opening.amount) !== closing.amount)
-      remarks.refuse(
+      diagnostics.refuse(
         closing.line,
         `the closing balance is not that of line ${opening.line} plus the entries (${entries.length}): one is missing or wrong`,
         'UNBALANCED',
       );
     const accountKey = `${opening.currency} ${account}`;
-    checkSequence(last.get(accountKey), statement, remarks);
+    checkSequence(last.get(accountKey), statement, diagnostics);
     last.set(accountKey, statement);
   }
   for (const { closing } of last.values())
-    if (closing.isInterim) remarks.refuse(closing.line, 'a page is missing after this one', 'SEQUENCE');
+    if (closing.isInterim) diagnostics.refuse(closing.line, 'a page is missing after this one', 'SEQUENCE');
 }
 
 /**
  * Checks that a statement follows the previous one. Sequence numbers are compared as well as balances,
  * because an account that is swept every night always opens and closes with the same balance.
  */
-function checkSequence(before: BankStatement | undefined, next: BankStatement, remarks: Diagnostics): void {
+function checkSequence(
+  before: BankStatement | undefined,
+  next: BankStatement,
+  diagnostics: Diagnostics,
+): void {
   const { line, amount, isInterim } = next.opening;
   const follows = before?.closing.amount === amount;
   const skips = (count: 'number' | 'page'): boolean => !!before?.[count] && next[count] > before[count] + 1;
   if (isInterim !== (before?.closing.isInterim ?? false) || (isInterim && (!follows || skips('page'))))
-    remarks.refuse(line, 'a page is missing before this one', 'SEQUENCE');
+    diagnostics.refuse(line, 'a page is missing before this one', 'SEQUENCE');
   if (before && !follows)
-    remarks.note(
+    diagnostics.note(
       line,
       'a statement does not open with the balance that the one before closed with: one may be missing',
     );
   else if (skips('number'))
-    remarks.note(line, 'the numbers of the statements have a gap: one may be missing');
+    diagnostics.note(line, 'the numbers of the statements have a gap: one may be missing');
 }
 
 /**
  * Detects repeated statements and entries, which `occurrence` would count twice. A copy may have its own id,
  * and a monthly statement repeats the entries of the daily ones.
  */
-function checkRepeats(statements: readonly BankStatement[], remarks: Diagnostics): void {
+function checkRepeats(statements: readonly BankStatement[], diagnostics: Diagnostics): void {
   const seen = new Set<string>();
   /**
    * The index of the first page of each account's current statement. `origins` has the same for the statement
@@ -244,10 +244,10 @@ function checkRepeats(statements: readonly BankStatement[], remarks: Diagnostics
       again.length === entries.length &&
       entries.some(({ bankReference }) => bankReference);
     if (isCopy || seen.has(`${outline}\n${id}`))
-      remarks.refuse(opening.line, 'this statement is in the file twice', 'SEQUENCE');
+      diagnostics.refuse(opening.line, 'this statement is in the file twice', 'SEQUENCE');
     seen.add(outline).add(`${outline}\n${id}`);
     for (const { line } of again)
-      remarks.note(
+      diagnostics.note(
         line,
         'an entry has the day, amount and references of one in another statement, and both count: they may overlap',
       );

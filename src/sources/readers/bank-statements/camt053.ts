@@ -35,7 +35,7 @@ class Section {
   constructor(
     readonly path: string,
     readonly line: number,
-    private readonly remarks: Diagnostics,
+    private readonly diagnostics: Diagnostics,
   ) {}
 
   add(path: string, text: string): void {
@@ -91,7 +91,7 @@ class Section {
   }
 
   refuse(reason: string): never {
-    return this.remarks.refuse(this.line, `${this.path.split('/').at(-1)}: ${reason}`);
+    return this.diagnostics.refuse(this.line, `${this.path.split('/').at(-1)}: ${reason}`);
   }
 }
 
@@ -110,7 +110,7 @@ export class Camt053Parser {
   #listed: { line: number; currency: string; amount: bigint; isCredit: boolean; isBooked: boolean }[] = [];
   #nextPage = { number: 1, line: 1 };
 
-  constructor(private readonly remarks: Diagnostics) {}
+  constructor(private readonly diagnostics: Diagnostics) {}
 
   /**
    * Handles an opening tag.
@@ -118,18 +118,18 @@ export class Camt053Parser {
    */
   open(line: number, namespace: string, name: string, currency: string | undefined): void {
     if (this.#open.length === MAX_DEPTH || name.length > MAX_NAME)
-      this.remarks.refuse(line, 'elements are deeper, or their names longer, than any of the standard');
+      this.diagnostics.refuse(line, 'elements are deeper, or their names longer, than any of the standard');
     const parent = this.#open.at(-1)?.path ?? '';
     const isOurs = NAMESPACE.test(namespace);
     if (parent === '' && name === 'Document' && !isOurs)
-      this.remarks.refuse(line, 'the namespace is not that of camt.053.001.02 or camt.053.001.08');
+      this.diagnostics.refuse(line, 'the namespace is not that of camt.053.001.02 or camt.053.001.08');
     const path = parent === '' && name !== 'Document' ? '' : `${parent}/${isOurs ? name : '*'}`;
     if (path.endsWith('*') && !path.includes('/SplmtryData/'))
-      this.remarks.refuse(line, 'an element is of another namespace');
+      this.diagnostics.refuse(line, 'an element is of another namespace');
     this.#open.push({ path, text: '' });
     const part = this.#parts.at(-1);
     if (currency !== undefined && part && path === `${part.path}/Amt`) part.add('@Ccy', currency);
-    if (PARTS.has(path)) this.#parts.push(new Section(path, line, this.remarks));
+    if (PARTS.has(path)) this.#parts.push(new Section(path, line, this.diagnostics));
   }
 
   text(text: string): void {
@@ -153,14 +153,14 @@ export class Camt053Parser {
 
   end(): BankStatement[] {
     if (this.#nextPage.number > 1)
-      this.remarks.refuse(this.#nextPage.line, 'a page is missing after this one', 'SEQUENCE');
+      this.diagnostics.refuse(this.#nextPage.line, 'a page is missing after this one', 'SEQUENCE');
     return this.#statements;
   }
 
   #header(part: Section): void {
     const number = Number(part.one('MsgPgntn/PgNb') || 1);
     if (number !== this.#nextPage.number)
-      this.remarks.refuse(part.line, 'a page is missing before this one', 'SEQUENCE');
+      this.diagnostics.refuse(part.line, 'a page is missing before this one', 'SEQUENCE');
     this.#nextPage = { number: part.flag('MsgPgntn/LastPgInd', true) ? 1 : number + 1, line: part.line };
   }
 
@@ -176,8 +176,8 @@ export class Camt053Parser {
       isCredit: part.one('CdtDbtInd') === 'CRDT',
       isBooked,
     });
-    if (isBooked) this.#entries.push(bookingOf(part, this.remarks));
-    else this.remarks.note(line, 'an entry that is not booked is left out');
+    if (isBooked) this.#entries.push(bookingOf(part, this.diagnostics));
+    else this.diagnostics.note(line, 'an entry that is not booked is left out');
   }
 
   #statement(part: Section): void {
@@ -201,7 +201,7 @@ export class Camt053Parser {
     const opening = balance(['OPBD', 'PRCD'], () => interim.shift(), Number(part.one('StmtPgntn/PgNb')) > 1);
     const closing = balance(['CLBD'], () => interim.pop(), !part.flag('StmtPgntn/LastPgInd', true));
     const foreign = this.#listed.find(({ currency, isBooked }) => isBooked && currency !== opening.currency);
-    if (foreign) this.remarks.refuse(foreign.line, 'the entry is not in the currency of the balances');
+    if (foreign) this.diagnostics.refuse(foreign.line, 'the entry is not in the currency of the balances');
     // The summary on one page of a statement may cover all pages, so it cannot be checked.
     if (!opening.isInterim && !closing.isInterim) this.#checkSummary(part);
     const account = part.one('Acct/Id/IBAN', 'Acct/Id/Othr/Id') || part.refuse('there is no account');
@@ -214,7 +214,9 @@ export class Camt053Parser {
       closing,
       entries: this.#entries,
     });
-    [this.#balances, this.#entries, this.#listed] = [[], [], []];
+    this.#balances = [];
+    this.#entries = [];
+    this.#listed = [];
   }
 
   /**
@@ -227,14 +229,15 @@ export class Camt053Parser {
       ['TtlCdtNtries', true],
       ['TtlDbtNtries', false],
     ] as const) {
-      const [count, sum] = [part.one(`TxsSummry/${name}/NbOfNtries`), `TxsSummry/${name}/Sum`];
+      const count = part.one(`TxsSummry/${name}/NbOfNtries`);
+      const sum = `TxsSummry/${name}/Sum`;
       const listed = this.#listed.filter(({ isCredit }) => side === null || isCredit === side);
       const fits = (entries: typeof listed): boolean =>
         (count === '' || Number(count) === entries.length) &&
         (part.one(sum) === '' ||
           part.number(sum) === entries.reduce((total, { amount }) => total + amount, 0n));
       if (!fits(listed) && !fits(listed.filter(({ isBooked }) => isBooked)))
-        this.remarks.refuse(
+        this.diagnostics.refuse(
           part.line,
           `the entries have not the number or sum that ${name} states`,
           'UNBALANCED',
@@ -243,10 +246,10 @@ export class Camt053Parser {
   }
 }
 
-function bookingOf(part: Section, remarks: Diagnostics): Booking {
+function bookingOf(part: Section, diagnostics: Diagnostics): Booking {
   const { line } = part;
   const isBatch = part.all(TRANSACTION).length > 1;
-  if (isBatch) remarks.note(line, 'a batch is one record, without the details of its transactions');
+  if (isBatch) diagnostics.note(line, 'a batch is one record, without the details of its transactions');
   const detail = (...paths: string[]): string =>
     isBatch ? '' : paths.flatMap((path) => part.all(`${TRANSACTION}/${path}`)).join(' ');
   const party = (role: string): string =>
@@ -254,9 +257,10 @@ function bookingOf(part: Section, remarks: Diagnostics): Booking {
   const account = (role: string): string =>
     detail(`RltdPties/${role}Acct/Id/IBAN`, `RltdPties/${role}Acct/Id/Othr/Id`);
   const reference = (text: string): string => (text === 'NOTPROVIDED' || text === 'NONREF' ? '' : text);
-  const [booked, valueDate] = [part.day('BookgDt'), part.day('ValDt')];
+  const booked = part.day('BookgDt');
+  const valueDate = part.day('ValDt');
   if (booked === null)
-    remarks.note(line, 'an entry has no booking date, and is taken as booked on its value date');
+    diagnostics.note(line, 'an entry has no booking date, and is taken as booked on its value date');
   return {
     line,
     booked: booked ?? valueDate ?? part.refuse('there is neither BookgDt nor ValDt'),

@@ -36,24 +36,24 @@ const PIVOT = 80;
  * and narratives are not enforced, because banks exceed them. Field 86 is kept as one text.
  * @throws {@link BankStatementError}
  */
-export function parseMt940(text: string, remarks: Diagnostics): BankStatement[] {
+export function parseMt940(text: string, diagnostics: Diagnostics): BankStatement[] {
   const statements: BankStatement[] = [];
   let fields: MessageField[] = [];
-  for (const field of fieldsOf(text, remarks)) {
+  for (const field of fieldsOf(text, diagnostics)) {
     const { tag, line } = field;
-    if (/^(34|90)/.test(tag)) remarks.refuse(line, `:${tag}: is of an MT942, which has no balances`);
-    if (tag === 'NS') remarks.note(line, "a field :NS:, which is not SWIFT's, is not read");
+    if (/^(34|90)/.test(tag)) diagnostics.refuse(line, `:${tag}: is of an MT942, which has no balances`);
+    if (tag === 'NS') diagnostics.note(line, "a field :NS:, which is not SWIFT's, is not read");
     // Skip the available balances and remarks that follow a closing balance.
     else if (fields.length > 0 || !/^(64|65|86)/.test(tag)) fields.push(field);
     if (!tag.startsWith('62')) continue;
-    statements.push(statementOf(fields, remarks));
+    statements.push(statementOf(fields, diagnostics));
     fields = [];
   }
-  if (fields[0]) remarks.refuse(fields[0].line, 'what begins here has no closing balance (:62F:)');
+  if (fields[0]) diagnostics.refuse(fields[0].line, 'what begins here has no closing balance (:62F:)');
   return statements;
 }
 
-function* fieldsOf(text: string, remarks: Diagnostics): Generator<MessageField> {
+function* fieldsOf(text: string, diagnostics: Diagnostics): Generator<MessageField> {
   let field: MessageField | undefined;
   let isOpen = false;
   let line = 0;
@@ -63,8 +63,9 @@ function* fieldsOf(text: string, remarks: Diagnostics): Generator<MessageField> 
     const [head = '', tag] = TAG.exec(content) ?? [];
     if (tag === undefined || (isOpen && field?.tag === '86' && /^2[015]$/.test(tag))) {
       if (field && content.trim() !== '' && field.lines.push(content) > MAX_FIELD_LINES)
-        remarks.refuse(field.line, `the field has more than ${MAX_FIELD_LINES} lines`);
-      if (!isOpen && /:6[02][FM]:/.test(content)) remarks.refuse(line, 'a balance does not begin its line');
+        diagnostics.refuse(field.line, `the field has more than ${MAX_FIELD_LINES} lines`);
+      if (!isOpen && /:6[02][FM]:/.test(content))
+        diagnostics.refuse(line, 'a balance does not begin its line');
       continue;
     }
     if (field) yield field;
@@ -74,17 +75,17 @@ function* fieldsOf(text: string, remarks: Diagnostics): Generator<MessageField> 
   if (field) yield field;
 }
 
-function statementOf(fields: readonly MessageField[], remarks: Diagnostics): BankStatement {
+function statementOf(fields: readonly MessageField[], diagnostics: Diagnostics): BankStatement {
   const one = (tag: string): MessageField => {
     const [field, second] = fields.filter((each) => each.tag.startsWith(tag));
-    if (second) remarks.refuse(second.line, `field ${tag} comes again before a closing balance`);
-    return field ?? remarks.refuse(fields[0]!.line, `the statement has no field ${tag}`);
+    if (second) diagnostics.refuse(second.line, `field ${tag} comes again before a closing balance`);
+    return field ?? diagnostics.refuse(fields[0]!.line, `the statement has no field ${tag}`);
   };
-  const opening = balanceOf(one('60'), remarks);
-  const closing = balanceOf(one('62'), remarks);
+  const opening = balanceOf(one('60'), diagnostics);
+  const closing = balanceOf(one('62'), diagnostics);
   const entries: Booking[] = [];
   for (const field of fields) {
-    if (field.tag === '61') entries.push(entryOf(field, [opening.day, closing.day], remarks));
+    if (field.tag === '61') entries.push(entryOf(field, [opening.day, closing.day], diagnostics));
     const texts = entries.at(-1)?.texts;
     // Lines are wrapped at a fixed width, even within words, so they are joined without a space.
     if (field.tag === '86' && texts)
@@ -98,42 +99,42 @@ function statementOf(fields: readonly MessageField[], remarks: Diagnostics): Ban
 
 function balanceOf(
   { tag, line, lines }: MessageField,
-  remarks: Diagnostics,
+  diagnostics: Diagnostics,
 ): Balance & { readonly day: bigint | null } {
   const [, mark, day = '', currency = '', amount = ''] =
     BALANCE.exec(lines[0]!.trim()) ??
-    remarks.refuse(line, `:${tag}: is not C or D, a day, a currency and an amount with a comma`);
+    diagnostics.refuse(line, `:${tag}: is not C or D, a day, a currency and an amount with a comma`);
   return {
     line,
     day: daysFromCivil(...civil(day)),
     currency,
-    amount: amountOf(amount, mark === 'D', line, remarks),
+    amount: amountOf(amount, mark === 'D', line, diagnostics),
     isInterim: tag.endsWith('M'),
   };
 }
 
-function amountOf(text: string, isDebit: boolean, line: number, remarks: Diagnostics): bigint {
+function amountOf(text: string, isDebit: boolean, line: number, diagnostics: Diagnostics): bigint {
   const amount =
     parseDecimal(`${text.replace(',', '.')}0`, AMOUNT_SCALE) ??
-    remarks.refuse(line, `the amount has more than ${AMOUNT_SCALE} decimals`);
+    diagnostics.refuse(line, `the amount has more than ${AMOUNT_SCALE} decimals`);
   return isDebit ? -amount : amount;
 }
 
 function entryOf(
   { line, lines: [first = '', ...details] }: MessageField,
   period: Period,
-  remarks: Diagnostics,
+  diagnostics: Diagnostics,
 ): Booking {
   const [, value = '', entry = '', mark = '', amount = '', code = '', references = ''] =
     ENTRY.exec(first) ??
-    remarks.refuse(
+    diagnostics.refuse(
       line,
       ':61: is not a day, perhaps another, C, D, RC or RD, an amount with a comma, and a type',
     );
-  const valueDate = valueDateOf(value, line, remarks);
+  const valueDate = valueDateOf(value, line, diagnostics);
   const hasEntryDate = entry.trim() !== '';
   if (!hasEntryDate)
-    remarks.note(line, 'an entry has no entry date, and is taken as booked on its value date');
+    diagnostics.note(line, 'an entry has no entry date, and is taken as booked on its value date');
   const [owners = '', ...banks] = references.split('//');
   const reference = (text: string): string => (text.trim() === 'NONREF' ? '' : text.trim());
   return {
@@ -141,13 +142,13 @@ function entryOf(
     valueDate,
     booked: hasEntryDate
       ? (entryDate(entry, valueDate, period) ??
-        remarks.refuse(
+        diagnostics.refuse(
           line,
           'the entry date is no day of the statement, nor within half a year of the value date',
         ))
       : valueDate,
     // The reversal of a credit is a debit.
-    amount: amountOf(amount, mark === 'D' || mark === 'RC', line, remarks),
+    amount: amountOf(amount, mark === 'D' || mark === 'RC', line, diagnostics),
     isReversal: mark.startsWith('R'),
     ownerReference: reference(owners),
     bankReference: reference(banks.join('//')),
@@ -156,12 +157,12 @@ function entryOf(
   };
 }
 
-function valueDateOf(text: string, line: number, remarks: Diagnostics): bigint {
+function valueDateOf(text: string, line: number, diagnostics: Diagnostics): bigint {
   const [year, month, day] = civil(text);
   const date = daysFromCivil(year, month, day);
   if (date !== null) return date;
-  if (month !== 2 || (day !== 29 && day !== 30)) remarks.refuse(line, 'the value date is no day');
-  remarks.note(
+  if (month !== 2 || (day !== 29 && day !== 30)) diagnostics.refuse(line, 'the value date is no day');
+  diagnostics.note(
     line,
     'a value date beyond the end of February, as in years of 360 days, is taken as its last day',
   );

@@ -2,8 +2,8 @@ import { decodeText, redactNotice } from '../../encodings/decode-text.js';
 import type { Encoding } from '../../encodings/encodings.js';
 import { expectSupportedOptions } from '../../options.js';
 import { inBatches, type Source, type SourceOptions } from '../../source.js';
-import { importOptional, sourceError } from '../../source-error.js';
-import { SourceFile } from '../../source-file.js';
+import { importOptional } from '../../source-error.js';
+import { readWholeFile } from '../../source-file.js';
 import { MAX_TABLE_BYTES } from '../csv/read-csv.js';
 import { Diagnostics, statementTable } from './bank-statement.js';
 import { CAMT053_TEXTS, Camt053Parser } from './camt053.js';
@@ -24,13 +24,13 @@ const CHUNK_LENGTH = 2 ** 18;
 export async function openMt940(path: string, { dialect }: SourceOptions = {}): Promise<Source> {
   expectSupportedOptions(path, { dialect });
   const { text, notices } = textOf(path, MAX_MT940_BYTES, dialect?.encoding ?? null);
-  const remarks = new Diagnostics(path);
-  const { header, rows } = statementTable(parseMt940(text, remarks), MT940_TEXTS, remarks);
+  const diagnostics = new Diagnostics(path);
+  const { header, rows } = statementTable(parseMt940(text, diagnostics), MT940_TEXTS, diagnostics);
   return {
     name: path,
     header,
     dialect,
-    notices: [...notices, ...remarks.notices],
+    notices: [...notices, ...diagnostics.notices],
     batches: () => inBatches(rows),
     close: async () => {},
   };
@@ -46,8 +46,8 @@ export async function openCamt053(path: string, { dialect }: SourceOptions = {})
   expectSupportedOptions(path, { dialect });
   const { SaxesParser } = await importOptional(path, 'saxes', import('saxes'));
   const { text } = textOf(path, MAX_TABLE_BYTES, dialect?.encoding ?? 'utf-8');
-  const remarks = new Diagnostics(path);
-  const camt = new Camt053Parser(remarks);
+  const diagnostics = new Diagnostics(path);
+  const camt = new Camt053Parser(diagnostics);
   let before = 0;
   for (let from = 0, to = 0; from < text.length; from = to) {
     const next = text.indexOf('<?xml ', from + 1);
@@ -57,9 +57,9 @@ export async function openCamt053(path: string, { dialect }: SourceOptions = {})
     const line = (): number => before + parser.line;
     // The parser's own message is not used, because it may quote confidential text.
     parser.on('error', () =>
-      remarks.refuse(line(), `not well-formed XML, or cut short, at column ${parser.column}`),
+      diagnostics.refuse(line(), `not well-formed XML, or cut short, at column ${parser.column}`),
     );
-    parser.on('doctype', () => remarks.refuse(line(), 'a statement has no document type'));
+    parser.on('doctype', () => diagnostics.refuse(line(), 'a statement has no document type'));
     parser.on('opentag', ({ uri, local, attributes }) =>
       camt.open(line(), uri, local, attributes.Ccy?.value),
     );
@@ -74,26 +74,20 @@ export async function openCamt053(path: string, { dialect }: SourceOptions = {})
     parser.close();
     before += lines;
   }
-  const { header, rows } = statementTable(camt.end(), CAMT053_TEXTS, remarks);
+  const { header, rows } = statementTable(camt.end(), CAMT053_TEXTS, diagnostics);
   return {
     name: path,
     header,
     dialect,
-    notices: remarks.notices,
+    notices: diagnostics.notices,
     batches: () => inBatches(rows),
     close: async () => {},
   };
 }
 
 function textOf(path: string, limit: number, encoding: Encoding | null): { text: string; notices: string[] } {
-  const file = new SourceFile(path);
-  try {
-    if (file.size > limit) sourceError('SOURCE_TOO_LARGE', path, `it is larger than ${limit} bytes`);
-    const { text, more, notices } = decodeText(path, file.read(0, file.size), encoding);
-    const pieces = [text];
-    for (let piece = more?.(); typeof piece === 'string'; piece = more?.()) pieces.push(piece);
-    return { text: pieces.join(''), notices: notices.map(redactNotice) };
-  } finally {
-    file.close();
-  }
+  const { text, more, notices } = decodeText(path, readWholeFile(path, limit), encoding);
+  const chunks = [text];
+  for (let chunk = more?.(); typeof chunk === 'string'; chunk = more?.()) chunks.push(chunk);
+  return { text: chunks.join(''), notices: notices.map(redactNotice) };
 }

@@ -111,7 +111,8 @@ export function nearestColumn(unknown: readonly string[], columns: readonly stri
   let nearest: { name: string; share: number } | null = null;
   for (const name of unknown)
     for (const column of columns) {
-      const [a, b] = [columnKey(name).slice(0, 64), columnKey(column).slice(0, 64)];
+      const a = columnKey(name).slice(0, 64);
+      const b = columnKey(column).slice(0, 64);
       if (a === '') continue;
       const share = editDistance(a, b) / Math.max(a.length, b.length);
       if (share <= 0.5 && share < (nearest?.share ?? 1)) nearest = { name, share };

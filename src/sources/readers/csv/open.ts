@@ -5,9 +5,8 @@ import { decodeStrictly, type Encoding, type LegacyEncoding } from '../../encodi
 import { legacyFault, utf8Fault } from '../../encodings/error-position.js';
 import { inBatches, type Source, type SourceOptions } from '../../source.js';
 import { SourceFile } from '../../source-file.js';
-import { csvTable } from '../../table/csv-table.js';
 import { tableError } from '../../table/table-error.js';
-import { MAX_TABLE_BYTES } from './read-csv.js';
+import { csvTable, MAX_TABLE_BYTES } from './read-csv.js';
 
 const CHUNK_BYTES = 2 ** 16;
 const MAX_LINE_BYTES = 2 ** 24;

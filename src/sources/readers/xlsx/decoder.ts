@@ -18,9 +18,9 @@ const MAX_SHEET_LENGTH = 2 ** 30;
 export async function decode(file: SourceFile, task: DecoderTask): Promise<Decoder> {
   if (file.read(0, 2).toString() !== 'PK') throw new Error('it is no .xlsx workbook, or one with a password');
   const archive = await Archive.open(task.path);
-  const book = await readWorkbook(archive, task);
-  const sheet = new Sheet(book, task.skipLines);
-  const steps = archive.steps(book.sheet, sheet);
+  const workbook = await readWorkbook(archive, task);
+  const sheet = new Sheet(workbook, task.skipLines);
+  const steps = archive.steps(workbook.sheet, sheet);
   const { rows } = sheet;
   while (rows.length === 0 && !(await steps.next()).done);
   const header = task.columns ? { line: task.skipLines + 1, cells: task.columns } : rows.shift();
@@ -62,7 +62,7 @@ class Sheet implements Visitor {
   #isFormula = false;
 
   constructor(
-    private readonly book: Workbook,
+    private readonly workbook: Workbook,
     private readonly skip: number,
   ) {}
 
@@ -115,11 +115,11 @@ class Sheet implements Visitor {
     const { t = 'n', s = '0' } = this.#cell;
     const stored = this.#stored;
     if (this.#isFormula) {
-      if (this.book.isUncomputed || stored === null || (stored === '' && t !== 'str'))
+      if (this.workbook.isUncomputed || stored === null || (stored === '' && t !== 'str'))
         return { fault: 'is a formula that is yet to be computed: save the workbook from a spreadsheet' };
       this.#note('formulas are read as the results that were saved');
     }
-    return stored ? cellOf(this.book, t, Number(s), stored) : '';
+    return stored ? cellOf(this.workbook, t, Number(s), stored) : '';
   }
 
   #put(cell: DecodedCell): void {
@@ -136,17 +136,17 @@ class Sheet implements Visitor {
   }
 }
 
-function cellOf(book: Workbook, type: string, style: number, stored: string): DecodedCell {
+function cellOf(workbook: Workbook, type: string, style: number, stored: string): DecodedCell {
   switch (type) {
     case 'n': {
-      const shown = book.styles[style] ?? (style === 0 ? 1 : null);
+      const shown = workbook.styles[style] ?? (style === 0 ? 1 : null);
       return shown === null
         ? { fault: 'has a format that the workbook lacks' }
-        : numberCell(stored, shown, book.is1904);
+        : numberCell(stored, shown, workbook.is1904);
     }
     case 's':
       return (
-        book.strings[/^\d+$/.test(stored) ? Number(stored) : -1] ?? {
+        workbook.strings[/^\d+$/.test(stored) ? Number(stored) : -1] ?? {
           fault: 'is a text that the workbook lacks',
         }
       );

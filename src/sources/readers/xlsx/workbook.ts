@@ -32,7 +32,8 @@ export async function readWorkbook(archive: Archive, { path, sheet }: DecoderTas
   if (!main) throw new Error('it is no workbook');
   const related = await relations(archive, main);
   const sheets: { name: string | undefined; id: string | undefined }[] = [];
-  let [is1904, isUncomputed] = [false, false];
+  let is1904 = false;
+  let isUncomputed = false;
   await archive.visit(main, {
     open(name, attributes, parent) {
       if (name === 'workbookPr' && parent === 'workbook') is1904 = isTrue(attributes.date1904);
