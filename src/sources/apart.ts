@@ -142,15 +142,15 @@ function rowsOf({ first, count, typed, columns }: ColumnBatch): SourceRow[] {
   const lists = columns.map((column) => (typeof column === 'string' ? column.split('\0') : column));
   const rows: SourceRow[] = [];
   for (let row = 0; row < count; row++) {
-    let faults: Map<number, string> | undefined;
+    let cellErrors: Map<number, string> | undefined;
     const cells = lists.map((list, column) => {
       const cell = list === null ? '' : list[row]!;
       if (typeof cell === 'string') return cell;
-      faults = (faults ?? new Map()).set(column, cell.fault);
+      cellErrors = (cellErrors ?? new Map()).set(column, cell.fault);
       return '';
     });
     const line = first + row;
-    rows.push(faults ? { line, cells, typed, faults } : { line, cells, typed });
+    rows.push(cellErrors ? { line, cells, typed, cellErrors } : { line, cells, typed });
   }
   return rows;
 }

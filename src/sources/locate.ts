@@ -88,7 +88,7 @@ function readDescription(name: string): v.InferOutput<typeof description> {
       'SOURCE_INVALID',
       name,
       member === null
-        ? 'it is no JSON object'
+        ? 'it is not a JSON object'
         : `"${member}" is missing, unknown or of another type; a source has ${known}`,
     );
   }

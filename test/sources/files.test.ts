@@ -17,7 +17,7 @@ import { SourceFile } from '../../src/sources/source-file.js';
 import { readCellAt } from '../../src/sources/table/cell.js';
 import { build } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
-import { cellOf, drained, inDuckdb, rowsOf, sheetOf, writeBook, writeWorkbook } from './forms.js';
+import { cellOf, drained, inDuckdb, rowsOf, sheetOf, writeTable, writeWorkbook } from './forms.js';
 
 const folder = new Folder();
 beforeAll(build);
@@ -89,14 +89,14 @@ it.each([
   ['csv', '2', /line 3 reads as a record/],
   ['xlsx', '2', /line 3 reads as a record/],
 ])('no record is taken for a footer in silence: %s that ends in %s', async (form, last, notice) => {
-  const book = {
+  const sample = {
     types: { id: 'text', amount: 'text' },
     rows: [
       ['1', '5'],
       [last, null],
     ],
   };
-  const source = await openSource(await writeBook(folder.at(`cut.${form}`), book), {
+  const source = await openSource(await writeTable(folder.at(`cut.${form}`), sample), {
     dialect: defineDialect({ footerRows: 1 }),
   });
   expect((await readSource(schema, source)).notices.join()).toMatch(notice);
@@ -114,7 +114,7 @@ describe('a workbook', () => {
         cells: ['two runs', '2024-02-29', '2024-02-29T08:30:01.005', '-1234.56', '', '000123', '0', ''],
       },
     ]);
-    expect([...rows[0]!.faults!]).toEqual([[6, expect.stringContaining('yet to be computed')]]);
+    expect([...rows[0]!.cellErrors!]).toEqual([[6, expect.stringContaining('yet to be computed')]]);
     expect(source.notices.join()).toMatch(/hidden rows.*merged cells/);
   });
 
@@ -184,7 +184,7 @@ describe('a workbook', () => {
   it.each([
     [/DOCTYPE/, `<!DOCTYPE worksheet>${one}`],
     [/not XML/, one.slice(0, -12)],
-    [/within each other/, '<a>'.repeat(65)],
+    [/levels of nested elements/, '<a>'.repeat(65)],
     [/packed into/, one + ' '.repeat(2 ** 21)],
     [/4096 columns/, one.replace('A1', 'XFD1')],
     [/1048576 rows/, one.replace('r="1"', 'r="1048577"')],
@@ -217,7 +217,7 @@ describe('a Parquet file', () => {
           '',
           '',
         ],
-        faults: new Map([[4, 'is not UTF-8']]),
+        cellErrors: new Map([[4, 'is not UTF-8']]),
       },
       { line: 2, cells: ['', '', '0', '1970-01-01T00:00:00.001', 'ok', '', ''] },
       { line: 3, cells: ['a\0b', '1.28', '', '', '', '', ''] },
@@ -247,7 +247,7 @@ describe('a DuckDB file', () => {
     ['SELECT [1.5]', /no exact reading/],
     ['DELETE FROM b', /no SELECT|read-only/],
     ["FROM read_text('package.json')", /disabled/],
-    ["SELECT if(range = 150000, 'x', '1')::int FROM range(160000)", /broke off after \d+ of 160000/],
+    ["SELECT if(range = 150000, 'x', '1')::int FROM range(160000)", /stopped after \d+ of 160000/],
   ])('refuses %s', async (query, reason) => {
     await expect(decoded(duckdb, path, { query })).rejects.toThrow(reason);
   });
@@ -280,7 +280,7 @@ it.each([
   [{ from: 'a.parquet', timeoutSeconds: 0 }, /above 0/],
   [{ from: 'a.parquet' }, /no such file/],
   [{ from: 'postgres://db/x' }, /name a table/],
-  ['hush', /no JSON object$/],
+  ['hush', /not a JSON object$/],
 ])('the description %j is refused', async (description, reason) => {
   await expect(openSource(folder.write('a.source.json', description))).rejects.toThrow(reason);
 });

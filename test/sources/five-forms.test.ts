@@ -12,7 +12,7 @@ import { openSource, readSource } from '../../src/sources/index.js';
 import { build, concordat, ROOT, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { CASES, code, IN_UTC, NO_VALUES, plainVerdict, storedType, verdicts } from './fidelity.js';
-import { type Book, creation, drained, inDuckdb, rowsOf, writeBook } from './forms.js';
+import { creation, drained, inDuckdb, rowsOf, type TestTable, writeTable } from './forms.js';
 import { POSTGRES_BIN, PASSWORD as password, startPostgres } from './postgres-server.js';
 
 const folder = new Folder();
@@ -29,9 +29,9 @@ afterAll(async () => {
 
 const FORMS = ['csv', 'xlsx', 'parquet', 'duckdb', ...(POSTGRES_BIN ? ['postgres'] : [])];
 
-async function written(form: string, name: string, book: Book): Promise<string> {
-  if (form !== 'postgres') return writeBook(folder.at(`${name}.${form}`), book);
-  await server.client.query(creation(name, book));
+async function written(form: string, name: string, sample: TestTable): Promise<string> {
+  if (form !== 'postgres') return writeTable(folder.at(`${name}.${form}`), sample);
+  await server.client.query(creation(name, sample));
   folder.write('password', `${password}\n`);
   return folder.write(`${name}.source.json`, {
     from: server.url,
@@ -41,7 +41,7 @@ async function written(form: string, name: string, book: Book): Promise<string> 
 }
 
 describe('sixty values', () => {
-  const book = {
+  const sample = {
     types: Object.fromEntries(CASES.map((each, i) => [`c${i}`, storedType(each)])),
     rows: [CASES.map(({ text }) => text)],
   };
@@ -52,7 +52,7 @@ describe('sixty values', () => {
     duckdb: (path) =>
       inDuckdb(path, async (db) => {
         const values = [];
-        for (const column of Object.keys(book.types))
+        for (const column of Object.keys(sample.types))
           values.push(
             await db
               .runAndReadAll(`SELECT ${column} FROM book`)
@@ -71,7 +71,7 @@ describe('sixty values', () => {
     expect(CASES.length).toBe(60);
     const columns = [CASES.map(storedType), CASES.map(({ text }) => code(text))];
     for (const form of FORMS) {
-      const name = await written(form, 'sixty', book);
+      const name = await written(form, 'sixty', sample);
       const found = verdicts((await rowsOf(name))[0]!, form === 'xlsx' ? IN_UTC : undefined);
       const isBeyond = (type: string, text: string) =>
         NO_VALUES.includes(text) ||
@@ -105,7 +105,7 @@ const SCHEMA = {
   },
 };
 const schema = defineSchema(SCHEMA);
-const bookOf = (length: number): Book => ({
+const sampleOf = (length: number): TestTable => ({
   types: {
     reference: 'text',
     amount: 'decimal(18,2)',
@@ -128,23 +128,23 @@ const bookOf = (length: number): Book => ({
 });
 const rootOf = ({ store, rows }: Dataset) => recordsRoot(store, rows);
 
-describe('one book', () => {
-  const book = bookOf(2100);
-  const objects = book.rows.map((row) =>
+describe('one dataset', () => {
+  const sample = sampleOf(2100);
+  const objects = sample.rows.map((row) =>
     Object.fromEntries(Object.keys(SCHEMA.fields).map((name, i) => [name, row[i]!])),
   );
   const root = rootOf(Dataset.fromObjects(schema, objects));
 
   it.each(FORMS)('has the same root as %s', async (form) => {
     const source = await openSource(
-      await written(form, 'whole', book),
+      await written(form, 'whole', sample),
       form === 'xlsx' ? { dialect: IN_UTC } : {},
     );
     expect(rootOf((await readSource(schema, source)).dataset)).toEqual(root);
   });
 
   it('is reconciled without a break by banks that each keep it otherwise', async () => {
-    const names = await Promise.all(FORMS.map((form) => written(form, `bank_${form}`, bookOf(5))));
+    const names = await Promise.all(FORMS.map((form) => written(form, `bank_${form}`, sampleOf(5))));
     folder.write('bank_xlsx.dialect.json', { zone: 'Z' });
     const run = await concordat(
       folder.path,
@@ -163,7 +163,7 @@ describe('one book', () => {
 
   it('does not vote twice under two names', async () => {
     const names = [
-      await written('csv', 'once', bookOf(1)),
+      await written('csv', 'once', sampleOf(1)),
       folder.write('twice.source.json', { from: 'once.csv' }),
     ];
     expect(
@@ -239,7 +239,7 @@ describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
   });
 
   it('is read by a node, by a URL with the number of the epoch', async () => {
-    await written('postgres', 'epoch_7', bookOf(3));
+    await written('postgres', 'epoch_7', sampleOf(3));
     vi.stubEnv('PGPASSWORD', password);
     const data = { source: `${server.url}#epoch_{epoch}`, skipBadRows: false };
     const read = (more = {}) =>

@@ -81,18 +81,18 @@ export function writeWorkbook(path: string, sheet: string, level: 0 | 1 = 0): st
 }
 
 /** A table as texts, with the SQL type of each column by its name. */
-export interface Book {
+export interface TestTable {
   readonly types: Record<string, string>;
   readonly rows: (string | null)[][];
 }
 
-export const creation = (table: string, { types, rows }: Book): string =>
+export const creation = (table: string, { types, rows }: TestTable): string =>
   `CREATE TABLE ${table} (${Object.entries(types).map((column) => column.join(' '))}); INSERT INTO ${table} VALUES ${rows.map((row) => `(${row.map(literal)})`)}`;
 
-/** Writes a book in the form that the name ends in. */
-export async function writeBook(path: string, book: Book): Promise<string> {
-  const [names, types] = [Object.keys(book.types), Object.values(book.types)];
-  const rows = [names, ...book.rows];
+/** Writes a dataset in the form that the name ends in. */
+export async function writeTable(path: string, sample: TestTable): Promise<string> {
+  const [names, types] = [Object.keys(sample.types), Object.values(sample.types)];
+  const rows = [names, ...sample.rows];
   if (path.endsWith('.csv'))
     writeFileSync(path, rows.map((row) => `${row.map((text) => quoted(text, '"'))}\r\n`).join(''));
   else if (path.endsWith('.xlsx'))
@@ -100,10 +100,10 @@ export async function writeBook(path: string, book: Book): Promise<string> {
       path,
       sheetOf(rows.map((row, line) => row.map((text, i) => cellOf(line === 0 ? 'text' : types[i]!, text)))),
     );
-  else if (path.endsWith('.duckdb')) await inDuckdb(path, (db) => db.run(creation('book', book)));
+  else if (path.endsWith('.duckdb')) await inDuckdb(path, (db) => db.run(creation('book', sample)));
   else
     await inDuckdb(':memory:', (db) =>
-      db.run(`${creation('book', book)}; COPY book TO ${literal(path)} (ROW_GROUP_SIZE 2048)`),
+      db.run(`${creation('book', sample)}; COPY book TO ${literal(path)} (ROW_GROUP_SIZE 2048)`),
     );
   return path;
 }

@@ -18,7 +18,7 @@ import { AccuCopy, type DataItem } from './accu-copy.js';
  */
 export interface Advice {
   /** The method that produced the advice. */
-  readonly rule: 'trust';
+  readonly rule: 'truth-discovery';
   /** Names of the banks that hold exactly the advised value. */
   readonly banks: readonly string[];
   /**
@@ -114,7 +114,7 @@ export function discoverTruth(
     const banks = supportersOf(value, claims, null).map((position) => names[position]!);
     return [
       {
-        rule: 'trust',
+        rule: 'truth-discovery',
         id: each.id,
         field,
         value,

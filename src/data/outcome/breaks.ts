@@ -160,7 +160,7 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
       ...common,
       about: 'existence',
       state: 'unvouched',
-      reason: `held by ${classification.holderCount} of ${banks.length} banks; ${faults + 1} must hold it before an honest one is sure to`,
+      reason: `held by ${classification.holderCount} of ${banks.length} banks; ${faults + 1} must hold it to be sure that an honest one does`,
     };
   if (classification.exists === null)
     return {
@@ -291,7 +291,7 @@ class RowComparison {
       about: 'record',
       state: 'divergent',
       reason: isSettled
-        ? `${support} of ${held} hold one version; ${isSure ? namesWithVerb(hidden, 'differs', 'differ') : `${namesWithVerb(hidden, 'holds', 'hold')} another, which may only claim less`}`
+        ? `${support} of ${held} hold one version; ${isSure ? namesWithVerb(hidden, 'differs', 'differ') : `${namesWithVerb(hidden, 'holds', 'hold')} another, which may only leave fields empty`}`
         : `decided without what ${namesWithVerb(hidden, 'holds', 'hold')}, which was not opened`,
       dissenters: isSure ? hidden : [],
       sides: sidesOf(request, row, (version) => {
@@ -325,7 +325,7 @@ class RowComparison {
       field: null,
       about: 'record',
       state: 'divergent',
-      reason: `${namesWithVerb(duplicates, 'holds', 'hold')} the record of other banks under another tag: one of the witnesses is false`,
+      reason: `${namesWithVerb(duplicates, 'holds', 'hold')} the same record as other banks with another OPRF output: one of the OPRF elements is false`,
       dissenters: banksWithVersion(request, row, isFalse),
       sides: sidesOf(request, row, (version) => {
         if (version === 0) return 'none';

@@ -186,7 +186,7 @@ const resolveUnclaimed = (withheld: number, faults: number): Resolution =>
         dissenters: [],
         margin: faults - withheld,
       }
-    : unresolved(`nobody who is heard claims a value, and ${withheld} are not heard`);
+    : unresolved(`no opened version claims a value, and ${withheld} holders are withheld`);
 
 /**
  * Groups the inputs by their value of one field, regardless of their other fields. An empty field is a claim

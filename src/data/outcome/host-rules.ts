@@ -120,12 +120,12 @@ function readAnswer(answer: unknown, schema: Schema, values: readonly Value[]): 
   if (answer === undefined) return new Map();
   // A promise, map or array has no field properties, and would otherwise pass as an empty answer.
   if (Object.prototype.toString.call(answer) !== '[object Object]')
-    return 'function returned no object of values';
+    return 'function did not return an object of values';
   const read = new Map<string, unknown>();
   for (const [name, value] of Object.entries(answer as object)) {
     if (value === undefined) continue;
     const at = schema.fields.findIndex((field) => field.name === name);
-    if (at < 0) return `function names no field of the schema: ${JSON.stringify(name.slice(0, 64))}`;
+    if (at < 0) return `function names an unknown field: ${JSON.stringify(name.slice(0, 64))}`;
     if (schema.keyIndexes.includes(at) && value !== values[at])
       return `function changes the key field "${name}"`;
     read.set(name, value);

@@ -34,7 +34,8 @@ export function readOverride(
   schema: Schema,
   { cells, oprfElement }: Override,
 ): { keyDigest: Uint8Array; values: (Value | undefined)[] } {
-  if (cells.length !== schema.fields.length) valueError(schema.name, 'has other fields than the override');
+  if (cells.length !== schema.fields.length)
+    valueError(schema.name, 'has a different number of fields than the override');
   const values = cells.map((cell, f) => (cell === null ? undefined : parseValue(schema.fields[f]!, cell)));
   const record = values.map((value) => value ?? null);
   const digest = keyDigest(schema, record);

@@ -88,7 +88,7 @@ export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
     if (scalar < 0n || scalar >= ORDER)
       throw new ConcordatError<StatisticsError>(
         { code: 'STATISTICS_NOT_SCALAR', index },
-        `scalar ${index} is not from 0 below the group order`,
+        `scalar ${index} is negative or not below the group order`,
       );
     return scalar > HALF ? scalar - ORDER : scalar;
   });

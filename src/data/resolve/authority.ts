@@ -22,7 +22,7 @@ export function authority(banks: readonly string[]): Resolver {
       const claim = claims.find((one) => one.banks.some((bank) => context.bankIds[bank] === name));
       if (claim) return decided(`authority: ${name}`, claim.value, 0, claims, context);
       if (context.withholds?.(context.bankIds.indexOf(name)))
-        return unresolved(`${name} holds it, and what it says is withheld`);
+        return unresolved(`${name} holds it, but its version is withheld`);
     }
     return unresolved(`none of ${listedNames(banks)} holds it`);
   };

@@ -34,7 +34,7 @@ function messageOf(error: unknown): string {
     const message = error instanceof Error ? error.message : String(error);
     return String(message).slice(0, MAX_MESSAGE).toWellFormed();
   } catch {
-    return 'it threw what has no text';
+    return 'it threw a value that cannot be converted to text';
   }
 }
 

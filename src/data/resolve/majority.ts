@@ -42,7 +42,7 @@ export const majority: Resolver = (given, context) => {
   if (!best) return unresolved('nobody claims a value');
   const bound = majorityBound(holders, context.faults);
   if (best.support < bound)
-    return unresolved(`best value has ${best.support} of ${holders} voices, ${bound} decide`);
+    return unresolved(`best value has ${best.support} of ${holders} votes, ${bound} decide`);
   return decided('majority', best.claim.value, best.support - bound, claims, context);
 };
 

@@ -179,7 +179,7 @@ function resolveIssue(field: Field, byName: ReadonlyMap<string, Field>): FieldIs
     if (!dated) return issue('resolve.latest', `${JSON.stringify(resolve.latest)} is not a field`);
     return isOrdered(dated.type)
       ? null
-      : issue('resolve.latest', `a ${dated.type} does not tell the newer record`);
+      : issue('resolve.latest', `a ${dated.type} cannot show which record is newer`);
   }
   if ('authority' in resolve)
     return labelsIssue('resolve.authority', resolve.authority, MAX_AUTHORITIES, MAX_NAME_BYTES);

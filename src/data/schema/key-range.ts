@@ -46,10 +46,10 @@ export function partitionProblem({ index, count, bounds }: Partition, field: Fie
   for (const [i, bound] of bounds.entries())
     try {
       if (typeof bound !== 'string' || utf8(bound).length > MAX_LABEL_BYTES)
-        return `bound ${i} is no text of at most ${MAX_LABEL_BYTES} bytes`;
+        return `bound ${i} is not a text of at most ${MAX_LABEL_BYTES} bytes`;
       const value = parseValue(field, bound);
       if (formatValue(field, value) !== bound)
-        return `bound ${i} is to be written ${formatValue(field, value)}`;
+        return `bound ${i} must be written as ${formatValue(field, value)}`;
       if (before !== null && !isBelow(before, value)) return `bound ${i} is not above the one before`;
       before = value;
     } catch (error) {

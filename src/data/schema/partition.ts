@@ -14,7 +14,8 @@ import { checkValue, type Value } from './value.js';
  * @throws `SCHEMA_INVALID` for invalid arguments, or if the schema is already a partition
  */
 export function partition(schema: Schema, k: number, bounds: readonly string[] = []): Schema[] {
-  if (schema.partition) schemaError('partition', 'a partition is not divided again: divide the whole');
+  if (schema.partition)
+    schemaError('partition', 'a partition cannot be divided again: divide the whole table');
   return allPartitions(buildSchema({ ...schema, partition: { index: 0, count: k, bounds } }));
 }
 

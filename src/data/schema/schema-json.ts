@@ -170,7 +170,7 @@ function pathOf(root: string, items: readonly v.IssuePathItem[]): string {
 
 function defineField(name: string, json: FieldJson): Field {
   if (json.empty !== undefined && !json.optional)
-    schemaError(`fields.${name}.empty`, 'is said of a field that is not optional, so never empty');
+    schemaError(`fields.${name}.empty`, 'applies only to optional fields');
   const min = defineNumber(name, json, 'min');
   const max = defineNumber(name, json, 'max');
   const common: FieldCommon = {

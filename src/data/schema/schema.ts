@@ -140,13 +140,10 @@ function checkFields({ fields }: SchemaBody): void {
 }
 
 function checkBreakPolicy({ reasons, overrideBanks }: BreakPolicy): void {
-  if (reasons.length === 0 || reasons.length > 64) schemaError('breaks.reasons', 'has not 1 to 64 codes');
+  if (reasons.length === 0 || reasons.length > 64) schemaError('breaks.reasons', 'must have 1 to 64 codes');
   for (const [i, code] of reasons.entries())
     if (!/^\w[\w-]{0,31}$/.test(code) || reasons.indexOf(code) < i)
-      schemaError(
-        `breaks.reasons[${i}]`,
-        'is not a code of its own, of up to 32 letters, digits, "_" and "-"',
-      );
+      schemaError(`breaks.reasons[${i}]`, 'is not a unique code of up to 32 letters, digits, "_" and "-"');
   if (!Number.isInteger(overrideBanks) || overrideBanks < 1 || overrideBanks > 256)
     schemaError('breaks.overrideBanks', 'is not an integer from 1 to 256');
 }

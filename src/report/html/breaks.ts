@@ -227,7 +227,7 @@ export function patternsList({ patterns }: BreakAnalysis): Html {
   return html`<p class="soft">Each row was tested against the agreed value. Records that are hidden here are not counted.</p><ul>${items}</ul>${omitted(patterns.length - items.length, '')}`;
 }
 
-/** What the rule `trust` would believe. */
+/** What truth discovery would believe. */
 export function adviceTable({ advice: { note, cells } }: BreakAnalysis, all: number): Html {
   const rows = rowsWithin(
     MAX_MARKUP / 4,

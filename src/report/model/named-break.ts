@@ -57,7 +57,7 @@ export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agre
    * smallest to the largest. Null where no two numbers are known.
    */
   readonly difference?: Distance | null;
-  /** Of an unresolved field: which side the rule `trust` would believe. The field stays open all the same. */
+  /** Of an unresolved field: which side truth discovery would believe. The field stays open all the same. */
   readonly advice?: Advice;
 }
 

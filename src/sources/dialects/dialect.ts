@@ -140,7 +140,7 @@ function debitsProblem(value: unknown): string | null {
     areWords(marks.credit);
   return isPlainObject(value) && Object.values(value).every((each) => isName(each) || areMarks(each))
     ? null
-    : 'is not an object that has by a field’s name that of a column, or { column, debit: marks, credit: marks }';
+    : 'is not an object that maps field names to a column name or to { column, debit: marks, credit: marks }';
 }
 
 /** The default dialect: RFC 4180 in UTF-8, with a decimal point and no thousands separator. */
@@ -248,7 +248,7 @@ function formatsProblem(value: unknown): string | null {
       compileDateFormat(format);
     } catch (error) {
       if (!isConcordatError(error)) throw error;
-      return `has a format that is none: ${error.message}`;
+      return `has an invalid format: ${error.message}`;
     }
   }
   return null;
@@ -322,7 +322,7 @@ export function expectDialectFields(dialect: Dialect, fields: readonly Field[]):
       if (!allowed[member].some((field) => field.name === name))
         refuse(
           member,
-          `names "${name}", which is no field${member === 'normalise' ? '' : ' that has such numbers'}`,
+          `names "${name}", which is not a field${member === 'normalise' ? '' : ' of a suitable numeric type'}`,
         );
 }
 

@@ -89,7 +89,7 @@ function decodeDeclared(file: string, bytes: Uint8Array, encoding: Encoding): Ch
     }
     case 'utf-16': {
       if (!hasUtf16Bom(bytes))
-        return notEncoded(file, bytes, 0, 1, 'is no byte-order mark: declare utf-16le or utf-16be');
+        return notEncoded(file, bytes, 0, 1, 'is not a byte-order mark: declare utf-16le or utf-16be');
       return { text: utf16(file, bytes, bytes[0] === 0xff) };
     }
     case 'utf-16le':
@@ -97,7 +97,7 @@ function decodeDeclared(file: string, bytes: Uint8Array, encoding: Encoding): Ch
       return { text: utf16(file, bytes, encoding === 'utf-16le') };
     default: {
       if (hasUtf16Bom(bytes) || hasUtf8Bom(bytes))
-        return notEncoded(file, bytes, 0, 1, `is a byte-order mark, which ${encoding} has none of`);
+        return notEncoded(file, bytes, 0, 1, `is a byte-order mark, which ${encoding} does not use`);
       const text = decodeStrictly(encoding, bytes);
       if (text !== null) return { text };
       const { offset, line } = legacyFault(bytes, encoding);
@@ -128,9 +128,9 @@ function decodeUndeclared(file: string, bytes: Uint8Array): TableText {
   const text = decodeUtf8InChunks(bytes);
   if (text !== null) return { ...text, notices: [] };
   if (isEbcdic(bytes)) return notATable(file, 'in EBCDIC, as mainframes write: convert it to UTF-8');
-  const { offset, line, letters, faults } = utf8Fault(bytes);
+  const { offset, line, multiByteChars, invalidBytes } = utf8Fault(bytes);
   // Text in another encoding can contain a few valid UTF-8 sequences by chance.
-  if (letters > 0 && faults > letters)
+  if (multiByteChars > 0 && invalidBytes > multiByteChars)
     return notEncoded(
       file,
       bytes,
@@ -138,13 +138,13 @@ function decodeUndeclared(file: string, bytes: Uint8Array): TableText {
       line,
       'and most others outside ASCII are not UTF-8: declare the "encoding" in a dialect',
     );
-  if (letters > 0)
+  if (multiByteChars > 0)
     return notEncoded(
       file,
       bytes,
       offset,
       line,
-      `is not UTF-8, while ${letters} other ${letters === 1 ? 'letter is' : 'letters are'}: mend it, or declare the "encoding" in a dialect`,
+      `is not UTF-8, while ${multiByteChars} other ${multiByteChars === 1 ? 'letter is' : 'letters are'}: fix it, or declare the "encoding" in a dialect`,
     );
   const word = decodeWindows1252(wordAt(bytes, offset));
   return {

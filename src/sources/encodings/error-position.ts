@@ -14,29 +14,29 @@ export const hasUtf8Bom = ([a, b, c]: Uint8Array): boolean => a === 0xef && b ==
 
 /**
  * Locates the first byte that is not valid UTF-8 (RFC 3629, section 4). Also counts the valid multi-byte
- * characters (`letters`) and the invalid bytes (`faults`) in the whole input.
+ * characters (`multiByteChars`) and the invalid bytes (`invalidBytes`) in the whole input.
  */
 export function utf8Fault(
   bytes: Uint8Array,
-): EncodingErrorPosition & { readonly letters: number; readonly faults: number } {
+): EncodingErrorPosition & { readonly multiByteChars: number; readonly invalidBytes: number } {
   let fault: { offset: number; line: number } | null = null;
-  let letters = 0;
-  let faults = 0;
+  let multiByteChars = 0;
+  let invalidBytes = 0;
   let line = 1;
   for (let at = 0; at < bytes.length; ) {
     const length = sequenceAt(bytes, at);
     if (length === 0) {
       fault ??= { offset: at, line };
-      faults++;
+      invalidBytes++;
       at++;
       continue;
     }
-    if (length > 1 && !(at === 0 && hasUtf8Bom(bytes))) letters++;
+    if (length > 1 && !(at === 0 && hasUtf8Bom(bytes))) multiByteChars++;
     const byte = bytes[at];
     if (byte === 0x0a || (byte === 0x0d && bytes[at + 1] !== 0x0a)) line++;
     at += length;
   }
-  return { ...(fault ?? { offset: bytes.length, line }), letters, faults };
+  return { ...(fault ?? { offset: bytes.length, line }), multiByteChars, invalidBytes };
 }
 
 /** Returns whether the bytes are valid UTF-8. This is much faster than decoding them. */

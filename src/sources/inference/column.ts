@@ -173,7 +173,7 @@ function asText(cells: readonly Cell[], marks: readonly Dialect[]): ColumnGuess 
     ...ask(
       cells,
       NULL_WORD,
-      'has a word that often stands for nothing. Is it a text, as proposed? If not, declare it in "nulls".',
+      'has a word that often stands for an empty cell. Is it a text, as proposed? If not, declare it in "nulls".',
     ),
     ...ask(
       cells,

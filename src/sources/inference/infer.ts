@@ -127,7 +127,7 @@ function columnsOf(sample: TableSample, ask: (question: string) => void) {
   const odd = filled.find(({ cells }) => cells.length !== headers.length);
   if (odd)
     ask(
-      `Line ${odd.line} has not as many cells as the header; such rows were not looked at. Are there titles ("skipLines") or totals ("footerRows")?`,
+      `Line ${odd.line} has a different number of cells than the header; such rows were not looked at. Are there titles ("skipLines") or totals ("footerRows")?`,
     );
   const rows = filled.filter(({ cells }) => cells.length === headers.length);
   const { guesses, dialect } = guessColumns({ ...sample, rows });
@@ -208,7 +208,7 @@ function kindOf(columns: readonly Column[], ask: (question: string) => void): Fi
   if (type !== 'decimal') return { type };
   const scale = Math.max(...columns.map(({ guess }) => guess.scale ?? 0));
   ask(
-    `Is a "scale" of ${scale}, the most that was seen, enough for good? A number with more digits will be refused.`,
+    `Is a "scale" of ${scale}, the most that was seen, always enough? A number with more digits will be refused.`,
   );
   return { type, scale };
 }

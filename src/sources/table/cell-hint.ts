@@ -41,7 +41,9 @@ function numberHint(field: NumberField, text: string, dialect: Dialect): string 
   const bare = text.replace(/^[\p{L}\p{Sc}'\s]+|[\p{L}\p{Sc}%\s]+$/gu, '');
   const isNumber =
     bare !== text && (plainNumber(dialect, bare) ?? otherNumbers(field, bare, dialect)[0]) !== undefined;
-  return isNumber ? 'in a dialect, a "replace" under "normalise" can take out what is no number' : null;
+  return isNumber
+    ? 'in a dialect, a "replace" under "normalise" can remove the non-numeric characters'
+    : null;
 }
 
 /** Returns up to two readings of a number under other separators, each with the settings to declare. */

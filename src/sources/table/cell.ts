@@ -26,7 +26,10 @@ export function readCell(field: Field, text: string, dialect: Dialect): Value {
   const normalised = normalisedCell(field, text, dialect);
   const control = CONTROL.exec(normalised)?.[0].charCodeAt(0);
   if (control !== undefined)
-    valueError(field.name, `has the control character ${codePoint(control)}, which no table means`);
+    valueError(
+      field.name,
+      `has the control character ${codePoint(control)}, which is not allowed in a table`,
+    );
   try {
     return dialect === PLAIN_DIALECT ? parseValue(field, normalised) : readAs(field, normalised, dialect);
   } catch (error) {
@@ -46,7 +49,7 @@ const withoutSeparators = new WeakMap<Dialect, Dialect>([[PLAIN_DIALECT, PLAIN_D
  * @throws {@link ValueError}
  */
 export function readCellAt(field: Field, row: SourceRow, column: number, dialect: Dialect): Value {
-  const fault = row.faults?.get(column);
+  const fault = row.cellErrors?.get(column);
   if (fault !== undefined) valueError(field.name, fault);
   const text = row.cells[column]!;
   if (!row.typed?.[column] || (field.type !== 'decimal' && field.type !== 'integer'))
@@ -97,7 +100,7 @@ function readAs(field: Field, text: string, dialect: Dialect): Value {
 function numberOf({ name }: Field, text: string, dialect: Dialect): string {
   const plain =
     plainNumber(dialect, text) ??
-    valueError(name, `${quoteText(text)} is not a number as the dialect has them`);
+    valueError(name, `${quoteText(text)} is not a number in the format of the dialect`);
   if (!Object.hasOwn(dialect.impliedDecimals, name)) return plain;
   if (plain.includes('.'))
     valueError(name, `${quoteText(text)} has a fraction, which is declared to be implied`);
@@ -164,7 +167,7 @@ export function readDebit(
     at.place = place;
     return readCellAt(field, row, place, dialect) as bigint | null;
   };
-  for (const place of [own, other]) if (row.faults?.has(place)) return read(place);
+  for (const place of [own, other]) if (row.cellErrors?.has(place)) return read(place);
   if (typeof debits !== 'string') {
     const value = read(own);
     const mark = cells[other]!.trim();

@@ -107,13 +107,14 @@ export class RowFilter {
     );
     if (column === undefined || second !== undefined)
       return this.#refuse(`"${name}" is neither a field nor one column`);
-    if (/[<>]/.test(operator)) this.#refuse(`"${name}" is no field, so a text, which has no order`);
+    if (/[<>]/.test(operator))
+      this.#refuse(`"${name}" is not a field, so it is compared as text, which has no order`);
     this.columns.push(column);
     const meant = (text: string): string => (this.dialect.nulls.includes(text) ? '' : text);
     const texts = values.map(meant);
     const numbers = texts.map(withoutScale);
-    return ({ line, cells, typed, faults }) => {
-      if (faults?.has(column)) this.#refuse(`"${name}" has no exact value in line ${line}`);
+    return ({ line, cells, typed, cellErrors }) => {
+      if (cellErrors?.has(column)) this.#refuse(`"${name}" has no exact value in line ${line}`);
       const text = meant(cells[column]!.trim().normalize('NFC'));
       return typed?.[column] ? meets(withoutScale(text), operator, numbers) : meets(text, operator, texts);
     };

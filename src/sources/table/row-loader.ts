@@ -92,7 +92,7 @@ export class RowLoader {
   /** Adds a row's record, or records why the row is bad. */
   add(row: SourceRow): void {
     const { names } = this.header;
-    if (!row.faults && isFillerRow(row)) {
+    if (!row.cellErrors && isFillerRow(row)) {
       this.#skipped.add(row.line);
       return;
     }
@@ -124,7 +124,7 @@ export class RowLoader {
   }
 
   #addValues(row: SourceRow): void {
-    const { values, faults } = this.#read(row);
+    const { values, cellErrors } = this.#read(row);
     const hasKey = this.schema.keyIndexes.every((i) => values[i] !== undefined);
     if (hasKey) this.#lastKeyed = row.line;
     const { partition } = this.schema;
@@ -132,7 +132,7 @@ export class RowLoader {
       this.#otherPartition.add(row.line);
       return;
     }
-    const [first, ...more] = faults;
+    const [first, ...more] = cellErrors;
     if (first) {
       this.#refuse(row.line, first.reason, first, more);
       if (hasKey) this.#unreadable.push({ values: values.map((value) => value ?? null), line: row.line });
@@ -204,7 +204,7 @@ export class RowLoader {
     const first = this.#bad[after]!;
     this.#bad[after] = {
       ...first,
-      reason: `${first.reason}; if it is no record, "footerRows": ${count} in a dialect passes ${count === 1 ? 'it' : 'them'} over`,
+      reason: `${first.reason}; if it is not a record, "footerRows": ${count} in a dialect passes ${count === 1 ? 'it' : 'them'} over`,
     };
   }
 
@@ -223,10 +223,10 @@ export class RowLoader {
   }
 
   /** Parses a row. Returns its values, with undefined for invalid cells, and the errors of those cells. */
-  #read(row: SourceRow): { values: (Value | undefined)[]; faults: BadCell[] } {
+  #read(row: SourceRow): { values: (Value | undefined)[]; cellErrors: BadCell[] } {
     const { names, columnOf } = this.header;
     const { line, cells } = row;
-    const faults: BadCell[] = [];
+    const cellErrors: BadCell[] = [];
     const values = this.schema.fields.map((_, i) => {
       if (columnOf[i]! < 0) return null;
       // The column being read, which `#valueOf` may change to the debit column.
@@ -239,17 +239,17 @@ export class RowLoader {
         if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
         const text = cells[at.place]!;
         // Redact bad cells in every column, because a sensitive value may have shifted into the wrong one.
-        const isHidden = (text.trim() !== '' || row.faults?.has(at.place)) && hasSensitive(this.schema);
+        const isHidden = (text.trim() !== '' || row.cellErrors?.has(at.place)) && hasSensitive(this.schema);
         const reason = isHidden
           ? redactedReason(this.schema.fields[i]!)
           : (error as ConcordatError<ValueError>).detail.reason;
         const cell = isHidden ? REDACTED : text.slice(0, MAX_CELL_SHOWN);
         this.#columns[i]!.refuse(line, cell, reason);
-        faults.push({ column: names[at.place]!.trim(), cell, reason });
+        cellErrors.push({ column: names[at.place]!.trim(), cell, reason });
         return undefined;
       }
     });
-    return { values, faults };
+    return { values, cellErrors };
   }
 
   /**

@@ -39,9 +39,9 @@ export class SorterInput {
    * Tries to add a row without parsing its values, and returns whether that worked. If so, apart from fields
    * with debits, a value is null exactly if its cell is empty, and no value is a word such as `NULL`.
    */
-  tryAddUnparsed({ line, cells, typed, faults }: SourceRow): boolean {
+  tryAddUnparsed({ line, cells, typed, cellErrors }: SourceRow): boolean {
     this.#fingerprint = null;
-    if (faults) return false;
+    if (cellErrors) return false;
     this.#fingerprint = this.#fingerprinter?.fingerprint(cells, typed) ?? null;
     if (this.#fingerprint && this.sorter.keep(this.#fingerprint, line)) return true;
     const record = this.#plain.record(cells);

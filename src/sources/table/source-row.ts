@@ -16,7 +16,7 @@ export interface SourceRow {
    * The reasons why cells have no exact value, by column, phrased to follow the field's name. The row is bad
    * if a field reads such a column.
    */
-  readonly faults?: ReadonlyMap<number, string>;
+  readonly cellErrors?: ReadonlyMap<number, string>;
 }
 
 /** The name, header and notices of a table. */

@@ -2,7 +2,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { ProposedSchema } from '../../../src/sources/inference/infer.js';
 import { externalPath, HAS_EXTERNAL_DATA } from '../../external-data.js';
-import { writeBook } from '../../sources/forms.js';
+import { writeTable } from '../../sources/forms.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -74,7 +74,7 @@ describe('a proposed schema', () => {
 
   it('leaves out columns of floats, and asks about them and about a key of digits', async () => {
     const book = { types: { rate: 'float8', k: 'text' }, rows: [['0.1', '7']] };
-    const proposed = await infer(await writeBook(folder.at('a.parquet'), book));
+    const proposed = await infer(await writeTable(folder.at('a.parquet'), book));
     expect(Object.keys(proposed.fields)).toEqual(['k']);
     expect(asked(proposed, 'dialects.a')).toMatch(/^Column "rate" has no exact.*$/);
     expect(asked(proposed, 'key')).toContain('007 and 7');

@@ -78,7 +78,7 @@ describe('the rules behind breaks', () => {
   });
 });
 
-describe('trust', () => {
+describe('truth discovery', () => {
   const advised = (rows: string[], self = 0, opens = true) =>
     discoverTruth(TEXT, outcomeOf(TEXT, rows, self, opens), 1);
 
@@ -107,9 +107,9 @@ describe('trust', () => {
       ...times(30, { field: 1, answers: [[0], [1], [2, 3, 4, 5, 6]] }),
       ...times(30, { field: 1, answers: [[0, 1, 2, 3, 4, 5, 6]] }),
     ]);
-    const voices = (field: number) => model.votes(field, [0, 1]) / model.votes(field, [0]);
-    expect(voices(0)).toBeLessThan(1.1);
-    expect(voices(1)).toBeCloseTo(2);
+    const votes = (field: number) => model.votes(field, [0, 1]) / model.votes(field, [0]);
+    expect(votes(0)).toBeLessThan(1.1);
+    expect(votes(1)).toBeCloseTo(2);
   });
 
   it('can be steered by one bank, and then says that nobody vouches', () =>

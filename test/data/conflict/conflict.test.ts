@@ -319,7 +319,7 @@ describe('an input that checks its column', () => {
   });
 });
 
-describe('a table as long as a liar can make it', () => {
+describe('a table as long as a Byzantine bank can make it', () => {
   it('is encoded: its parts are more than a call may have arguments', () => {
     const rule = { faults: 1, absence: 'vote' } as const;
     const holdings = Array.from({ length: 1 << 16 }, (_, i): [Uint8Array, Holdings] => {

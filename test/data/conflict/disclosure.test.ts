@@ -122,7 +122,7 @@ describe('the rate limit', () => {
     const others = [0, 0, 0, 0, 1, 2, 2];
     const table = tableOf(2, [settled, others, settled], 'abstain');
     const { closed } = planDisclosures(table, { faults: 2, rateLimit: 1 });
-    expect(table.rows.map(({ classification: standing }) => standing.class)).toEqual([
+    expect(table.rows.map(({ classification }) => classification.class)).toEqual([
       'settled',
       'disputed',
       'settled',
@@ -139,7 +139,7 @@ describe('the rate limit', () => {
   it('is charged for a settled winner with 2f supporters, and not for one with 2f + 1', () => {
     const of = (support: number) => Array.from({ length: 9 }, (_, i) => (i < support ? 1 : 0));
     const table = tableOf(2, [of(4), of(5)], 'abstain');
-    expect(table.rows.map(({ classification: standing }) => standing.class)).toEqual(['settled', 'settled']);
+    expect(table.rows.map(({ classification }) => classification.class)).toEqual(['settled', 'settled']);
     const { closed } = planDisclosures(table, { faults: 2, rateLimit: 0 });
     expect(table.rows.map((row) => closed.has(row))).toEqual([true, false]);
   });
@@ -153,7 +153,7 @@ const anyTable = fc
       faults: fc.constant(faults),
       rateLimit: fc.constant(rateLimit),
       absence: fc.constantFrom('vote' as const, 'abstain' as const),
-      liars: fc.uniqueArray(fc.nat(3 * faults + extra), { minLength: faults, maxLength: faults }),
+      byzantine: fc.uniqueArray(fc.nat(3 * faults + extra), { minLength: faults, maxLength: faults }),
       columns: fc.array(
         fc.array(fc.nat(4), { minLength: 3 * faults + 1 + extra, maxLength: 3 * faults + 1 + extra }),
         { minLength: 1, maxLength: 12 },
@@ -214,16 +214,16 @@ describe('a plan', () => {
     );
   });
 
-  it('gives every version that an honest bank holds an honest dealer, whoever the f liars are', () => {
+  it('gives every version that an honest bank holds an honest dealer, whichever banks are Byzantine', () => {
     fc.assert(
-      fc.property(anyTable, ({ faults, absence, columns, liars }) => {
+      fc.property(anyTable, ({ faults, absence, columns, byzantine }) => {
         const table = tableOf(faults, columns, absence);
         const plan = planDisclosures(table, { faults, rateLimit: PLENTY });
         for (const [row, versions] of plan.dealers)
           versions.forEach((dealers, v) => {
             const supporters = row.column.flatMap((version, input) => (version === v + 1 ? [input] : []));
             expect(dealers).toEqual(supporters.slice(0, faults + 1));
-            const honest = (input: number) => !liars.includes(input);
+            const honest = (input: number) => !byzantine.includes(input);
             if (supporters.some(honest)) expect(dealers.some(honest)).toBe(true);
           });
       }),
@@ -261,7 +261,7 @@ describe('a bank that has used up its rate limit', () => {
   };
 
   it('closes nothing that others dispute, and opens nothing that they do not', () => {
-    // The last bank is a liar: of the first row it claims a version of its own, of the second a record that one bank holds.
+    // The last bank is a Byzantine bank: of the first row it claims a version of its own, of the second a record that one bank holds.
     expect(planOf([[1, 1, 2, 3]], [0, 0, 0, 0])).toEqual([[[0, 1], [2], [3]]]);
     expect(planOf([[1, 1, 2, 3]], [0, 0, 0, 1])).toEqual([[[0, 1], [2], []]]);
     expect(planOf([[1, 0, 0, 2]], [0, 0, 0, 0], 'abstain')).toEqual([[[0], [3]]]);

@@ -16,18 +16,18 @@ const positions = (absence: 'vote' | 'abstain') =>
     fields: { isin: { type: 'string' }, qty: { type: 'integer' } },
   });
 const VOTE = positions('vote');
-const opened = ({ classification: standing }: ConflictRow): boolean => isOpened(standing);
+const opened = ({ classification }: ConflictRow): boolean => isOpened(classification);
 
-/** Books of holdings as `key: quantity`. */
-const booksOf = (books: readonly Readonly<Record<string, number>>[]): Value[][][] =>
-  books.map((book) => Object.entries(book).map(([isin, qty]) => [isin, BigInt(qty)]));
-const outcomeOf = (books: readonly Readonly<Record<string, number>>[], faults: number): Outcome =>
-  reconcileOutcome(requestOf(VOTE, faults, booksOf(books), { opened }));
+/** Datasets of holdings as `key: quantity`. */
+const copiesOf = (copies: readonly Readonly<Record<string, number>>[]): Value[][][] =>
+  copies.map((copy) => Object.entries(copy).map(([isin, qty]) => [isin, BigInt(qty)]));
+const outcomeOf = (copies: readonly Readonly<Record<string, number>>[], faults: number): Outcome =>
+  reconcileOutcome(requestOf(VOTE, faults, copiesOf(copies), { opened }));
 const tableOf = (outcome: Outcome): Record<string, number> =>
   Object.fromEntries(outcome.rows.map(({ values: [isin, qty] }) => [isin, Number(qty)]));
 const keyOf = ({ entry }: Outcome['breaks'][number]): string => String(entry?.values[0]);
 
-/** Seven books, two of which may lie: who holds what of five positions. */
+/** Seven datasets, two of which may lie: who holds what of five positions. */
 const SEVEN = [
   ...new Array(4).fill({ X1: 100, X2: 200, X3: 300, X5: 500 }),
   { X1: 101, X3: 300, X5: 500, X6: 600 },
@@ -40,14 +40,14 @@ describe('where absence is a vote, existence', () => {
     const outcome = outcomeOf(SEVEN, 2);
     expect(tableOf(outcome)).toEqual({ X1: 100, X2: 200, X3: 300, X5: 500 });
     // Bank 0 lacks X6, and the record of a key that does not exist is opened to nobody.
-    const told = outcome.breaks.map((each) => [
+    const described = outcome.breaks.map((each) => [
       keyOf(each),
       each.field,
       each.state,
       each.reason,
       ...each.dissenters,
     ]);
-    expect(told.sort()).toEqual([
+    expect(described.sort()).toEqual([
       [
         'X1',
         'qty',
@@ -104,7 +104,7 @@ describe('where absence is a vote, existence', () => {
     expect(tableOf(outcomeOf(holders(6), 3))).toEqual({ A: 1 });
   });
 
-  it('has an honest voice behind it, and follows honest inputs that are more than half, whoever the liars are', () => {
+  it('has an honest vote behind it, and follows honest inputs that are more than half, whichever banks are Byzantine', () => {
     for (let inputs = 1; inputs <= 10; inputs++)
       for (let faults = 0; 3 * faults < inputs; faults++)
         for (let held = 1; held <= inputs; held++) {
@@ -120,7 +120,7 @@ describe('where absence is a vote, existence', () => {
 
   it('is no question of a rule: a function of the host is not asked about a key that is not agreed to exist', () => {
     const asked: string[] = [];
-    const request = requestOf(VOTE, 2, booksOf(SEVEN), { opened });
+    const request = requestOf(VOTE, 2, copiesOf(SEVEN), { opened });
     reconcileOutcome(request, {
       decide: ({ versions, lacking }) => {
         asked.push(`${versions[0]!.values[0]}: ${lacking.join(' ')}`);
@@ -144,8 +144,8 @@ describe('where absence is a vote, existence', () => {
 describe('where absence is no say', () => {
   it('f + 1 holders make a key exist, and who lacks it differs in nothing', () => {
     const schema = positions('abstain');
-    const books = booksOf([{ A: 1 }, { A: 1 }, {}, {}]);
-    const outcome = reconcileOutcome(requestOf(schema, 1, books, { opened }));
+    const copies = copiesOf([{ A: 1 }, { A: 1 }, {}, {}]);
+    const outcome = reconcileOutcome(requestOf(schema, 1, copies, { opened }));
     expect(tableOf(outcome)).toEqual({ A: 1 });
     expect(outcome.breaks).toEqual([]);
   });
@@ -160,9 +160,9 @@ describe('who lacks the key', () => {
       key: ['id'],
       fields: { id: { type: 'integer' }, qty: { type: 'integer', resolve: { function: 'mine' } } },
     });
-    const books: Value[][][] = [[[1n, 1n]], [[1n, 2n]], [[1n, 3n]], []];
+    const copies: Value[][][] = [[[1n, 1n]], [[1n, 2n]], [[1n, 3n]], []];
     const lacking: (readonly number[] | undefined)[] = [];
-    reconcileOutcome(requestOf(schema, 1, books, { opened }), {
+    reconcileOutcome(requestOf(schema, 1, copies, { opened }), {
       functions: new Map([
         [
           'mine',

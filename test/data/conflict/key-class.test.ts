@@ -16,49 +16,49 @@ function* columns(inputs: number): Generator<number[]> {
 }
 
 /** Every set of at most `faults` of the inputs, as a bit mask. */
-function liarSets(inputs: number, faults: number): number[] {
+function byzantineSets(inputs: number, faults: number): number[] {
   const popcount = (mask: number): number => mask.toString(2).replaceAll('0', '').length;
   return Array.from({ length: 2 ** inputs }, (_, mask) => mask).filter((mask) => popcount(mask) <= faults);
 }
 
-/** Whether `version` has more than half of the honest voices if these are the liars: the words of the guarantee. */
+/** Whether `version` has more than half of the honest votes if these are the Byzantine banks: the words of the guarantee. */
 function winsAmongHonest(
   column: readonly number[],
   version: number,
-  liars: number,
+  byzantine: number,
   absence: AbsencePolicy,
 ): boolean {
-  const honest = column.filter((held, i) => !((liars >> i) & 1) && (absence === 'vote' || held !== 0));
+  const honest = column.filter((held, i) => !((byzantine >> i) & 1) && (absence === 'vote' || held !== 0));
   return 2 * honest.filter((held) => held === version).length > honest.length;
 }
 
-function everyCase(check: (column: number[], rule: ClassRule, liars: readonly number[]) => void): void {
+function everyCase(check: (column: number[], rule: ClassRule, byzantine: readonly number[]) => void): void {
   for (let inputs = 1; inputs <= 6; inputs++)
     for (let faults = 0; faults <= 2 && faults < inputs; faults++) {
-      const liars = liarSets(inputs, faults);
+      const byzantine = byzantineSets(inputs, faults);
       for (const column of columns(inputs))
-        for (const absence of ABSENCES) check(column, { faults, absence }, liars);
+        for (const absence of ABSENCES) check(column, { faults, absence }, byzantine);
     }
 }
 
 /** Collects what breaks a property: one expectation for a million cases. */
 function counterexamples(
-  broken: (column: number[], rule: ClassRule, liars: readonly number[]) => boolean,
+  broken: (column: number[], rule: ClassRule, byzantine: readonly number[]) => boolean,
 ): string[] {
   const found: string[] = [];
-  everyCase((column, rule, liars) => {
-    if (found.length < 5 && broken(column, rule, liars)) found.push(`${column} ${JSON.stringify(rule)}`);
+  everyCase((column, rule, byzantine) => {
+    if (found.length < 5 && broken(column, rule, byzantine)) found.push(`${column} ${JSON.stringify(rule)}`);
   });
   return found;
 }
 
 describe('a settled key', () => {
-  it('has most of the honest holders behind its winner, whoever the liars are', () => {
+  it('has most of the honest holders behind its winner, whichever banks are Byzantine', () => {
     expect(
-      counterexamples((column, rule, liars) => {
+      counterexamples((column, rule, byzantine) => {
         const { class: kind, winner } = classify(column, rule);
         return (
-          kind === 'settled' && liars.some((set) => !winsAmongHonest(column, winner!, set, rule.absence))
+          kind === 'settled' && byzantine.some((set) => !winsAmongHonest(column, winner!, set, rule.absence))
         );
       }),
     ).toEqual([]);
@@ -66,10 +66,10 @@ describe('a settled key', () => {
 
   it('is every key of which that is so: the bound is as low as it can be', () => {
     expect(
-      counterexamples((column, rule, liars) => {
+      counterexamples((column, rule, byzantine) => {
         const versions = [...new Set(column)].filter((v) => v !== 0 || rule.absence === 'vote');
         const certain = versions.some((v) =>
-          liars.every((set) => winsAmongHonest(column, v, set, rule.absence)),
+          byzantine.every((set) => winsAmongHonest(column, v, set, rule.absence)),
         );
         return certain !== (classify(column, rule).class === 'settled');
       }),
@@ -95,22 +95,22 @@ describe('a settled key', () => {
 describe('an unvouched key', () => {
   it('may have no honest holder at all', () => {
     expect(
-      counterexamples((column, rule, liars) => {
+      counterexamples((column, rule, byzantine) => {
         const { class: kind } = classify(column, rule);
         const allLie = (set: number): boolean => column.every((held, i) => held === 0 || (set >> i) & 1);
-        return kind === 'unvouched' && !liars.some(allLie);
+        return kind === 'unvouched' && !byzantine.some(allLie);
       }),
     ).toEqual([]);
   });
 });
 
 describe('a disputed key', () => {
-  it('has an honest holder, whoever the liars are', () => {
+  it('has an honest holder, whichever banks are Byzantine', () => {
     expect(
-      counterexamples((column, rule, liars) => {
+      counterexamples((column, rule, byzantine) => {
         const { class: kind } = classify(column, rule);
         const allLie = (set: number): boolean => column.every((held, i) => held === 0 || (set >> i) & 1);
-        return kind === 'disputed' && liars.some(allLie);
+        return kind === 'disputed' && byzantine.some(allLie);
       }),
     ).toEqual([]);
   });
@@ -120,11 +120,13 @@ describe('every key', () => {
   it('has a class that neither the order of the banks nor the numbers of the versions change', () => {
     expect(
       counterexamples((column, rule) => {
-        const { winner: _, ...standing } = classify(column, rule);
+        const { winner: _, ...classification } = classify(column, rule);
         const { winner: __, ...reversed } = classify([...column].reverse(), rule);
         const swapped = column.map((v) => (v === 1 ? 2 : v === 2 ? 1 : v));
         const { winner: ___, ...renumbered } = classify(swapped, rule);
-        return [reversed, renumbered].some((other) => JSON.stringify(other) !== JSON.stringify(standing));
+        return [reversed, renumbered].some(
+          (other) => JSON.stringify(other) !== JSON.stringify(classification),
+        );
       }),
     ).toEqual([]);
   });
@@ -178,7 +180,7 @@ describe('worked examples', () => {
     expect(of(split(6, 2), 3, 'abstain')).toBe('settled 1');
   });
 
-  it('of the bound: half of the voices and of the liars among them, and always more than the liars', () => {
+  it('of the bound: half of the votes and of the Byzantine banks among them, and always more than the Byzantine banks', () => {
     expect([4, 5, 6, 7].map((holders) => settledBound(holders, 1))).toEqual([3, 4, 4, 5]);
     expect(settledBound(10, 3)).toBe(7);
     expect(settledBound(2, 3)).toBe(4);

@@ -142,11 +142,11 @@ describe('a key that most honest banks hold alike', () => {
         // What the leader says of each: numbers that are not the version's own are made up.
         claimed: fc.array(fc.integer({ min: 1, max: 5 }), { minLength: inputs, maxLength: inputs }),
         made: fc.array(fc.constantFrom('own', 'near', 'other'), { minLength: 6, maxLength: 6 }),
-        liars: fc.uniqueArray(fc.nat(inputs - 1), { maxLength: faults }),
+        byzantine: fc.uniqueArray(fc.nat(inputs - 1), { maxLength: faults }),
       });
     });
     fc.assert(
-      fc.property(anyCase, ({ faults, claimed, made, liars }) => {
+      fc.property(anyCase, ({ faults, claimed, made, byzantine }) => {
         const rule = ruleOf(faults);
         const truth = version(1);
         const digests = made.map((how, n) => {
@@ -157,7 +157,7 @@ describe('a key that most honest banks hold alike', () => {
         const table = buildConflictTable(claimed.length, [[id(1), claimed.map((n) => digests[n]!)]], rule);
         const [row] = table.rows;
         const isClosed = row?.classification.class === 'disputed';
-        const honest = claimed.flatMap((_, bank) => (liars.includes(bank) ? [] : [bank]));
+        const honest = claimed.flatMap((_, bank) => (byzantine.includes(bank) ? [] : [bank]));
         const numbers = claimed.map(() => 1);
         if (isClosed) expect(isAttested(table, rule, numbers, honest)).toBe(false);
       }),

@@ -10,18 +10,18 @@ import { LEDGER, ledger } from '../../protocol/fixtures/network.js';
 const KEY = new Uint8Array(32).fill(1);
 const witnessOf = (digest: Uint8Array) => hash('simulation', digest);
 const code = (name: string) => expect.objectContaining({ code: name });
-function bought(book: Dataset, cache = new OprfElementCache(KEY)): OprfElementCache {
-  const { digests } = cache.missing(book);
+function filledCache(plainDataset: Dataset, cache = new OprfElementCache(KEY)): OprfElementCache {
+  const { digests } = cache.missing(plainDataset);
   for (let at = 0; at < digests.length; at += 32) {
     const digest = digests.subarray(at, at + 32);
     cache.add(digest, witnessOf(digest));
   }
   return cache;
 }
-const book = ledger();
+const plainDataset = ledger();
 
-describe('a cache of witnesses', () => {
-  it('gives the entries that a receiver computes, in order of key tag, also of a book on pages', () => {
+describe('a cache of OPRF elements', () => {
+  it('gives the entries that a receiver computes, sorted by OPRF output, also of a dataset on pages', () => {
     const large = ledger({}, 600);
     const pages: Uint8Array[] = [];
     const writer = new PageWriter({
@@ -34,28 +34,28 @@ describe('a cache of witnesses', () => {
       .map((entry) => oprfEntry(entry, concatBytes(witnessOf(entry.keyDigest), witnessOf(entry.digest))))
       .sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
     for (const each of [large, Dataset.sorted(LEDGER, writer.end(LEDGER))])
-      expect(bought(each).withOprfOutputs(each).entries).toEqual(expected);
+      expect(filledCache(each).withOprfOutputs(each).entries).toEqual(expected);
   });
 
-  it('lacks one witness for a changed record and two for a new one', () =>
-    expect(bought(book).missing(ledger({ 3: 1 }, 25)).total).toBe(3));
+  it('lacks one element for a changed record and two for a new one', () =>
+    expect(filledCache(plainDataset).missing(ledger({ 3: 1 }, 25)).total).toBe(3));
 
-  it('tags no data set of which a record lacks a witness', () => {
-    expect(() => bought(book).withOprfOutputs(ledger({ 3: 1 }))).toThrow(
+  it('refuses a dataset in which a record lacks an element', () => {
+    expect(() => filledCache(plainDataset).withOprfOutputs(ledger({ 3: 1 }))).toThrow(
       expect.objectContaining({ detail: { code: 'OPRF_ELEMENTS_MISSING', missing: 1 } }),
     );
   });
 
-  it('forgets what is of no use but the latest, and leaves earlier data sets as they were', () => {
+  it('forgets what is of no use but the latest, and leaves earlier datasets as they were', () => {
     const next = ledger({ 1: 1, 2: 1, 3: 1 });
-    const cache = bought(next, bought(book));
-    const before = cache.withOprfOutputs(book);
+    const cache = filledCache(next, filledCache(plainDataset));
+    const before = cache.withOprfOutputs(plainDataset);
     expect([cache.prune(next, 1), cache.prune(next), cache.missing(next).total]).toEqual([2, 1, 0]);
-    expect(before.entries).toEqual(bought(book).withOprfOutputs(book).entries);
+    expect(before.entries).toEqual(filledCache(plainDataset).withOprfOutputs(plainDataset).entries);
   });
 
   it('is read back from its parts, and not from cut ones or those of another key', () => {
-    const [cache, copy] = [bought(book), new OprfElementCache(KEY)];
+    const [cache, copy] = [filledCache(plainDataset), new OprfElementCache(KEY)];
     for (const part of [cache.toBytes(0, 9), cache.toBytes(7)]) copy.load(part);
     expect(copy.toBytes()).toEqual(cache.toBytes());
     for (const end of [0, 31, -1, -32])
@@ -65,9 +65,9 @@ describe('a cache of witnesses', () => {
     );
   });
 
-  it('lets no plain digest into a tagged data set, and tags no tag', () => {
-    const cache = bought(book);
-    expect(() => cache.withOprfOutputs(book).update({})).toThrow(code('DATASET_NOT_PLAIN'));
-    expect(() => cache.missing(cache.withOprfOutputs(book))).toThrow(code('DATASET_NOT_PLAIN'));
+  it('refuses to update or convert a dataset that already has OPRF outputs', () => {
+    const cache = filledCache(plainDataset);
+    expect(() => cache.withOprfOutputs(plainDataset).update({})).toThrow(code('DATASET_NOT_PLAIN'));
+    expect(() => cache.missing(cache.withOprfOutputs(plainDataset))).toThrow(code('DATASET_NOT_PLAIN'));
   });
 });

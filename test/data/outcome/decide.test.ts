@@ -53,11 +53,11 @@ describe('a disputed key of which versions are not open', () => {
       { field: 'amount', reason: 'median needs 3 numbers, 2 are claimed; 1 of 3 versions were not opened' },
       {
         field: 'rating',
-        reason: 'best value has 1 of 3 voices, 2 decide; 1 of 3 versions were not opened',
+        reason: 'best value has 1 of 3 votes, 2 decide; 1 of 3 versions were not opened',
       },
       {
         field: 'note',
-        reason: 'bank-2 holds it, and what it says is withheld; 1 of 3 versions were not opened',
+        reason: 'bank-2 holds it, but its version is withheld; 1 of 3 versions were not opened',
       },
     ]);
     for (const { reason } of decideWith()!.unresolved) expect(reason).not.toContain('opened');
@@ -73,21 +73,21 @@ describe('a disputed key of which versions are not open', () => {
   });
 
   it('does not count banks without the record as withheld', () => {
-    expect(decideWith(1)!.unresolved.find(({ field }) => field === 'owner')!.reason).toMatch(/1 of 3 voices/);
+    expect(decideWith(1)!.unresolved.find(({ field }) => field === 'owner')!.reason).toMatch(/1 of 3 votes/);
   });
 
-  it('is decided by the honest, and for a value of theirs, whichever of theirs f liars withhold', () => {
+  it('is decided by the honest, and for a value of theirs, whichever of theirs f Byzantine banks withhold', () => {
     const value = fc.constantFrom('a', 'b', 'c');
     const owners = fc.record({
       honest: fc.array(value, { minLength: 1, maxLength: 7 }),
-      liars: fc.array(fc.constantFrom('a', 'b', 'x', 'y'), { minLength: 1, maxLength: 3 }),
+      byzantine: fc.array(fc.constantFrom('a', 'b', 'x', 'y'), { minLength: 1, maxLength: 3 }),
       withheld: fc.array(fc.boolean(), { minLength: 12, maxLength: 12 }),
     });
     fc.assert(
-      fc.property(owners, ({ honest, liars, withheld }) => {
-        const held = [...honest, ...liars].map((owner) => row(owner, 1n));
+      fc.property(owners, ({ honest, byzantine, withheld }) => {
+        const held = [...honest, ...byzantine].map((owner) => row(owner, 1n));
         const request = requestFor(held, {
-          faults: liars.length,
+          faults: byzantine.length,
           opened: (one, version) => one.column.indexOf(version) < honest.length || !withheld[version],
         });
         const [only] = request.table.rows;
@@ -97,7 +97,7 @@ describe('a disputed key of which versions are not open', () => {
         if (owner !== undefined) expect(honest).toContain(owner);
         const agreed = honest.find((one) => {
           const support = honest.filter((other) => other === one).length;
-          return 2 * support > held.length && support > liars.length;
+          return 2 * support > held.length && support > byzantine.length;
         });
         if (agreed !== undefined) expect(owner).toBe(agreed);
       }),
@@ -158,7 +158,7 @@ describe('a function of the host over disputed keys', () => {
       [row('Ada', 1n), [2n, 'Bob', 5n, null, null]],
     ];
     const request = requestOf(schema, 1, tables, { opened: () => true });
-    const classes = request.table.rows.map(({ classification: standing }) => standing.class).sort();
+    const classes = request.table.rows.map(({ classification }) => classification.class).sort();
     expect(classes).toEqual(['settled', 'unvouched']);
     decide(unasked, request);
     decide(unasked, requestFor(split, { opened: () => false }));
@@ -253,17 +253,17 @@ describe('a function of the host over disputed keys', () => {
   });
 
   it('decides nothing when it names a field the schema lacks: a slip would leave the true one to a rule', () => {
-    refused(() => ({ ownr: 'Eve' }), 'function names no field of the schema: "ownr"');
-    refused(() => JSON.parse('{"__proto__":"x"}'), 'function names no field of the schema: "__proto__"');
-    refused(
-      () => ({ ['x'.repeat(9999)]: 'Eve' }),
-      `function names no field of the schema: "${'x'.repeat(64)}"`,
-    );
+    refused(() => ({ ownr: 'Eve' }), 'function names an unknown field: "ownr"');
+    refused(() => JSON.parse('{"__proto__":"x"}'), 'function names an unknown field: "__proto__"');
+    refused(() => ({ ['x'.repeat(9999)]: 'Eve' }), `function names an unknown field: "${'x'.repeat(64)}"`);
   });
 
   it('decides nothing when what it returns is no object of values, such as a promise', () => {
     for (const answer of [null, 1n, 'owner', true, ['Eve'], new Map([['owner', 'Eve']]), Promise.resolve({})])
-      refused(() => answer as unknown as ReturnType<DecideKey>, 'function returned no object of values');
+      refused(
+        () => answer as unknown as ReturnType<DecideKey>,
+        'function did not return an object of values',
+      );
   });
 
   it('decides nothing of the key it throws about, and the reason is what it says', () => {
@@ -281,7 +281,7 @@ describe('a function of the host over disputed keys', () => {
           throw new Error('again');
         },
       }),
-      'function failed: it threw what has no text',
+      'function failed: it threw a value that cannot be converted to text',
     );
     refused(() => {
       const loop = (): never => loop();

@@ -24,28 +24,28 @@ const contacts = (empty: Empty, resolve: object | string = 'majority'): Schema =
     },
   });
 const ABSTAIN = contacts('abstain');
-const opened = ({ classification: standing }: ConflictRow): boolean => isOpened(standing);
+const opened = ({ classification }: ConflictRow): boolean => isOpened(classification);
 
 /** The outcome over one record, of which each bank has this phone and amount; undefined for a bank that lacks it. */
 function outcomeOf(
   schema: Schema,
   faults: number,
-  books: readonly (readonly [string | null, number | null] | undefined)[],
+  copies: readonly (readonly [string | null, number | null] | undefined)[],
   options: Parameters<typeof requestOf>[3] = { opened },
 ): Outcome {
-  const tables = books.map((each) =>
+  const tables = copies.map((each) =>
     each === undefined ? [] : [[1n, each[0], each[1] === null ? null : BigInt(each[1])] as Value[]],
   );
   const request = { ...requestOf(schema, faults, tables, options), self: 0 };
   const outcome = reconcileOutcome(request);
   return { ...outcome, ...describeOutcome(request, outcome.decisions!) };
 }
-const told = ({ breaks }: Outcome) =>
+const described = ({ breaks }: Outcome) =>
   breaks.map(({ field, state, dissenters }) => [field, state, dissenters.join()].join(' '));
 
 describe('an empty field that makes no claim', () => {
   it('does not outvote what others know, which as a value it does', () => {
-    const books = [
+    const copies = [
       ['x', 1],
       ['x', 1],
       ['x', 1],
@@ -54,19 +54,19 @@ describe('an empty field that makes no claim', () => {
       [null, 2],
       [null, 3],
     ] as const;
-    expect(outcomeOf(ABSTAIN, 1, books).rows[0]!.values).toEqual([1n, 'x', 1n]);
+    expect(outcomeOf(ABSTAIN, 1, copies).rows[0]!.values).toEqual([1n, 'x', 1n]);
     for (const empty of ['value', undefined] as const)
-      expect(outcomeOf(contacts(empty), 1, books).rows[0]!.values).toEqual([1n, null, 1n]);
+      expect(outcomeOf(contacts(empty), 1, copies).rows[0]!.values).toEqual([1n, null, 1n]);
   });
 
   it('is no dissent: its bank is on a side of its own, and no break is told for it alone', () => {
-    const books = [
+    const copies = [
       ['x', 1],
       ['x', 1],
       [null, 1],
       [null, 1],
     ] as const;
-    const outcome = outcomeOf(ABSTAIN, 1, books);
+    const outcome = outcomeOf(ABSTAIN, 1, copies);
     expect([outcome.rows[0]!.values, outcome.breaks]).toEqual([[1n, 'x', 1n], []]);
     const odd = outcomeOf(ABSTAIN, 1, [
       ['x', 1],
@@ -75,7 +75,7 @@ describe('an empty field that makes no claim', () => {
       ['y', 1],
       [null, 1],
     ]);
-    expect(told(odd)).toEqual(['phone divergent bank-3']);
+    expect(described(odd)).toEqual(['phone divergent bank-3']);
     expect(odd.breaks[0]!.sides.map(({ banks, holds }) => [banks.join(), holds])).toContainEqual([
       'bank-4',
       'empty',
@@ -86,14 +86,14 @@ describe('an empty field that makes no claim', () => {
   });
 
   it('is called empty where that was agreed, not a value', () => {
-    const books = [
+    const copies = [
       [null, 1],
       [null, 1],
       [null, 1],
       ['x', 1],
       ['y', 1],
     ] as const;
-    const [found] = outcomeOf(contacts('value'), 1, books).breaks;
+    const [found] = outcomeOf(contacts('value'), 1, copies).breaks;
     expect([found!.agreed, found!.reason]).toEqual([
       null,
       '3 of 5 leave it empty, as agreed; bank-3, bank-4 differ',
@@ -101,7 +101,7 @@ describe('an empty field that makes no claim', () => {
   });
 
   it('counts in no median, and makes no majority of nothing', () => {
-    const books = [
+    const copies = [
       ['x', 5],
       ['x', 7],
       ['x', 9],
@@ -110,8 +110,8 @@ describe('an empty field that makes no claim', () => {
       ['x', null],
       ['x', null],
     ] as const;
-    expect(outcomeOf(ABSTAIN, 1, books).rows[0]!.values[2]).toBe(7n);
-    expect(outcomeOf(contacts('value'), 1, books).rows[0]!.values[2]).toBeNull();
+    expect(outcomeOf(ABSTAIN, 1, copies).rows[0]!.values[2]).toBe(7n);
+    expect(outcomeOf(contacts('value'), 1, copies).rows[0]!.values[2]).toBeNull();
   });
 
   it('still holds the record: the key exists, and needs no vouching of its fields', () => {
@@ -127,24 +127,24 @@ describe('an empty field that makes no claim', () => {
       [null, 3],
     ]);
     expect(outcome.rows[0]!.values[1]).toBeUndefined();
-    expect(told(outcome)).toContain('phone unresolved ');
+    expect(described(outcome)).toContain('phone unresolved ');
   });
 
   it('passes the word on where a bank is trusted, which as a value it does not', () => {
     const trusted = { authority: ['bank-0', 'bank-1'] };
-    const books = [
+    const copies = [
       [null, 1],
       ['x', 2],
       ['y', 3],
       ['z', 4],
     ] as const;
-    expect(outcomeOf(contacts('abstain', trusted), 1, books).rows[0]!.values[1]).toBe('x');
-    expect(outcomeOf(contacts('value', trusted), 1, books).rows[0]!.values[1]).toBeNull();
+    expect(outcomeOf(contacts('abstain', trusted), 1, copies).rows[0]!.values[1]).toBe('x');
+    expect(outcomeOf(contacts('value', trusted), 1, copies).rows[0]!.values[1]).toBeNull();
   });
 });
 
 describe('a field that nobody claims', () => {
-  const books = [
+  const copies = [
     [null, 1],
     [null, 2],
     [null, 3],
@@ -152,7 +152,7 @@ describe('a field that nobody claims', () => {
   ] as const;
 
   it('has no value, by a rule that is named', () => {
-    const outcome = outcomeOf(ABSTAIN, 1, books);
+    const outcome = outcomeOf(ABSTAIN, 1, copies);
     expect(outcome.rows[0]!.values[1]).toBeNull();
     expect(outcome.explanations.find(({ field }) => field === 'phone')).toMatchObject({
       value: null,
@@ -163,10 +163,10 @@ describe('a field that nobody claims', () => {
 
   it('has none though f banks withhold theirs, and is open where more do, one of whom may be honest', () => {
     const hiding = (count: number) => (row: ConflictRow, version: number) => opened(row) && version > count;
-    expect(outcomeOf(ABSTAIN, 1, books, { opened: hiding(1) }).rows[0]!.values[1]).toBeNull();
-    const open = outcomeOf(ABSTAIN, 1, books, { opened: hiding(2) });
+    expect(outcomeOf(ABSTAIN, 1, copies, { opened: hiding(1) }).rows[0]!.values[1]).toBeNull();
+    const open = outcomeOf(ABSTAIN, 1, copies, { opened: hiding(2) });
     expect(open.rows[0]!.values[1]).toBeUndefined();
-    expect(open.breaks.find(({ field }) => field === 'phone')!.reason).toContain('2 are not heard');
+    expect(open.breaks.find(({ field }) => field === 'phone')!.reason).toContain('2 holders are withheld');
   });
 });
 
@@ -202,17 +202,17 @@ describe('a version settles a key', () => {
   });
 
   it('and does not call a bank a dissenter whose record it does not know: that may only claim less', () => {
-    const books = [
+    const copies = [
       ['x', 1],
       ['x', 1],
       ['x', 1],
       [null, 1],
     ] as const;
-    const outcome = outcomeOf(ABSTAIN, 1, books);
+    const outcome = outcomeOf(ABSTAIN, 1, copies);
     expect(outcome.totals.settled).toBe(1);
     expect(outcome.breaks).toMatchObject([{ about: 'record', state: 'divergent', dissenters: [] }]);
     expect(outcome.breaks[0]!.sides.map(({ holds }) => holds)).toEqual(['agreed', 'hidden']);
-    expect(outcomeOf(contacts('value'), 1, books).breaks[0]!.dissenters).toEqual(['bank-3']);
+    expect(outcomeOf(contacts('value'), 1, copies).breaks[0]!.dissenters).toEqual(['bank-3']);
   });
 
   it('and does not tell a bank that it differs where it claims less', () => {

@@ -32,7 +32,7 @@ export const account = (id: number, owner = `owner ${id}`, balance: number | nul
   null,
 ];
 
-export const book = (...changes: (Row | number)[]): Row[] => {
+export const rowsWith = (...changes: (Row | number)[]): Row[] => {
   const rows = new Map([1, 2, 3, 4, 5].map((id) => [BigInt(id), account(id)]));
   for (const change of changes)
     if (typeof change === 'number') rows.delete(BigInt(change));

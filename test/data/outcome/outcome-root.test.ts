@@ -4,10 +4,10 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { reconcileOutcome, totalsCodec } from '../../../src/data/outcome/outcome.js';
-import { ABSTAIN, account, book, VOTE } from './outcome-fixture.js';
+import { ABSTAIN, account, rowsWith, VOTE } from './outcome-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
 
-/** Four to seven books that differ at random. */
+/** Four to seven datasets that differ at random. */
 const anyBooks = fc
   .record({
     banks: fc.integer({ min: 4, max: 7 }),
@@ -25,7 +25,9 @@ const anyBooks = fc
             maxLength: 4,
           })
           .map((changes) =>
-            book(...changes.map(({ id, change }) => (change === 0 ? id : account(id, `version ${change}`)))),
+            rowsWith(
+              ...changes.map(({ id, change }) => (change === 0 ? id : account(id, `version ${change}`))),
+            ),
           ),
         { minLength: banks, maxLength: banks },
       ),

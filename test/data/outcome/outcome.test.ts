@@ -6,11 +6,11 @@ import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { type OpenedStatistics, scalarsToStatistics } from '../../../src/data/records/statistics.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { ABSTAIN, account, book, names, type Row, root, rowFor, VOTE } from './outcome-fixture.js';
+import { ABSTAIN, account, names, type Row, root, rowFor, rowsWith, VOTE } from './outcome-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
 
 describe('unanimous records', () => {
-  const outcome = reconcileOutcome(requestOf(VOTE, 1, [book(), book(), book(), book()]));
+  const outcome = reconcileOutcome(requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith()]));
 
   it('stand as they are, in key-digest order, without a break or an explanation', () => {
     expect(names(VOTE, outcome)).toEqual(['1', '2', '3', '4', '5']);
@@ -24,7 +24,7 @@ describe('unanimous records', () => {
   it('change the root with any value of any field', () => {
     const roots = [account(3, 'other'), account(3, 'owner 3', 301), account(3, 'owner 3', null)].map(
       (row) => {
-        const changed = book(row);
+        const changed = rowsWith(row);
         return root(reconcileOutcome(requestOf(VOTE, 1, [changed, changed, changed, changed])));
       },
     );
@@ -32,8 +32,8 @@ describe('unanimous records', () => {
   });
 
   it('change the root with a record more or less', () => {
-    const less = book(3);
-    const more = book(account(6));
+    const less = rowsWith(3);
+    const more = rowsWith(account(6));
     const roots = [less, more].map((rows) =>
       root(reconcileOutcome(requestOf(VOTE, 1, [rows, rows, rows, rows]))),
     );
@@ -48,7 +48,7 @@ describe('unanimous records', () => {
 });
 
 describe('a settled key', () => {
-  const tables = [book(), book(), book(account(2, 'mistaken')), book()];
+  const tables = [rowsWith(), rowsWith(), rowsWith(account(2, 'mistaken')), rowsWith()];
   const outcome = reconcileOutcome(requestOf(VOTE, 1, tables));
 
   it('takes its winner', () => {
@@ -69,7 +69,7 @@ describe('a settled key', () => {
     });
   });
 
-  it('explains every field, with the voices it had beyond those it needed', () => {
+  it('explains every field, with the votes it had beyond those it needed', () => {
     expect(outcome.explanations.map(({ field }) => field)).toEqual(['id', 'owner', 'balance', 'branch']);
     for (const each of outcome.explanations)
       expect(each).toMatchObject({
@@ -87,14 +87,14 @@ describe('a settled key', () => {
   });
 
   it('has another root than the same record held by all: the totals are under it, too', () => {
-    const unanimous = reconcileOutcome(requestOf(VOTE, 1, [book(), book(), book(), book()]));
+    const unanimous = reconcileOutcome(requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith()]));
     expect(outcome.rows).toEqual(unanimous.rows);
     expect(root(outcome)).not.toBe(root(unanimous));
   });
 
   it('that absence won is in no row, and its one holder is the one that differs', () => {
     const extra = reconcileOutcome(
-      requestOf(VOTE, 1, [book(), book(account(9)), book(), book()], { self: 1 }),
+      requestOf(VOTE, 1, [rowsWith(), rowsWith(account(9)), rowsWith(), rowsWith()], { self: 1 }),
     );
     expect(rowFor(extra, 9)).toBeUndefined();
     expect(extra.totals.settled).toBe(1);
@@ -110,7 +110,7 @@ describe('a settled key', () => {
   });
 
   it('counts a bank that lacks it as differing only where absence is a claim', () => {
-    const tables = [book(), book(), book(), book(3)];
+    const tables = [rowsWith(), rowsWith(), rowsWith(), rowsWith(3)];
     const breaks = (schema: Schema) => reconcileOutcome(requestOf(schema, 1, tables)).breaks;
     expect(breaks(VOTE)).toMatchObject([{ dissenters: ['bank-3'] }]);
     expect(breaks(ABSTAIN)).toEqual([]);
@@ -118,7 +118,7 @@ describe('a settled key', () => {
 });
 
 describe('an unvouched key', () => {
-  const request = requestOf(ABSTAIN, 1, [book(), book(account(9)), book(), book()]);
+  const request = requestOf(ABSTAIN, 1, [rowsWith(), rowsWith(account(9)), rowsWith(), rowsWith()]);
   const outcome = reconcileOutcome(request);
 
   it('is in no row; the break says how many hold it and how many would have to', () => {
@@ -128,27 +128,31 @@ describe('an unvouched key', () => {
       {
         state: 'unvouched',
         entry: null,
-        reason: 'held by 1 of 4 banks; 2 must hold it before an honest one is sure to',
+        reason: 'held by 1 of 4 banks; 2 must hold it to be sure that an honest one does',
         holders: ['bank-1'],
       },
     ]);
   });
 
   it('is under the root by its id alone', () => {
-    const other = reconcileOutcome(requestOf(ABSTAIN, 1, [book(), book(account(9, 'x')), book(), book()]));
+    const other = reconcileOutcome(
+      requestOf(ABSTAIN, 1, [rowsWith(), rowsWith(account(9, 'x')), rowsWith(), rowsWith()]),
+    );
     expect(root(other)).toBe(root(outcome));
     expect(
-      root(reconcileOutcome(requestOf(ABSTAIN, 1, [book(), book(account(8)), book(), book()]))),
+      root(
+        reconcileOutcome(requestOf(ABSTAIN, 1, [rowsWith(), rowsWith(account(8)), rowsWith(), rowsWith()])),
+      ),
     ).not.toBe(root(outcome));
   });
 });
 
 describe('a disputed key', () => {
   const split = [
-    book(),
-    book(account(2, 'owner 2', 208)),
-    book(account(2, 'owner 2', 210)),
-    book(account(2, 'xyz')),
+    rowsWith(),
+    rowsWith(account(2, 'owner 2', 208)),
+    rowsWith(account(2, 'owner 2', 210)),
+    rowsWith(account(2, 'xyz')),
   ];
 
   it('is unresolved while its versions are not open: nothing of it is in a row', () => {
@@ -159,7 +163,7 @@ describe('a disputed key', () => {
       {
         field: null,
         state: 'unresolved',
-        reason: 'best version has 1 of 4 voices, 3 settle it; its versions were not opened',
+        reason: 'best version has 1 of 4 votes, 3 settle it; its versions were not opened',
       },
     ]);
   });
@@ -172,7 +176,7 @@ describe('a disputed key', () => {
       {
         field: 'owner',
         state: 'unresolved',
-        reason: 'best value has 2 of 4 voices, 3 decide; 1 of 4 versions were not opened',
+        reason: 'best value has 2 of 4 votes, 3 decide; 1 of 4 versions were not opened',
       },
       { field: 'branch', reason: /registered; 1 of 4 versions were not opened$/ },
     ]);
@@ -229,16 +233,22 @@ describe('a disputed key', () => {
   });
 
   it('does not let those who lack it have a say about its fields', () => {
-    const tables = [book(), book(account(2, 'b')), book(account(2, 'c')), book(2), book(2)];
+    const tables = [
+      rowsWith(),
+      rowsWith(account(2, 'b')),
+      rowsWith(account(2, 'c')),
+      rowsWith(2),
+      rowsWith(2),
+    ];
     const outcome = reconcileOutcome(requestOf(VOTE, 1, tables, { opened: () => true }));
     expect(outcome.breaks.map(({ field }) => field)).toContain('owner');
-    expect(outcome.breaks.find(({ field }) => field === 'owner')!.reason).toMatch(/of 3 voices/);
+    expect(outcome.breaks.find(({ field }) => field === 'owner')!.reason).toMatch(/of 3 votes/);
   });
 });
 
 describe('a closed key', () => {
-  const settled = [book(), book(), book(account(2, 'mistaken')), book()];
-  const split = [book(), book(account(2, 'a')), book(account(2, 'b')), book(account(2, 'c'))];
+  const settled = [rowsWith(), rowsWith(), rowsWith(account(2, 'mistaken')), rowsWith()];
+  const split = [rowsWith(), rowsWith(account(2, 'a')), rowsWith(account(2, 'b')), rowsWith(account(2, 'c'))];
   const closed = () => true;
 
   it('is undecided even when it is settled and its winner is at hand', () => {
@@ -251,7 +261,7 @@ describe('a closed key', () => {
         field: null,
         state: 'unresolved',
         reason:
-          'best version has 3 of 4 voices; it stays closed in this epoch: its holders reached the disclosure rate limit',
+          'best version has 3 of 4 votes; it stays closed in this epoch: its holders reached the disclosure rate limit',
         holders: ['bank-0', 'bank-1', 'bank-2', 'bank-3'],
         dissenters: [],
         support: 3,
@@ -264,7 +274,7 @@ describe('a closed key', () => {
     const outcome = reconcileOutcome(requestOf(VOTE, 1, split, { opened, closed }));
     expect(rowFor(outcome, 2)).toBeUndefined();
     expect(outcome.totals).toMatchObject({ disputed: 1, unresolved: 1 });
-    expect(outcome.breaks[0]!.reason).toMatch(/^best version has 1 of 4 voices; it stays closed/);
+    expect(outcome.breaks[0]!.reason).toMatch(/^best version has 1 of 4 votes; it stays closed/);
     expect(root(outcome)).toBe(root(reconcileOutcome(requestOf(VOTE, 1, split))));
   });
 
@@ -284,7 +294,7 @@ describe('a closed key', () => {
 });
 
 describe('opened statistics', () => {
-  const tables = [book(), book(), book(), book()];
+  const tables = [rowsWith(), rowsWith(), rowsWith(), rowsWith()];
   const banks = ['bank-0', 'bank-2'];
   const totals = [10n, -30n, 900n];
   const each = [
@@ -328,7 +338,7 @@ describe('opened statistics', () => {
     expect(new Set(roots).size).toBe(variants.length + 1);
   });
 
-  it('do not stop the epoch, however large a liar makes them', () => {
+  it('do not stop the epoch, however large a Byzantine bank makes them', () => {
     const largest = scalarsToStatistics([(ORDER - 1n) / 2n, (ORDER + 1n) / 2n]);
     const all = Array.from({ length: 1024 }, () => largest);
     const sums = [0, 1].map((i) => all.reduce((sum, own) => sum + own[i]!, 0n));

@@ -8,7 +8,7 @@ import type { Value } from '../../../src/data/schema/value.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 
-const book = defineSchema({
+const accounts = defineSchema({
   name: 'book',
   version: 1,
   absence: 'vote',
@@ -16,19 +16,19 @@ const book = defineSchema({
   fields: { id: { type: 'integer' }, owner: { type: 'string', optional: true } },
 });
 const row = (id: number, owner: string | null = `owner ${id}`): Value[] => [BigInt(id), owner];
-const keyOf = (id: number): Uint8Array => keyDigest(book, row(id));
+const keyOf = (id: number): Uint8Array => keyDigest(accounts, row(id));
 const numbers = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 
 /** Entries as text: `toEqual` looks at typed arrays byte by byte, for seconds. */
-const told = (entries: readonly Entry[]): string[] =>
+const described = (entries: readonly Entry[]): string[] =>
   entries.map(({ keyDigest: key, digest, bytes, values }) =>
     [toHex(key), toHex(digest), toHex(bytes), ...values.map((value) => `${typeof value} ${value}`)].join(
       '\n',
     ),
   );
 
-/** Entries made one by one and sorted as objects: what a data set is, said another way. */
-const plainly = (schema: typeof book, rows: readonly (readonly Value[])[]): Entry[] =>
+/** Entries made one by one and sorted as objects: what a dataset is, said another way. */
+const plainly = (schema: typeof accounts, rows: readonly (readonly Value[])[]): Entry[] =>
   rows
     .map((values) => {
       const bytes = encodeRecord(schema, values);
@@ -36,7 +36,7 @@ const plainly = (schema: typeof book, rows: readonly (readonly Value[])[]): Entr
     })
     .sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
 
-describe('a data set', () => {
+describe('a dataset', () => {
   it('has the bytes, digests and order that its records have one by one', () => {
     const { datasets } = generate({
       ...{ banks: 2, records: 3000, divergence: 0.1, random: new Random(11), honest: [0, 1] },
@@ -44,8 +44,8 @@ describe('a data set', () => {
     for (const { entries, size } of datasets) {
       const rows = entries.map(({ values }) => values);
       expect(size).toBeGreaterThan(2900);
-      expect(told(entries)).toEqual(told(plainly(PAYMENTS, rows)));
-      expect(told(Dataset.fromRecords(PAYMENTS, rows).entries)).toEqual(told(entries));
+      expect(described(entries)).toEqual(described(plainly(PAYMENTS, rows)));
+      expect(described(Dataset.fromRecords(PAYMENTS, rows).entries)).toEqual(described(entries));
       expect(entries[7]).toEqual(entryOf(PAYMENTS, entries[7]!.bytes));
     }
   });
@@ -59,7 +59,7 @@ describe('a data set', () => {
       BigInt(id),
       ...numbers(0, 5).map((i) => 'x'.repeat(1 + ((id * 977 + i * 3001) % 13_000))),
     ]);
-    expect(told(Dataset.fromRecords(long, rows).entries)).toEqual(told(plainly(long, rows)));
+    expect(described(Dataset.fromRecords(long, rows).entries)).toEqual(described(plainly(long, rows)));
   });
 });
 
@@ -70,11 +70,11 @@ const texts = (count: number) =>
 
 describe('Dataset.update', () => {
   const before = Dataset.fromRecords(
-    book,
+    accounts,
     numbers(0, 200).map((id) => row(id)),
   );
 
-  it('gives the data set that all its records make anew, and leaves the one before as it was', () => {
+  it('gives the dataset that all its records make anew, and leaves the one before as it was', () => {
     const ids = fc.uniqueArray(fc.nat(299), { maxLength: 60 });
     const unchanged = before.entries.map(({ digest }) => toHex(digest));
     fc.assert(
@@ -89,7 +89,7 @@ describe('Dataset.update', () => {
           ...left.map((id) => row(id)),
           ...changed.map((id) => row(id, id % 3 === 0 ? `owner ${id}` : 'another')),
         ];
-        expect(told(after.entries)).toEqual(told(Dataset.fromRecords(book, all).entries));
+        expect(described(after.entries)).toEqual(described(Dataset.fromRecords(accounts, all).entries));
         for (const id of changed) expect(after.get(keyOf(id))!.values[0]).toBe(BigInt(id));
         expect(before.entries.map(({ digest }) => toHex(digest))).toEqual(unchanged);
       }),
@@ -98,20 +98,20 @@ describe('Dataset.update', () => {
   });
 
   it('may go on for as many epochs as there are', () => {
-    let book1 = Dataset.fromRecords(book, [row(0)]);
+    let current = Dataset.fromRecords(accounts, [row(0)]);
     for (let day = 1; day < 3000; day++)
-      book1 = book1.update({ records: [row(day)], removed: day > 5 ? [keyOf(day - 5)] : [] });
-    expect(book1.entries).toEqual(
+      current = current.update({ records: [row(day)], removed: day > 5 ? [keyOf(day - 5)] : [] });
+    expect(current.entries).toEqual(
       plainly(
-        book,
+        accounts,
         [0, ...numbers(2995, 3000)].map((id) => row(id)),
       ),
     );
     // Records that are gone do not pile up in memory.
-    expect(book1.store.size).toBeLessThan(1200);
+    expect(current.store.size).toBeLessThan(1200);
   });
 
-  it('refuses what a whole data set refuses, and keys that it does not have', () => {
+  it('refuses what a whole dataset refuses, and keys that it does not have', () => {
     const refused = (changes: Parameters<Dataset['update']>[0], detail: object) =>
       expect(() => before.update(changes)).toThrow(
         expect.objectContaining({ detail: expect.objectContaining(detail) }),

@@ -8,7 +8,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { everyType } from '../schema/schemas.js';
 
-const book = defineSchema({
+const accounts = defineSchema({
   name: 'book',
   version: 1,
   absence: 'vote',
@@ -27,10 +27,10 @@ const rowInvalid = (row: number) =>
 describe('Dataset', () => {
   it('has every record once, in order of key digest, whatever the order given', () => {
     const rows = Array.from({ length: 300 }, (_, i) => row(i));
-    const expected = Dataset.fromRecords(book, rows).entries;
+    const expected = Dataset.fromRecords(accounts, rows).entries;
     fc.assert(
       fc.property(fc.shuffledSubarray(rows, { minLength: 300 }), (shuffled) => {
-        expect(Dataset.fromRecords(book, shuffled).entries).toEqual(expected);
+        expect(Dataset.fromRecords(accounts, shuffled).entries).toEqual(expected);
       }),
       { numRuns: 5 },
     );
@@ -39,21 +39,21 @@ describe('Dataset', () => {
   });
 
   it('finds a record by its key digest', () => {
-    const dataset = Dataset.fromRecords(book, [row(1), row(2)]);
-    const entry = dataset.get(keyDigest(book, row(2)))!;
+    const dataset = Dataset.fromRecords(accounts, [row(1), row(2)]);
+    const entry = dataset.get(keyDigest(accounts, row(2)))!;
     expect(entry.values).toEqual(row(2));
-    expect(entry.bytes).toEqual(encodeRecord(book, row(2)));
-    expect(entry.digest).toEqual(recordDigest(book, entry.bytes));
-    expect(dataset.get(keyDigest(book, row(3)))).toBeUndefined();
+    expect(entry.bytes).toEqual(encodeRecord(accounts, row(2)));
+    expect(entry.digest).toEqual(recordDigest(accounts, entry.bytes));
+    expect(dataset.get(keyDigest(accounts, row(3)))).toBeUndefined();
     expect(dataset.get(new Uint8Array(0))).toBeUndefined();
     expect(dataset.size).toBe(2);
   });
 
-  it('may be empty', () => expect(Dataset.fromRecords(book, []).size).toBe(0));
+  it('may be empty', () => expect(Dataset.fromRecords(accounts, []).size).toBe(0));
 
   it('does not change with the arrays it was made of', () => {
     const mine = row(1);
-    const dataset = Dataset.fromRecords(book, [mine]);
+    const dataset = Dataset.fromRecords(accounts, [mine]);
     mine[1] = 'X';
     expect(dataset.entries[0]!.values[1]).toBe('OWNER 1');
   });
@@ -63,7 +63,7 @@ describe('Dataset', () => {
       [row(1), true],
       [row(1).with(1, 'OTHER'), false],
     ] as const)
-      expect(() => Dataset.fromRecords(book, [row(0), row(1), second])).toThrow(
+      expect(() => Dataset.fromRecords(accounts, [row(0), row(1), second])).toThrow(
         expect.objectContaining({
           detail: { code: 'DATASET_DUPLICATE_KEY', row: 2, earlier: 1, key: '1', identical },
         }),
@@ -76,12 +76,13 @@ describe('Dataset', () => {
     ['with a float', [1n, 'A', 0.1, null]],
     ['with a number', [1, 'A', 1n, null]],
   ])('refuses a record %s, naming its row', (_, bad) => {
-    expect(() => Dataset.fromRecords(book, [row(0), bad as Value[]])).toThrow(rowInvalid(1));
+    expect(() => Dataset.fromRecords(accounts, [row(0), bad as Value[]])).toThrow(rowInvalid(1));
   });
 });
 
 describe('Dataset.fromObjects', () => {
-  const values = (object: Record<string, unknown>) => Dataset.fromObjects(book, [object]).entries[0]!.values;
+  const values = (object: Record<string, unknown>) =>
+    Dataset.fromObjects(accounts, [object]).entries[0]!.values;
 
   it('normalises and parses text', () => {
     expect(values({ id: '7', owner: ' ann ', balance: '12.5', opened: '1.2.1970' })).toEqual([
@@ -121,7 +122,7 @@ describe('Dataset.fromObjects', () => {
 
 describe('Dataset.build', () => {
   it('leaves out a row whose fault the reader bears', () => {
-    const dataset = Dataset.build(book, (add) => {
+    const dataset = Dataset.build(accounts, (add) => {
       add(row(1));
       expect(() => add([null, null, null, null])).toThrow(expect.objectContaining({ code: 'VALUE_INVALID' }));
       expect(() => add(row(1))).toThrow(expect.objectContaining({ code: 'DATASET_DUPLICATE_KEY' }));

@@ -12,7 +12,7 @@ const schema = defineSchema({
   key: ['key'],
   fields: { key: { type: 'integer' }, value: { type: 'integer' } },
 });
-const bookOf = (length: number) =>
+const datasetOf = (length: number) =>
   Dataset.fromRecords(
     schema,
     Array.from({ length }, (_, i) => [BigInt(i), 0n]),
@@ -32,25 +32,25 @@ it('the root is that of the set, whatever was changed, added, removed and asked 
   const keys = fc.uniqueArray(fc.nat(90), { maxLength: 20 });
   fc.assert(
     fc.property(fc.nat(80), fc.array(fc.tuple(keys, keys), { maxLength: 5 }), (size, steps) => {
-      const books = [bookOf(size)];
+      const copies = [datasetOf(size)];
       for (const [step, [set, gone]] of steps.entries()) {
-        const book = books.at(-1)!;
-        recordsRoot(book.store, book.rows);
-        books.push(
-          book.update({
+        const dataset = copies.at(-1)!;
+        recordsRoot(dataset.store, dataset.rows);
+        copies.push(
+          dataset.update({
             records: set.map((key) => [BigInt(key), BigInt(step)]),
-            removed: gone.flatMap((place) => book.entries[place]?.keyDigest ?? []),
+            removed: gone.flatMap((place) => dataset.entries[place]?.keyDigest ?? []),
           }),
         );
       }
-      for (const { store, rows, entries } of [...books.toReversed(), ...books])
+      for (const { store, rows, entries } of [...copies.toReversed(), ...copies])
         expect(recordsRoot(store, rows)).toEqual(specified(entries));
     }),
   );
 });
 
 it('a record that goes or comes has its bucket read and no other', () => {
-  const { store, rows } = bookOf(1000);
+  const { store, rows } = datasetOf(1000);
   let read = 0;
   const digests = new Proxy(store.digestsAround(0).digests, {
     get: (all, at) => {

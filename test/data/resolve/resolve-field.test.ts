@@ -57,7 +57,7 @@ describe('a field', () => {
     expect(thrown(new Error('out of tune'))).toEqual(reason('out of tune'));
     expect(thrown('plain text')).toEqual(reason('plain text'));
     expect(thrown(undefined)).toEqual(reason('undefined'));
-    expect(thrown(Object.create(null))).toEqual(reason('it threw what has no text'));
+    expect(thrown(Object.create(null))).toEqual(reason('it threw a value that cannot be converted to text'));
     expect(thrown(new Error('x'.repeat(5000)))).toEqual(reason('x'.repeat(200)));
   });
 

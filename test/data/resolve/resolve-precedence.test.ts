@@ -58,22 +58,29 @@ describe('latest', () => {
 
   it('is a value an honest bank dates as new, and no older than what f + 1 honest banks date', () => {
     const one = fc.record({ value: fc.constantFrom('a', 'b', 'c'), instant: fc.bigInt(0n, 9n) });
-    const liar = fc.record({ value: fc.constantFrom('a', 'b', 'c', 'x'), instant: fc.bigInt(-99n, 99n) });
+    const byzantineClaim = fc.record({
+      value: fc.constantFrom('a', 'b', 'c', 'x'),
+      instant: fc.bigInt(-99n, 99n),
+    });
     fc.assert(
-      fc.property(fc.array(one, { maxLength: 8 }), fc.array(liar, { maxLength: 3 }), (honest, liars) => {
-        const all = [...honest, ...liars];
-        const faults = liars.length;
-        const given = dated(faults, ...all.map(({ instant }) => instant));
-        const value = decidedBy(latest, claim(...all.map((bank) => bank.value)), given);
-        const vouched = ['a', 'b', 'c'].flatMap((v) => {
-          const instants = honest.filter((bank) => bank.value === v).map(({ instant }) => instant);
-          return instants.length > faults ? [instants.sort((x, y) => Number(y - x))[faults]!] : [];
-        });
-        if (value === undefined) return;
-        const own = honest.filter((bank) => bank.value === value).map(({ instant }) => instant);
-        expect(own.length).toBeGreaterThan(0);
-        if (vouched.length > 0) expect(greatest(own)).toBeGreaterThanOrEqual(greatest(vouched));
-      }),
+      fc.property(
+        fc.array(one, { maxLength: 8 }),
+        fc.array(byzantineClaim, { maxLength: 3 }),
+        (honest, byzantine) => {
+          const all = [...honest, ...byzantine];
+          const faults = byzantine.length;
+          const given = dated(faults, ...all.map(({ instant }) => instant));
+          const value = decidedBy(latest, claim(...all.map((bank) => bank.value)), given);
+          const vouched = ['a', 'b', 'c'].flatMap((v) => {
+            const instants = honest.filter((bank) => bank.value === v).map(({ instant }) => instant);
+            return instants.length > faults ? [instants.sort((x, y) => Number(y - x))[faults]!] : [];
+          });
+          if (value === undefined) return;
+          const own = honest.filter((bank) => bank.value === value).map(({ instant }) => instant);
+          expect(own.length).toBeGreaterThan(0);
+          if (vouched.length > 0) expect(greatest(own)).toBeGreaterThanOrEqual(greatest(vouched));
+        },
+      ),
       { numRuns: 300 },
     );
   });
@@ -100,7 +107,7 @@ describe('authority', () => {
       context(1, { withheld: banks.length, withholds: (bank) => banks.includes(bank) });
     expect(trusted([{ value: 'a', banks: [0, 1] }], withholds(2))).toEqual({
       state: 'unresolved',
-      reason: 'bank-2 holds it, and what it says is withheld',
+      reason: 'bank-2 holds it, but its version is withheld',
     });
     expect(decidedBy(trusted, claim('a', 'a', 'b'), withholds(0, 3))).toBe('b');
     expect(decidedBy(trusted, [{ value: 'a', banks: [0, 1] }], withholds(3))).toBe('a');

@@ -52,10 +52,10 @@ describe('majority', () => {
     });
   });
 
-  it('does not decide for half, nor for as many voices as there may be liars', () => {
+  it('does not decide for half, nor for as many votes as there may be Byzantine banks', () => {
     expect(majority(claim('a', 'a', 'b', 'b'), context(1))).toEqual({
       state: 'unresolved',
-      reason: 'best value has 2 of 4 voices, 3 decide',
+      reason: 'best value has 2 of 4 votes, 3 decide',
     });
     expect(majority(claim('a', 'a', 'b'), context(2)).state).toBe('unresolved');
     expect(majority(claim('a'), context(1)).state).toBe('unresolved');
@@ -91,14 +91,18 @@ describe('majority', () => {
     expect(decidedBy(majority, claim('1', '2', '3'), context(0, { tolerance: 9n }))).toBe(undefined);
   });
 
-  it('is never for a value that no honest bank supports, whatever f liars say', () => {
+  it('is never for a value that no honest bank supports, whatever f Byzantine banks say', () => {
     fc.assert(
       fc.property(
         fc.array(fc.bigInt(0n, 12n), { maxLength: 7 }),
         fc.array(fc.bigInt(0n, 12n), { maxLength: 4 }),
         fc.bigInt(0n, 2n),
-        (honest, liars, tolerance) => {
-          const value = decidedBy(majority, claim(...honest, ...liars), context(liars.length, { tolerance }));
+        (honest, byzantine, tolerance) => {
+          const value = decidedBy(
+            majority,
+            claim(...honest, ...byzantine),
+            context(byzantine.length, { tolerance }),
+          );
           if (typeof value !== 'bigint') return;
           expect(honest.some((own) => own - value <= tolerance && value - own <= tolerance)).toBe(true);
         },
@@ -106,10 +110,10 @@ describe('majority', () => {
     );
   });
 
-  it('counts withheld holders as voices that support nothing', () => {
+  it('counts withheld holders as votes that support nothing', () => {
     expect(majority(claim('a', 'a', 'b'), context(1, { withheld: 2 }))).toEqual({
       state: 'unresolved',
-      reason: 'best value has 2 of 5 voices, 3 decide',
+      reason: 'best value has 2 of 5 votes, 3 decide',
     });
     expect(majority(claim('a', 'a', 'a'), context(1, { withheld: 2 }))).toMatchObject({
       value: 'a',
@@ -137,15 +141,15 @@ describe('majority', () => {
     );
   });
 
-  it('is never for a value no honest bank has, nor blocked, by f liars that show or withhold theirs', () => {
+  it('is never for a value no honest bank has, nor blocked, by f Byzantine banks that show or withhold theirs', () => {
     const said = fc.bigInt(0n, 2n);
     fc.assert(
       fc.property(
         fc.array(said, { maxLength: 8 }),
         fc.array(fc.tuple(fc.bigInt(0n, 4n), fc.boolean()), { maxLength: 4 }),
-        (honest, liars) => {
-          const faults = liars.length;
-          const shown = liars.flatMap(([value, shows]) => (shows ? [value] : []));
+        (honest, byzantine) => {
+          const faults = byzantine.length;
+          const shown = byzantine.flatMap(([value, shows]) => (shows ? [value] : []));
           const withheld = faults - shown.length;
           const value = decidedBy(majority, claim(...honest, ...shown), context(faults, { withheld }));
           if (value !== undefined) expect(honest).toContain(value);
@@ -169,9 +173,9 @@ describe('majority', () => {
           .chain((f) =>
             fc.tuple(fc.constant(f), fc.nat(4), fc.array(fc.string(), { minLength: f, maxLength: f })),
           ),
-        ([faults, more, liars]) => {
+        ([faults, more, byzantine]) => {
           const honest = new Array<string>(faults + 1 + more).fill('truth');
-          expect(decidedBy(majority, claim(...liars, ...honest), context(faults))).toBe('truth');
+          expect(decidedBy(majority, claim(...byzantine, ...honest), context(faults))).toBe('truth');
         },
       ),
     );
@@ -264,18 +268,22 @@ describe('trimmed mean', () => {
   });
 });
 
-it('median and trimmed mean stay between the smallest and largest honest number, whatever f liars say', () => {
+it('median and trimmed mean stay between the smallest and largest honest number, whatever f Byzantine banks say', () => {
   const wild = fc.oneof(fc.bigInt(-20n, 20n), fc.bigInt(), fc.constant(null));
   fc.assert(
     fc.property(
       fc.array(fc.bigInt(-9n, 9n), { minLength: 1, maxLength: 8 }),
       fc.array(wild, { maxLength: 6 }),
       fc.bigInt(0n, 3n),
-      (honest, liars, tolerance) => {
+      (honest, byzantine, tolerance) => {
         for (const rule of [median, trimmedMean]) {
-          const value = decidedBy(rule, claim(...liars, ...honest), context(liars.length, { tolerance }));
+          const value = decidedBy(
+            rule,
+            claim(...byzantine, ...honest),
+            context(byzantine.length, { tolerance }),
+          );
           if (value === undefined) {
-            expect(honest.length).toBeLessThan(2 * liars.length + 1);
+            expect(honest.length).toBeLessThan(2 * byzantine.length + 1);
             continue;
           }
           expect(value).toBeGreaterThanOrEqual(least(honest));
@@ -294,9 +302,9 @@ it('median and trimmed mean do not leave the honest range when any claims are wi
     fc.property(
       fc.array(bank, { minLength: 1, maxLength: 9 }),
       fc.array(bank, { maxLength: 4 }),
-      (honest, liars) => {
-        const faults = liars.length;
-        const open = [...honest, ...liars].flatMap(([value, shows]) => (shows ? [value] : []));
+      (honest, byzantine) => {
+        const faults = byzantine.length;
+        const open = [...honest, ...byzantine].flatMap(([value, shows]) => (shows ? [value] : []));
         const withheld = honest.length + faults - open.length;
         for (const rule of [median, trimmedMean]) {
           const value = decidedBy(rule, claim(...open), context(faults, { withheld }));
@@ -314,7 +322,7 @@ it('median and trimmed mean do not leave the honest range when any claims are wi
   );
 });
 
-it('median and trimmed mean take withheld holders for voices against null', () => {
+it('median and trimmed mean take withheld holders for votes against null', () => {
   for (const rule of [median, trimmedMean]) {
     expect(decidedBy(rule, claim(null, null, 5n), context(1))).toBe(null);
     expect(decidedBy(rule, claim(null, null, 5n), context(1, { withheld: 1 }))).toBe(undefined);

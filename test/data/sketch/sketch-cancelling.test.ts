@@ -8,7 +8,7 @@ import { encodeSymbols, Symbols } from '../../../src/data/sketch/sketch-symbols.
 import { exchange, failureOf } from './sketch-decoder-fixture.js';
 import { digest, hexes, itemsOf, key, record, records, sketch } from './sketch-fixture.js';
 
-describe('items whose tags bind nothing: any sum of some is as good as one', () => {
+describe('items whose hashes bind nothing: any sum of some is as good as one', () => {
   class Unbound extends SketchKey {
     override hashItem(lanes: Uint32Array, from: number, out: Uint32Array): void {
       const item = lanes[from]!;
@@ -45,15 +45,15 @@ describe('records chosen to cancel under a known key', () => {
   /** 28 bytes as bits, and one that is always set: item, checksum and parity. Null unless in symbol 0 alone. */
   const vectorOf = (under: SketchKey, i: number): bigint | null => {
     const lanes = new Uint32Array(ITEM_LANES);
-    const tag = new Uint32Array(HASH_LANES);
+    const itemHash = new Uint32Array(HASH_LANES);
     const pair = record(i);
     under.itemLanes(pair.keyDigest, pair.digest, lanes, 0);
-    under.hashItem(lanes, 0, tag);
+    under.hashItem(lanes, 0, itemHash);
     const cursors = new Cursors(1);
-    cursors.start(0, tag, 0);
+    cursors.start(0, itemHash, 0);
     cursors.advance(0);
     if (cursors.next[0]! < AIM) return null;
-    return [...lanes, tag[0]!].reduce((bits, lane) => (bits << 32n) | BigInt(lane), 1n);
+    return [...lanes, itemHash[0]!].reduce((bits, lane) => (bits << 32n) | BigInt(lane), 1n);
   };
 
   /** By elimination, an even set of records whose items and checksums XOR to zero. */
@@ -82,7 +82,7 @@ describe('records chosen to cancel under a known key', () => {
   const ofA = [...chosen.slice(0, half).map((i) => record(i)), ...records(1_000_000, 1_000_100)];
   const ofB = [...chosen.slice(half).map((i) => record(i)), ...records(1_000_000, 1_000_100)];
 
-  it('are no difference at all under that key: the decoder says that two unlike data sets are equal', () => {
+  it('are no difference at all under that key: the decoder says that two unlike datasets are equal', () => {
     expect(chosen.length % 2).toBe(0);
     expect(half).toBeGreaterThan(20);
     for (const symbols of [1, AIM / 2, AIM]) {

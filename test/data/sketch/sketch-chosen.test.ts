@@ -1,4 +1,4 @@
-// Records chosen under a key that their maker knows, in the data sets of two honest banks, against the key of the view.
+// Records chosen under a key that their maker knows, in the datasets of two honest banks, against the key of the view.
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
@@ -12,16 +12,20 @@ import { hexes, itemsOf, key, record, records, sketch } from './sketch-fixture.j
 const AIM = 40;
 const CHOSEN = 30;
 
-/** The tag of a record's item under a key, and the symbols below {@link AIM} that the item is mapped to. */
-function placed(under: SketchKey, { keyDigest, digest }: DigestPair): { tag: Uint32Array; symbols: string } {
+/** The hash of a record's item under a key, and the symbols below {@link AIM} that the item is mapped to. */
+function placed(
+  under: SketchKey,
+  { keyDigest, digest }: DigestPair,
+): { itemHash: Uint32Array; symbols: string } {
   const lanes = new Uint32Array(ITEM_LANES);
   under.itemLanes(keyDigest, digest, lanes, 0);
-  const tag = new Uint32Array(HASH_LANES);
-  under.hashItem(lanes, 0, tag);
+  const itemHash = new Uint32Array(HASH_LANES);
+  under.hashItem(lanes, 0, itemHash);
   const cursors = new Cursors(1);
   const mapped: number[] = [];
-  for (cursors.start(0, tag, 0); cursors.next[0]! < AIM; cursors.advance(0)) mapped.push(cursors.next[0]!);
-  return { tag, symbols: mapped.join() };
+  for (cursors.start(0, itemHash, 0); cursors.next[0]! < AIM; cursors.advance(0))
+    mapped.push(cursors.next[0]!);
+  return { itemHash, symbols: mapped.join() };
 }
 
 /** Pairs of records, `count` in all, that agree in what `signature` says of them. */
@@ -66,7 +70,7 @@ function expectAllFound(sets: ReturnType<typeof setsOf>): void {
   }
 }
 
-describe('thirty records in two data sets', () => {
+describe('thirty records in two datasets', () => {
   describe('of which every one of A shares its symbols with one of B', () => {
     const sets = setsOf(pairs(CHOSEN, (i) => placed(known, record(i)).symbols));
 
@@ -104,14 +108,14 @@ describe('thirty records in two data sets', () => {
   describe('whose checksums collide', () => {
     // 20 of the 32 bits: what a test finds in a second. The item itself is 192 bits, which nobody collides.
     const colliding = pairs(CHOSEN, (i) =>
-      toHex(new Uint8Array(placed(known, record(i)).tag.buffer, 0, 4)).slice(0, 5),
+      toHex(new Uint8Array(placed(known, record(i)).itemHash.buffer, 0, 4)).slice(0, 5),
     );
     const sets = setsOf(colliding);
 
     it('do so under the known key only', () => {
       const agree = (under: SketchKey) =>
         colliding.filter(([a, b]) => {
-          const [left, right] = [a, b].map((i) => placed(under, record(i)).tag[0]!);
+          const [left, right] = [a, b].map((i) => placed(under, record(i)).itemHash[0]!);
           return (left! & 0xffff) === (right! & 0xffff);
         }).length;
       expect(agree(known)).toBe(CHOSEN / 2);

@@ -220,22 +220,22 @@ describe('a decoder of untrusted bytes', () => {
 });
 
 describe('a decoder against a sender who knows the key', () => {
-  /** One item with its tag and its symbols below `limit`. */
+  /** One item with its hash and its symbols below `limit`. */
   const craft = (under: SketchKey, i: number, limit: number) => {
     const pair = record(i);
     const lanes = new Uint32Array(ITEM_LANES);
     under.itemLanes(pair.keyDigest, pair.digest, lanes, 0);
-    const tag = new Uint32Array(HASH_LANES);
-    under.hashItem(lanes, 0, tag);
+    const itemHash = new Uint32Array(HASH_LANES);
+    under.hashItem(lanes, 0, itemHash);
     const cursors = new Cursors(1);
     const mapped: number[] = [];
-    for (cursors.start(0, tag, 0); cursors.next[0]! < limit; cursors.advance(0))
+    for (cursors.start(0, itemHash, 0); cursors.next[0]! < limit; cursors.advance(0))
       mapped.push(cursors.next[0]!);
     return {
       lanes,
-      tag,
+      itemHash,
       mapped,
-      put: (symbols: Symbols, at: number) => symbols.mix(at, lanes, 0, tag[0]!, 1),
+      put: (symbols: Symbols, at: number) => symbols.mix(at, lanes, 0, itemHash[0]!, 1),
     };
   };
   const limit = 60;

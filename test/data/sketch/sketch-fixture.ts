@@ -9,7 +9,7 @@ export const digest = (name: string, i: number): Uint8Array => sha256(concatByte
 
 export const key = (i: number): SketchKey => new SketchKey(digest('view', i));
 
-/** Record i of a made-up data set, in its version `version`. */
+/** Record i of a made-up dataset, in its version `version`. */
 export const record = (i: number, version = 0): DigestPair => ({
   keyDigest: digest('key', i),
   digest: digest(`record ${i}`, version),

@@ -57,9 +57,9 @@ describe('the items of a sketch', () => {
 });
 
 describe('the index sequence', () => {
-  const tags = new Uint32Array(4 * 20_000);
-  for (let i = 0; i < tags.length; i++)
-    tags[i] = Math.imul(i + 1, 0x9e3779b1) ^ Math.imul(i ^ 0x55555555, 0x85ebca6b);
+  const itemHashes = new Uint32Array(4 * 20_000);
+  for (let i = 0; i < itemHashes.length; i++)
+    itemHashes[i] = Math.imul(i + 1, 0x9e3779b1) ^ Math.imul(i ^ 0x55555555, 0x85ebca6b);
 
   it('puts the share 1/(1 + i/2) of all items into symbol i', () => {
     const count = 20_000;
@@ -67,7 +67,7 @@ describe('the index sequence', () => {
     const cursors = new Cursors(count);
     const held = new Array<number>(symbols).fill(0);
     for (let i = 0; i < count; i++)
-      for (cursors.start(i, tags, i); cursors.next[i]! < symbols; cursors.advance(i))
+      for (cursors.start(i, itemHashes, i); cursors.next[i]! < symbols; cursors.advance(i))
         held[cursors.next[i]!]!++;
     expect(held[0]).toBe(count);
     for (let i = 1; i < symbols; i++) {
@@ -114,7 +114,7 @@ describe('the index sequence', () => {
   it('grows strictly and in whole numbers, far above 2^32', () => {
     const cursors = new Cursors(1);
     for (let i = 0; i < 50; i++) {
-      cursors.start(0, tags, i);
+      cursors.start(0, itemHashes, i);
       for (let previous = -1; previous < 2 ** 45; cursors.advance(0)) {
         expect(Number.isSafeInteger(cursors.next[0])).toBe(true);
         expect(cursors.next[0]).toBeGreaterThan(previous);

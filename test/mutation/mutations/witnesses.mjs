@@ -12,7 +12,7 @@ export const witnesses = [
     name: 'witness-any-key',
     does: 'takes tags of another key',
     attack: 'a plain book, or one of another key',
-    file: 'data/oprf/element-cache.ts',
+    file: 'data/records/dataset.ts',
     find: '!equalBytes(dataset.oprf.publicKey, publicKey)',
     replace: 'false',
   },
@@ -21,8 +21,8 @@ export const witnesses = [
     does: 'leaves the key’s tag out of the digest',
     attack: 'a true record under a made-up key witness',
     file: 'data/oprf/wire-record.ts',
-    find: 'concatBytes(keyDigest, recordTag)',
-    replace: 'recordTag',
+    find: 'concatBytes(keyDigest, recordOutput)',
+    replace: 'recordOutput',
     also: [
       { file: 'data/oprf/element-cache.ts', find: 'copyDigest(keyDigests, row, memory, at)', replace: 'at' },
     ],
@@ -80,7 +80,7 @@ export const witnesses = [
     does: 'looks for an override’s row by the plain digest',
     attack: 'a book with made-up witnesses',
     file: 'data/outcome/override.ts',
-    find: 'keyDigestOrOprfOutput(digest, witness)',
+    find: 'keyDigestOrOprfOutput(digest, oprfElement)',
     replace: 'digest',
   },
   {

@@ -41,7 +41,9 @@ it('a bank is told the rule behind its breaks, and advice is marked and stays ou
 it('another bank is not told the rule, from which it could compute hidden values', async () => {
   expect(JSON.parse(await told(['--for', 'a', '--json']))).toMatchObject({
     patterns: [],
-    advice: { cells: [{ key: '4', field: 'amount', value: '7771', rule: 'trust', banks: ['a', 'b'] }] },
+    advice: {
+      cells: [{ key: '4', field: 'amount', value: '7771', rule: 'truth-discovery', banks: ['a', 'b'] }],
+    },
   });
   expect(folder.text('out/report.html')).not.toContain('times too large');
 });

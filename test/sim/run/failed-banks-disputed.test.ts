@@ -96,7 +96,7 @@ function expectAsCounted({ report, explanations, breaks, rows }: ReconcileOutcom
         expect(breaks.filter((each) => each.key === key && each.field === field)).toMatchObject([
           {
             state: 'unresolved',
-            reason: expect.stringMatching(/^best value has \d+ of \d+ voices, \d+ decide$/),
+            reason: expect.stringMatching(/^best value has \d+ of \d+ votes, \d+ decide$/),
           },
         ]);
         continue;

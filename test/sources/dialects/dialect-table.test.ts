@@ -173,7 +173,7 @@ describe('a header', () => {
 describe('quotes around every cell', () => {
   it.each([';', '\t', '|', '~', '^'])('tell another delimiter, %j, though no header is known', (mark) =>
     expect(() => read(`"a"${mark}"b"\n"1"${mark}"2"\n`)).toThrow(
-      `between quotes stands another mark: declare "delimiter": ${JSON.stringify(mark)} in a dialect`,
+      `another delimiter appears between quotes: declare "delimiter": ${JSON.stringify(mark)} in a dialect`,
     ),
   );
 });

@@ -43,7 +43,7 @@ describe('a refused cell', () => {
     ['decimal', '(7)', '"negative": ["parentheses"] makes it -7.00'],
     ['integer', '1.000', '"decimal": "," with "thousands": "." makes it 1000'],
     ['decimal', '12.505', '"decimal": "," with "thousands": "." makes it 12505.00'],
-    ['decimal', '€ 5.00', 'a "replace" under "normalise" can take out what is no number'],
+    ['decimal', '€ 5.00', 'a "replace" under "normalise" can remove the non-numeric characters'],
     [
       'date',
       '11/12/2024',

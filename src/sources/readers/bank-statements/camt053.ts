@@ -81,7 +81,7 @@ class Section {
   day(path: string): bigint | null {
     if (this.all(path).length === 0) return null;
     const [day = ''] = /^.{10}(?=$|[TZ+-])/.exec(this.one(`${path}/Dt`, `${path}/DtTm`)) ?? [];
-    return parseDay(day) ?? this.refuse(`${path} is no day`);
+    return parseDay(day) ?? this.refuse(`${path} is not a date`);
   }
 
   flag(path: string, otherwise: boolean): boolean {
@@ -190,7 +190,7 @@ export class Camt053Parser {
       const found =
         own ?? between() ?? part.refuse(`there is no balance ${codes.join(' or ')} to check the entries by`);
       const currency = found.one('@Ccy');
-      if (!/^[A-Z]{3}$/.test(currency)) found.refuse('Ccy is no currency');
+      if (!/^[A-Z]{3}$/.test(currency)) found.refuse('Ccy is not a currency');
       return {
         line: found.line,
         currency,
@@ -239,7 +239,7 @@ export class Camt053Parser {
       if (!fits(listed) && !fits(listed.filter(({ isBooked }) => isBooked)))
         this.diagnostics.refuse(
           part.line,
-          `the entries have not the number or sum that ${name} states`,
+          `the entries do not have the count or sum that ${name} states`,
           'UNBALANCED',
         );
     }

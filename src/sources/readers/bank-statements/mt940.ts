@@ -144,7 +144,7 @@ function entryOf(
       ? (entryDate(entry, valueDate, period) ??
         diagnostics.refuse(
           line,
-          'the entry date is no day of the statement, nor within half a year of the value date',
+          'the entry date is neither within the period of the statement nor within half a year of the value date',
         ))
       : valueDate,
     // The reversal of a credit is a debit.
@@ -161,7 +161,7 @@ function valueDateOf(text: string, line: number, diagnostics: Diagnostics): bigi
   const [year, month, day] = civil(text);
   const date = daysFromCivil(year, month, day);
   if (date !== null) return date;
-  if (month !== 2 || (day !== 29 && day !== 30)) diagnostics.refuse(line, 'the value date is no day');
+  if (month !== 2 || (day !== 29 && day !== 30)) diagnostics.refuse(line, 'the value date is not a date');
   diagnostics.note(
     line,
     'a value date beyond the end of February, as in years of 360 days, is taken as its last day',

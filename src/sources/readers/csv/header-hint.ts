@@ -83,7 +83,7 @@ export function malformedHint(schema: Schema, text: string, dialect: Dialect): s
   if (hint !== null) return hint;
   const mark = /^[^\n]*"([;\t|~^])"/.exec(start)?.[1];
   if (mark !== undefined && mark !== dialect.delimiter)
-    return `between quotes stands another mark: declare "delimiter": ${JSON.stringify(mark)} in a dialect`;
+    return `another delimiter appears between quotes: declare "delimiter": ${JSON.stringify(mark)} in a dialect`;
   const { quote } = dialect;
   return quote !== null && dialect.escape === null && text.includes(`\\${quote}`)
     ? 'quotes after a backslash are read with "escape": "\\\\" in a dialect'

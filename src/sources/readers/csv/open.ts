@@ -87,7 +87,7 @@ function decodeChunk(file: string, { bytes, offset }: Chunk, encoding: LegacyEnc
   const text = encoding === 'utf-8' && isUtf8(bytes) ? bytes.toString() : decodeStrictly(encoding, bytes);
   if (text !== null) return text;
   const at = (encoding === 'utf-8' ? utf8Fault(bytes) : legacyFault(bytes, encoding)).offset;
-  const reason = `is not ${encoding}: mend it, or declare the "encoding" in a dialect`;
+  const reason = `is not ${encoding}: fix it, or declare the "encoding" in a dialect`;
   return tableError({
     code: 'CSV_ENCODING',
     file,

@@ -30,7 +30,7 @@ export async function decode(
   const query = chosen ?? (await onlyTable(connection, path));
   const statement = await connection.prepare(query);
   if (statement.statementType !== StatementType.SELECT)
-    sourceError('SOURCE_INVALID', path, 'the query is no SELECT');
+    sourceError('SOURCE_INVALID', path, 'the query is not a SELECT');
   const names = Array.from({ length: statement.columnCount }, (_, i) => statement.columnName(i));
   const types = names.map((_, i) => statement.columnType(i).toString());
   const typed = types.map((type) => TYPED.test(type));
@@ -56,7 +56,7 @@ export async function decode(
       // A failed stream ends just like a complete one, so compare the row count.
       if (read !== total)
         throw new Error(
-          `the query broke off after ${read} of ${total} rows; run it in DuckDB to see why, and if it ends well there, raise "memoryMiB"`,
+          `the query stopped after ${read} of ${total} rows; run it in DuckDB to see why, and if it succeeds there, raise "memoryMiB"`,
         );
       return [];
     },

@@ -43,7 +43,7 @@ export async function decode(file: SourceFile): Promise<Decoder> {
   expectAtMost(total, MAX_ROWS, 'rows');
   const counts = metadata.row_groups.map((group) => Number(group.num_rows));
   if (counts.some((count) => count < 0) || counts.reduce((sum, count) => sum + count, 0) !== total)
-    damaged('its groups have not as many rows as it says');
+    damaged('its row groups do not add up to its row count');
   // Spark sets these keys on files whose old dates use the Julian calendar.
   const isHybrid = metadata.key_value_metadata?.some(({ key }) =>
     /^org\.apache\.spark\.legacy(DateTime|INT96)$/.test(key),
@@ -112,9 +112,9 @@ class ColumnChunk {
     private readonly write: ValueFormatter,
   ) {
     const { name, type } = path[1].element;
-    const [chunk, twin] = group.columns.filter(({ meta_data }) => meta_data?.path_in_schema[0] === name);
+    const [chunk, duplicate] = group.columns.filter(({ meta_data }) => meta_data?.path_in_schema[0] === name);
     const meta = chunk?.meta_data;
-    if (!meta || twin || chunk.file_path || meta.type !== type || meta.num_values !== group.num_rows)
+    if (!meta || duplicate || chunk.file_path || meta.type !== type || meta.num_values !== group.num_rows)
       damaged(`column ${JSON.stringify(name)} does not fit its group`);
     this.#meta = meta;
     this.#remaining = Number(group.num_rows);
@@ -160,7 +160,8 @@ class ColumnChunk {
       utf8: false,
     };
     const values: ArrayLike<PhysicalValue> = readPage(reader, header, how, this.#dictionary, 0).data ?? [];
-    if (values.length !== page.num_values) damaged('a page has not as many values as it says');
+    if (values.length !== page.num_values)
+      damaged('a page has a different number of values than it declares');
     if (header.type === 'DICTIONARY_PAGE') {
       this.#dictionary = Array.from(values, (value) => this.write(value));
       return;

@@ -54,7 +54,7 @@ export class Archive {
   /** Streams a part to a visitor like `visit`, but yields after each chunk. */
   async *steps(part: string, visitor: Visitor): AsyncGenerator<void> {
     const entry = this.parts.get(part.toLowerCase());
-    if (!entry) throw new Error(`it is no workbook: it lacks ${part}`);
+    if (!entry) throw new Error(`it is not a workbook: it lacks ${part}`);
     // yauzl enforces the declared size of a part, so checking that size is enough.
     expectAtMost(
       entry.uncompressedSize,
@@ -93,7 +93,7 @@ function parserFor(part: string, visitor: Visitor): SaxesParser {
   parser.on('opentag', (tag) => {
     const name = tag.name.slice(tag.name.indexOf(':') + 1);
     visitor.open?.(name, tag.attributes as Attributes, path.at(-1));
-    expectAtMost(path.push(name), MAX_DEPTH, 'elements within each other');
+    expectAtMost(path.push(name), MAX_DEPTH, 'levels of nested elements');
     text = '';
   });
   parser.on('closetag', () => {

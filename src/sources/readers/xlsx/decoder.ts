@@ -16,7 +16,8 @@ const MAX_SHEET_LENGTH = 2 ** 30;
 
 /** Opens a sheet of a workbook. Its header is the first non-empty row after those that the dialect skips. */
 export async function decode(file: SourceFile, task: DecoderTask): Promise<Decoder> {
-  if (file.read(0, 2).toString() !== 'PK') throw new Error('it is no .xlsx workbook, or one with a password');
+  if (file.read(0, 2).toString() !== 'PK')
+    throw new Error('it is not an .xlsx workbook, or is protected by a password');
   const archive = await Archive.open(task.path);
   const workbook = await readWorkbook(archive, task);
   const sheet = new Sheet(workbook, task.skipLines);
@@ -48,7 +49,7 @@ export async function decode(file: SourceFile, task: DecoderTask): Promise<Decod
 interface Row extends SourceRow {
   readonly cells: string[];
   readonly typed: boolean[];
-  faults?: Map<number, string>;
+  cellErrors?: Map<number, string>;
 }
 
 /** Collects rows from the XML elements of a sheet (ECMA-376 part 1, 18.3.1). */
@@ -132,7 +133,8 @@ class Sheet implements Visitor {
     }
     row.typed.push(['n', 'd'].includes(this.#cell.t ?? 'n'));
     row.cells.push(typeof cell === 'string' ? cell : (this.#stored ?? ''));
-    if (typeof cell !== 'string') row.faults = (row.faults ?? new Map()).set(this.#column, cell.fault);
+    if (typeof cell !== 'string')
+      row.cellErrors = (row.cellErrors ?? new Map()).set(this.#column, cell.fault);
   }
 }
 
@@ -153,7 +155,7 @@ function cellOf(workbook: Workbook, type: string, style: number, stored: string)
     case 'b':
       return /^(0|1|true|false)$/.test(stored)
         ? String(isTrue(stored))
-        : { fault: 'is marked as a boolean, and is none' };
+        : { fault: 'is marked as a boolean, but is not one' };
     case 'inlineStr':
     case 'str':
     case 'd':

@@ -46,7 +46,7 @@ const significant = (text: string): string => text.replace(/e.*|\D/gi, '').repla
  */
 export function numberCell(stored: string, format: NumberFormat, is1904: boolean): DecodedCell {
   if (stored.length > 100 || !/^[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d{1,3})?$/i.test(stored))
-    return { fault: 'is marked as a number, and is none' };
+    return { fault: 'is marked as a number, but is not one' };
   const value = Number(stored);
   if (format === 'time') return { fault: 'is a time without a day' };
   if (format === 'pattern')

@@ -29,7 +29,7 @@ export const unescaped = (text: string): string =>
 /** Finds the requested sheet, and reads the shared strings and styles that its cells refer to. */
 export async function readWorkbook(archive: Archive, { path, sheet }: DecoderTask): Promise<Workbook> {
   const main = (await relations(archive, '/')).find(({ type }) => type === 'officeDocument')?.part;
-  if (!main) throw new Error('it is no workbook');
+  if (!main) throw new Error('it is not a workbook');
   const related = await relations(archive, main);
   const sheets: { name: string | undefined; id: string | undefined }[] = [];
   let is1904 = false;
