@@ -1,3 +1,5 @@
+// Runs one of the simulator's Byzantine banks against real nodes, for `concordat attack`. It lives in `cli`
+// because no other layer may import both the simulator and the node.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { equalBytes, toHex } from '../crypto/encoding/bytes.js';
@@ -33,20 +35,20 @@ import { EquivocationChecker } from '../sim/invariants/equivocation.js';
 import { createMessageReader } from '../sim/network/message-reader.js';
 import type { NodeEffects } from '../sim/network/world.js';
 
-/** What a sparring partner is to do. */
-export interface Plan {
+/** The settings of an attack. */
+export interface AttackPlan {
   readonly adversary: Adversary;
-  /** Indices of all hostile banks, this one among them. */
+  /** The indices of all Byzantine banks, including this one. */
   readonly accomplices: readonly number[];
   readonly seed: number;
   readonly epochs: number;
-  /** For one epoch, from its beginning. */
+  /** The time that one epoch may take from its start. */
   readonly patienceMs: number;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
 }
 
-/** An epoch that it played in, as the verified seal has it. */
-interface Played {
+/** An epoch in which the attacker took part, as its verified seal describes it. */
+interface AttackedEpoch {
   readonly epoch: number;
   readonly root: string;
   readonly views: number;
@@ -54,41 +56,48 @@ interface Played {
   readonly durationMs: number;
 }
 
-const TURN_MS = 25;
+const POLL_MS = 25;
 
-/** The simulator's driver of a Byzantine bank, with real links and timers. It joins the epochs that the others ask for. */
+/**
+ * Drives a simulated Byzantine bank over real links and timers. It joins the epochs that other banks request,
+ * and checks that they keep the guarantees.
+ */
 export class AttackRun {
   readonly #manifest: Manifest;
   readonly #links: PeerTransport;
-  readonly #roll: StartBarrier;
-  readonly #referee: Referee;
-  readonly #statements: EquivocationChecker;
-  readonly #read: ReturnType<typeof createMessageReader>;
+  readonly #barrier: StartBarrier;
+  readonly #observer: ChainObserver;
+  readonly #equivocations: EquivocationChecker;
+  readonly #decode: ReturnType<typeof createMessageReader>;
   readonly #timers = new Timers(nodeClock, (id) => this.#step((node) => node.timer(id)));
-  readonly #played: Played[] = [];
+  readonly #epochs: AttackedEpoch[] = [];
   readonly #violations = new Set<string>();
   readonly #proven = new Map<string, string>();
   #node: BankNode | null = null;
-  #round: { readonly epoch: number; readonly dataset: Dataset; beganAt?: number } | null = null;
-  #firstAt: number | undefined;
-  #asked = { epoch: -1, again: 0 };
-  #said = '';
+  /** The epoch whose records have been read. `startedAt` is set once the start barrier has opened. */
+  #round: { readonly epoch: number; readonly dataset: Dataset; startedAt?: number } | null = null;
+  /** The start of the first epoch, which is time zero for the strategies' triggers. */
+  #firstStartedAt: number | undefined;
+  /** The epoch from which history is being requested, and the time of the next request. */
+  #historyRequest = { epoch: -1, dueAt: 0 };
+  /** The barrier status that was last broadcast. It is cleared when a link changes, so that it is sent again. */
+  #announced = '';
   #failure: unknown = null;
 
   constructor(
     private readonly setup: NodeSetup,
     private readonly secrets: BankSecrets,
     makeLinks: (options: LinkOptions) => PeerTransport,
-    private readonly plan: Plan,
+    private readonly plan: AttackPlan,
   ) {
     const { manifest, chain } = setup.consortium;
     const { bank, listen, peers } = setup.config;
     const ids = manifest.banks.map(({ id }) => id);
     this.#manifest = manifest;
-    this.#roll = new StartBarrier(manifest);
-    this.#read = createMessageReader(manifest.size);
-    this.#referee = new Referee(manifest, setup.suite, chain, (seal) => this.#onSealed(seal));
-    this.#statements = new EquivocationChecker({ ids }, (guarantee, text) =>
+    this.#barrier = new StartBarrier(manifest);
+    this.#decode = createMessageReader(manifest.size);
+    this.#observer = new ChainObserver(manifest, setup.suite, chain, (seal) => this.#onSealed(seal));
+    this.#equivocations = new EquivocationChecker({ ids }, (guarantee, text) =>
       this.#violations.add(`${guarantee}: ${text}`),
     );
     this.#links = makeLinks({
@@ -99,21 +108,25 @@ export class AttackRun {
       peers: Object.fromEntries(Object.entries(peers).filter(([id]) => ids.includes(id))),
       onEvent: (event) => {
         if (event.type === 'refused') return;
-        this.#said = '';
-        plan.say(`link ${event.type}: ${event.bank}`);
+        this.#announced = '';
+        plan.print(`link ${event.type}: ${event.bank}`);
       },
     });
   }
 
-  /** Until it has played its epochs, one is overdue, or it is stopped. @throws what links and the reader of records do */
+  /**
+   * Attacks until the planned number of epochs is sealed, an epoch is overdue, or `signal` aborts. Returns
+   * the findings.
+   * @throws errors of the transport and of the reader of records
+   */
   async run(signal: AbortSignal) {
     const { epochs, patienceMs } = this.plan;
     await this.#links.start((from, bytes) => this.#receive(from, bytes));
     try {
-      for (; !signal.aborted && this.#played.length < epochs; await sleep(TURN_MS)) {
+      for (; !signal.aborted && this.#epochs.length < epochs; await sleep(POLL_MS)) {
         if (this.#failure) throw this.#failure;
-        await this.#turn();
-        if (performance.now() - (this.#round?.beganAt ?? Infinity) <= patienceMs) continue;
+        await this.#poll();
+        if (performance.now() - (this.#round?.startedAt ?? Infinity) <= patienceMs) continue;
         this.#violations.add(`termination: no seal of epoch ${this.#round!.epoch} within ${patienceMs} ms`);
         break;
       }
@@ -123,7 +136,7 @@ export class AttackRun {
       await this.#links.stop();
     }
     return {
-      epochs: this.#played,
+      epochs: this.#epochs,
       unfinished: this.#round?.epoch ?? null,
       proven: Object.fromEntries(this.#proven),
       violations: [...this.#violations],
@@ -137,49 +150,59 @@ export class AttackRun {
     };
   }
 
-  async #turn(): Promise<void> {
-    const [roll, { chain }, now] = [this.#roll, this.#referee, performance.now()];
+  /** Catches up with the other banks if they are ahead. Otherwise takes part in the start barrier, and starts the epoch when it opens. */
+  async #poll(): Promise<void> {
+    const barrier = this.#barrier;
+    const { chain } = this.#observer;
+    const now = performance.now();
     const { epoch } = chain;
     const { delta } = this.#manifest.parameters;
     if (this.#round?.epoch !== epoch) this.#round = null;
-    if (roll.epoch > epoch) {
-      // Its own core may be about to seal.
-      if (this.#asked.epoch !== epoch) this.#asked = { epoch, again: now + (this.#round ? delta / 4 : 0) };
-      if (now < this.#asked.again) return;
-      this.#asked.again = now + 4 * delta;
-      this.#tellAll('epochs', this.#referee.question);
+    if (barrier.epoch > epoch) {
+      // The first request waits a little, because the attacker's own bank may be about to seal.
+      if (this.#historyRequest.epoch !== epoch)
+        this.#historyRequest = { epoch, dueAt: now + (this.#round ? delta / 4 : 0) };
+      if (now < this.#historyRequest.dueAt) return;
+      this.#historyRequest.dueAt = now + 4 * delta;
+      this.#broadcast('epochs', this.#observer.historyRequest);
       return;
     }
-    if (!this.#round && roll.isWanted(epoch)) await this.#prepare(chain);
+    if (!this.#round && barrier.isWanted(epoch)) await this.#prepare(chain);
     const round = this.#round;
-    const call = { epoch, stage: round ? 'go' : 'idle', due: 0, served: 0, consent: null } as const;
-    roll.statuses.set(this.#manifest.indexOf(this.setup.config.bank), call);
-    if (this.#said !== `${epoch} ${call.stage}`) this.#tellAll('start-barrier', encodeBarrierStatus(call));
-    this.#said = `${epoch} ${call.stage}`;
-    if (!round || round.beganAt !== undefined || !roll.mayBegin(epoch)) return;
-    round.beganAt = performance.now();
-    this.#firstAt ??= round.beganAt;
+    const status = { epoch, stage: round ? 'go' : 'idle', due: 0, served: 0, consent: null } as const;
+    barrier.statuses.set(this.#manifest.indexOf(this.setup.config.bank), status);
+    if (this.#announced !== `${epoch} ${status.stage}`)
+      this.#broadcast('start-barrier', encodeBarrierStatus(status));
+    this.#announced = `${epoch} ${status.stage}`;
+    if (!round || round.startedAt !== undefined || !barrier.mayBegin(epoch)) return;
+    round.startedAt = performance.now();
+    this.#firstStartedAt ??= round.startedAt;
     this.#step((node) => node.startEpoch(epoch, round.dataset));
   }
 
-  /** Reads and falsifies the records. A core that has not come so far is replaced, and the strategy begins anew. */
+  /**
+   * Reads the records and lets the adversary falsify them. If the simulated bank has not reached this epoch,
+   * it is replaced, and the strategy starts afresh.
+   */
   async #prepare(chain: ChainState): Promise<void> {
     const { config, suite, proving } = this.setup;
     const { adversary, accomplices, seed } = this.plan;
-    const [manifest, secrets, { epoch }] = [this.#manifest, this.secrets, chain];
+    const manifest = this.#manifest;
+    const { secrets } = this;
+    const { epoch } = chain;
     const index = manifest.indexOf(config.bank);
     const fork = (label: string): Random => new Random(seed).fork(label);
-    const { dataset: books } = await readRecords(config, manifest, epoch);
-    const lying = {
+    const { dataset: honest } = await readRecords(config, manifest, epoch);
+    const context = {
       index,
       accomplices,
       random: fork(`records/${epoch}/${index}`),
       sharedRandom: fork(`accomplices/${epoch}`),
     };
-    const dataset = adversary.records?.(books, lying) ?? books;
+    const dataset = adversary.records?.(honest, context) ?? honest;
     this.#round = { epoch, dataset };
     if (this.#node?.bank.next.epoch === epoch) return;
-    // What `openProver` gives proves synchronously as well.
+    // The prover that `openProver` returns can also prove synchronously.
     const prover = proving.prover as DryRunProver | undefined;
     const proofs = new ProofHost(manifest, prover && { prover }, fork('proofs'));
     this.#timers.clear();
@@ -203,9 +226,10 @@ export class AttackRun {
         ...proofs.answer(index, request, { proofs: 0, bytes: 0, provingMs: 0, verifyingMs: 0 }),
         after: 0,
       }),
-      now: () => (this.#firstAt === undefined ? 0 : Math.round(performance.now() - this.#firstAt)),
+      now: () =>
+        this.#firstStartedAt === undefined ? 0 : Math.round(performance.now() - this.#firstStartedAt),
       onOutput: (_, output) => {
-        if (output.type === 'sealed') this.#referee.take(output.seal);
+        if (output.type === 'sealed') this.#observer.onSeal(output.seal);
         if (output.type === 'evidence') this.#onEvidence(output.evidence);
       },
       crashes: [],
@@ -215,20 +239,20 @@ export class AttackRun {
 
   #receive(from: number, frame: Uint8Array): void {
     const { channel, message } = decodeFrame(frame);
-    const call = channel === 'start-barrier' && decodeBarrierStatus(message);
-    if (call) this.#roll.statuses.set(from, call);
+    const status = channel === 'start-barrier' && decodeBarrierStatus(message);
+    if (status) this.#barrier.statuses.set(from, status);
     else if (channel === 'epochs') this.#onMessage(from, message);
     else if (!channel && !this.plan.accomplices.includes(from))
-      this.#violations.add(`integrity: ${this.#name(from)} sent a frame of no channel`);
+      this.#violations.add(`integrity: ${this.#name(from)} sent a frame on an unknown channel`);
   }
 
   #onMessage(from: number, bytes: Uint8Array): void {
-    const message = this.#read(bytes);
+    const message = this.#decode(bytes);
     if (!this.plan.accomplices.includes(from)) {
-      if (message) this.#statements.onMessage(from, message);
-      const isAnswer = message && unlessRefused(() => this.#referee.hear(from, message));
+      if (message) this.#equivocations.onMessage(from, message);
+      const isAnswer = message && unlessRefused(() => this.#observer.onMessage(from, message));
       if (isAnswer === null)
-        this.#violations.add(`integrity: ${this.#name(from)} sent a false seal, or what is no message`);
+        this.#violations.add(`integrity: ${this.#name(from)} sent an invalid seal or a malformed message`);
       if (isAnswer !== false) return;
     }
     this.#step((node) => node.message(from, bytes));
@@ -246,27 +270,29 @@ export class AttackRun {
   }
 
   #onSealed({ header, commit, root, evidence }: Seal): void {
-    const { epoch, beganAt } = this.#round ?? {};
-    if (epoch !== header.epoch || beganAt === undefined) return;
+    const { epoch, startedAt } = this.#round ?? {};
+    if (epoch !== header.epoch || startedAt === undefined) return;
     this.#round = null;
     for (const each of evidence) this.#onEvidence(each);
-    const [views, durationMs] = [commit.slot.view + 1, Math.round(performance.now() - beganAt)];
+    const views = commit.slot.view + 1;
+    const durationMs = Math.round(performance.now() - startedAt);
     const inputs = header.inputs.map((bank) => this.#name(bank));
-    this.#played.push({ epoch, root: toHex(root), views, inputs, durationMs });
-    this.plan.say(
+    this.#epochs.push({ epoch, root: toHex(root), views, inputs, durationMs });
+    this.plan.print(
       `epoch ${epoch} sealed after ${durationMs} ms; views: ${views}; inputs: ${inputs.join(', ')}`,
     );
   }
 
   #onEvidence(evidence: Evidence): void {
-    const [name, kind] = [this.#name(evidence.accused), evidenceName(evidence)];
-    if (!this.#proven.has(name)) this.plan.say(`proven faulty: ${name} (${kind})`);
+    const name = this.#name(evidence.accused);
+    const kind = evidenceName(evidence);
+    if (!this.#proven.has(name)) this.plan.print(`proven faulty: ${name} (${kind})`);
     this.#proven.set(name, kind);
     if (!this.plan.accomplices.includes(evidence.accused))
       this.#violations.add(`integrity: ${name} is proven faulty`);
   }
 
-  #tellAll(channel: Channel, bytes: Uint8Array): void {
+  #broadcast(channel: Channel, bytes: Uint8Array): void {
     for (const { index, state } of this.#links.status().peers)
       if (state === 'up') this.#links.send(index, encodeFrame(channel, bytes));
   }
@@ -276,12 +302,12 @@ export class AttackRun {
   }
 }
 
-/** Follows the chain by verified seals, apart from the hostile core: a strategy may stop that, or make it deaf. */
-export class Referee {
+/** Follows the chain by verifying seals. It is independent of the Byzantine bank, which a strategy may stop or cut off from messages. */
+class ChainObserver {
   readonly #incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));
   readonly #offers = new Map<number, CheckpointOffer>();
 
-  /** @param chain the first epoch not known to be sealed */
+  /** @param chain the state before the first epoch that is not known to be sealed */
   constructor(
     private readonly manifest: Manifest,
     private readonly suite: Suite,
@@ -289,8 +315,8 @@ export class Referee {
     private readonly onSealed: (seal: Seal) => void,
   ) {}
 
-  /** Asks a bank what was sealed since. */
-  get question(): Uint8Array {
+  /** The encoded request for all epochs that were sealed after `chain`. */
+  get historyRequest(): Uint8Array {
     return encode(messageCodec(this.manifest.size), {
       type: 'history-request',
       epoch: this.chain.epoch,
@@ -298,13 +324,16 @@ export class Referee {
     });
   }
 
-  /** @returns whether this was an answer to it @throws what `extendChain` does, or an encoding error */
-  hear(from: number, message: Message): boolean {
+  /**
+   * Processes a response to {@link historyRequest}, and returns whether the message was one.
+   * @throws as `extendChain`, or an encoding error
+   */
+  onMessage(from: number, message: Message): boolean {
     if (message.type !== 'history-response' && message.type !== 'pruned') return false;
     if (!equalBytes(message.incarnation, this.#incarnation)) return false;
     const { size, faults } = this.manifest;
     if (message.type === 'history-response')
-      for (const bytes of message.epochs) this.take(decode(sealedEpochCodec(size), bytes).seal);
+      for (const bytes of message.epochs) this.onSeal(decode(sealedEpochCodec(size), bytes).seal);
     else {
       this.#offers.set(from, message);
       this.chain = selectCheckpoint([...this.#offers.values()], faults, this.chain.epoch) ?? this.chain;
@@ -312,8 +341,11 @@ export class Referee {
     return true;
   }
 
-  /** Goes on after this seal, if it is of the next epoch. @throws what `extendChain` does */
-  take(seal: Seal): void {
+  /**
+   * Extends the chain by a seal of the next epoch, and ignores other seals.
+   * @throws as `extendChain`
+   */
+  onSeal(seal: Seal): void {
     const { manifest, suite, chain } = this;
     if (seal.header.epoch !== chain.epoch) return;
     this.chain = extendChain({ manifest, suite, chain }, { seal });

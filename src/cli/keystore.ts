@@ -1,4 +1,6 @@
-import { Option } from 'commander';
+// Creates and opens keystores for the commands, with prompts and progress on this process's terminal.
+
+import { type Command, Option } from 'commander';
 import type { Bls } from '../crypto/bls/bls.js';
 import { isConcordatError } from '../crypto/encoding/error.js';
 import { createBankKeystore } from '../crypto/keys/bank-keystore.js';
@@ -9,32 +11,41 @@ import { jsonText } from '../report/artifacts.js';
 import { inputError, usageError } from '../system/errors.js';
 import { expectNew } from '../system/output.js';
 import { wholeNumber } from './options.js';
+import { warn } from './output.js';
 import { progressOn } from './progress.js';
-import { keystoreTerminal, readMnemonic, readPassword } from './secret-input.js';
+import { keystoreTerminal, PASSWORD_HELP, readMnemonic, readPassword } from './secret-input.js';
 
 const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
 
-/** A name that can be part of a file's name on every system. */
+/**
+ * Returns a bank's name in NFC, after checking that it can be part of a file name on every system.
+ * @param place the option or file to blame in the error
+ */
 export function expectName(id: string, place = '--id'): string {
   const name = id.normalize('NFC');
   if (name === '' || !name.isWellFormed() || Buffer.byteLength(name) > 64 || /[/\\\p{Cc}]/u.test(name))
-    usageError(`${place}: the name of a bank has 1 to 64 bytes, without slashes and control characters`);
+    usageError(`${place}: the name of a bank must have 1 to 64 bytes, without slashes or control characters`);
   return name;
 }
 
-interface Made {
+/** A keystore that has been encrypted but not yet written. */
+interface NewKeystore {
   readonly text: string;
   readonly secrets: BankSecrets;
   readonly mnemonic: string;
+  /** Whether the mnemonic was generated, and not read from a file. */
   readonly isNew: boolean;
 }
 
-/** Keys from a new or given mnemonic, and the text of their keystore, which is not written yet. */
+/**
+ * Derives keys from a new or given mnemonic and encrypts them. It checks that `path` is free, but writes
+ * nothing.
+ */
 export async function newKeystore(
   path: string,
   flags: { readonly mnemonicFile?: string; readonly passwordFile?: string; readonly kdfCost?: number },
   bls: Bls,
-): Promise<Made> {
+): Promise<NewKeystore> {
   expectNew(path);
   const { mnemonicFile, passwordFile, kdfCost = DEFAULT_KEYSTORE_COST } = flags;
   const mnemonic =
@@ -63,33 +74,54 @@ function secretsOf(mnemonic: string, file: string | undefined): BankSecrets {
   }
 }
 
-/** On a terminal only: anywhere else the words would end in a log. */
+/** Shows a new mnemonic, but only on a terminal. Anywhere else it could end up in a log. */
 export function showMnemonic(mnemonic: string): void {
   if (!process.stderr.isTTY) {
-    process.stderr.write(
-      'concordat: no terminal, so the mnemonic is not shown: keep a copy of the keystore and its password\n',
-    );
+    warn('there is no terminal, so the mnemonic is not shown; keep a copy of the keystore and its password');
     return;
   }
   const words = mnemonic.split(' ').map((word, i) => `${String(i + 1).padStart(2)} ${word.padEnd(10)}`);
   const rows = Array.from({ length: 6 }, (_, r) => `    ${words.slice(4 * r, 4 * r + 4).join('')}`);
   process.stderr.write(`
-  The mnemonic of this bank. It is shown this once; the keystore holds it
-  encrypted. Who has these words has the bank's keys, without any password:
-  write them on paper, in this order, and lock it away.
+  This is the bank's mnemonic. It is shown only once; the keystore holds it
+  encrypted. Anyone who has these words has the bank's keys, without a password.
+  Write them on paper, in this order, and lock the paper away.
 
 ${rows.join('\n')}
 
 `);
 }
 
-/** `--max-kdf-cost`, without which a file that costs more than the standard's keystores is not opened. */
+/** `--password-file`. */
+export const passwordFileOption = (): Option =>
+  new Option('--password-file <file>', 'read the keystore’s password from this file');
+
+/** `--max-kdf-cost`. Without it, a keystore that is more expensive to decrypt than EIP-2335's default is refused. */
 export const maxKdfCostOption = (): Option =>
   new Option(
     '--max-kdf-cost <n>',
-    `open a keystore that takes up to 2^n steps (default: ${DEFAULT_KEYSTORE_COST})`,
+    `accept a keystore whose key derivation takes up to 2^n steps (default: ${DEFAULT_KEYSTORE_COST})`,
   ).argParser(wholeNumber(MIN_KEYSTORE_COST, MAX_OPENING_COST));
 
-/** Like {@link unlockKeystore}, on the terminal of this process. */
+/** Adds the options and the help text that a command needs to open a keystore. */
+export const addUnlockOptions = (command: Command): Command =>
+  command.addOption(passwordFileOption()).addOption(maxKdfCostOption()).addHelpText('after', PASSWORD_HELP);
+
+/** Decrypts a keystore as {@link unlockKeystore} does, and asks for the password on the terminal if necessary. */
 export const openKeystore = (file: string, flags: UnlockOptions, bls: Bls): Promise<BankSecrets> =>
   unlockKeystore(file, flags, bls, keystoreTerminal);
+
+/** Opens a keystore, passes its secrets to `use`, and erases them afterwards. */
+export async function withKeystore<T>(
+  file: string,
+  flags: UnlockOptions,
+  bls: Bls,
+  use: (secrets: BankSecrets) => T | Promise<T>,
+): Promise<T> {
+  const secrets = await openKeystore(file, flags, bls);
+  try {
+    return await use(secrets);
+  } finally {
+    secrets.erase();
+  }
+}

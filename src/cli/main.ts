@@ -2,26 +2,30 @@
 import { failureLine } from '../report/terminal/failure.js';
 import { systemReason } from '../system/errors.js';
 
-/** Commands that compute for long. Others may ask for a password, which only this thread can. */
-const LONG = ['reconcile', 'check', 'simulate', 'compare', 'verify', 'receipt', 'manifest'];
+/**
+ * The commands that can compute for a long time, and therefore run in a worker thread. Commands that may ask
+ * for a password cannot: only the main thread reads the terminal.
+ */
+const LONG_RUNNING = ['reconcile', 'check', 'simulate', 'compare', 'verify', 'receipt', 'manifest'];
 
-let isLost = false;
-// A reader that closes early, such as `head`, is no failure; a full disk is.
+let hasStdoutFailed = false;
+// A reader that closes the pipe early, such as `head`, is not a failure. A full disk is.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE' || isLost) return;
-  isLost = true;
+  if (error.code === 'EPIPE' || hasStdoutFailed) return;
+  hasStdoutFailed = true;
   process.exitCode = 2;
   process.stderr.write(`concordat: standard output: ${reasonOf(error)}\n`);
 });
-// Nobody is left to be told of this one.
+// There is nowhere left to report a failure of standard error.
 process.stderr.on('error', () => {});
 
-// The code is set, and Node left to end by itself: exiting now could cut off what a pipe has not taken yet.
+// The exit code is set and Node.js is left to end by itself, because `process.exit` could cut off output that
+// a pipe has not read yet.
 const args = process.argv.slice(2);
-const code = LONG.includes(args[0] ?? '')
+const code = LONG_RUNNING.includes(args[0] ?? '')
   ? await (await import('./supervised.js')).supervised(args)
   : await (await import('./program.js')).run(args);
-process.exitCode = isLost ? 2 : code;
+process.exitCode = hasStdoutFailed ? 2 : code;
 
 function reasonOf(error: unknown): string {
   try {

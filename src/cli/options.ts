@@ -1,3 +1,5 @@
+// Parsers for option values, the options that several commands share, and the quoting of command lines for
+// reports.
 import { InvalidArgumentError, Option } from 'commander';
 import { parseDay } from '../data/schema/date.js';
 import { PROFILES, STATISTICS_MODES } from '../protocol/config/parameters.js';
@@ -10,8 +12,8 @@ import { CONDITION_FORM, parseCondition } from '../sources/dialects/condition.js
 export const PROTOCOLS = ['concordat', 'naive'] as const;
 
 /**
- * A parser of decimal whole numbers from `low` to `high`. Digits only: `1e3`, `0x10`, `1.0` and `+1` are refused rather
- * than guessed at.
+ * Returns a parser of whole numbers from `low` to `high`. It accepts decimal digits only, and refuses `1e3`,
+ * `0x10`, `1.0` and `+1`.
  */
 export function wholeNumber(low: number, high: number = Number.MAX_SAFE_INTEGER): (text: string) => number {
   return (text) => {
@@ -22,7 +24,7 @@ export function wholeNumber(low: number, high: number = Number.MAX_SAFE_INTEGER)
   };
 }
 
-/** A parser of decimal numbers from `low` to `high`, such as `0.01`. */
+/** Returns a parser of decimal numbers from `low` to `high`, such as `0.01`. */
 export function decimalNumber(low: number, high: number = Number.MAX_SAFE_INTEGER): (text: string) => number {
   return (text) => {
     const value =
@@ -36,7 +38,7 @@ export function decimalNumber(low: number, high: number = Number.MAX_SAFE_INTEGE
 const range = (low: number, high: number): string =>
   high === Number.MAX_SAFE_INTEGER ? `of at least ${low}` : `from ${low} to ${high}`;
 
-/** The one of `choices` that `text` is; commander's own `choices` cannot be used with a typed result. */
+/** Returns a parser that accepts one of `choices`. Unlike commander's own `choices`, its result is typed. */
 export function oneOf<const C extends readonly string[]>(choices: C): (text: string) => C[number] {
   return (text) => {
     const found = choices.find((choice) => choice === text);
@@ -45,41 +47,41 @@ export function oneOf<const C extends readonly string[]>(choices: C): (text: str
   };
 }
 
-/** An option with a closed list of values, which its description names. */
+/** Creates an option with a fixed list of values, and appends the list to its description. */
 export function choice(flags: string, description: string, choices: readonly string[]): Option {
   return new Option(flags, `${description}: ${choices.join(', ')}`).argParser(oneOf(choices));
 }
 
-/** `--statistics`, which says what each mode opens. */
+/** `--statistics`. */
 export const statisticsOption = (): Option =>
   new Option(
     '--statistics <mode>',
-    'column statistics (count, sum, sum of squares): none; aggregate, opened in sum only; open, bank by bank (default: aggregate under --profile shared; none under private, because totals can reveal a single balance)',
+    'publish the count, sum and sum of squares of each numeric column: none; aggregate, totals over all banks; open, for each bank (default: aggregate under --profile shared; none under private, because totals can reveal a single balance)',
   ).argParser(oneOf(STATISTICS_MODES));
 
 /** `--proofs`. */
 export const proofsOption = (): Option =>
   new Option(
     '--proofs <mode>',
-    'none; or required: statistics are summed only with a zero-knowledge proof, which needs snarkjs and circom2 (default: none)',
+    'none, or required: a bank’s statistics count only with a zero-knowledge proof; needs snarkjs and circom2 (default: none)',
   ).argParser(oneOf(PROOFS_MODES));
 
 /** Whether `count` of `total` is more than a limit; `text` is the limit as it was given. */
 export type ShareLimit = ((count: number, total: number) => boolean) & { readonly text: string };
 
-/** A parser of a limit that is a count, `20`, or a share, `0.5%`. */
+/** Parses a limit that is either a count, such as `20`, or a percentage, such as `0.5%`. */
 export function shareLimit(text: string): ShareLimit {
   const match = /^([0-9]{1,15})(?:\.([0-9]{1,6}))?(%?)$/.exec(text);
   const value = Number(text.replace('%', ''));
   if (!match || (match[3] === '' ? match[2] !== undefined : value > 100))
-    throw new InvalidArgumentError('It must be a whole number, or a share from 0% to 100%.');
+    throw new InvalidArgumentError('It must be a whole number, or a percentage from 0% to 100%.');
   const isShare = match[3] === '%';
   const exceeds = (count: number, total: number): boolean =>
     isShare ? count * 100 > value * total : count > value;
   return Object.assign(exceeds, { text });
 }
 
-/** Words out of `choices`, separated by commas, added to those given before. */
+/** Returns a parser of comma-separated values out of `choices`. A repeated option accumulates. */
 export function someOf<const C extends readonly string[]>(
   choices: C,
 ): (text: string, earlier?: readonly C[number][]) => readonly C[number][] {
@@ -87,15 +89,18 @@ export function someOf<const C extends readonly string[]>(
   return (text, earlier = []) => [...earlier, ...text.split(',').map((word) => one(word.trim()))];
 }
 
-/** A bank's name in the form in which files name banks. */
+/** Normalises a bank's name to NFC, the form that files use. */
 export const bankName = (text: string): string => text.normalize('NFC');
 
-/** Names separated by commas, added to those given before. */
+/** Parses comma-separated names. A repeated option accumulates. */
 export function names(text: string, earlier: readonly string[] = []): readonly string[] {
   const found = text.split(',').map((name) => name.trim());
   if (found.includes('')) throw new InvalidArgumentError('A name is empty.');
   return [...earlier, ...found];
 }
+
+/** Collects the values of a repeated option. */
+export const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
 
 /** One bank and the adversary that controls it, as `bank-05=falsify`. */
 export interface Assignment {
@@ -103,7 +108,10 @@ export interface Assignment {
   readonly adversary: string;
 }
 
-/** `BANK=ADVERSARY`, added to those given before. A bank's name may hold `=`: the last one separates. */
+/**
+ * Parses `BANK=ADVERSARY`. A repeated option accumulates. The last `=` separates, because a bank's name may
+ * contain one.
+ */
 export function assignments(text: string, earlier: readonly Assignment[] = []): readonly Assignment[] {
   const at = text.lastIndexOf('=');
   const bank = text.slice(0, Math.max(at, 0)).normalize('NFC');
@@ -114,16 +122,16 @@ export function assignments(text: string, earlier: readonly Assignment[] = []): 
   return [...earlier, { bank, adversary }];
 }
 
-/** What cannot be seen, and would not survive being shown: see `printable`. */
-const UNSEEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|(?! )\p{Zs}/gu;
+/** The invisible characters that `printable` would replace when the command line is shown. */
+const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|(?! )\p{Zs}/gu;
 
 /**
- * One word of a command line, quoted for a POSIX shell where it has to be. A word with characters that cannot be seen has them
- * written out, in the quotes that bash, zsh and ksh read, so that it can be shown and pasted.
+ * Quotes one word for a POSIX shell, if necessary. Invisible characters are escaped inside `$'…'`, which
+ * bash, zsh and ksh read, so that the word can be shown and pasted.
  */
 export function shellQuoted(word: string): string {
-  if (word.search(UNSEEN) >= 0) {
-    const escaped = word.replace(/[\\']/g, '\\$&').replace(UNSEEN, (character) => {
+  if (word.search(INVISIBLE) >= 0) {
+    const escaped = word.replace(/[\\']/g, '\\$&').replace(INVISIBLE, (character) => {
       const code = character.codePointAt(0)!.toString(16);
       return code.length <= 4 ? `\\u${code.padStart(4, '0')}` : `\\U${code.padStart(8, '0')}`;
     });
@@ -132,65 +140,69 @@ export function shellQuoted(word: string): string {
   return /^[A-Za-z0-9_@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
-/** `--compress`, of the commands that measure naive broadcast. */
+/** `--compress`, for commands that measure naive broadcast. */
 export function compressOption(): Option {
   return new Option(
     '--compress',
-    'measure naive broadcast compressed however large the books are (default: up to 2 MiB of them)',
+    'measure compressed naive broadcast for datasets of any size (default: only up to 2 MiB)',
   );
 }
 
-/** `--as-of`, of commands that read banks' files. */
+/** `--as-of`, for commands that read banks' files. */
 export const asOfOption = (): Option =>
   new Option(
     '--as-of <yyyy-mm-dd>',
-    'read rows up to this day, by the field that the schema names under "asOf"',
+    'read only rows up to this day, by the field that the schema names under "asOf"',
   ).argParser((text) => {
-    if (parseDay(text) === null) throw new InvalidArgumentError('It is no such day.');
+    if (parseDay(text) === null) throw new InvalidArgumentError('It is not a valid date.');
     return text;
   });
 
-/** `--where`, likewise. */
+/** `--where`, for commands that read banks' files. */
 export const whereOption = (): Option =>
   new Option(
     '--where <condition>',
-    'read rows that meet it, as "currency = EUR|USD"; may be repeated',
+    'read only rows that meet this condition, such as "currency = EUR|USD"; may be repeated',
   ).argParser((text, earlier: readonly string[] = []) => {
     if (parseCondition(text) === null) throw new InvalidArgumentError(`It is not ${CONDITION_FORM}.`);
     return [...earlier, text];
   });
 
-/** `--profile`, with the default that the command has, in words. */
+/**
+ * `--profile`.
+ * @param defaultProfile the default as the help describes it
+ */
 export const profileOption = (defaultProfile = 'shared'): Option =>
   new Option(
     '--profile <name>',
     `shared: any member can run a dictionary attack, and Byzantine members can obtain any record; private: guesses cost a limited budget, and only keys that f + 1 honest banks hold can be disclosed (default: ${defaultProfile})`,
   ).argParser(oneOf(PROFILES));
 
-/** `--oprf-budget`, of the same. */
+/** `--oprf-budget`, for dry runs and simulations. */
 export const oprfBudgetOption = (): Option =>
   new Option(
     '--oprf-budget <n>',
-    'evaluations that each bank grants each in a period; a record takes two (default: what changes take, 16 at least)',
+    'OPRF evaluations that each bank grants each bank in a period; a record takes two (default: enough for the changes, at least 16)',
   ).argParser(wholeNumber(1, 2 ** 32 - 1));
 
-/** `--oprf-allowance`, of the same. */
+/** `--oprf-allowance`, for dry runs and simulations. */
 export const oprfAllowanceOption = (): Option =>
-  new Option('--oprf-allowance <n>', 'more of them, once (default: what the largest book takes)').argParser(
-    wholeNumber(0, 2 ** 32 - 1),
-  );
+  new Option(
+    '--oprf-allowance <n>',
+    'further OPRF evaluations, granted once (default: enough for the largest dataset)',
+  ).argParser(wholeNumber(0, 2 ** 32 - 1));
 
 /** The option for the manifest parameter `disclosureRateLimit`. */
 export const rateLimitOption = (): Option =>
   new Option(
     '--quota, --disclosure-rate-limit <n>',
-    'disputed records that one bank can be made to open in each epoch; it limits work and is no privacy bound (default: as many as always fit into 16 MiB)',
+    'most disputed records that a bank can be made to open in one epoch; this limits work and is not a privacy bound (default: as many as always fit into 16 MiB)',
   ).argParser(wholeNumber(0, 2 ** 32 - 1));
 
-/** What an option was given, as commander hands it over after parsing. */
+/** The value of an option after commander has parsed it. */
 export type FlagValue = string | number | boolean | readonly string[] | undefined;
 
-/** A command to paste into a shell that runs `command` with these options and arguments again. */
+/** Returns a shell command that runs `command` again with these options and arguments. */
 export function commandLine(
   command: string,
   flags: Readonly<Record<string, FlagValue>>,
@@ -212,22 +224,28 @@ export function commandLine(
 export const sharesOption = (): Option =>
   new Option(
     '--shares <folder>',
-    'the bank’s shares of the key of tags (default: shares, beside the keystore)',
+    'folder of the bank’s OPRF key shares (default: shares, next to the keystore)',
   );
 
 /** `--lost-share`. */
 export const lostShareOption = (): Option =>
-  new Option('--lost-share', 'this bank has lost its share of the key of tags, and is to get another');
+  new Option('--lost-share', 'this bank has lost its share of the OPRF key and needs a new one');
 
 /** `--new-key`. */
 export const newKeyOption = (): Option =>
-  new Option('--new-key', 'replace the key of tags: every book is tagged again');
+  new Option('--new-key', 'replace the OPRF key; every bank must then evaluate its whole dataset again');
 
 /** `--succeeds`. */
 export const succeedsOption = (): Option =>
-  new Option('--succeeds <file>', 'the manifest in force, whose profile and key of tags are handed on');
+  new Option(
+    '--succeeds <file>',
+    'the manifest in force, if this is its successor; the profile and the OPRF key carry over',
+  );
 
-/** What `--proofs` means for a simulation or a rehearsal: real proofs, under development keys. @throws `ZK_PACKAGE_MISSING` */
+/**
+ * Applies `--proofs` to a simulation or a dry run, which makes real proofs under the development keys.
+ * @throws `ZK_PACKAGE_MISSING`
+ */
 export async function dryRunProofs(
   proofs: ProofsMode | undefined,
   show: (text: string) => void,

@@ -1,25 +1,53 @@
+// Printing for all commands. With `--json`, standard output carries exactly one JSON document and nothing else.
 import { isConcordatError } from '../crypto/encoding/error.js';
 import { jsonText } from '../report/artifacts.js';
 import { exitCodeOf } from '../report/terminal/failure.js';
+import { type Paint, paintFor } from '../report/terminal/paint.js';
 import { printable } from '../report/terminal/printable.js';
 
-/** Writes one line to standard output, whoever chose its words. */
-export const say = (line: string): void => void process.stdout.write(`${printable(line)}\n`);
+/** The `--json` option, which every command has. */
+export interface JsonFlag {
+  readonly json?: boolean;
+}
 
-/** {@link say}; to standard error where `--json` keeps standard output for its document. */
-export const linePrinter = ({ json }: { readonly json?: boolean }): typeof say =>
-  json ? (line) => void process.stderr.write(`${printable(line)}\n`) : say;
+/** Returns the colours for standard output, which are plain unless it is a terminal or the environment asks for them. */
+export const stdoutPaint = (): Paint => paintFor(process.stdout, process.env);
 
-/** Runs a command; with `--json` what does not verify is told on stdout too. */
-export async function withJsonFailure(
-  isJson: boolean | undefined,
-  command: () => Promise<void>,
-): Promise<void> {
+/** Prints a JSON document to standard output. */
+export const printJson = (document: object): void => void process.stdout.write(jsonText(document));
+
+/** Prints `document` with `--json`, and otherwise a formatted page followed by an empty line. The page must be escaped already. */
+export function printPage(
+  flags: JsonFlag,
+  document: object,
+  page: (paint: Paint) => readonly string[],
+): void {
+  if (flags.json) printJson(document);
+  else process.stdout.write(`${page(stdoutPaint()).join('\n')}\n\n`);
+}
+
+/** Prints `document` with `--json`, and otherwise plain lines. Control characters are escaped, since other banks choose some of the text. */
+export function printLines(flags: JsonFlag, document: object, lines: readonly string[]): void {
+  if (flags.json) printJson(document);
+  else process.stdout.write(`${lines.map((line) => printable(line)).join('\n')}\n`);
+}
+
+/** Returns a function that prints one escaped line of running commentary: to standard output, or with `--json` to standard error. */
+export const linePrinter =
+  ({ json }: JsonFlag) =>
+  (line: string): void =>
+    void process[json ? 'stderr' : 'stdout'].write(`${printable(line)}\n`);
+
+/** Prints one escaped line to standard error, after the program's name. */
+export const warn = (line: string): void => void process.stderr.write(`concordat: ${printable(line)}\n`);
+
+/** Runs a command. With `--json`, a failure that means exit code 1 is also printed as `{ valid: false, code, reason }`. */
+export async function withJsonFailure({ json }: JsonFlag, command: () => Promise<void>): Promise<void> {
   try {
     await command();
   } catch (error) {
-    if (isJson && isConcordatError(error) && exitCodeOf(error) === 1)
-      process.stdout.write(jsonText({ valid: false, code: error.code, reason: error.message }));
+    if (json && isConcordatError(error) && exitCodeOf(error) === 1)
+      printJson({ valid: false, code: error.code, reason: error.message });
     throw error;
   }
 }

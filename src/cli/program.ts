@@ -1,3 +1,6 @@
+// The command line. This file has the table of commands and turns errors into exit codes. Each file in
+// `commands/` parses one command's options, calls the library and prints the result; the other files here are
+// shared by several commands.
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { exitCodeOf, failureLine } from '../report/terminal/failure.js';
@@ -95,14 +98,14 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
 
 const EXIT_CODES = `
 Exit codes:
-  0  done
-  1  a guarantee was violated, agreement was not reached, a seal, evidence or
-     manifest does not verify, or a result is beyond --max-breaks or --fail-on
+  0  success
+  1  a guarantee was violated, the banks did not agree, something does not
+     verify, or a result exceeds --max-breaks or --fail-on
   2  bad usage or unreadable input
-Above 128 a signal stopped it, and stderr says whether anything was written.`;
+Above 128, a signal stopped the command; stderr says whether it wrote anything.`;
 
 /**
- * Runs the command line. Failures are told as one line on stderr.
+ * Runs the command line. A failure is reported as one line on stderr.
  * @param args the arguments after the program's name
  * @returns the exit code, see {@link EXIT_CODES}
  */
@@ -122,37 +125,32 @@ export async function run(args: readonly string[]): Promise<number> {
     return typeof process.exitCode === 'number' ? process.exitCode : 0;
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
-    const [line, code] =
-      error instanceof CommanderError ? [usageLine(error, args), 2] : [failureLine(error), exitCodeOf(error)];
-    process.stderr.write(`concordat: ${line}\n`);
-    return code;
+    const isUsage = error instanceof CommanderError;
+    process.stderr.write(`concordat: ${isUsage ? usageLine(error, args, command) : failureLine(error)}\n`);
+    return isUsage ? 2 : exitCodeOf(error);
   }
 }
 
-/** The version of the package that this is in. */
+/** Reads the version from the package's own package.json. */
 function version(): string {
   const text = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
   return (JSON.parse(text) as { version: string }).version;
 }
 
-/** What commander found wrong, and where it is told how it is right, on one line. */
-function usageLine(error: CommanderError, args: readonly string[]): string {
-  if (error.code === 'commander.help' && args[0] === 'schema')
-    return 'infer or ready must follow; see `concordat schema --help`';
-  if (error.code === 'commander.help' && args[0] === 'log')
-    return 'verify or compact must follow; see `concordat log --help`';
-  if (error.code === 'commander.help' && args[0] === 'ceremony')
-    return 'start, contribute, verify or finish must follow; see `concordat ceremony --help`';
-  if (error.code === 'commander.help' && args[0] === 'rotate')
-    return 'start, approve, refresh, deal, sign or install must follow; see `concordat rotate --help`';
-  if (error.code === 'commander.help' && args[0] === 'signer')
-    return 'run or enrol must follow; see `concordat signer --help`';
-  if (error.code === 'commander.help')
-    return `${args.length === 0 ? 'no command is given' : `there is no help on ${JSON.stringify(args.at(-1))}`}; \`concordat --help\` lists them`;
+/** Rewrites an error of commander as one line that ends with a pointer to the right help. */
+function usageLine(error: CommanderError, args: readonly string[], command: Command | undefined): string {
+  const named = command?.name() === args[0] ? command : undefined;
+  const seeHelp = `see \`concordat ${named ? `${named.name()} ` : ''}--help\``;
+  if (error.code === 'commander.help') {
+    if (named)
+      return `a subcommand is required: ${named.commands.map((each) => each.name()).join(', ')}; ${seeHelp}`;
+    const problem =
+      args.length === 0 ? 'no command is given' : `there is no help on ${JSON.stringify(args.at(-1))}`;
+    return `${problem}; \`concordat --help\` lists the commands`;
+  }
   const wrong = error.message
     .replace(/^error: /, '')
     .replaceAll(/\s*\n\s*/g, ' ')
     .replace(/\.$/, '');
-  const known = Object.hasOwn(COMMANDS, args[0] ?? '') ? `${args[0]} ` : '';
-  return `${wrong}; see \`concordat ${known}--help\``;
+  return `${wrong}; ${seeHelp}`;
 }

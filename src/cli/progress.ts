@@ -1,24 +1,27 @@
 import { printable } from '../report/terminal/printable.js';
 import { duration } from '../report/text/amount.js';
 
-/** Shows what a run is at, on one line that the next text overwrites. */
+/** A status line on the terminal, which each new text overwrites. */
 export interface Progress {
   /** Replaces the line. */
   show(text: string): void;
-  /** Removes the line; what is printed next starts on a clean one. */
+  /** Removes the line, so that the next output starts on a clean one. */
   clear(): void;
-  /** Writes the line again, where it tells how long it has been. */
+  /** Redraws the line if it shows the elapsed time. */
   tick(): void;
 }
 
-/** Shows a line, or removes it (null). */
+/** Shows a line, or removes it if `text` is null. */
 type Show = (text: string | null) => void;
 
-let elsewhere: Show | null = null;
+let redirect: Show | null = null;
 
-/** From here on this thread has no terminal: `show` takes its progress to the one that has. */
+/**
+ * Sends all later progress of this thread to `show`. A worker thread uses it, because only the main thread
+ * has the terminal.
+ */
 export function redirectProgress(show: Show): void {
-  elsewhere = show;
+  redirect = show;
 }
 
 /** The part of a stream that progress needs. */
@@ -30,29 +33,32 @@ export interface ProgressStream {
 
 const CLEAR_LINE = '\r\u001b[K';
 
-/** A line that says the same with other figures is written again after this: a terminal is slower than a run. */
-const PAUSE_MS = 100;
+/**
+ * The least time between two lines that differ only in their numbers. Drawing each one would slow the run
+ * down.
+ */
+const MIN_REDRAW_MS = 100;
 
-/** A run that has lasted as long is told how long. */
-const PATIENCE_MS = 2000;
+/** The time after which the line also shows the elapsed time. */
+const SHOW_ELAPSED_AFTER_MS = 2000;
 
 /**
- * Progress on a terminal; on anything else, where it would pile up in a file, nothing. After two seconds the line tells
- * how long it has been. Lines that differ in figures alone come at most ten times a second.
- * @param now milliseconds from any beginning
+ * Creates a status line on `stream`. It does nothing unless the stream is a terminal, since the lines would
+ * pile up in a file.
+ * @param now a monotonic clock in milliseconds
  */
 export function progressOn(
   stream: ProgressStream,
   now: () => number = () => globalThis.performance.now(),
 ): Progress {
-  const remote = elsewhere;
+  const remote = redirect;
   if (remote !== null) return { show: remote, clear: () => remote(null), tick: () => {} };
   if (stream.isTTY !== true) return { show: () => {}, clear: () => {}, tick: () => {} };
   const start = now();
   let shown = { pattern: '', at: start };
   let current: string | null = null;
-  const draw = (text: string, passed: number): void => {
-    const line = passed < PATIENCE_MS ? text : `${duration(passed)}: ${text}`;
+  const draw = (text: string, elapsed: number): void => {
+    const line = elapsed < SHOW_ELAPSED_AFTER_MS ? text : `${duration(elapsed)}: ${text}`;
     stream.write(CLEAR_LINE + printable(line).slice(0, (stream.columns || 80) - 1));
   };
   return {
@@ -60,18 +66,18 @@ export function progressOn(
       current = text;
       const at = now();
       const pattern = text.replaceAll(/[0-9]+/g, '0');
-      if (pattern === shown.pattern && at - shown.at < PAUSE_MS) return;
+      if (pattern === shown.pattern && at - shown.at < MIN_REDRAW_MS) return;
       shown = { pattern, at };
       draw(text, at - start);
     },
     clear: () => {
-      // Nothing is there to be removed: a terminal that others write to is left alone.
+      // Without a line of ours, the terminal is left alone: another process may be writing to it.
       if (current !== null) stream.write(CLEAR_LINE);
       current = null;
       shown = { pattern: '', at: start };
     },
     tick: () => {
-      if (current !== null && now() - start >= PATIENCE_MS) draw(current, now() - start);
+      if (current !== null && now() - start >= SHOW_ELAPSED_AFTER_MS) draw(current, now() - start);
     },
   };
 }

@@ -1,3 +1,4 @@
+// Reads passwords and mnemonics from a file, the environment, standard input or a prompt that does not echo.
 import { StringDecoder } from 'node:string_decoder';
 import { ConcordatError } from '../crypto/encoding/error.js';
 import { passwordLength } from '../crypto/keys/keystore.js';
@@ -11,19 +12,20 @@ import { type InputOutputError, inputError, usageError } from '../system/errors.
 import { readText } from '../system/input.js';
 import { progressOn } from './progress.js';
 
-/** Fewest characters of a new password (NIST SP 800-63B §3.1.1.2). */
+/** The minimum number of characters in a new password (NIST SP 800-63B §3.1.1.2). */
 const MIN_PASSWORD = 8;
 
-/** How the password of a keystore is given, for help. */
+/** The help text on how a keystore's password is given. */
 export const PASSWORD_HELP = `
 The password is read from --password-file, else from the environment variable
-${PASSWORD_VARIABLE}, else asked for on the terminal. It is never an argument,
-which other users of the machine could see.`;
+${PASSWORD_VARIABLE}, else from a prompt on the terminal. It is never an argument,
+because other users of the machine could see that.`;
 
 /**
- * The password of a keystore. A line break at the end of its file is not part of it.
- * @param isNew asks twice on a terminal, and refuses a short one
- * @throws {@link InputOutputError} `USAGE_INVALID` when there is none, or `INPUT_UNREADABLE`
+ * Reads the password of a keystore as {@link findPassword} does, with a prompt on the terminal.
+ * @param isNew whether the password is for a new keystore: the prompt then asks twice, and a short password
+ * is refused
+ * @throws `USAGE_INVALID` if there is no password; `INPUT_UNREADABLE`
  */
 export async function readPassword(file: string | undefined, isNew: boolean): Promise<string> {
   const password = await findPassword(file, { askPassword: () => askPassword(isNew) });
@@ -44,16 +46,16 @@ export const keystoreTerminal: KeystoreTerminal = {
 
 async function askPassword(isNew: boolean): Promise<string | null> {
   if (!process.stdin.isTTY) return null;
-  const password = await askHidden('Password of the keystore: ');
-  if (isNew && (await askHidden('The same once more: ')) !== password)
-    usageError('the two passwords are not the same');
+  const password = await askHidden('Keystore password: ');
+  if (isNew && (await askHidden('Repeat the password: ')) !== password)
+    usageError('the two passwords do not match');
   return password;
 }
 
 /**
- * The words of an existing mnemonic, one space between them.
- * @param file its name, or `-` for standard input, where a terminal is asked without showing what is typed
- * @throws {@link InputOutputError} `INPUT_UNREADABLE`
+ * Reads an existing mnemonic, and returns its words separated by single spaces.
+ * @param file a path, or `-` for standard input, which on a terminal prompts without echo
+ * @throws `INPUT_UNREADABLE`
  */
 export async function readMnemonic(file: string): Promise<string> {
   const text =
@@ -84,7 +86,7 @@ export interface HiddenInput {
   off(event: 'data', listener: (chunk: Buffer) => void): unknown;
 }
 
-/** Asks on a terminal, on stderr, and shows nothing of what is typed. */
+/** Prompts on standard error and reads a line from the terminal without echoing it. */
 export function askHidden(
   question: string,
   input: HiddenInput = process.stdin,
@@ -107,7 +109,7 @@ export function askHidden(
           end(() => resolve(typed.join('')));
           return;
         }
-        // In raw mode the terminal does not turn this key into a signal.
+        // In raw mode the terminal does not turn Ctrl-C into a signal.
         if (character === '\u0003') {
           const detail: InputOutputError = { code: 'USAGE_INVALID', reason: 'interrupted' };
           end(() => reject(new ConcordatError<InputOutputError>(detail, detail.reason)));

@@ -23,23 +23,26 @@ interface Setting<T> {
   readonly member: v.GenericSchema<T>;
 }
 
-const whole = (least: number, most: number): v.GenericSchema<number> =>
+const whole = (min: number, max: number): v.GenericSchema<number> =>
   v.custom<number>(
-    (value) => Number.isInteger(value) && Number(value) >= least && Number(value) <= most,
-    `must be a whole number from ${least} to ${most}`,
+    (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
+    `must be a whole number from ${min} to ${max}`,
   );
 
-/** 31 days. A successor cannot bring a renewal forward, so a period typed in milliseconds must not pass. */
+/**
+ * The longest OPRF budget period, 31 days. A successor cannot bring a renewal forward, so a period typed in
+ * milliseconds by mistake must be refused.
+ */
 const MAX_PERIOD_SECONDS = 31 * 86_400;
 
-const number = (flags: string, help: string, least: number, most = MAX_U32): Setting<number> => ({
-  option: () => new Option(flags, help).argParser(wholeNumber(least, most)),
-  member: whole(least, most),
+const number = (flags: string, help: string, min: number, max = MAX_U32): Setting<number> => ({
+  option: () => new Option(flags, help).argParser(wholeNumber(min, max)),
+  member: whole(min, max),
 });
 
 const text = (flags: string, help: string): Setting<string> => ({
   option: () => new Option(flags, help),
-  member: v.string('must be a text'),
+  member: v.string('must be a string'),
 });
 
 const choice = <const T extends readonly string[]>(option: () => Option, choices: T): Setting<T[number]> => ({
@@ -52,17 +55,21 @@ export const SETTINGS = {
   profile: choice(() => profileOption(`${DEFAULT_PROFILE}, or as in --succeeds`), PROFILES),
   records: number(
     '--records <n>',
-    'records of the largest bank; private derives its OPRF budget and allowance from this number',
+    'number of records of the largest bank; the private profile derives its OPRF budget and allowance from it',
     1,
     MAX_STATED_RECORDS,
   ),
   name: text('--name <name>', 'name of the consortium (default: the schema’s)'),
   faults: number('--faults <F>', 'Byzantine banks to tolerate (default: the most that are possible)', 0),
-  delta: number('--delta <ms>', `bound on a message’s delay (default: ${DEFAULT_PARAMETERS.delta})`, 1),
+  delta: number(
+    '--delta <ms>',
+    `Δ, the assumed bound on a message’s delay (default: ${DEFAULT_PARAMETERS.delta})`,
+    1,
+  ),
   statistics: choice(statisticsOption, STATISTICS_MODES),
   maxDifferences: number(
     '--max-differences <n>',
-    `keys on which a bank may differ from the leader and still be an input (default: ${DEFAULT_PARAMETERS.maxDifferences})`,
+    `most keys on which a bank may differ from the leader and still contribute to the result (default: ${DEFAULT_PARAMETERS.maxDifferences})`,
     MIN_DIFFERENCES,
     2 ** 18,
   ),
@@ -74,7 +81,7 @@ export const SETTINGS = {
   ),
   oprfAllowance: number(
     '--oprf-allowance <n>',
-    'further evaluations, granted once for each OPRF key, to tag a whole dataset (default: 2.1 × records)',
+    'further evaluations, granted once for each OPRF key, to cover a whole dataset (default: 2.1 × records)',
     0,
   ),
   oprfPeriod: number(
@@ -87,16 +94,16 @@ export const SETTINGS = {
   ceremony: text('--ceremony <folder>', 'with proofs: the finished ceremony that made their keys'),
   provingTime: number(
     '--proving-time <ms>',
-    `with proofs: time to make and verify them (default: ${DEFAULT_PROOF_LIMITS.provingTime}, more with more rows or columns)`,
+    `with proofs: time allowed to generate and verify them (default: ${DEFAULT_PROOF_LIMITS.provingTime}, longer with more rows or columns)`,
     1,
   ),
   provenRows: number(
     '--proven-rows <n>',
-    `with proofs: differing keys beyond which an epoch has no totals (default: ${DEFAULT_PROOF_LIMITS.maxRows})`,
+    `with proofs: an epoch with more differing keys than this has no totals (default: ${DEFAULT_PROOF_LIMITS.maxRows})`,
     1,
     MAX_PROVEN_ROWS,
   ),
-  roles: text('--roles <roles.json>', 'who may submit which replicated operations (default: all may, all)'),
+  roles: text('--roles <roles.json>', 'who may submit which replicated operations (default: no restriction)'),
 } satisfies { readonly [K in SettingName]: Setting<ValueOf<K>> };
 
 type ValueOf<K extends SettingName> = NonNullable<Settings[K]>;

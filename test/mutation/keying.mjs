@@ -171,8 +171,7 @@ export async function keyAttacks() {
     try {
       const own = new ShareFolder(folder, 'a', four[0].secrets);
       const offers = founding().generation.plan.offers.with(0, own.offer(null));
-      const deal = (generation) =>
-        own.dealing(generation, (mine) => generation.deal(0, mine, four[0].secrets));
+      const deal = (generation) => own.deal(generation, (mine) => generation.deal(0, mine, four[0].secrets));
       return attack({ folder, own, offers, deal, generation: planned(four, null, { offers }) });
     } finally {
       rmSync(folder, { recursive: true });

@@ -17,25 +17,35 @@ import { linePrinter } from '../output.js';
 import { keystoreTerminal } from '../secret-input.js';
 
 const HELP = `
-Runs in the place of that bank's node, with its keys. What it signs stays
-evidence against the bank, and some strategies make others disclose records.
-\`concordat simulate --help\` lists the strategies.`;
+The command runs in place of this bank's node, with its real keys. Whatever it
+signs remains evidence against the bank, and some strategies make other banks
+disclose records. \`concordat simulate --list-adversaries\` lists the strategies.
+The exit code is 1 if a guarantee was violated or no epoch was sealed.
 
-/** `concordat attack`: a hostile member of one's own staging consortium. */
+Triggers:
+  {"kind":"always"}
+  {"kind":"between","fromMs":0,"untilMs":5000}
+  {"kind":"chance","share":0.5}
+  {"kind":"after","received":"vote"}`;
+
+/**
+ * `concordat attack`: acts as a Byzantine member of a staging consortium, and reports whether the others
+ * withstood it.
+ */
 export function define(command: Command): void {
   command
-    .argument('<strategy...>', 'of the simulator; several act together')
-    .option('--config <file>', 'the configuration of this member’s node', 'node.json')
-    .option('--staging <id>', 'the consortium’s id, to say that it is one for tests')
-    .option('--epochs <n>', 'end after so many (default: when stopped)', wholeNumber(1))
-    .option('--patience <seconds>', 'an epoch that takes longer fails (default: 2,000 Δ)', wholeNumber(1))
-    .option('--seed <n>', 'decides its choices', wholeNumber(0), 1)
-    .option('--accomplices <bank...>', 'other members that spar, with the same seed')
-    .option('--trigger <json>', 'when it attacks, as in a scenario of the campaign')
-    .option('--report <file>', 'where the report goes', 'attack.json')
-    .option('--json', 'print the report too')
+    .argument('<strategy...>', 'adversary strategies of the simulator; several are combined')
+    .option('--config <file>', 'the configuration of this bank’s node', 'node.json')
+    .option('--staging <id>', 'the consortium’s id, to confirm that it is only for tests')
+    .option('--epochs <n>', 'stop after this many epochs (default: run until stopped)', wholeNumber(1))
+    .option('--patience <seconds>', 'fail if an epoch takes longer (default: 2,000 Δ)', wholeNumber(1))
+    .option('--seed <n>', 'seed of the attacker’s random choices', wholeNumber(0), 1)
+    .option('--accomplices <bank...>', 'other banks that attack, with the same seed')
+    .option('--trigger <json>', 'when to attack, see below (default: always)')
+    .option('--report <file>', 'where to write the report', 'attack.json')
+    .option('--json', 'also print the report as JSON')
     .addHelpText('after', HELP)
-    .action(async (strategies, flags) => spar(strategies, flags));
+    .action(run);
 }
 
 interface AttackFlags {
@@ -50,7 +60,7 @@ interface AttackFlags {
   readonly json?: boolean;
 }
 
-const isType = (name: unknown): boolean =>
+const isMessageType = (name: unknown): boolean =>
   name !== 'unknown' &&
   Array.from({ length: 256 }, (_, byte) => messageTypeOf(Uint8Array.of(byte))).some((type) => type === name);
 
@@ -63,20 +73,19 @@ const triggerSchema = v.pipe(
     v.strictObject({ kind: v.literal('chance'), share: v.pipe(v.number(), v.minValue(0), v.maxValue(1)) }),
     v.strictObject({
       kind: v.literal('after'),
-      received: v.custom<MessageType>(isType, 'received is not a message type'),
+      received: v.custom<MessageType>(isMessageType, 'received is not a message type'),
     }),
   ]),
 );
 
-/** `concordat attack`. The exit code is 1 when the others did not hold, or sealed no epoch against it. */
-export async function spar(strategies: readonly string[], flags: AttackFlags): Promise<void> {
+async function run(strategies: readonly string[], flags: AttackFlags): Promise<void> {
   const trigger = v.safeParse(triggerSchema, flags.trigger ?? '{"kind":"always"}');
   if (!trigger.success) usageError(`--trigger: ${trigger.issues[0].message}`);
-  const say = linePrinter(flags);
+  const print = linePrinter(flags);
   const acted = new Set<string>();
   const adversary = createTrackedAdversary({ strategies, trigger: trigger.output }, acted);
   expectFile(flags.report);
-  // It needs no store, and touches none.
+  // The attacker needs no store. With `init` the check does not require one, and nothing opens it.
   const { setup, problems: mistakes } = await inspectNode(flags.config, { log: 'init' }, keystoreTerminal);
   if (!setup) usageError(mistakes.map(formatProblem).join('; '));
   const stopping = new AbortController();
@@ -87,28 +96,28 @@ export async function spar(strategies: readonly string[], flags: AttackFlags): P
     const consortiumId = toHex(manifest.consortiumId);
     if (flags.staging !== consortiumId)
       usageError(
-        `this may prove ${bank} faulty for good; if "${manifest.body.name}" is a consortium for tests, give the consortiumId of its manifest as --staging`,
+        `an attack may leave permanent evidence against ${bank}; if "${manifest.body.name}" is a consortium for tests, pass the consortiumId of its manifest as --staging`,
       );
     if (manifest.oprf)
       usageError(
-        'it keeps nothing on disk, so it would grant tags uncounted: spar under the `shared` profile, and try liars about tags with `concordat simulate`',
+        'attack keeps nothing on disk, so it would grant OPRF evaluations without counting them; use a consortium with the `shared` profile, and try OPRF attacks with `concordat simulate`',
       );
-    if (keys.signer) usageError('it needs the keystore: a signer signs no lies');
+    if (keys.signer) usageError('attack needs the keystore, because a signer refuses to break the protocol');
     const accomplices = [...new Set([bank, ...(flags.accomplices ?? [])])]
       .map((id) => manifest.indexOf(id))
       .sort((a, b) => a - b);
     if (accomplices.includes(-1)) usageError('--accomplices names a bank that is not in the manifest');
     for (const [signal] of STOP_SIGNALS) process.on(signal, stop);
     const { seed, epochs = Infinity, patience = 2 * manifest.parameters.delta } = flags;
-    const plan = { adversary, accomplices, seed, epochs, patienceMs: 1000 * patience, say };
-    const bout = new AttackRun(
+    const plan = { adversary, accomplices, seed, epochs, patienceMs: 1000 * patience, print };
+    const attack = new AttackRun(
       setup,
       await setup.keyring.secretsOf(setup.consortium),
       await loadTransport(transport),
       plan,
     );
-    const found = await bout.run(stopping.signal);
-    const held = found.violations.length === 0 && found.epochs.length > 0;
+    const findings = await attack.run(stopping.signal);
+    const held = findings.violations.length === 0 && findings.epochs.length > 0;
     const report = {
       format: 'concordat-attack',
       version: 1,
@@ -119,16 +128,16 @@ export async function spar(strategies: readonly string[], flags: AttackFlags): P
       seed,
       acted: [...acted],
       held,
-      ...found,
+      ...findings,
     };
     const text = jsonText(report);
     replaceFile(flags.report, text);
     if (flags.json) process.stdout.write(text);
     for (const name of strategies)
-      if (!acted.has(name)) say(`${name} found no occasion to act: nothing is shown of it`);
-    for (const violation of found.violations) say(`violated: ${violation}`);
-    say(
-      `${held ? 'The others held' : 'Not shown to hold'}; epochs sealed: ${found.epochs.length}; report: ${flags.report}`,
+      if (!acted.has(name)) print(`${name} had no opportunity to act, so this run says nothing about it`);
+    for (const violation of findings.violations) print(`violated: ${violation}`);
+    print(
+      `${held ? 'The others held' : 'Not shown to hold'}; epochs sealed: ${findings.epochs.length}; report: ${flags.report}`,
     );
     if (!held) process.exitCode = 1;
   } finally {

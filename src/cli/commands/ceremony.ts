@@ -5,9 +5,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
 import { readSetupFile } from '../../node/setup/bank-files.js';
-import { jsonText } from '../../report/artifacts.js';
-import { paintFor } from '../../report/terminal/paint.js';
-import { label } from '../../report/terminal/table.js';
+import { type Fact, labelledLines } from '../../report/text/facts.js';
 import {
   type CeremonyStatus,
   contribute,
@@ -16,65 +14,68 @@ import {
   verifyCeremony,
 } from '../../zk/ceremony/ceremony.js';
 import type { CeremonyOptions } from '../../zk/ceremony/ceremony-options.js';
-import { maxKdfCostOption, openKeystore } from '../keystore.js';
-import { withJsonFailure } from '../output.js';
+import { addUnlockOptions, withKeystore } from '../keystore.js';
+import { type JsonFlag, printPage, warn, withJsonFailure } from '../output.js';
 import { progressOn } from '../progress.js';
-import { PASSWORD_HELP } from '../secret-input.js';
-
-interface Flags {
-  readonly json?: boolean;
-}
 
 const banksOf = (files: readonly string[]) => files.map((file) => readSetupFile(file, ['keys']).keys);
 
-/** `concordat ceremony`: the keys of proofs, made by the banks in turn. */
+/**
+ * `concordat ceremony`: the trusted setup in which the banks, one after another, generate the keys for proofs
+ * of statistics.
+ */
 export function define(command: Command): void {
-  const part = (name: string, description: string): Command =>
+  const subcommand = (name: string, description: string): Command =>
     command
       .command(name)
       .description(description)
-      .argument('<folder>', 'the ceremony, which goes from bank to bank')
-      .option('--json', 'print where it stands as JSON');
+      .argument('<folder>', 'the ceremony’s folder, which is passed from bank to bank')
+      .option('--json', 'print the state of the ceremony as JSON');
 
-  part('start', 'Fix the banks, the circuit and the source of beacons.')
-    .argument('<keys...>', 'the public keys of all banks')
-    .requiredOption('--beacon-source <text>', 'which future public random values will close the two phases')
-    .option('--practice', 'with a tiny circuit: takes seconds, and proves nothing')
-    .action((folder: string, files: string[], flags: Flags & { beaconSource: string; practice?: boolean }) =>
-      run(folder, flags, (options) => startCeremony(options, { ...flags, banks: banksOf(files) })),
+  subcommand('start', 'Start a ceremony for the given banks.')
+    .argument('<keys...>', 'the public-key files of all banks')
+    .requiredOption(
+      '--beacon-source <text>',
+      'describes the future public random values that will close the two phases',
+    )
+    .option('--practice', 'use a tiny circuit; takes seconds, but its keys prove nothing')
+    .action(
+      (folder: string, files: string[], flags: JsonFlag & { beaconSource: string; practice?: boolean }) =>
+        run(folder, flags, (options) => startCeremony(options, { ...flags, banks: banksOf(files) })),
     );
 
-  part('contribute', 'Verify, and add this bank’s signed contribution.')
-    .requiredOption('--keystore <file>', 'the bank’s keystore')
-    .option('--password-file <file>', 'the password is in this file')
-    .addOption(maxKdfCostOption())
-    .addHelpText('after', PASSWORD_HELP)
-    .action(async (folder: string, flags: Flags & UnlockOptions & { keystore: string }) => {
-      expectKeystore(flags.keystore);
-      const secrets = await openKeystore(flags.keystore, flags, await loadBls());
+  addUnlockOptions(
+    subcommand('contribute', 'Verify, then add this bank’s signed contribution.').requiredOption(
+      '--keystore <file>',
+      'the bank’s keystore',
+    ),
+  ).action(async (folder: string, flags: JsonFlag & UnlockOptions & { keystore: string }) => {
+    expectKeystore(flags.keystore);
+    await withKeystore(flags.keystore, flags, await loadBls(), (secrets) => {
       const contributor = {
         identity: secrets.use('identity', (key) => identity.publicKey(key)),
         sign: (digest: Uint8Array) => secrets.use('identity', (key) => identity.sign(key, digest)),
       };
-      await run(folder, flags, (options) => contribute(options, contributor)).finally(() => secrets.erase());
+      return run(folder, flags, (options) => contribute(options, contributor));
     });
+  });
 
-  part('verify', 'Check all that was done so far.')
-    .argument('<keys...>', 'the public keys of all banks, as you have them yourself')
-    .action((folder: string, files: string[], flags: Flags) =>
+  subcommand('verify', 'Verify every step so far.')
+    .argument('<keys...>', 'your own copies of all banks’ public-key files')
+    .action((folder: string, files: string[], flags: JsonFlag) =>
       run(folder, flags, (options) => verifyCeremony(options, banksOf(files))),
     );
 
-  part('finish', 'Verify, and close the open phase; after the second, write the keys.')
-    .requiredOption('--beacon <hex>', 'the public random value that the terms describe')
-    .action((folder: string, flags: Flags & { beacon: string }) =>
+  subcommand('finish', 'Verify, then close the open phase; the second also writes the keys.')
+    .requiredOption('--beacon <hex>', 'the public random value that --beacon-source described')
+    .action((folder: string, flags: JsonFlag & { beacon: string }) =>
       run(folder, flags, (options) => finishPhase(options, flags.beacon.toLowerCase())),
     );
 }
 
 async function run(
   folder: string,
-  { json }: Flags,
+  flags: JsonFlag,
   action: (options: CeremonyOptions) => Promise<CeremonyStatus>,
 ): Promise<void> {
   const progress = progressOn(process.stderr);
@@ -83,20 +84,19 @@ async function run(
   const onSignal = (name: NodeJS.Signals) => stop.abort(name);
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
   try {
-    await withJsonFailure(json, async () => {
+    await withJsonFailure(flags, async () => {
       const status = await action({ folder, progress: progress.show, signal: stop.signal }).finally(
         progress.clear,
       );
       const key = status.key && toHex(status.key.digest);
-      process.stdout.write(
-        json ? jsonText({ valid: true, ...status, key }) : `\n${linesOf(status).join('\n')}\n\n`,
-      );
+      printPage(flags, { valid: true, ...status, key }, (paint) => [
+        '',
+        ...labelledLines(statusFacts(status), paint),
+      ]);
     });
   } catch (error) {
     if (!stop.signal.aborted) throw error;
-    process.stderr.write(
-      'concordat: stopped; the ceremony is as it was, and the same command goes on from there\n',
-    );
+    warn('stopped; the ceremony is unchanged, and the same command continues it');
     process.exitCode = 128 + constants.signals[stop.signal.reason as NodeJS.Signals];
   } finally {
     clearInterval(ticking);
@@ -104,27 +104,23 @@ async function run(
   }
 }
 
-function linesOf(status: CeremonyStatus): string[] {
-  const paint = paintFor(process.stdout, process.env);
-  const line = (name: string, text: string | null) => (text === null ? [] : label(name, text, paint));
-  return [
-    ...line('Ceremony', status.id),
-    ...line('Circuit', status.practice ? 'for practice: its keys prove no statistics' : status.circuit),
-    ...line('Banks', status.banks.join(', ')),
-    ...line('Beacons', status.beaconSource),
-    ...status.phases.flatMap(({ contributors, beacon }, i) =>
-      line(
-        `Phase ${i + 1}`,
-        `${contributors.join(', ') || 'nobody yet'}${beacon === null ? '' : `; closed by ${beacon}`}`,
-      ),
-    ),
-    ...line('Head', status.head),
-    ...line('Key', status.key && toHex(status.key.digest)),
-    ...line('Next', nextOf(status)),
-  ];
-}
+const statusFacts = (status: CeremonyStatus): Fact[] => [
+  ['Ceremony', status.id],
+  ['Circuit', status.practice ? 'for practice: its keys prove no statistics' : status.circuit],
+  ['Banks', status.banks.join(', ')],
+  ['Beacons', status.beaconSource],
+  ...status.phases.map(
+    ({ contributors, beacon }, i): Fact => [
+      `Phase ${i + 1}`,
+      `${contributors.join(', ') || 'nobody yet'}${beacon === null ? '' : `; closed by ${beacon}`}`,
+    ],
+  ),
+  ['Head', status.head],
+  ['Key', status.key && toHex(status.key.digest)],
+  ['Next', nextStep(status)],
+];
 
-function nextOf({ open, needed, phases }: CeremonyStatus): string {
+function nextStep({ open, needed, phases }: CeremonyStatus): string {
   if (open === null)
     return 'every bank verifies, and compares the head with the others and the beacons with their source; the keys are in proving.zkey and verification-key.json';
   const missing = needed - phases[open - 1]!.contributors.length;

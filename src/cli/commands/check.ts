@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import { readTableFiles, type TableReadResult } from '../../node/datasets/tables.js';
-import { jsonText } from '../../report/artifacts.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import { type Paint, paintFor } from '../../report/terminal/paint.js';
+import type { Paint } from '../../report/terminal/paint.js';
 import { clipped, printable } from '../../report/terminal/printable.js';
 import { drawTable } from '../../report/terminal/table.js';
 import { counted, grouped } from '../../report/text/amount.js';
@@ -13,14 +12,15 @@ import type { ColumnSummary } from '../../sources/table/column-summary.js';
 import type { BadRow } from '../../sources/table/table-error.js';
 import { formatPosition } from '../../system/errors.js';
 import { asOfOption, whereOption } from '../options.js';
+import { printJson, stdoutPaint } from '../output.js';
 import { progressOn } from '../progress.js';
 
 /**
- * What whoever has only this help needs to read a bank's file: how a schema looks, and all that a dialect may declare
- * (test/cli/commands/check-help.test.ts keeps it whole). At most 80 columns.
+ * The help text on schemas and dialects. It must be enough to describe a bank's file without the guides, so a
+ * test checks that it names every member of a dialect. At most 80 columns.
  */
 export const CHECK_HELP = `
-A schema, of which docs/guides/schema.md has every detail:
+An example of a schema (docs/guides/schema.md has the details):
   { "name": "payments", "version": 1, "absence": "vote", "key": ["ref"],
     "fields": {
       "ref": { "type": "string", "columns": ["Reference", "Ref. no."] },
@@ -28,35 +28,35 @@ A schema, of which docs/guides/schema.md has every detail:
       "amount": { "type": "decimal", "scale": 2 },
       "note": { "type": "string", "optional": true, "normalise": ["trim"] } } }
 Types are integer, decimal, string, date, timestamp, boolean, enum. "columns"
-are names that headers may have for a field.
+lists the header names under which a field may appear.
 
-A file that is not plain CSV in UTF-8 is declared, in bank-a.dialect.json beside
-bank-a.csv, or in the schema file under "dialects": { "bank-a": { … } }:
-  "delimiter": ";"          between cells; else ",". Also "\\t" and "|"
-  "quote": "'"              around cells; else "\\"". null: quotes are letters
-  "escape": "\\\\"            before a quote in quotes; else it is doubled
+If a file is not plain CSV in UTF-8, declare its dialect in bank-a.dialect.json
+next to bank-a.csv, or in the schema under "dialects": { "bank-a": { … } }:
+  "delimiter": ";"          between cells (default ","); also "\\t" and "|"
+  "quote": "'"              around cells (default "\\""); null for no quoting
+  "escape": "\\\\"            escapes a quote in a cell (default: it is doubled)
   "encoding": "utf-16"      or "windows-1252", "iso-8859-15", "shift_jis", …
   "skipLines": 2            lines before the header, such as titles
-  "columns": ["ref", ""]    names of the columns, where there is no header
+  "columns": ["ref", ""]    names of the columns, if there is no header
   "footerRows": 1           rows after the last record, such as totals
   "where": ["State != X"]   conditions that rows must meet, as --where
-  "nulls": ["NULL", "-"]    words for an empty cell
-  "decimal": ","            before the fraction of a number; else "."
-  "thousands": "."          between thousands; else nothing. Also "," "'" " "
+  "nulls": ["NULL", "-"]    texts that mean an empty cell
+  "decimal": ","            decimal separator (default ".")
+  "thousands": "."          thousands separator (default none); or "," "'" " "
   "negative": ["parentheses", "trailing"]   (7) and 7- are -7
-  "debits": { "amount": "Debit" }           debits have a column of their own.
-                            Or marks beside the amount, as D and C:
+  "debits": { "amount": "Debit" }           debits have a column of their own;
+                            or a column marks the sign, as D and C:
     { "amount": { "column": "D/C", "debit": ["D"], "credit": ["C"] } }
   "impliedDecimals": { "amount": 2 }        123450 is 1234.50
-  "dateFormats": ["d/M/yyyy", "dd-MMM-yy"]  days, instead of the schema's
-  "dateFromMidnight": true  a date may be written as a moment at midnight
-  "serialDates": true       a date may be a spreadsheet's number, as 45657
-  "zone": "+01:00"          of times that state none; else they are refused
-  "dropMicroseconds": true  drop what is finer than a millisecond
+  "dateFormats": ["d/M/yyyy", "dd-MMM-yy"]  replaces the schema's date formats
+  "dateFromMidnight": true  a date may be written as a timestamp at midnight
+  "serialDates": true       a date may be a spreadsheet number, such as 45657
+  "zone": "+01:00"          zone of times that state none (default: refuse them)
+  "dropMicroseconds": true  drop digits finer than a millisecond
   "normalise": { "amount": [{ "replace": " EUR", "with": "" }] }
-                            steps before those of the schema
+                            steps that run before the schema's
 
-Exit code 2 when a file or a row cannot be read.`;
+The exit code is 2 if a file or a row cannot be read.`;
 
 interface CheckFlags extends RowSelection {
   readonly schema: string;
@@ -64,22 +64,25 @@ interface CheckFlags extends RowSelection {
 }
 
 const WIDTH = 80;
-/** Most faults of a column that are listed for people, and of rows as a whole; the JSON has all. */
+/** The most errors that are listed for one column, or for whole rows. The JSON has all of them. */
 const MAX_LISTED = 5;
-/** Characters of a cell, or a name, that are shown. */
+/** The most characters that are shown of a cell or a name. */
 const MAX_SAMPLE = 24;
 
-/** `concordat check`: reads banks' files as `reconcile` would, says how, and writes nothing. */
+/**
+ * `concordat check`: reads banks' files as `reconcile` would, shows how each column was read, and writes
+ * nothing.
+ */
 export function define(command: Command): void {
   command
     .argument(
       '<bank.csv...>',
-      'one for each bank: CSV, .xlsx, .parquet, .duckdb, postgres://…#table or .source.json',
+      'one source for each bank: CSV, .xlsx, .parquet, .duckdb, postgres://…#table or .source.json',
     )
-    .requiredOption('--schema <schema.json>', 'what a record is')
+    .requiredOption('--schema <schema.json>', 'the fields and the key of a record')
     .addOption(asOfOption())
     .addOption(whereOption())
-    .option('--json', 'print what was found as JSON')
+    .option('--json', 'print the findings as JSON')
     .addHelpText('after', CHECK_HELP)
     .action(run);
 }
@@ -94,9 +97,8 @@ async function run(files: readonly string[], flags: CheckFlags): Promise<void> {
     progress.show,
   );
   progress.clear();
-  process.stdout.write(
-    flags.json ? jsonText(document(readings)) : page(readings, paintFor(process.stdout, process.env)),
-  );
+  if (flags.json) printJson(document(readings));
+  else process.stdout.write(page(readings, stdoutPaint()));
   if (readings.some(({ table }) => table === null || table.badRows.length > 0)) process.exitCode = 2;
 }
 
@@ -123,7 +125,7 @@ function page(readings: readonly TableReadResult[], paint: Paint): string {
   const bad = readings.reduce((sum, { table }) => sum + (table?.badRows.length ?? 0), 0);
   const verdict =
     failed + bad === 0
-      ? `${counted(readings.length, 'file')} read without a fault`
+      ? `${counted(readings.length, 'file')} read without errors`
       : [
           ...(failed > 0 ? [`${counted(failed, 'file')} cannot be read`] : []),
           ...(bad > 0 ? [`${counted(bad, 'row')} cannot be read`] : []),
@@ -135,7 +137,8 @@ function fileLines({ file, dialect, declaredIn, table, failure }: TableReadResul
   const title = paint.bold(printable(file));
   if (table === null) return [title, `  ${failureLine(failure)}`];
   const { badRows, columns, dataset, notices } = table;
-  const said = notices.map((notice) => printable(notice.slice(file.length + 2)));
+  // Each notice starts with the file's name, which the title already shows.
+  const notes = notices.map((notice) => printable(notice.slice(file.length + 2)));
   return [
     `${title}: ${counted(dataset.size, 'record')}${badRows.length > 0 ? `, ${counted(badRows.length, 'bad row')}` : ''}`,
     `  ${declaredIn === null && !/\.csv$/i.test(file) ? 'nothing declared' : dialectLine(dialect, declaredIn)}`,
@@ -152,15 +155,15 @@ function fileLines({ file, dialect, declaredIn, table, failure }: TableReadResul
       WIDTH,
       paint,
     ),
-    ...said.map((notice) => `  note: ${notice}`),
+    ...notes.map((note) => `  note: ${note}`),
     ...badLines(badRows).map((line) => `  ${line}`),
   ];
 }
 
 function columnCells({ field, column, values, empty, bad, samples }: ColumnSummary): { text: string }[] {
   const shown = samples.map(({ text, value }) => {
-    const [written, read] = [clipped(text, MAX_SAMPLE), clipped(value, MAX_SAMPLE)];
-    return value === text ? written : `${written} → ${value === '' ? '(none)' : read}`;
+    const written = clipped(text, MAX_SAMPLE);
+    return value === text ? written : `${written} → ${value === '' ? '(none)' : clipped(value, MAX_SAMPLE)}`;
   });
   return [
     { text: clipped(field, MAX_SAMPLE) },
@@ -172,7 +175,10 @@ function columnCells({ field, column, values, empty, bad, samples }: ColumnSumma
   ];
 }
 
-/** The first faults of each column, and of rows as a whole: a column that fails throughout must not hide the others. */
+/**
+ * Lists the first errors of each column, and of whole rows, so that a column that fails in every row does not
+ * hide the others.
+ */
 function badLines(rows: readonly BadRow[]): string[] {
   const faultsOf = new Map<string | null, string[]>();
   for (const { file, line, more, ...first } of rows)
@@ -186,12 +192,12 @@ function badLines(rows: readonly BadRow[]): string[] {
     const where = column === null ? 'rows' : `column ${JSON.stringify(column)}`;
     return [
       ...faults.slice(0, MAX_LISTED),
-      ...(rest > 0 ? [printable(`and ${grouped(rest)} more of ${where}, in --json`)] : []),
+      ...(rest > 0 ? [printable(`and ${grouped(rest)} more in ${where}; --json lists all`)] : []),
     ];
   });
 }
 
-/** A dialect as JSON has it; its maps would be empty objects there. */
+/** Converts a dialect to plain JSON, in which its maps would otherwise become empty objects. */
 const asDeclared = (dialect: Dialect): object =>
   JSON.parse(
     JSON.stringify(dialect, (_, value) => (value instanceof Map ? Object.fromEntries(value) : value)),

@@ -13,26 +13,27 @@ import type { DecisionOutcome } from '../../replication/decisions/types.js';
 import { DECISION_CHOICES } from '../../replication/decisions/votes.js';
 import { jsonText } from '../../report/artifacts.js';
 import type { Paint } from '../../report/terminal/paint.js';
-import { paintFor } from '../../report/terminal/paint.js';
 import { counted } from '../../report/text/amount.js';
-import { decisionFacts, page } from '../../report/text/decision.js';
-import { DRY_RUN_FACT } from '../../report/text/seal.js';
+import { decisionFacts, decisionHeadline } from '../../report/text/decision.js';
+import { DRY_RUN_FACT, headlinePage } from '../../report/text/facts.js';
 import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../sim/decisions/adversaries.js';
 import type { SimulatedDecision, SimulatedVoter } from '../../sim/decisions/simulate-decision.js';
+import { simulateDecision } from '../../sim/decisions/simulate-decision.js';
 import { NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { usageError } from '../../system/errors.js';
 import { expectDirectory, writeDirectory } from '../../system/output.js';
-import { type Assignment, assignments, choice, names, oneOf, wholeNumber } from '../options.js';
+import { type Assignment, assignments, choice, names, oneOf, repeated, wholeNumber } from '../options.js';
+import { printPage } from '../output.js';
 import { progressOn } from '../progress.js';
 
-const OPINIONS = [...DECISION_CHOICES, 'absent'] as const;
-type Opinions = readonly (typeof OPINIONS)[number][];
+const VOTES = [...DECISION_CHOICES, 'absent'] as const;
+type Votes = readonly (typeof VOTES)[number][];
 
 interface DecideFlags {
   readonly id: string;
   readonly banks?: number;
   readonly faults?: number;
-  readonly votes?: readonly Opinions[];
+  readonly votes?: readonly Votes[];
   readonly reason?: readonly string[];
   readonly rule: 'byzantine' | 'quorum' | 'raft';
   readonly percent?: number;
@@ -49,69 +50,72 @@ const HELP = `
 Banks are called bank-01, bank-02, and so on.
 
 Outcomes:
-  approved, rejected           certified and final; both end with 0
-  blocked, undecided, timeout  one bank's view of one attempt; end with 1
+  approved, rejected           certified and final; exit code 0
+  blocked, undecided, timeout  one bank's view of one attempt; exit code 1
 
 Rules:
-  byzantine  2f + 1 of 3f + 1 banks: safe while at most f lie
-  quorum     a percentage of all banks: the result says what it bears
-  raft       a simple majority: for banks that may crash and never lie
+  byzantine  2f + 1 of 3f + 1 banks: safe while at most f are Byzantine
+  quorum     a percentage of all banks: the result says what it tolerates
+  raft       a simple majority: for banks that may crash but are never Byzantine
 
 Examples:
   concordat decide "Adopt schema 2" --votes approve=5,reject=2 --out vote
   concordat verify --manifest vote/manifest.json --decision vote/decision.json
   concordat decide "Try again" --votes approve=4,reject=3 --votes approve=7
-  concordat decide "Catch a liar" --adversary bank-07=change-vote`;
+  concordat decide "Catch a cheat" --adversary bank-07=change-vote`;
 
-/** `concordat decide`: one decision among simulated banks. */
+/** `concordat decide`: runs one decision among simulated banks. */
 export function define(command: Command): void {
   command
-    .argument('[subject]', 'the question', 'A rehearsal')
+    .argument('[subject]', 'the question to vote on', 'A dry run')
     .option(
       '--votes <list>',
-      'approve, reject, abstain or absent for each bank, or with counts: approve=5,reject=2; once for each attempt (default: all approve)',
-      opinions,
+      'approve, reject, abstain or absent for each bank, or with counts: approve=5,reject=2; repeat it for further attempts (default: all approve)',
+      parseVotes,
     )
-    .option(
-      '--reason <bank=text>',
-      'what a bank signs beside its vote; repeatable',
-      (reason, earlier: string[] = []) => [...earlier, reason],
-    )
-    .option('--banks <n>', 'banks (default: as many as --votes has, or 7)', wholeNumber(1, 100))
-    .option('--faults <f>', 'liars to bear (default: the most with n ≥ 3f + 1)', wholeNumber(0))
+    .option('--reason <bank=text>', 'a reason that the bank signs with its vote; may be repeated', repeated)
+    .option('--banks <n>', 'number of banks (default: as many as --votes has, or 7)', wholeNumber(1, 100))
+    .option('--faults <f>', 'Byzantine banks to tolerate (default: the most with n ≥ 3f + 1)', wholeNumber(0))
     .addOption(
-      choice('--rule <name>', 'how many votes decide', ['byzantine', 'quorum', 'raft']).default('byzantine'),
+      choice('--rule <name>', 'the rule for how many votes decide', ['byzantine', 'quorum', 'raft']).default(
+        'byzantine',
+      ),
     )
-    .option('--percent <p>', 'of the rule quorum (default: 67)', wholeNumber(51, 100))
+    .option('--percent <p>', 'the percentage for --rule quorum (default: 67)', wholeNumber(51, 100))
     .option(
       '--rounds <r>',
       'rounds in which a vote must stay the same',
       wholeNumber(MIN_ROUNDS, MAX_ROUNDS),
       MIN_ROUNDS,
     )
-    .option('--timeout <ms>', 'simulated time of an attempt', wholeNumber(4, 86_400_000), DECISION_TIMEOUT_MS)
+    .option(
+      '--timeout <ms>',
+      'simulated time limit of one attempt',
+      wholeNumber(4, 86_400_000),
+      DECISION_TIMEOUT_MS,
+    )
     .option(
       '--adversary <bank=name>',
-      `makes a bank lie, in place of its votes: ${DECISION_ADVERSARIES.join(', ')}; repeatable`,
+      `make a bank Byzantine, ignoring its --votes: ${DECISION_ADVERSARIES.join(', ')}; may be repeated`,
       assignments,
     )
-    .addOption(choice('--network <name>', 'the network, by default the first of', NETWORK_PRESETS))
-    .option('--id <name>', 'names the decision', 'decision-1')
-    .option('--seed <n>', 'decides keys, network and liars', wholeNumber(0), 1)
-    .option('--out <directory>', 'write decision.json and manifest.json there')
+    .addOption(choice('--network <name>', 'network model, by default the first of these', NETWORK_PRESETS))
+    .option('--id <name>', 'the id of the decision', 'decision-1')
+    .option('--seed <n>', 'seed of the keys, the network and the adversaries', wholeNumber(0), 1)
+    .option('--out <directory>', 'write decision.json and manifest.json into this directory')
     .option('--json', 'print the result as JSON')
     .addHelpText('after', HELP)
     .action(run);
 }
 
-/** The opinions of one more attempt. */
-function opinions(given: string, earlier: readonly Opinions[] = []): readonly Opinions[] {
+/** Parses one `--votes`, which gives every bank's vote in one more attempt. */
+function parseVotes(given: string, earlier: readonly Votes[] = []): readonly Votes[] {
   const attempt = names(given).flatMap((part) => {
     const [word, ...count] = part.split('=');
-    const opinion = oneOf(OPINIONS)(word!);
-    return Array.from({ length: count.length > 0 ? wholeNumber(0, 100)(count.join('=')) : 1 }, () => opinion);
+    const vote = oneOf(VOTES)(word!);
+    return Array.from({ length: count.length > 0 ? wholeNumber(0, 100)(count.join('=')) : 1 }, () => vote);
   });
-  if (attempt.every((opinion) => opinion === 'absent')) throw new InvalidArgumentError('Nobody votes.');
+  if (attempt.every((vote) => vote === 'absent')) throw new InvalidArgumentError('Nobody votes.');
   return [...earlier, attempt];
 }
 
@@ -121,7 +125,9 @@ function votersOf(flags: DecideFlags): SimulatedVoter[] {
   const attempts = flags.votes ?? [ids.map(() => 'approve' as const)];
   for (const { length } of attempts)
     if (length !== size)
-      usageError(`--votes is for ${counted(length, 'bank')}, not for ${size}; who does not vote is "absent"`);
+      usageError(
+        `--votes lists ${counted(length, 'bank')}, but there are ${size}; write "absent" for a bank that does not vote`,
+      );
   const byBank = (flag: string, pairs: readonly string[][]): Map<string, string> => {
     const found = new Map<string, string>();
     for (const [bank = '', ...value] of pairs) {
@@ -133,29 +139,39 @@ function votersOf(flags: DecideFlags): SimulatedVoter[] {
     return found;
   };
   const reasons = byBank('--reason', flags.reason?.map((each) => each.split('=')) ?? []);
-  const liars = byBank('--adversary', flags.adversary?.map(({ bank, adversary }) => [bank, adversary]) ?? []);
+  const adversaries = byBank(
+    '--adversary',
+    flags.adversary?.map(({ bank, adversary }) => [bank, adversary]) ?? [],
+  );
   return ids.map((id, i) => ({
     id,
     votes: attempts.map((attempt) => attempt[i]!),
     reasons: attempts.map(() => reasons.get(id) ?? ''),
-    adversary: liars.get(id) as DecisionAdversary | undefined,
+    adversary: adversaries.get(id) as DecisionAdversary | undefined,
   }));
 }
 
 async function run(subject: string, flags: DecideFlags): Promise<void> {
   const { id, faults, rounds, network, seed, out } = flags;
-  if (flags.percent !== undefined && flags.rule !== 'quorum') usageError('--percent goes with --rule quorum');
+  if (flags.percent !== undefined && flags.rule !== 'quorum') usageError('--percent requires --rule quorum');
   const rule = { byzantine: byzantineRule, quorum: quorumRule(flags.percent), raft: raftRule }[flags.rule];
   const banks = votersOf(flags);
   if (out !== undefined) expectDirectory(out);
-  const simulator = await import('../../sim/decisions/simulate-decision.js');
   const progress = progressOn(process.stderr);
   progress.show('the banks vote');
-  const ran = await simulator
-    .simulateDecision({ id, subject, rule, rounds, timeoutMs: flags.timeout, banks, faults, network, seed })
-    .finally(() => progress.clear());
-  const { manifest, result, violations } = ran;
-  // Also when nothing is certified: an older certificate must not stay there as if it were of this run.
+  const simulated = await simulateDecision({
+    id,
+    subject,
+    rule,
+    rounds,
+    timeoutMs: flags.timeout,
+    banks,
+    faults,
+    network,
+    seed,
+  }).finally(progress.clear);
+  const { manifest, result, violations } = simulated;
+  // The files are written even if nothing was certified, so that an older certificate is not mistaken for this run's.
   if (out !== undefined)
     writeDirectory(
       out,
@@ -164,10 +180,8 @@ async function run(subject: string, flags: DecideFlags): Promise<void> {
         ['decision.json', jsonText(decisionDocument(manifest, result))],
       ]),
     );
-  process.stdout.write(
-    flags.json
-      ? jsonText({ version: 1, seed, ...decisionReport(ran, banks) })
-      : `${decisionLines(ran, banks, out, paintFor(process.stdout, process.env)).join('\n')}\n\n`,
+  printPage(flags, { version: 1, seed, ...decisionReport(simulated, banks) }, (paint) =>
+    decisionLines(simulated, banks, out, paint),
   );
   if (!result.certificate || violations.length > 0) process.exitCode = 1;
 }
@@ -181,7 +195,7 @@ const MEANINGS: Readonly<Record<DecisionOutcome, string>> = {
   pending: 'no honest bank has voted',
 };
 
-/** Votes and proofs are as one honest bank has them; each outcome is the bank's own. */
+/** Lists each bank's vote as one honest bank saw it, and the outcome that the bank itself reached. */
 const perBank = ({ result, results }: SimulatedDecision, banks: readonly SimulatedVoter[]) =>
   banks.map(({ id, adversary = null }, i) => {
     const vote = result.votes.find(({ bank }) => bank === i);
@@ -195,10 +209,9 @@ const perBank = ({ result, results }: SimulatedDecision, banks: readonly Simulat
     };
   });
 
-/** What `decide --json` prints. */
-export function decisionReport(ran: SimulatedDecision, banks: readonly SimulatedVoter[]): object {
-  const { manifest, result, attempts, violations, traffic } = ran;
-  const { terms, outcome, byzantineSafe, maxByzantine: liars, maxAbsent: absent, certificate } = result;
+function decisionReport(simulated: SimulatedDecision, banks: readonly SimulatedVoter[]): object {
+  const { manifest, result, attempts, violations, traffic } = simulated;
+  const { terms, outcome, byzantineSafe, maxByzantine, maxAbsent, certificate } = result;
   return {
     ...terms,
     banks: manifest.size,
@@ -207,44 +220,41 @@ export function decisionReport(ran: SimulatedDecision, banks: readonly Simulated
     final: certificate !== null,
     attempts,
     byzantineSafe,
-    bears: { liars, absent },
+    tolerates: { byzantine: maxByzantine, absent: maxAbsent },
     signers: certificate?.map(({ bank }) => banks[bank]!.id) ?? [],
-    perBank: perBank(ran, banks),
+    perBank: perBank(simulated, banks),
     violations,
     ...traffic.total,
   };
 }
 
-/** What `decide` prints for people. */
-export function decisionLines(
-  ran: SimulatedDecision,
+function decisionLines(
+  simulated: SimulatedDecision,
   banks: readonly SimulatedVoter[],
   out: string | undefined,
   paint: Paint,
 ): string[] {
-  const { manifest, result, attempts, violations } = ran;
+  const { manifest, result, attempts, violations } = simulated;
   const facts = decisionFacts(manifest, result.terms, result);
   facts.push(['Attempts', attempts.join(', then ')]);
-  for (const { id, adversary, vote, reason, faulty, outcome } of perBank(ran, banks)) {
-    const said = faulty
+  for (const { id, adversary, vote, reason, faulty, outcome } of perBank(simulated, banks)) {
+    const text = faulty
       ? 'proven to have changed its vote'
-      : `${vote ?? 'not heard'}${reason ? `: ${reason}` : ''}`;
+      : `${vote ?? 'no vote received'}${reason ? `: ${reason}` : ''}`;
     facts.push([
       id,
-      said + (adversary ? ` (plays ${adversary})` : outcome === result.outcome ? '' : ` (sees ${outcome})`),
+      text +
+        (adversary ? ` (adversary ${adversary})` : outcome === result.outcome ? '' : ` (sees ${outcome})`),
     ]);
   }
   for (const violation of violations) facts.push(['Violated', violation]);
-  if (!result.certificate) facts.push(['Next', 'nothing is final; one more --votes makes another attempt']);
+  if (!result.certificate)
+    facts.push(['Next', 'nothing is final; add another --votes for a further attempt']);
   facts.push(DRY_RUN_FACT);
   if (out !== undefined) facts.push(['Written', `decision.json and manifest.json in ${out}`]);
-  const told = `${result.outcome}: ${MEANINGS[result.outcome]}`;
-  if (violations.length > 0) return page(paint.red('✘ a guarantee was violated'), facts, paint);
-  return page(
-    result.outcome === 'approved' && result.byzantineSafe
-      ? paint.green(`✔ ${told}`)
-      : paint.yellow(`! ${told}`),
-    facts,
-    paint,
-  );
+  const headline =
+    violations.length > 0
+      ? paint.red('✘ a guarantee was violated')
+      : decisionHeadline(`${result.outcome}: ${MEANINGS[result.outcome]}`, result, paint);
+  return headlinePage(headline, facts, paint);
 }

@@ -12,7 +12,8 @@ import {
 import type { UnlockOptions } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
-import { bankFiles, readPredecessor } from '../../node/setup/bank-files.js';
+import { readManifestFile } from '../../node/service/reconfiguration.js';
+import { bankFiles } from '../../node/setup/bank-files.js';
 import { ShareFolder } from '../../node/setup/share-folder.js';
 import { chosenProfile } from '../../node/setup/terms.js';
 import { type SetupKeys, setupKeys } from '../../protocol/config/joining.js';
@@ -20,13 +21,21 @@ import { keysDocument, readSetupDocument } from '../../protocol/config/joining-d
 import type { Profile } from '../../protocol/config/parameters.js';
 import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
 import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { jsonText } from '../../report/artifacts.js';
-import { paintFor } from '../../report/terminal/paint.js';
-import { label } from '../../report/terminal/table.js';
+import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { usageError } from '../../system/errors.js';
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
-import { expectName, maxKdfCostOption, newKeystore, openKeystore, showMnemonic } from '../keystore.js';
+import {
+  expectName,
+  maxKdfCostOption,
+  newKeystore,
+  openKeystore,
+  passwordFileOption,
+  showMnemonic,
+} from '../keystore.js';
 import { lostShareOption, oneOf, sharesOption, succeedsOption, wholeNumber } from '../options.js';
+import { printPage } from '../output.js';
 import { PASSWORD_HELP } from '../secret-input.js';
 import { SETTINGS } from '../settings.js';
 
@@ -46,52 +55,56 @@ interface KeygenFlags extends UnlockOptions {
 }
 
 const HELP = `
-Writes <id>.keystore.json, encrypted and for the bank alone, and beside it
-<id>.pub.json, for everybody. How a consortium comes to a manifest, with files
-that the banks send one another:
-  1. each bank makes its keys, and sends bank-a.pub.json:
+Writes <id>.keystore.json, which is encrypted and stays with the bank, and next
+to it <id>.pub.json, which is public. To create a consortium, the banks send
+each other files in five steps:
+  1. each bank generates its keys, and sends bank-a.pub.json:
        concordat keygen --id bank-a
   2. one of them makes a proposal, and sends manifest.proposal.json:
        concordat manifest --schema schema.json --records 100000 *.pub.json
-  3. each bank opens its share of the seed, and sends bank-a.reveal.json:
+  3. each bank reveals its share of the seed, and sends bank-a.reveal.json:
        concordat reveal --keystore bank-a.keystore.json manifest.proposal.json
   4. each bank signs, and sends bank-a.signature.json:
        concordat sign --keystore bank-a.keystore.json manifest.proposal.json \\
          *.reveal.json
-  5. anyone makes the manifest:
+  5. anyone assembles the manifest:
        concordat manifest --out manifest.json manifest.proposal.json \\
          *.reveal.json *.signature.json
-A round that was broken off after step 3, and another consortium, need new
-public-key files of all banks: make one with --keystore.
-The profile is private, and these steps also generate its OPRF key: see
-docs/guides/tag-key.md. Where every member may see all records, and always with
-fewer than 4 banks, say --profile shared in steps 1 and 2.
+If a setup is abandoned after step 3, and for every further consortium, all
+banks need new public-key files: write one with --keystore.
+
+The default profile is private, for which these steps also generate an OPRF key
+(docs/guides/tag-key.md). If every member may see all records, and always with
+fewer than 4 banks, give --profile shared in steps 1 and 2.
 
 The keystore has the format of EIP-2335. A new mnemonic is shown once, on the
-terminal, and nowhere when there is none: then the keystore is the only copy.
+terminal. Without a terminal it is not shown, and the keystore is the only copy.
 ${PASSWORD_HELP.trimStart()}`;
 
-/** `concordat keygen`: a bank's keys, encrypted, and what it publishes of them. */
+/** `concordat keygen`: generates a bank's encrypted keystore and its public-key file. */
 export function define(command: Command): void {
   command
-    .option('--id <name>', 'name of the bank (default: from the file’s name)')
-    .option('--words <n>', 'words of a new mnemonic', oneOf(['24']))
-    .option('--mnemonic-file <file>', 'use the mnemonic in this file, `-` for standard input')
-    .option('--keystore <file>', 'make only a new public-key file, from this keystore')
+    .option('--id <name>', 'name of the bank (default: taken from the keystore’s file name)')
+    .option('--words <n>', 'length of a new mnemonic; only 24 is supported', oneOf(['24']))
+    .option(
+      '--mnemonic-file <file>',
+      'derive the keys from the mnemonic in this file; `-` reads standard input',
+    )
+    .option('--keystore <file>', 'use this existing keystore, and write only a new public-key file')
     .option(
       '--post-quantum <scheme>',
-      'also a key to co-sign seals: ml-dsa-65 or slh-dsa-128s, the same at all banks',
+      'also derive a key that co-signs seals: ml-dsa-65 or slh-dsa-128s, the same at all banks',
       oneOf(POST_QUANTUM_NAMES),
     )
     .addOption(SETTINGS.profile.option())
     .addOption(succeedsOption())
     .addOption(sharesOption())
     .addOption(lostShareOption())
-    .option('--out <file>', 'the keystore (default: <id>.keystore.json)')
-    .option('--password-file <file>', 'the password is in this file')
+    .option('--out <file>', 'where to write the keystore (default: <id>.keystore.json)')
+    .addOption(passwordFileOption())
     .option(
       '--kdf-cost <n>',
-      `scrypt takes 2^n steps, 2^${DEFAULT_KEYSTORE_COST} by default; fewer are for tests only, more need --max-kdf-cost to be opened`,
+      `scrypt takes 2^n steps (default: ${DEFAULT_KEYSTORE_COST}); less is only for tests, and more needs --max-kdf-cost to open`,
       wholeNumber(MIN_KEYSTORE_COST, MAX_KEYSTORE_COST),
     )
     .addOption(maxKdfCostOption())
@@ -102,78 +115,63 @@ export function define(command: Command): void {
 
 async function run(flags: KeygenFlags): Promise<void> {
   if (flags.keystore === undefined && flags.maxKdfCost !== undefined)
-    usageError('--max-kdf-cost is for a keystore that is there');
+    usageError('--max-kdf-cost requires --keystore');
   if (flags.keystore !== undefined)
     for (const option of ['words', 'mnemonicFile', 'out', 'kdfCost'] as const)
       if (flags[option] !== undefined)
-        usageError('--keystore takes the keys that are there: only --id goes with it');
+        usageError(
+          '--keystore uses existing keys, so it excludes --words, --mnemonic-file, --out and --kdf-cost',
+        );
   const keystore = flags.keystore ?? flags.out ?? `${expectName(flags.id ?? 'bank')}.keystore.json`;
   const id = expectName(flags.id ?? basename(keystore).replace(/(\.keystore)?(\.json)?$/, ''));
   const files = bankFiles(keystore);
   expectNew(files.keys);
   const bls = await loadBls();
-  const inForce = readPredecessor(flags.succeeds, bls);
+  const inForce =
+    flags.succeeds === undefined ? undefined : readManifestFile(flags.succeeds, defaultSuite(bls));
   const profile = chosenProfile(flags.profile, inForce);
   const predecessor = inForce ? dkgPredecessorOf(inForce) : null;
   if (flags.lostShare && !predecessor)
-    usageError('--lost-share goes with --succeeds, of a manifest that has a key of tags');
-  if (flags.shares !== undefined && profile === 'shared') usageError('--shares goes with --profile private');
+    usageError('--lost-share requires --succeeds with a manifest that has an OPRF key');
+  if (flags.shares !== undefined && profile === 'shared') usageError('--shares requires --profile private');
   const scheme = flags.postQuantum && (await loadPostQuantum(flags.postQuantum));
-  const made = flags.keystore === undefined ? await newKeystore(files.keystore, flags, bls) : null;
-  const secrets = made?.secrets ?? (await openKeystore(files.keystore, flags, bls));
+  const created = flags.keystore === undefined ? await newKeystore(files.keystore, flags, bls) : null;
+  const secrets = created?.secrets ?? (await openKeystore(files.keystore, flags, bls));
 
   const shares = new ShareFolder(flags.shares ?? sharesBeside(keystore), id, secrets);
   const offer = profile === 'private' && { keyOffer: shares.offer(predecessor, flags.lostShare) };
-  const keys = keysDocument({ ...publicOf(bls, secrets, id, scheme), ...offer });
-  // What is published is read as the others will read it, before anything of it is written.
+  const keys = keysDocument({ ...publicKeysOf(bls, secrets, id, scheme), ...offer });
+  // Parse the document as the other banks will, before anything is written.
   readSetupDocument(keys);
   writeNewFiles([
-    ...(made === null ? [] : [{ path: files.keystore, text: made.text, mode: SECRET_FILE }]),
+    ...(created === null ? [] : [{ path: files.keystore, text: created.text, mode: SECRET_FILE }]),
     { path: files.keys, text: jsonText(keys), mode: PUBLIC_FILE },
   ]);
-  if (made?.isNew) showMnemonic(made.mnemonic);
-  process.stdout.write(
-    flags.json
-      ? jsonText({ id, profile, keystore: files.keystore, publicKeyFile: files.keys, publicKeys: keys })
-      : page(id, profile, files.keystore, files.keys, keys, made !== null),
+  if (created?.isNew) showMnemonic(created.mnemonic);
+  const hex = keys as Record<string, string>;
+  const facts: Fact[] = [
+    ['Bank', id],
+    [
+      'Profile',
+      profile === 'private' ? 'private; keep the folder of shares, which has a one-time secret' : profile,
+    ],
+    ...['bls', 'identity', 'vrf', 'x25519'].map((name): Fact => [name, hex[name]]),
+    ['Written', `${created ? `${files.keystore} (encrypted, never send it); ` : ''}${files.keys} (public)`],
+    ['Next', 'send the public-key file to the bank that makes the proposal'],
+  ];
+  printPage(
+    flags,
+    { id, profile, keystore: files.keystore, publicKeyFile: files.keys, publicKeys: keys },
+    (paint) => ['', ...labelledLines(facts, paint)],
   );
 }
 
-/** What is published; the secrets are not needed afterwards. */
-function publicOf(bls: Bls, secrets: BankSecrets, id: string, scheme?: PostQuantumScheme): SetupKeys {
+/** Derives the public keys, and then erases the secrets. */
+function publicKeysOf(bls: Bls, secrets: BankSecrets, id: string, scheme?: PostQuantumScheme): SetupKeys {
   try {
     const keys = setupKeys(bls, secrets, id, crypto.getRandomValues(new Uint8Array(32)));
     return scheme ? { ...keys, postQuantum: postQuantumKey(keys, secrets, scheme) } : keys;
   } finally {
     secrets.erase();
   }
-}
-
-function page(
-  id: string,
-  profile: Profile,
-  keystore: string,
-  keysFile: string,
-  keys: object,
-  isNew: boolean,
-): string {
-  const { format: _format, version: _version, id: _id, ...hex } = keys as Record<string, string>;
-  const paint = paintFor(process.stdout, process.env);
-  const published = ['bls', 'identity', 'vrf', 'x25519'].flatMap((name) => label(name, hex[name]!, paint));
-  return `${[
-    '',
-    ...label('Bank', id, paint),
-    ...label(
-      'Profile',
-      profile === 'private' ? 'private; keep the folder of shares, which has a one-time secret' : profile,
-      paint,
-    ),
-    ...published,
-    ...label(
-      'Written',
-      `${isNew ? `${keystore}, encrypted, never to be sent; ` : ''}${keysFile}, for all`,
-      paint,
-    ),
-    ...label('Next', 'send the public-key file to who makes the proposal', paint),
-  ].join('\n')}\n\n`;
 }

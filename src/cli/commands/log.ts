@@ -5,38 +5,40 @@ import { BankStore } from '../../node/storage/store.js';
 import { type StoreReport, verifyStore } from '../../node/storage/verify-store.js';
 import { readManifest } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
-import { jsonText } from '../../report/artifacts.js';
-import { printable } from '../../report/terminal/printable.js';
 import { usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
+import { printLines } from '../output.js';
 
-/** `concordat log`: the files in which a bank keeps what it signed and what was sealed. */
+/**
+ * `concordat log`: verifies or compacts a bank's store, which holds its write-ahead log and the history of
+ * seals.
+ */
 export function define(command: Command): void {
   const add = (name: string, description: string): Command =>
     command
       .command(name)
       .description(description)
-      .argument('<folder>', 'has the files log and history, such as state/from-0')
-      .requiredOption('--manifest <file>', 'the manifest that they were written under')
-      .requiredOption('--bank <name>', 'this bank’s name in it')
-      .option('--json', 'print what was found as JSON');
-  const action = async (folder: string, flags: LogFlags) => inspect(folder, flags);
-  add('verify', 'Check every record, seal and checkpoint; changes nothing.').action(action);
-  add('compact', 'Verify, then drop old seals and records of disclosures; stop the node first.')
-    .requiredOption('--keep <epochs>', 'how many of the last ones stay, from 2')
-    .action(action);
+      .argument('<folder>', 'the store with the files log and history, such as state/from-0')
+      .requiredOption('--manifest <file>', 'the manifest under which the store was written')
+      .requiredOption('--bank <name>', 'this bank’s name in the manifest')
+      .option('--json', 'print the findings as JSON')
+      .action(run);
+  add('verify', 'Verify every record, seal and checkpoint; changes nothing.');
+  add('compact', 'Verify, then drop old seals and disclosure records. Stop the node first.').requiredOption(
+    '--keep <epochs>',
+    'number of recent epochs to keep, at least 2',
+  );
 }
 
-/** Options of both commands. */
-export interface LogFlags {
+interface LogFlags {
   readonly manifest: string;
   readonly bank: string;
   readonly keep?: string;
   readonly json?: boolean;
 }
 
-/** `concordat log verify`, and with `keep` `compact`, which leaves a store with a fault as it is. The exit code is 1 then. */
-export async function inspect(directory: string, flags: LogFlags): Promise<void> {
+/** Verifies the store, and compacts it if `--keep` is given. A store with a fault is left unchanged, and the exit code is 1. */
+async function run(directory: string, flags: LogFlags): Promise<void> {
   const suite = defaultSuite(await loadBls());
   const options = { directory, bank: flags.bank, manifest: readManifest(readJson(flags.manifest), suite) };
   const verify = (): Promise<StoreReport | Pick<StoreReport, 'faults'>> =>
@@ -55,13 +57,11 @@ export async function inspect(directory: string, flags: LogFlags): Promise<void>
     ...report.faults.map((fault) => `fault: ${fault}`),
   ];
   if (report.faults.length > 0) process.exitCode = 1;
-  else lines.push('The store is sound.');
-  process.stdout.write(
-    flags.json ? jsonText(report) : `${lines.map((line) => printable(line)).join('\n')}\n`,
-  );
+  else lines.push('The store is intact.');
+  printLines(flags, report, lines);
 }
 
-/** A store that is missing, foreign or locked has no fault: the exit code is that of bad usage. */
+/** Reports a store that is missing, locked or another bank's as bad usage, since it is not damaged. */
 function unusable(error: unknown): never {
   if (isConcordatError(error)) usageError(error.message);
   throw error;
@@ -71,5 +71,5 @@ const facts = (report: StoreReport): string[] => [
   `log: at epoch ${report.epoch}; signed statements: ${report.signed}`,
   `history: without a gap from epoch ${report.first}; seals: ${report.sealed}`,
   `checkpoints: ${report.checkpoints.join(', ')}`,
-  `bytes: ${report.bytes}${report.unfinished > 0 ? `, and ${report.unfinished} of a write that has not ended` : ''}`,
+  `bytes: ${report.bytes}${report.unfinished > 0 ? `, plus ${report.unfinished} of an unfinished write` : ''}`,
 ];

@@ -28,16 +28,13 @@ import { Schedule } from '../../node/service/schedule.js';
 import { NodeService, type ServiceOptions } from '../../node/service/service.js';
 import { bankFiles, writeOnce } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
-import { found, OTHER } from '../../node/setup/exchange.js';
+import { OTHER_SETUP, runSetupExchange } from '../../node/setup/exchange.js';
 import { proposedTerms } from '../../node/setup/terms.js';
 import { BankStore } from '../../node/storage/store.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
-import { jsonText } from '../../report/artifacts.js';
-import { paintFor } from '../../report/terminal/paint.js';
-import { printable } from '../../report/terminal/printable.js';
-import { label } from '../../report/terminal/table.js';
 import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium-lines.js';
+import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { expectKnownBanks } from '../../report/text/known-banks.js';
 import { databaseUrl, isUrl } from '../../sources/locate.js';
 import { readSchema } from '../../sources/schema-file.js';
@@ -47,60 +44,70 @@ import { expectDirectory, SECRET_FILE, writeNewFiles } from '../../system/output
 import { deferSignals, STOP_SIGNALS, stoppedAfterWriting } from '../../system/signals.js';
 import { expectName, newKeystore, openKeystore, showMnemonic } from '../keystore.js';
 import { wholeNumber } from '../options.js';
+import { printJson, printLines, printPage, warn } from '../output.js';
+import { progressOn } from '../progress.js';
 import { keystoreTerminal, PASSWORD_HELP } from '../secret-input.js';
 import { asMember, settingMembers } from '../settings.js';
 
 const HELP = `
-Without a command it runs the node: concordat node --config node.json
-docs/guides/run-a-bank.md goes from nothing to the second epoch.`;
+Without a subcommand it runs the node: concordat node --config node.json
+docs/guides/run-a-bank.md covers everything from setup to the second epoch.`;
 
 const INIT_HELP = `
-Writes this bank's public files into the exchange folder, and waits there for
-those of the others, in three rounds. It may be stopped and run again. Compare
-the id that it prints with every other bank before you start the node.
+Writes this bank's public files into the exchange folder and waits there for the
+other banks' files, in three rounds. You can stop it and run it again. Before
+you start the node, compare the id that it prints with every other bank.
 
-The profile is private, which needs "records", the number of records of the
-largest bank, unless consortium.json says "profile": "shared". That file takes
-every setting of \`concordat manifest\`: --oprf-budget is "oprfBudget", and so on.
+The default profile is private, which needs "records", the number of records of
+the largest bank. Otherwise write "profile": "shared" in consortium.json. That
+file takes every setting of \`concordat manifest\`: --oprf-budget is "oprfBudget",
+and so on.
 ${PASSWORD_HELP}`;
 
-/** `concordat node`: a bank as a service. */
+/** `concordat node`: sets up, checks and runs one bank as a service. */
 export function define(command: Command): void {
   command.addHelpText('after', HELP);
   const configured = (command: Command): Command =>
     command
-      .option('--config <file>', 'the configuration', 'node.json')
+      .option('--config <file>', 'the node’s configuration', 'node.json')
       .addOption(
-        new Option('--log <state>', 'where there is no log: the bank never signed, or has lost it').choices([
-          'new',
-          'lost',
-        ]),
+        new Option(
+          '--log <state>',
+          'start without a write-ahead log: new if the bank has never signed, lost if it has',
+        ).choices(['new', 'lost']),
       );
   configured(command.command('run', { isDefault: true }))
-    .description('Take part in epochs until stopped; logs are lines of JSON.')
-    .addOption(new Option('--once', 'ask for one epoch, and end after it').conflicts('until'))
-    .option('--until <epoch>', 'ask for epochs, and end when this one is sealed', wholeNumber(0))
-    .option('--json', 'print how it ended as JSON, and the logs on stderr')
-    .action(async (flags) => runNode(flags));
+    .description('Take part in epochs until stopped, and log JSON lines.')
+    .addOption(new Option('--once', 'request one epoch, and exit after it').conflicts('until'))
+    .option('--until <epoch>', 'request epochs, and exit when this one is sealed', wholeNumber(0))
+    .option('--json', 'print the final state as JSON, and log to stderr')
+    .action(runNode);
   configured(command.command('check'))
-    .description('Name every mistake of a configuration; start nothing.')
+    .description('List every mistake in a configuration, without starting.')
     .option('--json', 'print the mistakes as JSON')
-    .action(async (flags) => checkNode(flags));
+    .action(checkNode);
   command
     .command('init')
-    .description('Make keys, found the consortium, and write the configuration.')
-    .argument('<consortium.json>', 'banks, addresses, schema, profile and schedule, as agreed')
+    .description('Generate keys, create the consortium, and write node.json.')
+    .argument('<consortium.json>', 'the agreed banks, addresses, schema, profile and schedule')
     .requiredOption('--bank <name>', 'this bank’s name')
-    .requiredOption('--data <source>', 'where its records will be')
+    .requiredOption('--data <source>', 'the file or database from which the node reads records')
     .option('--out <folder>', 'the node’s folder (default: the bank’s name)')
-    .option('--exchange <folder>', 'where public files leave and arrive', 'exchange')
+    .option('--exchange <folder>', 'the folder through which the banks exchange public files', 'exchange')
     .option('--listen <host:port>', 'where to listen (default: the agreed address)')
-    .option('--http <host:port>', 'serve the operator’s page and metrics here')
-    .option('--password-file <file>', 'the password is in this file, now and for the node')
-    .option('--kdf-cost <n>', 'as of keygen', wholeNumber(MIN_KEYSTORE_COST, MAX_KEYSTORE_COST))
-    .option('--json', 'print what was made as JSON')
+    .option('--http <host:port>', 'serve the operator page and metrics here')
+    .option(
+      '--password-file <file>',
+      'read the keystore’s password from this file, now and when the node runs',
+    )
+    .option(
+      '--kdf-cost <n>',
+      'scrypt takes 2^n steps, as in keygen',
+      wholeNumber(MIN_KEYSTORE_COST, MAX_KEYSTORE_COST),
+    )
+    .option('--json', 'print the result as JSON')
     .addHelpText('after', INIT_HELP)
-    .action(async (terms, flags) => initNode(terms, flags));
+    .action(initNode);
 }
 
 interface NodeFlags extends ServiceOptions {
@@ -108,36 +115,33 @@ interface NodeFlags extends ServiceOptions {
   readonly json?: boolean;
 }
 
-function tell(mistakes: readonly ConfigProblem[], { json }: NodeFlags): void {
-  if (json) process.stdout.write(jsonText({ valid: false, mistakes }));
-  for (const mistake of mistakes) process.stderr.write(`concordat: ${formatProblem(mistake)}\n`);
+function reportMistakes(mistakes: readonly ConfigProblem[], { json }: NodeFlags): void {
+  if (json) printJson({ valid: false, mistakes });
+  for (const mistake of mistakes) warn(formatProblem(mistake));
   process.exitCode = 2;
 }
 
-/** `concordat node check`. */
-export async function checkNode(flags: NodeFlags): Promise<void> {
+async function checkNode(flags: NodeFlags): Promise<void> {
   const { setup, problems: mistakes } = await inspectNode(
     flags.config,
     { ...flags, thorough: true },
     keystoreTerminal,
   );
-  if (!setup) return tell(mistakes, flags);
+  if (!setup) return reportMistakes(mistakes, flags);
   setup.keyring.erase();
   const { bank, epochs } = setup.config;
   const consortiumId = toHex(setup.consortium.manifest.consortiumId);
   const next: string | null = new Date(new Schedule(epochs, Date.now()).next).toJSON();
-  const line = `${flags.config} is in order: ${bank} of ${consortiumId}; ${next ? `next scheduled for ${next}` : 'no schedule'}`;
-  process.stdout.write(
-    flags.json ? jsonText({ valid: true, mistakes, bank, consortiumId, next }) : `${printable(line)}\n`,
-  );
+  const line = `${flags.config} is valid: ${bank} of ${consortiumId}; ${next ? `next epoch scheduled for ${next}` : 'no schedule'}`;
+  printLines(flags, { valid: true, mistakes, bank, consortiumId, next }, [line]);
 }
 
-/** `concordat node`: until a signal asks it to stop, or it fails for good. */
-export async function runNode(flags: NodeFlags): Promise<void> {
-  // Results have the bank's records in them.
+/** Runs the node until a signal stops it or it fails permanently. */
+async function runNode(flags: NodeFlags): Promise<void> {
+  // Results contain the bank's records, so other users must not be able to read them.
   process.umask(process.umask(0o027) | 0o027);
   const { setup, problems: mistakes } = await inspectNode(flags.config, flags, keystoreTerminal);
-  if (!setup) return tell(mistakes, flags);
+  if (!setup) return reportMistakes(mistakes, flags);
   const { http, results, directory } = setup.config;
   const log = new NodeLog(openLogger(setup.config, flags.json ? 2 : 1));
   let server: OperatorServer | undefined;
@@ -162,7 +166,7 @@ export async function runNode(flags: NodeFlags): Promise<void> {
       log.write('info', 'page served', { url: server.url, tokenFile: http.tokenFile });
     }
     const done = await service.run();
-    if (flags.json) process.stdout.write(jsonText({ done, nextEpoch: monitor.status().epoch }));
+    if (flags.json) printJson({ done, nextEpoch: monitor.status().epoch });
     if (!done) process.exitCode = 1;
   } catch (error) {
     log.write('error', 'failed', errorFields(error));
@@ -186,8 +190,11 @@ interface InitFlags {
   readonly json?: boolean;
 }
 
-/** What the banks agree on beforehand. Each makes the proposal from its own copy, so nobody signs terms that it was only sent. */
-const termsSchema = strictSection({
+/**
+ * The shape of consortium.json. Each bank builds the proposal from its own copy, so none signs terms that it
+ * was merely sent.
+ */
+const consortiumSchema = strictSection({
   schema: v.string('must be the name of a file'),
   banks: v.record(v.string(), address, 'must be an object of addresses by bank'),
   ...settingMembers,
@@ -196,13 +203,13 @@ const termsSchema = strictSection({
   epochs: v.optional(epochsSchema, {}),
 });
 
-/** `concordat node init`: the steps of `keygen`, `manifest`, `reveal` and `sign`, with their files and their checks. */
-export async function initNode(file: string, flags: InitFlags): Promise<void> {
+/** Runs the steps of `keygen`, `manifest`, `reveal` and `sign`, with the same files and checks, and then creates the node's folder. */
+async function initNode(file: string, flags: InitFlags): Promise<void> {
   if (isUrl(flags.data)) databaseUrl(flags.data);
   const { bank, out = bank, exchange, passwordFile, kdfCost = 0 } = flags;
-  const terms = new CheckedFile(file, termsSchema).orThrow();
+  const terms = new CheckedFile(file, consortiumSchema).orThrow();
   const ids = Object.keys(terms.banks).map((id) => expectName(id, `${file}: banks`));
-  if (!ids.includes(bank)) usageError(`--bank: ${file} has ${ids.join(', ')}`);
+  if (!ids.includes(bank)) usageError(`--bank must be one of the banks in ${file}: ${ids.join(', ')}`);
   for (const flag of ['listen', 'http'] as const)
     if (flags[flag] !== undefined && !parseHostPort(flags[flag])) usageError(`--${flag} must be host:port`);
   const beside = (path: string): string => resolve(dirname(file), path);
@@ -215,47 +222,54 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
   const scheme = terms.postQuantum && (await loadPostQuantum(terms.postQuantum));
   if (passwordFile) expectPermissions(passwordFile, 'secret');
   const config = join(out, 'node.json');
-  // Or a bank that has lost its log would be given a new one.
-  if (existsSync(config)) usageError(`${config} is there: this bank is set up`);
+  // Without these two checks, a bank that has lost its write-ahead log would get an empty one, and could sign twice.
+  if (existsSync(config)) usageError(`${config} already exists, so this bank is set up`);
   if (existsSync(join(out, 'manifest.json')) && !hasLog(join(out, 'state'), 0))
     usageError(
       `${out} has a manifest and no log, so this bank may have signed: write ${config}, and start with --log lost`,
     );
   if (!/:\/\/|\{epoch\}/.test(flags.data) && !existsSync(flags.data))
-    process.stderr.write(
-      `concordat: ${printable(`--data: ${flags.data} is not there; the node will wait for it`)}\n`,
-    );
+    warn(`--data: ${flags.data} does not exist; the node will wait for it`);
   for (const folder of [out, exchange]) {
     expectDirectory(folder);
     mkdirSync(folder, { recursive: true });
   }
 
-  // Before the password: what follows signs without asking.
+  // The notice comes before the password prompt, because the rest signs without asking again.
   showPrivacyNotice({ ...agreed, banks: ids });
   const suite = defaultSuite(await loadBls());
   const files = bankFiles(join(out, `${bank}.keystore.json`));
   const limit = kdfCost > DEFAULT_KEYSTORE_COST ? { maxKdfCost: kdfCost } : {};
-  const made = existsSync(files.keystore) ? null : await newKeystore(files.keystore, flags, suite.bls);
-  const secrets = made?.secrets ?? (await openKeystore(files.keystore, { ...flags, ...limit }, suite.bls));
+  const created = existsSync(files.keystore) ? null : await newKeystore(files.keystore, flags, suite.bls);
+  const secrets = created?.secrets ?? (await openKeystore(files.keystore, { ...flags, ...limit }, suite.bls));
   deferSignals((signal) =>
     existsSync(config)
       ? stoppedAfterWriting(signal)
-      : `concordat: stopped by ${signal}; the founding is not finished: keep all files, and run the same command again\n`,
+      : `concordat: stopped by ${signal}; the setup is not finished: keep all files, and run the same command again\n`,
   );
-  if (made) {
-    writeNewFiles([{ path: files.keystore, text: made.text, mode: SECRET_FILE }]);
-    showMnemonic(made.mnemonic);
+  if (created) {
+    writeNewFiles([{ path: files.keystore, text: created.text, mode: SECRET_FILE }]);
+    showMnemonic(created.mnemonic);
   }
   const manifest = await withComplaintFile(exchange, () =>
-    found({ agreed, settings, scheme }, { bank, ids, files, exchange }, secrets, suite),
+    runSetupExchange(
+      { agreed, settings, scheme },
+      { bank, ids, files, exchange, onStatus: warn, progress: progressOn(process.stderr) },
+      secrets,
+      suite,
+    ),
   ).finally(() => secrets.erase());
 
   for (const folder of ['state', 'successors'])
     mkdirSync(join(out, folder), { recursive: true, mode: 0o700 });
-  await (
-    await BankStore.open({ directory: storeFolder(join(out, 'state'), 0), manifest, bank, log: 'init' })
-  ).close();
-  writeOnce(join(out, 'manifest.json'), manifestDocument(manifest), OTHER);
+  const store = await BankStore.open({
+    directory: storeFolder(join(out, 'state'), 0),
+    manifest,
+    bank,
+    log: 'init',
+  });
+  await store.close();
+  writeOnce(join(out, 'manifest.json'), manifestDocument(manifest), OTHER_SETUP);
   const document = {
     bank,
     keys: {
@@ -271,22 +285,19 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     proofKeys: settings.ceremony && join(settings.ceremony, 'proving.zkey'),
     http: flags.http && { listen: flags.http, tokenFile: 'token' },
   };
-  writeOnce(config, document, OTHER);
+  writeOnce(config, document, OTHER_SETUP);
 
   const consortiumId = toHex(manifest.consortiumId);
-  const paint = paintFor(process.stdout, process.env);
-  const lines = [
-    ...consortiumLines(manifest.body, paint),
-    ...label('Id', consortiumId, paint),
-    ...label(
+  const facts: Fact[] = [
+    ['Id', consortiumId],
+    [
       'Next',
-      `compare the id with every bank, by another way than the files came; then \`concordat node --config ${config}\``,
-      paint,
-    ),
+      `compare the id with every bank, over a different channel than the files; then run \`concordat node --config ${config}\``,
+    ],
   ];
-  process.stdout.write(
-    flags.json
-      ? jsonText({ bank, profile: manifest.profile, consortiumId, config })
-      : `\n${lines.join('\n')}\n\n`,
-  );
+  printPage(flags, { bank, profile: manifest.profile, consortiumId, config }, (paint) => [
+    '',
+    ...consortiumLines(manifest.body, paint),
+    ...labelledLines(facts, paint),
+  ]);
 }

@@ -7,28 +7,25 @@ import type { Command } from 'commander';
 import { inputError, systemReason, usageError } from '../../system/errors.js';
 import { wholeNumber } from '../options.js';
 
-/** `concordat playground`: the simulator as a page. */
+/** `concordat playground`: serves the page that runs the simulator in a browser. */
 export function define(command: Command): void {
   command
-    .option('--port <n>', 'port on 127.0.0.1; 0 for any free one', wholeNumber(0, 65_535), 0)
+    .option('--port <n>', 'port on 127.0.0.1; 0 picks a free one', wholeNumber(0, 65_535), 0)
     .option('--json', 'print the address and the file as JSON')
     .action(async ({ port, json }: { port: number; json?: boolean }) => {
-      const file = PAGE;
+      const file = fileURLToPath(new URL('../../../dist/playground/index.html', import.meta.url));
       const { url } = await servePage(file, port);
       process.stdout.write(
         json
           ? `${JSON.stringify({ url, file })}\n`
-          : `The playground is at ${url} until Ctrl-C.\nIt is one file, which also opens without a server:\n${file}\n`,
+          : `The playground is at ${url} until you press Ctrl-C.\nIt is a single file, which also opens without a server:\n${file}\n`,
       );
     });
 }
 
-/** Where the build puts the playground. */
-export const PAGE = fileURLToPath(new URL('../../../dist/playground/index.html', import.meta.url));
-
 /**
- * Serves one page on loopback. No request names a file.
- * @throws `INPUT_UNREADABLE` without the page, `USAGE_INVALID` when the port cannot be listened on
+ * Serves one page on loopback. No request can choose another file.
+ * @throws `INPUT_UNREADABLE` if the page is missing; `USAGE_INVALID` if the port cannot be listened on
  */
 export async function servePage(file: string, port: number): Promise<{ url: string; server: Server }> {
   const page = await readFile(file).catch((cause) =>

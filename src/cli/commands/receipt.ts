@@ -21,35 +21,36 @@ import {
   signersBeside,
   TREE_FILE,
 } from '../../report/files/tree-file.js';
-import { printable } from '../../report/terminal/printable.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { describeReceipt } from '../../report/text/receipt.js';
 import { usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
+import { repeated } from '../options.js';
+import { printLines } from '../output.js';
 
-const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
-
-/** `concordat receipt`: proof of what a sealed result says of one key. */
+/** `concordat receipt`: writes a proof of what a sealed result says about one key. */
 export function define(command: Command): void {
   command
-    .argument('[folder]', 'what reconcile wrote, or an epoch’s folder of a node', 'out')
-    .requiredOption('--key <value>', 'as in reconciled.csv; once for each field of the key', repeated)
-    .option('--manifest <file>', 'of that epoch (default: manifest.json in the folder)')
-    .option('--absent', 'prove absence too, which without tags lets up to four neighbouring keys be guessed')
+    .argument('[folder]', 'the output of reconcile, or a node’s folder of one epoch', 'out')
+    .requiredOption('--key <value>', 'the key as in reconciled.csv; repeat it for each key field', repeated)
+    .option('--manifest <file>', 'the epoch’s manifest (default: manifest.json in the folder)')
+    .option(
+      '--absent',
+      'allow a proof of absence; under the shared profile it lets its reader guess up to four neighbouring keys',
+    )
     .option(
       '--node <config>',
-      'under the private profile: this running node buys the tag of a key without a row',
+      'private profile: ask this running node for the OPRF output of a key that has no row',
     )
-    .option('--oprf-from <receipt>', 'take that tag from an earlier receipt of the key instead')
+    .option('--oprf-from <receipt>', 'take that OPRF output from an earlier receipt for the key instead')
     .option('--signers <file>', 'the signers.json of another bank; may be repeated', repeated)
-    .option('--out <file>', 'where the receipt is written', 'receipt.json')
-    .option('--json', 'print what it says as JSON')
-    .action(async (folder: string, flags: ReceiptFlags) => issue(folder, flags));
+    .option('--out <file>', 'where to write the receipt', 'receipt.json')
+    .option('--json', 'print the receipt’s claim as JSON')
+    .action(issue);
 }
 
-/** Options of `concordat receipt`. */
-export interface ReceiptFlags {
+interface ReceiptFlags {
   readonly key: readonly string[];
   readonly manifest?: string;
   readonly absent?: boolean;
@@ -60,16 +61,16 @@ export interface ReceiptFlags {
   readonly json?: boolean;
 }
 
-/** Writes a receipt, after checking it as its reader will. @throws `InputOutputError` */
+/**
+ * Writes a receipt, after verifying it as its reader will.
+ * @throws `InputOutputError`
+ */
 export async function issue(folder: string, flags: ReceiptFlags): Promise<void> {
   const { manifest: manifestFile = join(folder, 'manifest.json'), out } = flags;
-  const [sealFile, table, own] = [
-    join(folder, 'seal.json'),
-    join(folder, 'reconciled.csv'),
-    join(folder, SIGNERS_FILE),
-  ];
+  const sealFile = join(folder, 'seal.json');
+  const table = join(folder, 'reconciled.csv');
   const signerFiles = [
-    ...[own, signersBeside(folder)].filter((file) => existsSync(file)),
+    ...[join(folder, SIGNERS_FILE), signersBeside(folder)].filter((file) => existsSync(file)),
     ...(flags.signers ?? []),
   ];
   expectFile(out);
@@ -78,7 +79,8 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
     [basename(out)],
     [manifestFile, sealFile, table, join(folder, TREE_FILE), ...signerFiles],
   );
-  const [sealJson, manifestJson] = [readJson(sealFile), readJson(manifestFile)];
+  const sealJson = readJson(sealFile);
+  const manifestJson = readJson(manifestFile);
   const suite = defaultSuite(await loadBls());
   const manifest = asVerification(manifestFile, () => readManifest(manifestJson, suite));
   const seal = asVerification(sealFile, () => readSeal(sealJson, manifest));
@@ -94,25 +96,28 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   const shows = {
     present: 'It shows all values of that row, and nothing of other rows.',
     undecided: manifest.oprf
-      ? 'It shows no values, and the tag of this key alone.'
-      : 'It shows no values; its reader can tell the id of any key in this epoch.',
+      ? 'It shows no values, and only the OPRF output of this key.'
+      : 'It shows no values; its reader can compute the id of any key in this epoch.',
     absent: manifest.oprf
-      ? 'Of neighbouring keys it shows tags, against which its reader can test no guess.'
-      : 'It lets up to four neighbouring keys be guessed, and none of their values.',
+      ? 'It shows the OPRF outputs of neighbouring keys, against which its reader cannot test guesses.'
+      : 'It lets its reader guess up to four neighbouring keys, but none of their values.',
   }[receipt.claim.state];
-  process.stdout.write(
-    flags.json
-      ? jsonText({ ...json, file: out })
-      : `${printable(out)}: the key is ${receipt.claim.state} in epoch ${receipt.epoch}.\n${shows}\n`,
-  );
+  printLines(flags, { ...json, file: out }, [
+    `${out}: the key is ${receipt.claim.state} in epoch ${receipt.epoch}.`,
+    shows,
+  ]);
 }
 
 function transcriptIn(file: string): Uint8Array {
   const json = readJson(file);
   const { transcript } = asVerification(file, () => readReceipt(json));
-  return fromHex(transcript ?? usageError(`--oprf-from: ${file} has no transcript of a tag`));
+  return fromHex(transcript ?? usageError(`--oprf-from: ${file} has no OPRF transcript`));
 }
 
+/**
+ * Issues the receipt. If the key needs an OPRF transcript that was not given, asks the node for it and tries
+ * again.
+ */
 async function receiptFor(
   issuer: ReceiptIssuer,
   flags: ReceiptFlags,
@@ -126,12 +131,16 @@ async function receiptFor(
     const { digest } = error.detail as ReceiptError;
     if (digest) {
       if (!node)
-        usageError(`${error.message}: --node buys one, --oprf-from takes that of an earlier receipt`);
+        usageError(
+          `${error.message}: request one with --node, or take it from an earlier receipt with --oprf-from`,
+        );
 
       return receiptFor(issuer, flags, await requestOprfTranscript(node, digest));
     }
     return usageError(
-      error.code === 'RECEIPT_KEY_ABSENT' ? `${error.message}: --absent makes it` : `--key: ${error.message}`,
+      error.code === 'RECEIPT_KEY_ABSENT'
+        ? `${error.message}: give --absent to allow it`
+        : `--key: ${error.message}`,
     );
   }
 }

@@ -12,15 +12,12 @@ import { revealDocument } from '../../protocol/config/joining-documents.js';
 import { privacyNotice } from '../../protocol/config/profile.js';
 import { dkgOf, proposalDigest } from '../../protocol/config/proposal.js';
 import type { DkgContribution } from '../../protocol/oprf/dkg/offer.js';
-import { jsonText } from '../../report/artifacts.js';
-import { paintFor } from '../../report/terminal/paint.js';
-import { label } from '../../report/terminal/table.js';
 import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
+import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { outputError } from '../../system/errors.js';
-import { maxKdfCostOption, openKeystore } from '../keystore.js';
+import { addUnlockOptions, openKeystore } from '../keystore.js';
 import { sharesOption } from '../options.js';
-import { withJsonFailure } from '../output.js';
-import { PASSWORD_HELP } from '../secret-input.js';
+import { printPage, withJsonFailure } from '../output.js';
 
 interface RevealFlags extends UnlockOptions {
   readonly keystore: string;
@@ -29,25 +26,23 @@ interface RevealFlags extends UnlockOptions {
 }
 
 const REVEALED_OTHER =
-  'a share was opened for another proposal, and must not be for this one; make a new public-key file with `concordat keygen --keystore`, and move the old files of the bank away';
+  'the share was already revealed for another proposal and must not be reused; move the bank’s old files away, and write a new public-key file with `concordat keygen --keystore`';
 
 const HELP = `
-A share is opened for one proposal only: who could have it opened for a second
-one would know the seed before the others, and could choose it. The file that
-is written beside the keystore is also the record of that; do not delete it.
-${PASSWORD_HELP}`;
+A share is revealed for one proposal only. Anyone who got it revealed for a
+second proposal would know the seed before the others, and could choose it. The
+file that is written next to the keystore records the reveal; do not delete it.`;
 
-/** `concordat reveal`: opens this bank's share of the genesis seed for a proposal. */
+/** `concordat reveal`: checks a proposal, and reveals this bank's share of the genesis seed for it. */
 export function define(command: Command): void {
   command
-    .argument('<proposal.json>', 'the proposal that all banks have')
-    .requiredOption('--keystore <file>', 'the bank’s keystore, its public-key file beside it')
-    .option('--password-file <file>', 'the password is in this file')
+    .argument('<proposal.json>', 'the proposal from `concordat manifest`')
+    .requiredOption('--keystore <file>', 'the bank’s keystore, with its public-key file next to it')
     .addOption(sharesOption())
-    .addOption(maxKdfCostOption())
-    .option('--json', 'print what was done as JSON')
+    .option('--json', 'print the result as JSON')
     .addHelpText('after', HELP)
-    .action((file: string, flags: RevealFlags) => withJsonFailure(flags.json, () => run(file, flags)));
+    .action((file: string, flags: RevealFlags) => withJsonFailure(flags, () => run(file, flags)));
+  addUnlockOptions(command);
 }
 
 async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
@@ -66,29 +61,30 @@ async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
     outputError(files.reveal, REVEALED_OTHER);
   const secrets = await openKeystore(flags.keystore, flags, bls);
   const open = (contribution?: DkgContribution) => revealShare(proposal, keys, bls, secrets, contribution);
-  const generation = dkgOf(proposal);
+  const dkg = dkgOf(proposal);
   const shares = new ShareFolder(flags.shares ?? sharesBeside(flags.keystore), keys.id, secrets);
-  const reveal = generation ? shares.dealing(generation, open) : open();
+  const reveal = dkg ? shares.deal(dkg, open) : open();
   writeOnce(files.reveal, revealDocument(reveal), REVEALED_OTHER);
 
-  const paint = paintFor(process.stdout, process.env);
-  const lines = [
-    '',
-    ...consortiumLines(proposal, paint),
-    ...privacyLines(proposal, paint),
-    ...label('Proposal', toHex(digest), paint),
-    ...label('Written', files.reveal, paint),
-    ...label('Next', 'send it to every bank; with those of all, run `concordat sign`', paint),
+  const facts: Fact[] = [
+    ['Proposal', toHex(digest)],
+    ['Written', files.reveal],
+    ['Next', 'send it to every bank; once you have all reveals, run `concordat sign`'],
   ];
-  process.stdout.write(
-    flags.json
-      ? jsonText({
-          id: reveal.id,
-          proposal: toHex(digest),
-          file: files.reveal,
-          profile: proposal.profile,
-          privacy: privacyNotice(proposal),
-        })
-      : `${lines.join('\n')}\n\n`,
+  printPage(
+    flags,
+    {
+      id: reveal.id,
+      proposal: toHex(digest),
+      file: files.reveal,
+      profile: proposal.profile,
+      privacy: privacyNotice(proposal),
+    },
+    (paint) => [
+      '',
+      ...consortiumLines(proposal, paint),
+      ...privacyLines(proposal, paint),
+      ...labelledLines(facts, paint),
+    ],
   );
 }

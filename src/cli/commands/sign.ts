@@ -12,15 +12,13 @@ import { buildManifestBody, proposeManifest, signManifest } from '../../protocol
 import { signatureDocument } from '../../protocol/config/joining-documents.js';
 import { keySharingOf } from '../../protocol/config/proposal.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
-import { jsonText } from '../../report/artifacts.js';
-import { paintFor } from '../../report/terminal/paint.js';
-import { label } from '../../report/terminal/table.js';
 import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium-lines.js';
+import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { usageError } from '../../system/errors.js';
-import { maxKdfCostOption, openKeystore } from '../keystore.js';
+import { addUnlockOptions, openKeystore } from '../keystore.js';
 import { sharesOption } from '../options.js';
-import { withJsonFailure } from '../output.js';
-import { PASSWORD_HELP } from '../secret-input.js';
+import { printPage, withJsonFailure } from '../output.js';
+import { progressOn } from '../progress.js';
 
 interface SignFlags extends UnlockOptions {
   readonly keystore: string;
@@ -29,37 +27,37 @@ interface SignFlags extends UnlockOptions {
   readonly json?: boolean;
 }
 
-/** `concordat sign`: this bank's signature of the manifest that a proposal and all shares make. */
+/** `concordat sign`: signs the manifest that results from a proposal and all banks' reveals. */
 export function define(command: Command): void {
   command
-    .argument('<file...>', 'the proposal that all banks have, and what each of them revealed')
-    .requiredOption('--keystore <file>', 'the bank’s keystore; what it revealed is beside it')
-    .option('--password-file <file>', 'the password is in this file')
-    .option('--ceremony <folder>', 'where the proposal requires proofs: the ceremony that made their keys')
+    .argument('<file...>', 'the proposal and the reveal files of all banks')
+    .requiredOption('--keystore <file>', 'the bank’s keystore, with its reveal file next to it')
+    .option('--ceremony <folder>', 'if the proposal requires proofs: the ceremony that generated their keys')
     .addOption(sharesOption())
-    .addOption(maxKdfCostOption())
-    .option('--json', 'print what was done as JSON')
-    .addHelpText('after', PASSWORD_HELP)
+    .option('--json', 'print the result as JSON')
     .action((files: readonly string[], flags: SignFlags) =>
-      withJsonFailure(flags.json, () => withComplaintFile(dirname(flags.keystore), () => run(files, flags))),
+      withJsonFailure(flags, () => withComplaintFile(dirname(flags.keystore), () => run(files, flags))),
     );
+  addUnlockOptions(command);
 }
 
 async function run(given: readonly string[], flags: SignFlags): Promise<void> {
   const files = bankFiles(flags.keystore);
   expectKeystore(files.keystore);
   expectWrittenBy(files.reveal, 'reveal');
-  // From the bank's own copy, not from what was sent around: it signs only what it opened its share for.
+  // The bank uses its own copy of its reveal, so that it signs only the proposal for which it revealed its
+  // share.
   const { reveal: own } = readSetupFile(files.reveal, ['reveal']);
   const documents = given.map((file) => readSetupFile(file, ['proposal', 'reveal']));
   const proposals = documents.flatMap((each) => (each.kind === 'proposal' ? [each.proposal] : []));
   const [proposed] = proposals;
-  if (proposed === undefined || proposals.length > 1) usageError('one proposal is needed, and reveals');
+  if (proposed === undefined || proposals.length > 1)
+    usageError('give exactly one proposal, and the reveals');
   const reveals = documents.flatMap((each) => (each.kind === 'reveal' ? [each.reveal] : []));
   const suite = defaultSuite(await loadBls());
   const proposal = proposeManifest(proposed, suite.bls);
   const body = buildManifestBody(proposal, [own, ...reveals]);
-  await expectCeremony(proposal, flags.ceremony);
+  await expectCeremony(proposal, flags.ceremony, progressOn(process.stderr));
   showPrivacyNotice(proposal);
   const secrets = await openKeystore(flags.keystore, flags, suite.bls);
   const sharing = keySharingOf(proposal, [own, ...reveals]);
@@ -69,17 +67,14 @@ async function run(given: readonly string[], flags: SignFlags): Promise<void> {
   writeOnce(files.signature, signatureDocument(signature), 'it is for another manifest; move it away');
 
   const consortiumId = toHex(signature.consortiumId);
-  const paint = paintFor(process.stdout, process.env);
-  const lines = [
-    '',
-    ...consortiumLines(proposal, paint),
-    ...label('Signed', consortiumId, paint),
-    ...label('Written', files.signature, paint),
-    ...label('Next', 'send it to every bank; with those of all, run `concordat manifest`', paint),
+  const facts: Fact[] = [
+    ['Signed', consortiumId],
+    ['Written', files.signature],
+    ['Next', 'send it to every bank; once you have all signatures, run `concordat manifest`'],
   ];
-  process.stdout.write(
-    flags.json
-      ? jsonText({ id: own.id, consortiumId, file: files.signature, profile: proposal.profile })
-      : `${lines.join('\n')}\n\n`,
+  printPage(
+    flags,
+    { id: own.id, consortiumId, file: files.signature, profile: proposal.profile },
+    (paint) => ['', ...consortiumLines(proposal, paint), ...labelledLines(facts, paint)],
   );
 }

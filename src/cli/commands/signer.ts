@@ -22,59 +22,64 @@ import { inputError, usageError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
 import { expectNew, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
-import { maxKdfCostOption, openKeystore } from '../keystore.js';
+import { addUnlockOptions, openKeystore, withKeystore } from '../keystore.js';
 import { wholeNumber } from '../options.js';
-import { linePrinter } from '../output.js';
-import { PASSWORD_HELP, readPassword } from '../secret-input.js';
+import { linePrinter, printJson } from '../output.js';
+import { readPassword } from '../secret-input.js';
 
-const withKeys = (command: Command): Command =>
-  command
-    .option('--keystore <file>', 'the bank’s keystore')
-    .option('--password-file <file>', 'its password is in this file')
-    .addOption(maxKdfCostOption())
-    .option('--pkcs11 <library>', 'the PKCS#11 library of a token')
+const addKeyOptions = (command: Command): Command =>
+  addUnlockOptions(command.option('--keystore <file>', 'the bank’s keystore'))
+    .option('--pkcs11 <library>', 'the PKCS#11 library of a hardware token')
     .option('--token <label>', 'the token’s label')
-    .option('--pin-file <file>', 'its PIN is in this file')
-    .option('--wrapped <file>', 'the keys that the token has wrapped')
-    .addHelpText('after', PASSWORD_HELP);
+    .option('--pin-file <file>', 'read the token’s PIN from this file')
+    .option('--wrapped <file>', 'the file of the keys that the token has wrapped');
 
-/** `concordat signer`: the process that holds a bank's keys. */
+/**
+ * `concordat signer`: the process that holds a bank's keys and enforces its voting rules, apart from the
+ * node.
+ */
 export function define(command: Command): void {
   const run = command
     .command('run')
-    .description('Serve one host on a Unix socket, with a keystore or a token.')
+    .description('Serve one node on a Unix socket, with keys from a keystore or a token.')
     .requiredOption('--manifest <file>', 'the consortium’s manifest')
-    .requiredOption('--bank <name>', 'this bank’s name in it')
-    .requiredOption('--directory <folder>', 'where record and logs are kept')
+    .requiredOption('--bank <name>', 'this bank’s name in the manifest')
+    .requiredOption('--directory <folder>', 'where the signer keeps its record and write-ahead logs')
     .requiredOption('--socket <file>', 'where to listen, in a folder of mode 0750 or 0700')
-    .option('--anchor <folder>', 'a folder that is never restored from a backup')
-    .option('--no-anchor', 'leave it to other banks to notice an old record')
+    .option(
+      '--anchor <folder>',
+      'a folder that is never restored from a backup; detects a rolled-back record',
+    )
+    .option('--no-anchor', 'rely on other banks to detect a rolled-back record')
     .addOption(
-      new Option('--record <state>', 'what is to be found')
+      new Option('--record <state>', 'whether the signer’s record exists, is new or was lost')
         .choices(['existing', 'new', 'lost'])
         .default('existing'),
     )
     .addOption(
-      new Option('--keep-epochs <n>', 'seals kept for banks that are away')
+      new Option('--keep-epochs <n>', 'seals to keep for banks that are offline')
         .argParser(wholeNumber(2))
         .default(1000)
         .conflicts('services'),
     )
-    .option('--oprf <folder>', 'counts and tags; one folder for all manifests')
-    .option('--shares <folder>', 'of the key of tags (default: beside the keys)')
-    .option('--first-share', 'the bank has had no share of this key before')
-    .option('--no-first-share', 'it has, and missing counts are lost')
-    .option('--services <module>', 'its default export lists the services; epochs alone without')
+    .option(
+      '--oprf <folder>',
+      'private profile: where to keep OPRF counts and elements; one folder for all manifests',
+    )
+    .option('--shares <folder>', 'folder of the OPRF key shares (default: shares, next to the keys)')
+    .option('--first-share', 'the bank has never had a share of this OPRF key before')
+    .option('--no-first-share', 'it has had one, so missing counts are treated as lost')
+    .option('--services <module>', 'a module whose default export lists the services (default: epochs only)')
     .option('--json', 'print the socket as JSON once it listens');
-  withKeys(run).action(async (flags) => runSigner(flags));
-  const enrolling = command
+  addKeyOptions(run).action(runSigner);
+  const enrol = command
     .command('enrol')
-    .description('Put the keys of a keystore into a token, and write --wrapped.')
-    .option('--json', 'print what was written as JSON');
-  withKeys(enrolling).action(async (flags) => enrol(flags));
+    .description('Import a keystore’s keys into a token, and write --wrapped.')
+    .option('--json', 'print the result as JSON');
+  addKeyOptions(enrol).action(enrolKeys);
 }
 
-const FORMAT = 'concordat-wrapped-keys';
+const WRAPPED_KEYS_FORMAT = 'concordat-wrapped-keys';
 
 interface KeyFlags extends UnlockOptions {
   readonly keystore?: string;
@@ -99,28 +104,28 @@ interface RunFlags extends KeyFlags {
   readonly firstShare?: boolean;
 }
 
-/** `concordat signer enrol`. */
-export async function enrol(flags: KeyFlags): Promise<void> {
+async function enrolKeys(flags: KeyFlags): Promise<void> {
   const { keystore, wrapped: path } = flags;
-  if (!keystore || !path) usageError('--keystore and --wrapped are needed');
+  if (!keystore || !path) usageError('--keystore and --wrapped are required');
   expectNew(path);
-  await withToken(flags, async (token) => {
-    const secrets = await openKeystore(keystore, flags, await loadBls());
-    try {
-      const text = jsonText({ format: FORMAT, version: 1, wrapped: toHex(token.enrol(secrets)) });
+  await withToken(flags, async (token) =>
+    withKeystore(keystore, flags, await loadBls(), (secrets) => {
+      const text = jsonText({
+        format: WRAPPED_KEYS_FORMAT,
+        version: 1,
+        wrapped: toHex(token.enrol(secrets)),
+      });
       writeNewFiles([{ path, text, mode: SECRET_FILE }]);
-    } finally {
-      secrets.erase();
-    }
-  });
-  linePrinter(flags)(`written: ${path}; keep the keystore, which still has every key, off this machine`);
-  if (flags.json) process.stdout.write(jsonText({ version: 1, written: path }));
+    }),
+  );
+  linePrinter(flags)(`written: ${path}; the keystore still has every key, so keep it off this machine`);
+  if (flags.json) printJson({ version: 1, written: path });
 }
 
-/** `concordat signer run`: until a signal asks it to stop, or it fails. */
-export async function runSigner(flags: RunFlags): Promise<void> {
+/** Runs the signer until a signal stops it or it fails. */
+async function runSigner(flags: RunFlags): Promise<void> {
   const { keystore, wrapped } = flags;
-  if (flags.anchor === undefined) usageError('--anchor or --no-anchor is needed');
+  if (flags.anchor === undefined) usageError('--anchor or --no-anchor is required');
   if (keystore ? (wrapped ?? flags.pkcs11 ?? flags.token ?? flags.pinFile) : !wrapped)
     usageError('the keys come either from --keystore, or from a token with --wrapped');
   const suite = defaultSuite(await loadBls());
@@ -137,7 +142,7 @@ async function serve(
   keys: { secrets: BankSecrets; suite: Suite },
 ): Promise<void> {
   const { bank, directory, record, socket } = flags;
-  const say = linePrinter(flags);
+  const print = linePrinter(flags);
   let end: (failure: unknown) => void = () => {};
   const ended = new Promise((resolve) => {
     end = resolve;
@@ -146,28 +151,34 @@ async function serve(
   let signer: LocalSigner | undefined;
   try {
     signer = await LocalSigner.open({
-      ...{ manifest, bank, directory, record, ...keys },
+      manifest,
+      bank,
+      directory,
+      record,
+      ...keys,
       services: flags.services
         ? await readServices(flags.services)
         : [epochService({ keepEpochs: flags.keepEpochs })],
       anchor: flags.anchor === false ? null : flags.anchor!,
-      onNotice: (notice) => say(noticeLine(manifest, notice)),
-      tags: manifest.oprf ? tagsOf(flags, manifest, keys.secrets) : undefined,
+      onNotice: (notice) => print(noticeLine(manifest, notice)),
+      tags: manifest.oprf ? oprfOptionsOf(flags, manifest, keys.secrets) : undefined,
       onFailure: end,
     });
-    // A host must not fill the disk with lines.
-    let [quietUntil, untold] = [0, 0];
+    // At most one line a second, so that a compromised node cannot fill the disk with errors.
+    let quietUntil = 0;
+    let unreported = 0;
     const stop = await serveSigner(signer, socket, (error) => {
-      untold++;
+      unreported++;
       if (performance.now() < quietUntil) return;
-      say(`host: ${failureLine(error)}${untold > 1 ? ` (and ${untold - 1} before)` : ''}`);
-      [quietUntil, untold] = [performance.now() + 1000, 0];
+      print(`host: ${failureLine(error)}${unreported > 1 ? ` (and ${unreported - 1} before)` : ''}`);
+      quietUntil = performance.now() + 1000;
+      unreported = 0;
     });
     for (const [signal] of STOP_SIGNALS) process.once(signal, onSignal);
-    say(
+    print(
       `listening: ${socket}, for ${bank}; silent until ${manifest.size - manifest.faults - 1} other banks confirm the record`,
     );
-    if (flags.json) process.stdout.write(jsonText({ version: 1, bank, socket }));
+    if (flags.json) printJson({ version: 1, bank, socket });
     const failure = await ended;
     await stop();
     if (failure) throw failure;
@@ -178,17 +189,17 @@ async function serve(
   }
 }
 
-function tagsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets): TagOptions {
+function oprfOptionsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets): TagOptions {
   const { bank, oprf: directory, shares = sharesBeside(flags.keystore ?? flags.wrapped!) } = flags;
-  if (!directory) usageError('this manifest has the private profile: --oprf is needed');
+  if (!directory) usageError('this manifest has the private profile, so --oprf is required');
   expectPermissions(directory, 'secret');
-  const say = linePrinter(flags);
+  const print = linePrinter(flags);
   const share = readShareIfPresent(shares, manifest, bank, secrets, (reason) =>
-    say(`no tags served: ${reason}`),
+    print(`no OPRF evaluations are served: ${reason}`),
   );
   secrets.alsoErase({ erase: () => void share?.fill(0) });
   const onEvent: TagOptions['onEvent'] = (event) => {
-    if (event.type === 'counts-lost') say(`counts of tags lost: ${event.reason}; see docs/guides/tags.md`);
+    if (event.type === 'counts-lost') print(`OPRF counts lost: ${event.reason}; see docs/guides/tags.md`);
   };
   return { share, directory, isFirstShare: flags.firstShare, onEvent };
 }
@@ -198,7 +209,7 @@ function noticeLine({ banks }: Manifest, notice: SignerNotice): string {
   if (notice.type === 'overflow') return 'overflow: messages that waited for the host were dropped';
   const name = banks[notice.from]?.id ?? 'no bank';
   return notice.type === 'forged'
-    ? `forged: what came in the name of ${name} is not authentic; does it run a signer under this manifest?`
+    ? `forged: a message in the name of ${name} is not authentic; does that bank run a signer under this manifest?`
     : `unserved: ${name} runs a service that this signer does not`;
 }
 
@@ -213,7 +224,7 @@ async function withToken(
 
 function readWrapped(file: string): Uint8Array {
   const { format, version, wrapped } = (readJson(file) ?? {}) as Record<string, unknown>;
-  if (format !== FORMAT || version !== 1 || typeof wrapped !== 'string')
+  if (format !== WRAPPED_KEYS_FORMAT || version !== 1 || typeof wrapped !== 'string')
     inputError(file, 'it is not what `concordat signer enrol` writes');
   return fromHex(wrapped, file);
 }

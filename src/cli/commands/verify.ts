@@ -1,19 +1,21 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Command, Option } from 'commander';
-import * as v from 'valibot';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
-import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
+import {
+  type ConsortiumConfiguration,
+  genesisConfiguration,
+  latestConfiguration,
+} from '../../node/service/reconfiguration.js';
 import { cosignaturesBeside } from '../../node/service/signature-topics.js';
-import { COMPLAINT_FORMAT, complaintShape, trustedBanksOf } from '../../node/setup/complaint.js';
+import { COMPLAINT_FORMAT, trustedBanksOf, verifyComplaint } from '../../node/setup/complaint.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
-import { Dkg } from '../../protocol/oprf/dkg/dkg.js';
-import { DEALING_FAULTS, dkgError } from '../../protocol/oprf/dkg/messages.js';
+import { DEALING_FAULTS } from '../../protocol/oprf/dkg/messages.js';
 import { checkCosignatures } from '../../protocol/seal/cosignatures.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { checkPartitions } from '../../protocol/seal/partitions.js';
@@ -22,24 +24,26 @@ import { checkSeal, type Seal } from '../../protocol/seal/seal.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { verifyDecision } from '../../replication/decisions/document.js';
-import { jsonText } from '../../report/artifacts.js';
 import { readResult } from '../../report/files/tree-file.js';
-import { paintFor } from '../../report/terminal/paint.js';
+import type { Paint } from '../../report/terminal/paint.js';
 import { printable } from '../../report/terminal/printable.js';
-import { label } from '../../report/terminal/table.js';
 import { counted } from '../../report/text/amount.js';
 import { auditFacts, auditLines } from '../../report/text/audit-lines.js';
 import { verifiedDecisionLines } from '../../report/text/decision.js';
+import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { describeReceipt } from '../../report/text/receipt.js';
-import { asJson, lines, partitionsJson, partitionsLines } from '../../report/text/seal.js';
+import { partitionsJson, partitionsLines, sealJson, sealLines } from '../../report/text/seal.js';
 import { evidenceInWords } from '../../report/text/verdict.js';
 import { readSchema } from '../../sources/schema-file.js';
 import { type InputOutputError, inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
+import { printJson, printPage } from '../output.js';
 import { progressOn } from '../progress.js';
 
-interface VerifyFlags extends CosignedFlags {
+interface VerifyFlags {
+  readonly cosignatures?: string;
+  readonly classicalOnly?: boolean;
   readonly manifest: string;
   readonly successors?: string;
   readonly decision?: boolean;
@@ -56,191 +60,179 @@ interface VerifyFlags extends CosignedFlags {
   readonly json?: boolean;
 }
 
-/** `concordat verify`: checks a seal and the evidence in it offline. */
+/** The result of a verification, as JSON and as a page. */
+interface Verified {
+  readonly json: object;
+  page(paint: Paint): string[];
+}
+
+/** The documents other than seals, by the option that selects each. */
+const OTHER_DOCUMENTS = [
+  { flag: 'decision', format: 'concordat-decision', name: 'a decision' },
+  { flag: 'audit', format: 'concordat-audit', name: 'an audit log' },
+  { flag: 'partitions', format: 'concordat-partitions', name: 'a seal over seals' },
+  { flag: 'receipt', format: 'concordat-receipt', name: 'a receipt' },
+  { flag: 'complaint', format: COMPLAINT_FORMAT, name: 'a complaint' },
+] as const;
+
+/** `concordat verify`: verifies a seal and its evidence, or another signed document, offline. */
 export function define(command: Command): void {
   command
-    .argument('<seal.json>', 'the seal, or with --decision a decision.json')
-    .requiredOption('--manifest <manifest.json>', 'the manifest of the consortium that made it')
+    .argument('<seal.json>', 'the seal, or the document that an option below selects')
+    .requiredOption('--manifest <manifest.json>', 'the manifest of the consortium that signed it')
     .option(
       '--successors <folder>',
-      'follow the successions in it, from the founding’s manifest to the seal’s',
+      'follow the reconfigurations in this folder, from the genesis manifest to that of the seal',
     )
-    .option('--cosignatures <file>', 'post-quantum signatures of the seal (default: beside its folder)')
-    .option('--classical-only', 'do without the post-quantum signatures that the manifest wants')
-    .option('--receipt', 'the file is a receipt; a valid one may say that its key is absent')
+    .option('--cosignatures <file>', 'the seal’s post-quantum signatures (default: next to its folder)')
+    .option('--classical-only', 'skip the post-quantum signatures that the manifest requires')
     .option('--result <reconciled.csv>', 'also prove that this table is the sealed result')
-    .option('--tree <tree.json>', 'of that table (default: the one beside it)')
+    .option('--tree <tree.json>', 'the tree of that table (default: next to it)')
     .option('--schema <schema.json>', 'also check that this is the manifest’s schema')
-    .option('--partitions', 'the file is a seal over seals; the manifest is that of any partition')
-    .option('--decision', 'the file is a decision; a valid one need not be an approval')
-    .option('--allow-weak-rule', 'accept a decision by fewer votes than the quorum of the manifest')
+    .option('--receipt', 'the file is a receipt; a valid one may say that its key is absent')
+    .option(
+      '--partitions',
+      'the file is a seal over the seals of all partitions; give the manifest of any one',
+    )
+    .option('--decision', 'the file is a decision; a valid one may be a rejection')
+    .option('--allow-weak-rule', 'accept a decision with fewer votes than the manifest’s quorum')
     .option('--audit', 'the file is an audit log that a replica exported')
-    .option('--trust-exporter', 'accept an audit log that only its exporter signed, as those of Raft are')
+    .option('--trust-exporter', 'accept an audit log that only its exporter signed, as with Raft')
     .addOption(
       new Option(
         '--complaint',
-        'the file accuses a dealer of the key of tags; --manifest may be the proposal, or its public-key file',
+        'the file is a complaint against a dealer of the OPRF key; --manifest may also be the proposal or the dealer’s public-key file',
       ).conflicts('successors cosignatures receipt result schema partitions decision audit'.split(' ')),
     )
     .addOption(
-      new Option('--oprf-evidence', 'the file is a node’s proof of a false answer about tags').conflicts(
+      new Option('--oprf-evidence', 'the file is a node’s proof of a false OPRF response').conflicts(
         'decision audit partitions receipt result successors'.split(' '),
       ),
     )
-    .option('--json', 'print what the seal says as JSON')
+    .option('--json', 'print the result as JSON')
     .action(run);
 }
 
-async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
-  const [manifestJson, sealJson] = [readJson(flags.manifest), readJson(sealFile)];
-  // The file does not choose: one bank can make valid evidence against itself, which must not pass where a seal is expected.
-  if (!flags.decision && (sealJson as { format?: unknown } | null)?.format === 'concordat-decision')
-    usageError(`${sealFile} is a decision, not a seal: --decision checks it`);
-  if (flags.allowWeakRule && !flags.decision) usageError('--allow-weak-rule goes with --decision');
-  if (!flags.audit && (sealJson as { format?: unknown } | null)?.format === 'concordat-audit')
-    usageError(`${sealFile} is an audit log: --audit checks it`);
-  if (!flags.partitions && (sealJson as { format?: unknown } | null)?.format === 'concordat-partitions')
-    usageError(`${sealFile} is a seal over seals: --partitions checks it`);
-  if (flags.partitions && (flags.audit || flags.decision))
-    usageError('--partitions excludes --audit and --decision');
-  if (!flags.receipt && (sealJson as { format?: unknown } | null)?.format === 'concordat-receipt')
-    usageError(`${sealFile} is a receipt, not a seal: --receipt checks it`);
-  if (!flags.complaint && (sealJson as { format?: unknown } | null)?.format === COMPLAINT_FORMAT)
-    usageError(`${sealFile} is a complaint, not a seal: --complaint checks it`);
-  const isOther = flags.audit || flags.decision || flags.partitions;
-  if (flags.receipt && isOther) usageError('--receipt excludes --audit, --decision and --partitions');
-  if (flags.result !== undefined && (isOther || flags.receipt)) usageError('--result goes with a seal');
-  if (flags.tree !== undefined && flags.result === undefined) usageError('--tree goes with --result');
-  if (flags.audit && flags.decision) usageError('--audit and --decision exclude each other');
-  if (flags.trustExporter && !flags.audit) usageError('--trust-exporter goes with --audit');
-  if (flags.successors !== undefined && (flags.audit || flags.decision || flags.partitions))
-    usageError('--successors goes with a seal');
+async function run(file: string, flags: VerifyFlags): Promise<void> {
+  const manifestJson = readJson(flags.manifest);
+  const json = readJson(file);
+  expectConsistentFlags(file, json, flags);
   const suite = defaultSuite(await loadBls());
   const progress = progressOn(process.stderr);
   progress.show('checking the seal');
   try {
-    if (flags.complaint) {
-      progress.clear();
-      process.stdout.write(toldComplaint(sealFile, flags, suite));
-      return;
-    }
-    const given = asVerification(flags.manifest, () => readManifest(manifestJson, suite));
-    const era = flags.successors === undefined ? null : await eraOf(sealJson, given, flags.successors, suite);
-    const manifest = era?.manifest ?? given;
-    const lineage = era && {
-      founding: toHex(given.consortiumId),
-      successions: [...era.earlierEpochs, era.chain.epoch].slice(1),
-    };
-    if (flags.decision || flags.partitions || flags.audit || flags.receipt || flags.oprfEvidence)
-      // Also the one that was given: a forged successor would have no post-quantum keys.
-      for (const each of [given, manifest]) expectClassical(each, flags);
-    if (flags.schema !== undefined) expectSchema(manifest, flags.schema);
-    if (flags.oprfEvidence) {
-      const fault = asVerification(sealFile, () => checkOprfEvidence(manifest, sealJson));
-      const line = `Proven: ${fault.accused} ${evidenceInWords(fault.kind)}.`;
-      progress.clear();
-      process.stdout.write(flags.json ? jsonText({ valid: true, ...fault }) : `${printable(line)}\n`);
-      return;
-    }
-    if (flags.decision) {
-      const decision = asVerification(sealFile, () => verifyDecision(manifest, sealJson, flags));
-      const told = verifiedDecisionLines(manifest, decision, paintFor(process.stdout, process.env));
-      progress.clear();
-      process.stdout.write(flags.json ? jsonText({ valid: true, ...decision }) : `${told.join('\n')}\n\n`);
-      return;
-    }
-    const paint = paintFor(process.stdout, process.env);
-    if (flags.receipt) {
-      const { json, verdict, facts } = asVerification(sealFile, () =>
-        describeReceipt(manifest, sealJson, suite),
-      );
-      const told = facts.flatMap(([name, text]) => label(name, text, paint));
-      progress.clear();
-      process.stdout.write(
-        flags.json
-          ? jsonText({ ...json, ...lineage })
-          : `\n  ${paint.bold(verdict)}\n\n${told.join('\n')}\n\n`,
-      );
-      return;
-    }
-    if (flags.partitions) {
-      const whole = asVerification(sealFile, () => checkPartitions(manifest, sealJson, suite));
-      progress.clear();
-      process.stdout.write(
-        flags.json
-          ? jsonText(partitionsJson(manifest, whole))
-          : `${partitionsLines(manifest, whole, paint).join('\n')}\n\n`,
-      );
-      return;
-    }
-    if (flags.audit) {
-      const { verifyAuditDocument } = await import('../../replication/setup.js');
-      const audit = auditFacts(
-        manifest,
-        asVerification(sealFile, () => {
-          const verified = verifyAuditDocument(sealJson, manifest, suite);
-          // Else one bank could have any log pass, by calling it one of Raft.
-          if (!verified.certified && !flags.trustExporter)
-            throw new ConcordatError(
-              { code: 'AUDIT_NOT_PROVEN', index: verified.checkpoint.index },
-              `no quorum signs checkpoints of ${verified.engine}; --trust-exporter takes one bank's word`,
-            );
-          return verified;
-        }),
-      );
-      progress.clear();
-      process.stdout.write(flags.json ? jsonText(audit) : `${auditLines(audit, paint).join('\n')}\n\n`);
-      return;
-    }
-    const seal = asVerification(sealFile, () => checkSeal(manifest, readSeal(sealJson, manifest), suite));
-    const held = await verifyCosigned(
-      { given, manifest, seal: readSeal(sealJson, manifest), sealFile },
-      flags,
-      asVerification,
-    );
-    const result =
-      flags.result === undefined
-        ? null
-        : verifySealedTable(manifest, readSeal(sealJson, manifest), flags.result, flags.tree);
-    const table = result
-      ? label('Table', `${result.file} is the sealed result: ${counted(result.rows, 'row')}`, paint)
-      : [];
-    progress.clear();
-    process.stdout.write(
-      flags.json
-        ? jsonText({ ...asJson(manifest, seal), ...lineage, ...held.json, ...(result && { result }) })
-        : `${[...lines(manifest, seal, lineage, held, paint), ...table].join('\n')}\n\n`,
-    );
+    const verified = await verify({ file, json, manifestJson, flags, suite }).finally(progress.clear);
+    printPage(flags, verified.json, verified.page);
   } catch (error) {
     if (flags.json && isConcordatError(error, 'NOT_VERIFIED')) {
-      const { file, cause, reason } = error.detail as Extract<
-        InputOutputError,
-        { readonly code: 'NOT_VERIFIED' }
-      >;
-      process.stdout.write(jsonText({ valid: false, file, code: cause, reason }));
+      const { file, cause, reason } = error.detail as Extract<InputOutputError, { code: 'NOT_VERIFIED' }>;
+      printJson({ valid: false, file, code: cause, reason });
     }
     throw error;
-  } finally {
-    progress.clear();
   }
 }
 
+function expectConsistentFlags(file: string, json: unknown, flags: VerifyFlags): void {
+  // The option, and never the file, chooses what is verified. One bank alone can produce valid evidence against itself, and
+  // that must not pass where a seal is expected.
+  for (const { flag, format, name } of OTHER_DOCUMENTS)
+    if (!flags[flag] && (json as { format?: unknown } | null)?.format === format)
+      usageError(`${file} is ${name}, not a seal: --${flag} checks it`);
+  if (flags.allowWeakRule && !flags.decision) usageError('--allow-weak-rule requires --decision');
+  if (flags.partitions && (flags.audit || flags.decision))
+    usageError('--partitions excludes --audit and --decision');
+  const isOther = flags.audit || flags.decision || flags.partitions;
+  if (flags.receipt && isOther) usageError('--receipt excludes --audit, --decision and --partitions');
+  if (flags.result !== undefined && (isOther || flags.receipt)) usageError('--result requires a seal');
+  if (flags.tree !== undefined && flags.result === undefined) usageError('--tree requires --result');
+  if (flags.audit && flags.decision) usageError('--audit and --decision exclude each other');
+  if (flags.trustExporter && !flags.audit) usageError('--trust-exporter requires --audit');
+  if (flags.successors !== undefined && isOther) usageError('--successors requires a seal or a receipt');
+}
+
+/** The document to verify, and the manifest and options that were given with it. */
+interface Input {
+  readonly file: string;
+  readonly json: unknown;
+  readonly manifestJson: unknown;
+  readonly flags: VerifyFlags;
+  readonly suite: Suite;
+}
+
+async function verify(input: Input): Promise<Verified> {
+  const { file, json, manifestJson, flags, suite } = input;
+  if (flags.complaint) return verifyComplaintFile(input);
+  const trusted = asVerification(flags.manifest, () => readManifest(manifestJson, suite));
+  const configuration =
+    flags.successors === undefined ? null : configurationOf(json, trusted, flags.successors, suite);
+  const manifest = configuration?.manifest ?? trusted;
+  const history = configuration && {
+    genesis: toHex(trusted.consortiumId),
+    reconfigurations: [...configuration.earlierEpochs, configuration.chain.epoch].slice(1),
+  };
+  if (flags.decision || flags.partitions || flags.audit || flags.receipt || flags.oprfEvidence)
+    // The trusted manifest is checked too, because a forged successor could drop the post-quantum keys.
+    for (const each of [trusted, manifest]) expectClassical(each, flags);
+  if (flags.schema !== undefined) expectSchema(manifest, flags.schema);
+
+  if (flags.oprfEvidence) {
+    const fault = asVerification(file, () => checkOprfEvidence(manifest, json));
+    const line = printable(`Proven: ${fault.accused} ${evidenceInWords(fault.kind)}.`);
+    return { json: { valid: true, ...fault }, page: () => [line] };
+  }
+  if (flags.decision) {
+    const decision = asVerification(file, () => verifyDecision(manifest, json, flags));
+    return {
+      json: { valid: true, ...decision },
+      page: (paint) => verifiedDecisionLines(manifest, decision, paint),
+    };
+  }
+  if (flags.receipt) {
+    const receipt = asVerification(file, () => describeReceipt(manifest, json, suite));
+    return {
+      json: { ...receipt.json, ...history },
+      page: (paint) => headlinePage(receipt.verdict, receipt.facts, paint),
+    };
+  }
+  if (flags.partitions) {
+    const whole = asVerification(file, () => checkPartitions(manifest, json, suite));
+    return {
+      json: partitionsJson(manifest, whole),
+      page: (paint) => partitionsLines(manifest, whole, paint),
+    };
+  }
+  if (flags.audit) return verifyAuditLog(input, manifest);
+
+  const seal = asVerification(file, () => readSeal(json, manifest));
+  const verified = asVerification(file, () => checkSeal(manifest, seal, suite));
+  const cosigned = await verifyCosignatures(input, seal, manifest, trusted);
+  const result =
+    flags.result === undefined ? null : verifySealedTable(manifest, seal, flags.result, flags.tree);
+  const table = result && `${result.file} is the sealed result: ${counted(result.rows, 'row')}`;
+  return {
+    json: { ...sealJson(manifest, verified), ...history, ...cosigned?.json, ...(result && { result }) },
+    page: (paint) => [
+      ...sealLines(manifest, verified, history, cosigned?.text, paint),
+      ...labelledLines([['Table', table]], paint),
+    ],
+  };
+}
+
 /**
- * The manifest of the epoch that a seal states, which `readSeal` holds it to. Not the one that it names: keys that were given up
- * must not seal later epochs.
+ * Finds the configuration that was in force in the seal's epoch. The manifest that the seal names does not count, because keys
+ * that were given up must not seal later epochs.
  */
-async function eraOf(
+function configurationOf(
   seal: unknown,
-  founding: Manifest,
+  genesis: Manifest,
   folder: string,
   suite: Suite,
-): Promise<ConsortiumConfiguration> {
-  const { genesisConfiguration, latestConfiguration } = await import('../../node/service/reconfiguration.js');
+): ConsortiumConfiguration {
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
     inputError(folder, 'there is no such folder');
   const { epoch } = (seal ?? {}) as { epoch?: unknown };
   return asVerification(folder, () =>
-    latestConfiguration(genesisConfiguration(founding), folder, suite, typeof epoch === 'number' ? epoch : 0),
+    latestConfiguration(genesisConfiguration(genesis), folder, suite, typeof epoch === 'number' ? epoch : 0),
   );
 }
 
@@ -252,7 +244,17 @@ function expectSchema(manifest: Manifest, file: string): void {
   });
 }
 
-/** Proves that a file is the result of a seal that was checked. @throws `NOT_VERIFIED`, `INPUT_UNREADABLE` */
+/** Guards documents that have only classical signatures. Under a manifest with post-quantum keys, the user must accept that explicitly. */
+function expectClassical(manifest: Manifest, { classicalOnly, cosignatures }: VerifyFlags): void {
+  if (cosignatures !== undefined) usageError('--cosignatures requires a seal');
+  if (schemeOf(manifest.banks) && !classicalOnly)
+    usageError('the manifest has post-quantum keys, which sign only single seals; give --classical-only');
+}
+
+/**
+ * Proves that a table is the result of a verified seal.
+ * @throws `NOT_VERIFIED`, `INPUT_UNREADABLE`
+ */
 export function verifySealedTable(
   manifest: Manifest,
   seal: Seal,
@@ -264,83 +266,74 @@ export function verifySealedTable(
   return { file, rows: result.rows.length, undecidedKeys: result.tree.undecided.length };
 }
 
-/** What `verify` is told of co-signatures. */
-export interface CosignedFlags {
-  readonly cosignatures?: string;
-  readonly classicalOnly?: boolean;
-}
-
-/** Which signatures of a seal hold, for programs and for people. */
-export interface Held {
-  readonly json: object;
-  readonly facts: [string, string][];
-}
-
 /**
- * Checks the co-signatures of a seal whose classical signatures hold. Whether any are wanted the manifests say, never seal or file.
- * @param given the manifest that is trusted: `manifest`, or its founding
- * @param attributed blames a file for what is refused
+ * Verifies the post-quantum co-signatures of a seal whose classical signatures are valid. Only the manifests decide whether they
+ * are required, never the seal or the file. Returns null if they are not.
+ * @param trusted the manifest that the user gave: `manifest` itself, or the genesis manifest that it succeeds
  */
-export async function verifyCosigned(
-  { given, manifest, seal, sealFile }: { given: Manifest; manifest: Manifest; seal: Seal; sealFile: string },
-  flags: CosignedFlags,
-  asVerification: <T>(file: string, check: () => T) => T,
-): Promise<Held> {
+async function verifyCosignatures(
+  { file: sealFile, flags }: Input,
+  seal: Seal,
+  manifest: Manifest,
+  trusted: Manifest,
+) {
   if (flags.classicalOnly && flags.cosignatures !== undefined)
     usageError('--classical-only and --cosignatures exclude each other');
-  const name = schemeOf(given.banks) ?? schemeOf(manifest.banks);
-  if (!name && flags.cosignatures === undefined) return { json: {}, facts: [] };
-  const told = (postQuantum: object, words: string): Held => ({
+  const name = schemeOf(trusted.banks) ?? schemeOf(manifest.banks);
+  if (!name && flags.cosignatures === undefined) return null;
+  const describe = (postQuantum: object, text: string) => ({
     json: { signatures: { classical: { holds: true }, postQuantum } },
-    facts: [['Signatures', `BLS12-381 and Ed25519 hold; ${words}`]],
+    text: `BLS12-381 and Ed25519 hold; ${text}`,
   });
-  if (flags.classicalOnly) return told({ scheme: name, holds: null }, `${name} was NOT checked`);
+  if (flags.classicalOnly) return describe({ scheme: name, holds: null }, `${name} was NOT checked`);
   const file = flags.cosignatures ?? cosignaturesBeside(dirname(sealFile));
   if (!name || !existsSync(file))
     return asVerification(sealFile, () => {
       const lack = name
-        ? `the manifest wants ${name} too and there is no ${file}: see --cosignatures`
+        ? `the manifest also requires ${name}, and there is no ${file}: see --cosignatures`
         : 'the manifest has no post-quantum keys';
       throw new ConcordatError(
         { code: 'COSIGNATURES_MISSING' },
         `its classical signatures hold, but ${lack}`,
       );
     });
-  const [scheme, document] = [await loadPostQuantum(name), readJson(file)];
+  const scheme = await loadPostQuantum(name);
+  const document = readJson(file);
   const found = asVerification(file, () =>
-    checkCosignatures(manifest, seal, document, scheme, given === manifest ? undefined : given),
+    checkCosignatures(manifest, seal, document, scheme, trusted === manifest ? undefined : trusted),
   );
-  return told(
+  return describe(
     { ...found, holds: true },
-    `${name} holds, by ${found.signers.join(', ')} (${found.wanted} wanted)`,
+    `${name} holds, by ${found.signers.join(', ')} (${found.wanted} required)`,
   );
 }
 
-/** For what has classical signatures only: under a manifest that promises more, it passes only for who knows that. */
-export function expectClassical(manifest: Manifest, { classicalOnly, cosignatures }: CosignedFlags): void {
-  if (cosignatures !== undefined) usageError('--cosignatures goes with a seal');
-  if (schemeOf(manifest.banks) && !classicalOnly)
-    usageError('the manifest has post-quantum keys, which sign single seals alone: say --classical-only');
+async function verifyAuditLog({ file, json, flags, suite }: Input, manifest: Manifest): Promise<Verified> {
+  // Imported on demand, because it loads all replication engines.
+  const { verifyAuditDocument } = await import('../../replication/setup.js');
+  const verified = asVerification(file, () => {
+    const log = verifyAuditDocument(json, manifest, suite);
+    // Otherwise one bank could make any log pass, by claiming that it comes from Raft.
+    if (!log.certified && !flags.trustExporter)
+      throw new ConcordatError(
+        { code: 'AUDIT_NOT_PROVEN', index: log.checkpoint.index },
+        `no quorum signs the checkpoints of ${log.engine}; give --trust-exporter to accept one bank's signature`,
+      );
+    return log;
+  });
+  const audit = auditFacts(manifest, verified);
+  return { json: audit, page: (paint) => auditLines(audit, paint) };
 }
 
-/** What `concordat verify --complaint` prints. @throws `NOT_VERIFIED` where nobody is convicted */
-export function toldComplaint(
-  file: string,
-  flags: { readonly manifest: string; readonly json?: boolean },
-  suite: Suite,
-): string {
-  const [trusted, parsed] = [readJson(flags.manifest), v.safeParse(complaintShape, readJson(file))];
-  const banks = asVerification(flags.manifest, () => trustedBanksOf(trusted, suite));
-  const { accused, fault, context } = asVerification(file, () =>
-    parsed.success
-      ? Dkg.verifyEvidence(parsed.output.evidence, banks, suite.identity)
-      : dkgError({ code: 'OPRF_KEY_EVIDENCE_INVALID' }, 'it is no complaint about a dealing'),
-  );
-  if (flags.json) return jsonText({ valid: true, accused, fault, context: toHex(context) });
-  const paint = paintFor(process.stdout, process.env);
-  const lines = [
-    ...label('Proven', `${accused} ${DEALING_FAULTS[fault]}`, paint),
-    ...label('Dealt for', toHex(context), paint),
+function verifyComplaintFile({ file, json, manifestJson, flags, suite }: Input): Verified {
+  const banks = asVerification(flags.manifest, () => trustedBanksOf(manifestJson, suite));
+  const { accused, fault, context } = asVerification(file, () => verifyComplaint(json, banks, suite));
+  const facts: Fact[] = [
+    ['Proven', `${accused} ${DEALING_FAULTS[fault]}`],
+    ['Dealt for', toHex(context)],
   ];
-  return `\n  ${paint.bold('✔ the complaint is valid')}\n\n${lines.join('\n')}\n\n`;
+  return {
+    json: { valid: true, accused, fault, context: toHex(context) },
+    page: (paint) => headlinePage('✔ the complaint is valid', facts, paint),
+  };
 }

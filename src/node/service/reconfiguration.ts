@@ -107,7 +107,8 @@ export function latestConfiguration(
   }, known);
 }
 
-const reconfigurationFile = (folder: string, epoch: number): string =>
+/** Returns the path of the signed reconfiguration that takes effect in `epoch`. */
+export const reconfigurationFile = (folder: string, epoch: number): string =>
   join(folder, `${epoch}.succession.json`);
 
 /** Writes the hex-encoded reconfiguration that takes effect in `epoch`, with the last seal before it. */

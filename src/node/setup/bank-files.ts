@@ -1,20 +1,22 @@
+// The folder `setup` handles the files through which banks create a consortium and rotate its keys; the
+// protocol layer has the cryptography. This file names, reads and writes the documents that banks exchange,
+// and protects real manifests from being overwritten.
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { Bls } from '../../crypto/bls/bls.js';
 import {
   readSetupDocument,
   SETUP_FORMATS,
   type SetupDocument,
 } from '../../protocol/config/joining-documents.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { readManifest } from '../../protocol/seal/documents.js';
-import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { asInput, inputError, outputError, usageError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
 
-/** The files of one bank, all beside its keystore: what it published is at hand when it goes on. */
+/**
+ * The paths of one bank's setup files. All are next to its keystore, so that each step finds what the earlier
+ * ones published.
+ */
 export interface BankFiles {
   readonly keystore: string;
   readonly keys: string;
@@ -22,7 +24,7 @@ export interface BankFiles {
   readonly signature: string;
 }
 
-/** The files that belong to a keystore: `bank-a.keystore.json` has `bank-a.pub.json` and so on. */
+/** Returns the files that belong to a keystore: `bank-a.keystore.json` has `bank-a.pub.json`, and so on. */
 export function bankFiles(keystore: string): BankFiles {
   const stem = keystore.replace(/(\.keystore)?\.json$/, '');
   return {
@@ -33,16 +35,15 @@ export function bankFiles(keystore: string): BankFiles {
   };
 }
 
-/**
- * A document that banks exchange.
- * @throws {@link InputOutputError} `INPUT_UNREADABLE`
- */
 function readDocument(file: string): SetupDocument {
   const json = readJson(file);
   return asInput(file, () => readSetupDocument(json));
 }
 
-/** A document of one of these kinds. */
+/**
+ * Reads a setup document, which must be of one of these kinds.
+ * @throws `INPUT_UNREADABLE`
+ */
 export function readSetupFile<const K extends SetupDocument['kind']>(
   file: string,
   kinds: readonly K[],
@@ -54,9 +55,9 @@ export function readSetupFile<const K extends SetupDocument['kind']>(
 }
 
 /**
- * Writes a document that must never change once it is out; the same again is no fault.
- * @param conflict what it means that another one is there
- * @throws {@link InputOutputError} `OUTPUT_FAILED`
+ * Writes a document that must never change once it is published. Writing the same document again succeeds.
+ * @param conflict the reason to report if the file has different content
+ * @throws `OUTPUT_FAILED`
  */
 export function writeOnce(path: string, document: object, conflict: string): void {
   const text = jsonText(document);
@@ -65,8 +66,8 @@ export function writeOnce(path: string, document: object, conflict: string): voi
 }
 
 /**
- * Documents that banks exchange, each given once.
- * @throws {@link InputOutputError} `USAGE_INVALID` for a file that is given twice, or two of one bank that are of one kind;
+ * Reads setup documents of any kind.
+ * @throws `USAGE_INVALID` if a file is given twice, or a bank has two documents of one kind;
  * `INPUT_UNREADABLE`
  */
 export function readSetupFiles(files: readonly string[]): SetupDocument[] {
@@ -100,46 +101,39 @@ function bankOf(document: SetupDocument): string | null {
   }
 }
 
-/** Refuses to go on without a file that an earlier command wrote beside the keystore. */
+/** Checks that a file exists, and otherwise names the command that writes it. */
 export function expectWrittenBy(path: string, command: string): void {
-  if (!existsSync(path)) usageError(`${path} is not there: it is written by \`concordat ${command}\``);
+  if (!existsSync(path)) usageError(`${path} does not exist; \`concordat ${command}\` writes it`);
 }
 
 /**
- * Refuses an output directory in which `manifest.json` is anything but the manifest of a rehearsal. That of a founding cannot
- * be made again, since its banks open their shares of the seed once; neither is any other file of that name ours to replace.
- * Asked before a run, and again before its files are written.
- *
- * @throws {@link InputOutputError} `OUTPUT_FAILED`
+ * Refuses an output directory whose `manifest.json` is anything but the manifest of a dry run. A real
+ * manifest cannot be recreated, because banks reveal their shares of the seed only once. Call it before a
+ * run, and again before writing.
+ * @throws `OUTPUT_FAILED`
  */
 export function expectNoRealManifest(directory: string): void {
   const path = join(directory, 'manifest.json');
-  if (existsSync(path) && !isRehearsal(path))
-    outputError(path, 'it is not the manifest of a rehearsal, and is not overwritten; choose another --out');
+  if (existsSync(path) && !isDryRunManifest(path))
+    outputError(path, 'it is not the manifest of a dry run, and is not overwritten; choose another --out');
 }
 
 /**
- * Refuses to write a manifest over that of another founding; over itself, or a rehearsal's, it may be written.
- * @throws {@link InputOutputError} `OUTPUT_FAILED`
+ * Refuses to write the manifest `text` over any file other than itself or the manifest of a dry run.
+ * @throws `OUTPUT_FAILED`
  */
 export function expectNoOtherManifest(path: string, text: string): void {
-  if (existsSync(path) && readFileSync(path, 'utf8') !== text && !isRehearsal(path))
-    outputError(path, 'it is another file than this manifest, and is not overwritten; choose another --out');
+  if (existsSync(path) && readFileSync(path, 'utf8') !== text && !isDryRunManifest(path))
+    outputError(path, 'it differs from this manifest, and is not overwritten; choose another --out');
 }
 
-/** What the document says of itself will do: this guards against a slip, and not against who altered it. */
-function isRehearsal(path: string): boolean {
+/** Trusts what the file says about itself. This guards against a mistake, not against tampering. */
+function isDryRunManifest(path: string): boolean {
   try {
+    // The file format calls a dry run `rehearsal`.
     const { format, rehearsal } = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
     return format === 'concordat-manifest' && rehearsal === true;
   } catch {
     return false;
   }
-}
-
-/** Reads the manifest that `--succeeds` names, if the option is given. @throws `INPUT_UNREADABLE` */
-export function readPredecessor(file: string | undefined, bls: Bls): Manifest | undefined {
-  if (file === undefined) return undefined;
-  const json = readJson(file);
-  return asInput(file, () => readManifest(json, defaultSuite(bls)));
 }

@@ -1,28 +1,46 @@
-import { progressOn } from '../../cli/progress.js';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
 import type { ProofTerms } from '../../protocol/config/proof-terms.js';
 import { type ManifestProposal, type ProposedBank, proposalDigest } from '../../protocol/config/proposal.js';
 import { usageError } from '../../system/errors.js';
 
-/** What a manifest says of its keys. */
+/** The part of a manifest's proof terms that a ceremony determines. */
 type ProofKeys = Omit<ProofTerms, 'provingTime' | 'maxRows'>;
 
-/** The keys of the ceremony in a folder, verified as one among exactly these banks. @throws `USAGE_INVALID`, as `verifyCeremony` */
-export async function ceremonyKeys(folder: string, banks: readonly ProposedBank[]): Promise<ProofKeys> {
+/** A status line for the verification of a ceremony, which can take minutes. */
+export interface CeremonyProgress {
+  show(text: string): void;
+  clear(): void;
+}
+
+/**
+ * Verifies that the ceremony in a folder was held by exactly these banks, and returns its keys.
+ * @throws `USAGE_INVALID`, and as `verifyCeremony`
+ */
+export async function ceremonyKeys(
+  folder: string,
+  banks: readonly ProposedBank[],
+  progress?: CeremonyProgress,
+): Promise<ProofKeys> {
   const { verifyCeremony } = await import('../../zk/index.js');
-  const { show, clear } = progressOn(process.stderr);
   const { key, practice, circuit, head, phases } = await verifyCeremony(
-    { folder, progress: show },
+    { folder, progress: (text) => progress?.show(text) },
     banks,
-  ).finally(clear);
+  ).finally(() => progress?.clear());
   if (practice) usageError(`--ceremony: ${folder} is one for practice, whose keys prove no statistics`);
   if (!key) usageError(`--ceremony: ${folder} is not finished`);
   const contributors = phases.map((phase) => [...phase.contributors].sort());
   return { circuit: fromHex(circuit), key: key.bytes, transcript: fromHex(head), contributors };
 }
 
-/** Who proposes could have made up keys and contributors: a bank signs them only as the ceremony shows them. @throws `USAGE_INVALID` */
-export async function expectCeremony(proposal: ManifestProposal, folder: string | undefined): Promise<void> {
+/**
+ * Checks a proposal's proof keys and contributors against the ceremony itself, since the proposer could have made them up.
+ * @throws `USAGE_INVALID`
+ */
+export async function expectCeremony(
+  proposal: ManifestProposal,
+  folder: string | undefined,
+  progress?: CeremonyProgress,
+): Promise<void> {
   const { proofs, banks } = proposal;
   if (!proofs) {
     if (folder !== undefined) usageError('--ceremony: the proposal requires no proofs');
@@ -30,7 +48,7 @@ export async function expectCeremony(proposal: ManifestProposal, folder: string 
   }
   if (folder === undefined)
     usageError('the proposal requires proofs: --ceremony is needed, to check their keys');
-  const shown = { ...proposal, proofs: { ...proofs, ...(await ceremonyKeys(folder, banks)) } };
+  const shown = { ...proposal, proofs: { ...proofs, ...(await ceremonyKeys(folder, banks, progress)) } };
   if (!equalBytes(proposalDigest(shown), proposalDigest(proposal)))
     usageError(`--ceremony: the proposal has other keys or contributors than ${folder}`);
 }

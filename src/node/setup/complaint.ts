@@ -1,8 +1,12 @@
+// Complaint files, which hold publicly verifiable evidence that a bank dealt wrongly in the DKG of the OPRF
+// key.
+
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { header, hexUpTo } from '../../protocol/config/document-shapes.js';
 import { readSetupDocument, SETUP_FORMATS } from '../../protocol/config/joining-documents.js';
+import { Dkg } from '../../protocol/oprf/dkg/dkg.js';
 import { type DkgError, dkgError } from '../../protocol/oprf/dkg/messages.js';
 import type { Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { readManifest } from '../../protocol/seal/documents.js';
@@ -11,11 +15,14 @@ import { jsonText } from '../../report/artifacts.js';
 import { writeFile } from '../../system/output.js';
 import { fileOfBank } from '../oprf/share-file.js';
 
-/** The `format` of evidence against a dealing. */
+/** The `format` of a complaint file. */
 export const COMPLAINT_FORMAT = 'concordat-complaint';
-export const complaintShape = v.strictObject({ ...header(COMPLAINT_FORMAT), evidence: hexUpTo(1 << 17) });
+const complaintShape = v.strictObject({ ...header(COMPLAINT_FORMAT), evidence: hexUpTo(1 << 17) });
 
-/** Runs a step. A bad dealing that it meets leaves its evidence in the folder, and the error says where. */
+/**
+ * Runs a step of the setup. If it fails on a bad dealing, writes the evidence into `folder` and adds the path
+ * to the error.
+ */
 export async function withComplaintFile<T>(folder: string, step: () => Promise<T>): Promise<T> {
   try {
     return await step();
@@ -26,12 +33,26 @@ export async function withComplaintFile<T>(folder: string, step: () => Promise<T
     writeFile(file, jsonText({ format: COMPLAINT_FORMAT, version: 1, evidence: toHex(detail.evidence) }));
     return dkgError(
       detail,
-      `${error.message}; send ${file} to all, for \`concordat verify --complaint\`; all begin again from the first step`,
+      `${error.message}; send ${file} to all banks, for \`concordat verify --complaint\`; all must start again from the first step`,
     );
   }
 }
 
-/** The banks of a manifest, a proposal or a public-key file: a founding that failed has no manifest. */
+/**
+ * Verifies the JSON of a complaint file, and returns the accused bank and its fault.
+ * @throws `OPRF_KEY_EVIDENCE_INVALID` if it proves no fault
+ */
+export function verifyComplaint(json: unknown, banks: Shareholders['banks'], suite: Suite) {
+  const parsed = v.safeParse(complaintShape, json);
+  return parsed.success
+    ? Dkg.verifyEvidence(parsed.output.evidence, banks, suite.identity)
+    : dkgError({ code: 'OPRF_KEY_EVIDENCE_INVALID' }, 'it is not a complaint about a dealing');
+}
+
+/**
+ * Reads the banks from a manifest, a proposal or a public-key file. The last two are accepted because a
+ * failed setup leaves no manifest.
+ */
 export function trustedBanksOf(json: unknown, suite: Suite): Shareholders['banks'] {
   const { format } = (json ?? {}) as { format?: unknown };
   const isEarly = format === SETUP_FORMATS.keys || format === SETUP_FORMATS.proposal;

@@ -1,3 +1,6 @@
+// The setup of a consortium as `concordat node init` runs it: three rounds in which every bank puts a file
+// into an exchange folder and waits for those of the others. The rounds publish keys, reveals and signatures.
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -24,29 +27,41 @@ import { dkgOf, keySharingOf } from '../../protocol/config/proposal.js';
 import type { DkgContribution } from '../../protocol/oprf/dkg/offer.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import { printable } from '../../report/terminal/printable.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { sharesBeside } from '../oprf/share-file.js';
 import { type BankFiles, bankFiles, readSetupFile, writeOnce } from './bank-files.js';
+import type { CeremonyProgress } from './ceremony-keys.js';
 import { ShareFolder } from './share-folder.js';
 import { banksOfOtherProfile, type ProposedTerms, proofTerms, type Settings } from './terms.js';
 
+const POLL_MS = 200;
+
+/** The reason that is reported for an existing file of a different setup. */
+export const OTHER_SETUP = 'it belongs to another setup; all banks must start again in empty folders';
+
+/** One bank's view of the exchange. */
 interface Exchange {
   readonly bank: string;
+  /** The names of all banks. */
   readonly ids: readonly string[];
   readonly files: BankFiles;
+  /** The path of the exchange folder. */
   readonly exchange: string;
+  /** Receives a line whenever the files to send or to wait for change. */
+  readonly onStatus: (line: string) => void;
+  readonly progress: CeremonyProgress;
 }
 
 /** The content of consortium.json, checked and with its defaults. */
-interface Agreement {
+interface AgreedSettings {
   readonly agreed: ProposedTerms;
   readonly settings: Settings;
   readonly scheme: PostQuantumScheme | undefined;
 }
 
-export async function found(
-  { agreed: { oprf: guessing, ...agreed }, settings, scheme }: Agreement,
+/** Runs the three rounds and returns the manifest. After an interruption it continues from the files that the bank has already written. */
+export async function runSetupExchange(
+  { agreed: { oprf, ...agreed }, settings, scheme }: AgreedSettings,
   among: Exchange,
   secrets: BankSecrets,
   suite: Suite,
@@ -64,27 +79,29 @@ export async function found(
   const own = {
     ...keys,
     ...(scheme && { postQuantum: earlier?.postQuantum ?? postQuantumKey(keys, secrets, scheme) }),
-    ...(guessing && { keyOffer: earlier?.keyOffer ?? shares.offer(null) }),
+    ...(oprf && { keyOffer: earlier?.keyOffer ?? shares.offer(null) }),
   };
   const banks = await round(among, 'keys', keysDocument(own), ({ keys }) => keys);
   const otherProfile = banksOfOtherProfile(agreed.profile, banks);
   if (otherProfile)
-    usageError(`${otherProfile}: all banks need the same consortium.json, and begin anew in empty folders`);
+    usageError(
+      `${otherProfile}: all banks need the same consortium.json, and must start again in empty folders`,
+    );
   const proposal = proposeManifest(
     {
       ...agreed,
       banks,
-      ...(guessing && { oprf: { ...guessing, version: 1 } }),
-      ...(await proofTerms(settings, agreed.schema, banks)),
+      ...(oprf && { oprf: { ...oprf, version: 1 } }),
+      ...(await proofTerms(settings, agreed.schema, banks, among.progress)),
     },
     bls,
   );
-  const generation = dkgOf(proposal);
+  const dkg = dkgOf(proposal);
   const open = (contribution?: DkgContribution) => revealShare(proposal, own, bls, secrets, contribution);
-  // A dealing cannot be made again once its one-time secret is erased. That it is for this proposal is checked with all others.
-  const dealt =
-    generation && existsSync(files.reveal) ? readSetupFile(files.reveal, ['reveal']).reveal : null;
-  const opened = dealt ?? (generation ? shares.dealing(generation, open) : open());
+  // A dealing cannot be repeated once its one-time secret is erased, so an existing one is reused.
+  // `buildManifestBody` checks that it is for this proposal.
+  const dealt = dkg && existsSync(files.reveal) ? readSetupFile(files.reveal, ['reveal']).reveal : null;
+  const opened = dealt ?? (dkg ? shares.deal(dkg, open) : open());
   const reveals = [opened, ...(await round(among, 'reveal', revealDocument(opened), ({ reveal }) => reveal))];
   const body = buildManifestBody(proposal, reveals);
   const sharing = keySharingOf(proposal, reveals);
@@ -93,38 +110,38 @@ export async function found(
   return assembleManifest(body, await round(among, 'signature', signed, ({ signature }) => signature), suite);
 }
 
-/** Publishes a document and waits for those of all. The bank's own copy comes first: it keeps a share from a second proposal. */
+/**
+ * Publishes a document and waits for those of all banks. The bank's own copy is written first, because it
+ * prevents a reveal for a second proposal.
+ */
 async function round<K extends 'keys' | 'reveal' | 'signature', T extends { readonly id: string }>(
-  { bank, ids, files, exchange }: Exchange,
+  { bank, ids, files, exchange, onStatus }: Exchange,
   kind: K,
   document: object,
   take: (document: Extract<SetupDocument, { kind: K }>) => T,
 ): Promise<T[]> {
   const fileOf = (id: string): string => bankFiles(join(exchange, `${id}.keystore.json`))[kind];
-  for (const path of [files[kind], fileOf(bank)]) writeOnce(path, document, OTHER);
+  for (const path of [files[kind], fileOf(bank)]) writeOnce(path, document, OTHER_SETUP);
   const taken = new Map<string, T>();
-  for (let said = ''; ; await sleep(LOOK_MS)) {
+  for (let reported = ''; ; await sleep(POLL_MS)) {
     const missing: string[] = [];
     for (const id of ids.filter((each) => !taken.has(each))) {
       try {
         const read = take(readSetupFile(fileOf(id), [kind]));
-        if (read.id !== id) inputError(fileOf(id), `it is of ${read.id}`);
+        if (read.id !== id) inputError(fileOf(id), `it belongs to ${read.id}`);
         taken.set(id, read);
       } catch (error) {
-        // It may be half copied.
+        // The file may be only half copied, so it is read again at the next poll.
         if (!isConcordatError(error)) throw error;
         missing.push(existsSync(fileOf(id)) ? failureLine(error) : fileOf(id));
       }
     }
     const send = `send ${fileOf(bank)} to all`;
-    const line = printable(missing.length > 0 ? `${send}; waiting for ${missing.join(', ')}` : send);
-    // The last bank of a round waits for nobody, and all wait for its file.
-    const isNews = missing.length > 0 ? line !== said : said === '' && ids.length > 1;
-    if (isNews) process.stderr.write(`concordat: ${line}\n`);
+    const line = missing.length > 0 ? `${send}; waiting for ${missing.join(', ')}` : send;
+    // The last bank of a round waits for nobody, but must still be told to send its file.
+    const isNews = missing.length > 0 ? line !== reported : reported === '' && ids.length > 1;
+    if (isNews) onStatus(line);
     if (missing.length === 0) return ids.map((id) => taken.get(id)!);
-    said = line;
+    reported = line;
   }
 }
-
-const LOOK_MS = 200;
-export const OTHER = 'it is of another founding; all banks begin anew, in empty folders';

@@ -24,10 +24,14 @@ import {
 } from '../oprf/share-file.js';
 import { writeOnce } from './bank-files.js';
 
-/** One bank's side of a generation, in its folder of shares. It takes part in one at a time. All methods throw `InputOutputError`. */
+/**
+ * One bank's side of a DKG of the OPRF key, kept in its folder of shares. The bank takes part in one DKG at a
+ * time. All methods throw `InputOutputError`.
+ */
 export class ShareFolder {
+  /** The path of the one-time secret, to whose public key the other banks encrypt their dealings. */
   readonly #oneTime: string;
-  /** Names the plan for which the one-time secret has dealt. */
+  /** The path of the file that records the DKG plan for which the one-time secret has dealt. */
   readonly #dealt: string;
 
   constructor(
@@ -39,7 +43,10 @@ export class ShareFolder {
     this.#dealt = fileOfBank(folder, bank, 'dealt');
   }
 
-  /** Begins a generation, and gives up any that is not finished. @param withoutShare it is lost, or not needed */
+  /**
+   * Starts a DKG, abandoning any unfinished one, and returns the bank's offer.
+   * @param withoutShare whether the bank's current share is lost or not needed
+   */
   offer(predecessor: DkgPredecessor | null, withoutShare = false): Uint8Array {
     const { folder, bank: id, secrets } = this;
     const own = { id, identity: secrets.use('identity', (key) => identity.publicKey(key)) };
@@ -47,7 +54,7 @@ export class ShareFolder {
     if (holds && !existsSync(shareFile(folder, predecessor.oprf, id)))
       inputError(
         folder,
-        `it has no share of ${id} under the manifest in force: name the folder with --shares, or say --lost-share`,
+        `it has no share of ${id} under the manifest in force: name the right folder with --shares, or give --lost-share`,
       );
     const share = holds ? readShare(folder, predecessor, id, secrets) : null;
     const oneTime = randomBytes(32);
@@ -56,8 +63,11 @@ export class ShareFolder {
     return createDkgOffer(id, { oneTime, share }, predecessor, secrets, identity);
   }
 
-  /** What `deal` makes of the bank's contribution; never for a second plan, whose last mover would know this bank's part. */
-  dealing<T>({ plan, keepsKey, dealers }: Dkg, deal: (contribution: DkgContribution) => T): T {
+  /**
+   * Passes the bank's contribution to `deal` and returns the result. It refuses a second plan, because the bank that moves last
+   * in that one would already know this bank's part of the key.
+   */
+  deal<T>({ plan, keepsKey, dealers }: Dkg, deal: (contribution: DkgContribution) => T): T {
     const { folder, bank, secrets } = this;
     const oneTime = this.#readOneTime();
     const reshares = keepsKey && dealers.some((dealer) => plan.banks[dealer]!.id === bank);
@@ -66,11 +76,18 @@ export class ShareFolder {
       share: reshares ? readShare(folder, plan.predecessor!, bank, secrets) : null,
     });
     const record = { plan: toHex(dkgHash('dealt', encode(planCodec, plan))) };
-    writeOnce(this.#dealt, record, `${bank} has dealt for other banks or one-time keys: all begin again`);
+    writeOnce(
+      this.#dealt,
+      record,
+      `${bank} has dealt for other banks or one-time keys: all banks must start again`,
+    );
     return dealt;
   }
 
-  /** The bank's share under a manifest that is to be signed, as read back from its file. The one-time secret is gone then. */
+  /**
+   * Stores the bank's share under the manifest that is about to be signed, erases the one-time secret, and
+   * returns the share as read back from its file.
+   */
   receive(body: ManifestBody, sharing: DkgResult, predecessor?: DkgPredecessor | null): Uint8Array {
     const { folder, bank, secrets } = this;
     const index = body.banks.findIndex(({ id }) => id === bank);
@@ -78,7 +95,7 @@ export class ShareFolder {
     if (!existsSync(shareFile(folder, body.oprf!, bank)))
       writeShare(folder, body.oprf!, bank, receive(), secrets, predecessor?.oprf);
     const share = readShare(folder, body, bank, secrets);
-    // Where a command is repeated, the secret that is there may be that of a later generation.
+    // If a command is repeated, the stored secret may belong to a later DKG, and must then be kept.
     if (unlessRefused(receive)) this.#forget();
     return share;
   }
@@ -87,12 +104,12 @@ export class ShareFolder {
     if (!existsSync(this.#oneTime))
       inputError(
         this.folder,
-        `it has no one-time key of ${this.bank}: the bank has signed already, or began with other --shares`,
+        `it has no one-time key of ${this.bank}: the bank has signed already, or started with a different --shares`,
       );
     return readSecret(this.#oneTime, this.secrets);
   }
 
-  /** In this order: the secret must never be there without the record of what it dealt for. */
+  /** Erases the one-time secret first, so that it never exists without the record of what it dealt for. */
   #forget(): void {
     eraseSecret(this.#oneTime);
     eraseSecret(this.#dealt);

@@ -32,7 +32,7 @@ import type { Role } from '../../protocol/config/roles.js';
 import type { OprfLimits } from '../../protocol/oprf/terms.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { ceremonyKeys } from './ceremony-keys.js';
+import { type CeremonyProgress, ceremonyKeys } from './ceremony-keys.js';
 
 /** The settings with which a consortium is created. `concordat manifest --help` describes each. */
 export interface Settings {
@@ -69,7 +69,7 @@ export interface ProposedTerms extends Omit<ManifestProposal, 'banks' | 'oprf' |
 /** The consortium that is being created. */
 interface Context {
   readonly schema: Schema;
-  /** The banks, in the order in which they will be given to `propose`. */
+  /** The banks, in the order in which they will be given to `proposeManifest`. */
   readonly banks: readonly { readonly id: string }[];
   /** The manifest in force, if this is its successor. */
   readonly predecessor?: Manifest | undefined;
@@ -77,7 +77,8 @@ interface Context {
 }
 
 /**
- * The profile that was asked for; otherwise that of the manifest in force, or `private` for a new consortium.
+ * Returns the profile that was asked for; otherwise that of the manifest in force, or `private` for a new
+ * consortium.
  * @throws `USAGE_INVALID` for a `shared` successor of a `private` manifest
  */
 export function chosenProfile(profile: Profile | undefined, predecessor: Manifest | undefined): Profile {
@@ -105,7 +106,7 @@ export function proposedTerms(settings: Settings, context: Context): ProposedTer
         : `the profile ${unprotected}`,
     );
   expectNoHashPartition(profile, schema);
-  const guessing = oprfLimits(settings, profile, context);
+  const oprf = oprfLimits(settings, profile, context);
   const parameters = parametersOf(settings, profile, predecessor);
   expectProofSettings(settings, parameters, context);
   return {
@@ -114,7 +115,7 @@ export function proposedTerms(settings: Settings, context: Context): ProposedTer
     schema,
     profile,
     parameters,
-    ...(guessing && { oprf: guessing }),
+    ...(oprf && { oprf }),
     ...(roles !== undefined && { roles: readRolesFile(roles, banks) }),
   };
 }
@@ -147,7 +148,7 @@ function oprfLimits(
   if (profile === 'shared') {
     if ((oprfBudget ?? oprfAllowance ?? oprfPeriod) === undefined) return undefined;
     usageError(
-      `${spell('oprfBudget')}, ${spell('oprfAllowance')} and ${spell('oprfPeriod')} go with ${spell('profile', 'private')}`,
+      `${spell('oprfBudget')}, ${spell('oprfAllowance')} and ${spell('oprfPeriod')} require ${spell('profile', 'private')}`,
     );
   }
   const defaults = records === undefined ? predecessor?.oprf : oprfLimitsFor(records);
@@ -169,10 +170,10 @@ function expectProofSettings(
   if (settings.proofs !== 'required') {
     if ((settings.ceremony ?? settings.provingTime ?? settings.provenRows) === undefined) return;
     usageError(
-      `${spell('ceremony')}, ${spell('provingTime')} and ${spell('provenRows')} go with ${required}`,
+      `${spell('ceremony')}, ${spell('provingTime')} and ${spell('provenRows')} require ${required}`,
     );
   }
-  // Under `private` nothing but an explicit choice opens totals.
+  // Under `private`, totals are opened only by an explicit choice.
   if (settings.statistics === undefined && parameters.statistics === 'none')
     usageError(
       `${required} proves totals, and the private profile opens none unless you add ${spell('statistics', 'aggregate')}`,
@@ -192,13 +193,15 @@ export function banksOfOtherProfile(profile: Profile, banks: readonly ProposedBa
 }
 
 /**
- * The terms of proofs, with the keys of a ceremony among exactly these banks. {@link proposedTerms} has checked the settings.
+ * Returns the proof terms, with the keys of a ceremony among exactly these banks. {@link proposedTerms} has
+ * checked the settings.
  * @throws as `ceremonyKeys`
  */
 export async function proofTerms(
   settings: Settings,
   schema: Schema,
   banks: readonly ProposedBank[],
+  progress: CeremonyProgress,
 ): Promise<Pick<ManifestProposal, 'proofs'>> {
   const {
     ceremony,
@@ -206,7 +209,7 @@ export async function proofTerms(
     provingTime = defaultProvingTime(schema, maxRows),
   } = settings;
   if (ceremony === undefined) return {};
-  return { proofs: { provingTime, maxRows, ...(await ceremonyKeys(ceremony, banks)) } };
+  return { proofs: { provingTime, maxRows, ...(await ceremonyKeys(ceremony, banks, progress)) } };
 }
 
 /**

@@ -4,7 +4,7 @@ import type { VerifiedAudit } from '../../replication/operations/audit-export.js
 import type { Paint } from '../terminal/paint.js';
 import { label } from '../terminal/table.js';
 import { grouped } from './amount.js';
-import { DRY_RUN_FACT } from './seal.js';
+import { DRY_RUN_FACT } from './facts.js';
 
 /** What `concordat verify --json` prints of an audit log. */
 export function auditFacts(manifest: Manifest, audit: VerifiedAudit) {

@@ -2,39 +2,42 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import type { VerifiedDecision } from '../../replication/decisions/document.js';
 import type { DecisionGuarantee, DecisionTerms } from '../../replication/decisions/terms.js';
 import type { Paint } from '../terminal/paint.js';
-import { label } from '../terminal/table.js';
 import { counted } from './amount.js';
-import { DRY_RUN_FACT } from './seal.js';
+import { DRY_RUN_FACT, headlinePage } from './facts.js';
 
+/** Returns the facts about a decision's question, its rule and what the rule guarantees. */
 export function decisionFacts(
   { size, faults }: Manifest,
   terms: DecisionTerms,
-  { maxByzantine: liars, maxAbsent: absent, byzantineSafe }: DecisionGuarantee,
+  { maxByzantine, maxAbsent, byzantineSafe }: DecisionGuarantee,
 ): [string, string][] {
   const facts: [string, string][] = [
     ['Decision', terms.id],
     ['Subject', terms.subject],
     ['Rule', `${terms.rule}: ${terms.threshold} of ${size} votes, the same in ${terms.rounds} rounds`],
-    ['Bears', `${counted(liars, 'liar')}; can decide without ${counted(absent, 'bank')}`],
+    [
+      'Tolerates',
+      `${counted(maxByzantine, 'Byzantine bank')}; can decide without ${counted(maxAbsent, 'bank')}`,
+    ],
   ];
   if (!byzantineSafe)
     facts.push([
       'Not safe',
-      liars < faults
-        ? `${counted(liars + 1, 'liar')} could have the opposite certified too`
+      maxByzantine < faults
+        ? `${counted(maxByzantine + 1, 'Byzantine bank')} could get the opposite certified too`
         : 'too many banks are proven faulty',
     ]);
   return facts;
 }
 
-export const page = (headline: string, facts: readonly [string, string][], paint: Paint): string[] => [
-  '',
-  `  ${paint.bold(headline)}`,
-  '',
-  ...facts.flatMap(([name, words]) => label(name, words, paint)),
-];
+/** Marks a headline with a green tick only for an approval that is safe against Byzantine banks, and with a warning otherwise. */
+export const decisionHeadline = (
+  text: string,
+  { outcome, byzantineSafe }: { outcome: string | null; byzantineSafe: boolean },
+  paint: Paint,
+): string => (outcome === 'approved' && byzantineSafe ? paint.green(`✔ ${text}`) : paint.yellow(`! ${text}`));
 
-/** What `verify` prints of a decision. */
+/** Formats a verified decision for the terminal. */
 export function verifiedDecisionLines(
   manifest: Manifest,
   decision: VerifiedDecision,
@@ -46,12 +49,8 @@ export function verifiedDecisionLines(
     facts.push([i === 0 ? 'Signed by' : '', reason ? `${bank}: ${reason}` : bank]);
   facts.push(['Evidence', faulty.map((bank) => `${bank} changed its vote`).join('; ') || 'none']);
   if (decision.dryRun) facts.push(DRY_RUN_FACT);
-  const told = outcome
+  const text = outcome
     ? `the certificate is valid: ${outcome} in attempt ${decision.attempt}`
     : 'the evidence is valid; no outcome is certified';
-  return page(
-    outcome === 'approved' && decision.byzantineSafe ? paint.green(`✔ ${told}`) : paint.yellow(`! ${told}`),
-    facts,
-    paint,
-  );
+  return headlinePage(decisionHeadline(text, decision, paint), facts, paint);
 }

@@ -3,7 +3,7 @@ import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js
 import { formatPosition, type InputOutputError } from '../../system/errors.js';
 import { counted, grouped } from './amount.js';
 
-/** Why the canonical bytes of a document were refused, for a reader; null for an error of another kind. */
+/** Explains why the canonical bytes of a document could not be decoded. Returns null for other errors. */
 export function describeEncodingError({ detail }: ConcordatError): string | null {
   if (!Object.hasOwn(WORDS, detail.code)) return null;
   const fault = detail as EncodingError;
@@ -13,18 +13,21 @@ export function describeEncodingError({ detail }: ConcordatError): string | null
 const WORDS: {
   readonly [C in EncodingError['code']]: (fault: Extract<EncodingError, { code: C }>) => string;
 } = {
-  ENCODING_NOT_BYTES: () => 'is no bytes',
+  ENCODING_NOT_BYTES: () => 'is not a byte string',
   ENCODING_TRUNCATED: ({ what, offset }) => `ends too early: ${what} at byte ${grouped(offset)} is cut off`,
   ENCODING_TRAILING: ({ offset, left }) =>
-    `goes on after its end: ${counted(left, 'byte')} too many from byte ${grouped(offset)} on`,
+    `continues after its end: ${counted(left, 'byte')} too many from byte ${grouped(offset)} on`,
   ENCODING_TOO_LARGE: ({ what, limit, got }) =>
-    `has a ${what} of ${grouped(got)}, the most is ${grouped(limit)}`,
+    `has a ${what} of ${grouped(got)}, but the limit is ${grouped(limit)}`,
   ENCODING_NOT_CANONICAL: ({ what, offset }) =>
-    `has a ${what} at byte ${grouped(offset)} that is not in its only form`,
+    `has a ${what} at byte ${grouped(offset)} that is not in canonical form`,
   ENCODING_OUT_OF_RANGE: ({ what }) => `has a ${what} out of range`,
 };
 
-/** What `check` gives; what it refuses is blamed on `file`, since its own errors do not know where bytes came from. */
+/**
+ * Runs `check`, and rethrows any `ConcordatError` as `NOT_VERIFIED` for `file`. The verifiers themselves do
+ * not know which file their bytes came from.
+ */
 export function asVerification<T>(file: string, check: () => T): T {
   try {
     return check();

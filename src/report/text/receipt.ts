@@ -4,9 +4,13 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkReceipt } from '../../protocol/seal/receipts/check-receipt.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { neutralise } from '../csv-text.js';
-import { DRY_RUN_FACT } from './seal.js';
+import { DRY_RUN_FACT } from './facts.js';
 
-/** Checks a receipt, and says it for programs and for people, without sensitive values. @throws as `checkReceipt` */
+/**
+ * Verifies a receipt, and describes it as JSON and as facts for the terminal. Sensitive values are redacted
+ * in both.
+ * @throws as `checkReceipt`
+ */
 export function describeReceipt(
   manifest: Manifest,
   document: unknown,
@@ -21,7 +25,8 @@ export function describeReceipt(
       ? [[name, sensitive ? REDACTED : claim.row[name]] as const]
       : [],
   );
-  // Quoted, and what cannot be seen written out: a key that only looks like another must not pass for it.
+  // Values are quoted and invisible characters escaped, so that a key cannot pass for another that looks the
+  // same.
   const quoted = (text: unknown): string => neutralise(JSON.stringify(text));
   const facts: [string, string][] = [
     ['Consortium', manifest.body.name],
@@ -34,16 +39,19 @@ export function describeReceipt(
   if (undecidedFields.length > 0) facts.push(['Undecided', undecidedFields.join(', ')]);
   if (claim.state === 'undecided') facts.push(['Class', claim.class]);
   if (claim.state === 'present' && claim.override)
-    facts.push(['Override', `number ${claim.override} decided what the books left open of this row`]);
+    facts.push([
+      'Override',
+      `number ${claim.override} decided what the banks’ records left open in this row`,
+    ]);
   if (verified.absentByOverride)
     facts.push([
       'Overrides',
       `made ${verified.absentByOverride} of this epoch’s keys absent; this may be one`,
     ]);
   if (verified.dryRun) facts.unshift(DRY_RUN_FACT);
-  const told = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
+  const redacted = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
   return {
-    json: { valid: true, ...verified, key, claim: told },
+    json: { valid: true, ...verified, key, claim: redacted },
     verdict: `✔ the receipt is valid: its key is ${claim.state}`,
     facts,
   };

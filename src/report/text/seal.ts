@@ -1,3 +1,5 @@
+// The JSON and the terminal page of a verified seal, and of a verified seal over the seals of all partitions.
+
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { type Manifest, manifestDigest } from '../../protocol/config/manifest.js';
@@ -6,13 +8,13 @@ import { evidenceName } from '../../protocol/evidence/evidence.js';
 import { partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
 import type { VerifiedSeal } from '../../protocol/seal/seal.js';
 import type { Paint } from '../terminal/paint.js';
-import { label } from '../terminal/table.js';
 import { counted, grouped } from './amount.js';
+import { type Fact, labelledLines } from './facts.js';
 import { PROOF_TRUST_ASSUMPTIONS, proofKeyFacts } from './proof-words.js';
 import { evidenceInWords, toleranceInWords } from './verdict.js';
 
-const REHEARSAL =
-  'one process made the keys of all banks, and can make any such seal: it proves nothing to others';
+const DRY_RUN_WARNING =
+  'one process generated the keys of all banks and can produce any such seal, so it proves nothing to others';
 
 const accusations = (manifest: Manifest, seal: VerifiedSeal): { accused: string; kind: string }[] =>
   seal.evidence.map((evidence) => ({
@@ -25,20 +27,22 @@ const overrideFacts = ({ overrides }: VerifiedSeal, where = ''): [string, string
     ? [
         [
           'Overrides',
-          `${grouped(overrides.standing.length)} in edition ${overrides.version}, signed by ${listedNames(overrides.signers)}${where}`,
+          `${grouped(overrides.standing.length)} in version ${overrides.version}, signed by ${listedNames(overrides.signers)}${where}`,
         ],
       ]
     : [];
 
+/** Returns the JSON of a verified seal over partitions. */
 export function partitionsJson(manifest: Manifest, { seals, ...whole }: VerifiedPartitions): object {
   const partitions = partitionBodies(manifest).map((body, i) => ({
-    ...asJson(manifest, seals[i]!),
+    ...sealJson(manifest, seals[i]!),
     consortiumId: toHex(manifestDigest(body)),
     partition: body.schema.partition,
   }));
   return { valid: true, consortium: manifest.body.name, ...whole, partitions };
 }
 
+/** Formats a verified seal over partitions for the terminal. */
 export function partitionsLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint): string[] {
   const accused = whole.seals.flatMap((seal, i) =>
     accusations(manifest, seal).map(
@@ -65,7 +69,8 @@ const keysInWords = ({ totals }: Pick<VerifiedSeal, 'totals'>): string =>
     .map((name) => `${grouped(totals[name])} ${name}`)
     .join(', ');
 
-export function asJson(manifest: Manifest, seal: VerifiedSeal): object {
+/** Returns the JSON of a verified seal. */
+export function sealJson(manifest: Manifest, seal: VerifiedSeal): object {
   return {
     valid: true,
     dryRun: seal.dryRun,
@@ -90,17 +95,22 @@ export function asJson(manifest: Manifest, seal: VerifiedSeal): object {
   };
 }
 
-export function lines(
+/**
+ * Formats a verified seal for the terminal.
+ * @param history the id of the genesis manifest and the first epochs of its successors, if they were followed
+ * @param signatures a description of the classical and post-quantum signatures, if the manifest has both
+ */
+export function sealLines(
   manifest: Manifest,
   seal: VerifiedSeal,
-  lineage: { founding: string; successions: number[] } | null,
-  held: { readonly facts: readonly [string, string][] },
+  history: { genesis: string; reconfigurations: number[] } | null,
+  signatures: string | undefined,
   paint: Paint,
 ): string[] {
   const evidence = accusations(manifest, seal).map(
     ({ accused, kind }) => `${accused} ${evidenceInWords(kind)}`,
   );
-  const facts: [string, string][] = [
+  const facts: Fact[] = [
     ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
     ['Profile', manifest.profile],
     ['Epoch', grouped(seal.epoch)],
@@ -110,7 +120,7 @@ export function lines(
     ['Decided by', listedNames(seal.signers)],
     ['Computed by', listedNames(seal.executors)],
     ...overrideFacts(seal),
-    ...held.facts,
+    ['Signatures', signatures],
     ['Evidence', evidence.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),
     ...(manifest.proofs ? PROOF_TRUST_ASSUMPTIONS : []).map((text): [string, string] => ['Trusts', text]),
@@ -122,14 +132,14 @@ export function lines(
   if (partition)
     facts.unshift([
       'Partition',
-      `index ${partition.index} of ${partition.count}: it says nothing of keys in the others`,
+      `index ${partition.index} of ${partition.count}: the seal says nothing about keys in other partitions`,
     ]);
-  if (lineage)
+  if (history)
     facts.push(
-      ['Founding', lineage.founding],
+      ['Genesis', history.genesis],
       [
         'Succeeded',
-        lineage.successions.map((epoch) => `in epoch ${epoch}`).join(', ') || 'not up to this epoch',
+        history.reconfigurations.map((epoch) => `in epoch ${epoch}`).join(', ') || 'not up to this epoch',
       ],
     );
   return verdictLines(seal, facts, paint);
@@ -137,21 +147,15 @@ export function lines(
 
 function verdictLines(
   seal: Pick<VerifiedSeal, 'totals' | 'dryRun'>,
-  facts: readonly [string, string][],
+  facts: readonly Fact[],
   paint: Paint,
 ): string[] {
   const open = seal.totals.unvouched + seal.totals.unresolved;
   return [
     '',
     `  ${paint.bold(open === 0 ? paint.green('✔ the seal is valid') : paint.yellow(`! the seal is valid, ${counted(open, 'key')} of its result ${open === 1 ? 'is' : 'are'} open`))}`,
-    ...(seal.dryRun ? ['', ...label('Rehearsal', REHEARSAL, paint)] : []),
+    ...(seal.dryRun ? ['', ...labelledLines([['Dry run', DRY_RUN_WARNING]], paint)] : []),
     '',
-    ...facts.flatMap(([name, text]) => label(name, text, paint)),
+    ...labelledLines(facts, paint),
   ];
 }
-
-/** The fact that stands with whatever was verified under the manifest of a rehearsal. */
-export const DRY_RUN_FACT: [string, string] = [
-  'Rehearsal',
-  'one process made the keys of all banks: it proves nothing to others',
-];

@@ -1,0 +1,210 @@
+// One bank's steps of a key rotation, on the public files that the banks exchange. `KeyRotation` has the cryptography; this file
+// reads and writes the request, the approvals, the DKG dealings and the signatures.
+
+import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import { assembleManifest, signManifest } from '../../protocol/config/joining.js';
+import { inHex, signatureDocument } from '../../protocol/config/joining-documents.js';
+import type { BankEntry, Manifest, ManifestBody } from '../../protocol/config/manifest.js';
+import type { Dkg, DkgResult } from '../../protocol/oprf/dkg/dkg.js';
+import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
+import { KeyRotation, ROTATION_SHAPES } from '../../protocol/reconfiguration/key-rotation.js';
+import { manifestDocument } from '../../protocol/seal/documents.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import { jsonText } from '../../report/artifacts.js';
+import { clipped } from '../../report/terminal/printable.js';
+import { asOutput, inputError, outputError, usageError } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
+import { PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import { fileOfBank, readShare } from '../oprf/share-file.js';
+import { readSetupFile, writeOnce } from './bank-files.js';
+import { ShareFolder } from './share-folder.js';
+
+const OTHER_ROTATION = 'it belongs to another rotation; each rotation needs its own folder';
+
+/** The body of the next manifest, and the result of its DKG under the `private` profile. */
+interface Successor {
+  readonly body: ManifestBody;
+  readonly sharing: DkgResult | undefined;
+}
+
+/** The folders that a rotation uses. */
+interface RotationPaths {
+  /** The folder of the rotation's public files. */
+  readonly folder: string;
+  /** The folder of this bank's OPRF key shares. */
+  readonly shares: string;
+}
+
+/** The folder of one key rotation. Methods that take `secrets` expect the keys that the bank will have after the rotation. */
+export class RotationFolder {
+  constructor(
+    private readonly paths: RotationPaths,
+    readonly rotation: KeyRotation,
+    private readonly suite: Suite,
+  ) {}
+
+  /** Opens a folder that already has a request to rotate keys of the manifest `inForce`. */
+  static open(paths: RotationPaths, inForce: Manifest, suite: Suite): RotationFolder {
+    const shape = v.variant('format', [ROTATION_SHAPES.request, ROTATION_SHAPES.refresh]);
+    const request = readDocument(requestFileIn(paths.folder), shape);
+    return new RotationFolder(paths, new KeyRotation(inForce, request, suite), suite);
+  }
+
+  /** The path of the request. */
+  get requestFile(): string {
+    return requestFileIn(this.paths.folder);
+  }
+
+  /** Creates the folder and writes the request. Every bank writes the same request for a refresh. */
+  writeRequest(): void {
+    const { request } = this.rotation;
+    makeFolder(this.paths.folder);
+    if (request.id !== null) writeOnce(this.requestFile, documentOf('request', request), OTHER_ROTATION);
+    else
+      writeOnce(
+        this.requestFile,
+        documentOf('refresh', request),
+        `${OTHER_ROTATION}, and either all banks give --new-key or none`,
+      );
+  }
+
+  /**
+   * Writes this bank's approval, which under the `private` profile includes its DKG offer, and returns the path.
+   * @param lostShare whether the bank has lost its share of the OPRF key
+   */
+  approve(secrets: BankSecrets, lostShare = false): string {
+    const { rotation, paths } = this;
+    const { id } = this.#ownEntry(rotation, secrets);
+    const file = fileOfBank(paths.folder, id, 'approval');
+    const predecessor = dkgPredecessorOf(rotation.inForce);
+    // An existing approval is never reused: whoever stole an earlier one-time key could have placed it here.
+    if (predecessor && existsSync(file))
+      outputError(
+        file,
+        `${id} has approved already; if it did not do so in this folder, all banks must start again in a new one`,
+      );
+    const withoutShare = lostShare || rotation.keyVersion !== predecessor?.oprf.version;
+    const offer = predecessor && {
+      keyOffer: new ShareFolder(paths.shares, id, secrets).offer(predecessor, withoutShare),
+    };
+    writeOnce(file, documentOf('approval', { proof: rotation.approve(secrets), ...offer }), OTHER_ROTATION);
+    return file;
+  }
+
+  /** Reads the approvals of all banks. Under the `private` profile they also define the DKG. */
+  readApprovals() {
+    const approvals = this.#filesOfAll('approval').map((file) =>
+      readDocument(file, ROTATION_SHAPES.approval),
+    );
+    const proofs = approvals.map(({ proof }) => proof);
+    const offers = approvals.map(({ keyOffer }) => keyOffer ?? new Uint8Array());
+    return { proofs, dkg: this.rotation.inForce.oprf && this.rotation.dkg(proofs, offers) };
+  }
+
+  /** Writes this bank's dealing and returns the path. A bank without a share writes that it has nothing to deal. */
+  deal(dkg: Dkg, secrets: BankSecrets): string {
+    const { rotation, paths } = this;
+    const own = this.#ownEntry(rotation, secrets);
+    const dealing = new ShareFolder(paths.shares, own.id, secrets).deal(dkg, (contribution) =>
+      dkg.deal(rotation.banks.indexOf(own), contribution, secrets),
+    );
+    const file = fileOfBank(paths.folder, own.id, 'dealing');
+    writeOnce(file, documentOf('dealing', { dealing }), OTHER_ROTATION);
+    return file;
+  }
+
+  /**
+   * Builds the next manifest's body from all approvals and dealings. This bank's own approval is checked with the others, so it
+   * never signs for a request that it has not approved.
+   */
+  readSuccessor(): Successor {
+    const { proofs, dkg } = this.readApprovals();
+    const sharing = dkg?.combine(
+      this.#filesOfAll('dealing').map((file) => readDocument(file, ROTATION_SHAPES.dealing).dealing),
+    );
+    return { body: this.rotation.successor(proofs, sharing), sharing };
+  }
+
+  /** Stores this bank's new OPRF key share, if there is one, and writes its signature of the next manifest. */
+  sign({ body, sharing }: Successor, secrets: BankSecrets): { file: string; consortiumId: Uint8Array } {
+    const { rotation, paths, suite } = this;
+    const own = this.#ownEntry(body, secrets);
+    const shares = new ShareFolder(paths.shares, own.id, secrets);
+    const share = sharing && shares.receive(body, sharing, dkgPredecessorOf(rotation.inForce));
+    const signature = signManifest(body, { ...own, proposal: rotation.fingerprint }, secrets, suite, share);
+    const file = fileOfBank(paths.folder, signature.id, 'signature');
+    writeOnce(file, signatureDocument(signature), OTHER_ROTATION);
+    return { file, consortiumId: signature.consortiumId };
+  }
+
+  /** Assembles the next manifest from the signatures of all banks. */
+  assemble(): Manifest {
+    const { body } = this.readSuccessor();
+    const signatures = this.#filesOfAll('signature').map(
+      (file) => readSetupFile(file, ['signature']).signature,
+    );
+    return assembleManifest(body, signatures, this.suite);
+  }
+
+  /**
+   * Puts the next manifest into the node's folder of successors, which the node takes as its operator's consent. The bank that
+   * changes keys first copies its new keystore there. Returns the paths.
+   */
+  install(
+    manifest: Manifest,
+    secrets: BankSecrets,
+    { successors, epoch, keystore }: { successors: string; epoch: number; keystore: string },
+  ): string[] {
+    const { body } = manifest;
+    const { id } = this.#ownEntry(body, secrets);
+    // Fails now if the share is missing or damaged, and not when the node switches over.
+    if (body.oprf) readShare(this.paths.shares, body, id, secrets);
+    const pathOf = (kind: string): string => join(successors, `${epoch}.${kind}.json`);
+    const files = [
+      { path: pathOf('manifest'), text: jsonText(manifestDocument(manifest)), mode: PUBLIC_FILE },
+    ];
+    if (id === this.rotation.request.id)
+      files.unshift({ path: pathOf('keystore'), text: jsonText(readJson(keystore)), mode: SECRET_FILE });
+    makeFolder(successors);
+    writeNewFiles(files.filter(({ path, text }) => !existsSync(path) || jsonText(readJson(path)) !== text));
+    return files.map(({ path }) => path);
+  }
+
+  #ownEntry({ banks }: Pick<ManifestBody, 'banks'>, secrets: BankSecrets): BankEntry {
+    const { identity } = publicKeys(this.suite.bls, secrets);
+    return (
+      banks.find((bank) => equalBytes(bank.identity, identity)) ??
+      usageError('--keystore has keys that no bank will have after this rotation')
+    );
+  }
+
+  #filesOfAll(kind: 'approval' | 'dealing' | 'signature'): string[] {
+    const { folder } = this.paths;
+    const ids = this.rotation.banks.map(({ id }) => id);
+    const missing = ids.filter((id) => !existsSync(fileOfBank(folder, id, kind)));
+    if (missing.length > 0) inputError(folder, `no ${kind} yet from ${missing.join(', ')}`);
+    return ids.map((id) => fileOfBank(folder, id, kind));
+  }
+}
+
+const requestFileIn = (folder: string): string => join(folder, 'request.json');
+
+const documentOf = (kind: keyof typeof ROTATION_SHAPES, value: object): object => ({
+  format: ROTATION_SHAPES[kind].entries.format.literal,
+  version: 1,
+  ...inHex(value),
+});
+
+function readDocument<S extends v.GenericSchema>(file: string, shape: S): v.InferOutput<S> {
+  const parsed = v.safeParse(shape, readJson(file), { abortEarly: true });
+  if (parsed.success) return parsed.output;
+  const member = clipped(v.getDotPath(parsed.issues[0]) ?? 'it', 40);
+  return inputError(file, `${member} is not as \`concordat rotate\` writes it`);
+}
+
+const makeFolder = (folder: string): void =>
+  void asOutput(folder, () => mkdirSync(folder, { recursive: true, mode: 0o755 }));

@@ -1,0 +1,24 @@
+// Terminal pages that consist of labelled facts, such as those of `concordat verify`.
+import type { Paint } from '../terminal/paint.js';
+import { label } from '../terminal/table.js';
+
+/** A label and its text. A fact without a text is left out of the page. */
+export type Fact = readonly [label: string, text: string | null | undefined];
+
+/** The fact that is shown with everything that was made or verified under the manifest of a dry run. */
+export const DRY_RUN_FACT: [string, string] = [
+  'Dry run',
+  'one process generated the keys of all banks, so this proves nothing to others',
+];
+
+/** Formats facts as aligned, wrapped and escaped lines. */
+export const labelledLines = (facts: readonly Fact[], paint: Paint): string[] =>
+  facts.flatMap(([name, text]) => (typeof text === 'string' ? label(name, text, paint) : []));
+
+/** Formats a page with a bold headline above its facts. */
+export const headlinePage = (headline: string, facts: readonly Fact[], paint: Paint): string[] => [
+  '',
+  `  ${paint.bold(headline)}`,
+  '',
+  ...labelledLines(facts, paint),
+];
