@@ -109,7 +109,7 @@ const library = await load(
   'src/crypto/bls/bls-load.ts',
   'src/crypto/oprf/ristretto-load.ts',
   'src/crypto/encoding/bytes.ts',
-  'src/protocol/signing/default-suite.ts',
+  'src/protocol/signing/suite.ts',
 );
 const suite = library.defaultSuite(await library.loadBls(), await library.loadRistretto());
 const corpus = await library.makeCorpus();

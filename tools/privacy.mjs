@@ -23,7 +23,7 @@ import { draftSalt, saltedRoot } from '../dist/protocol/proposal/draft.js';
 import { signRoot } from '../dist/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../dist/protocol/seal/receipts/issuer.js';
 import { sealCodec } from '../dist/protocol/seal/seal.js';
-import { defaultSuite } from '../dist/protocol/signing/default-suite.js';
+import { defaultSuite } from '../dist/protocol/signing/suite.js';
 import { combineAdversaries } from '../dist/sim/adversaries/combine.js';
 import { guessingAttack } from '../dist/sim/adversaries/strategies/guessing.js';
 import { adversaries, networkPreset, Random, Simulation } from '../dist/sim/index.js';

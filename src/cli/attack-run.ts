@@ -26,9 +26,8 @@ import { extendChain, sealedEpochCodec } from '../protocol/seal/sealed-epoch.js'
 import type { Suite } from '../protocol/signing/suite.js';
 import { selectCheckpoint } from '../protocol/sync/checkpoints.js';
 import { messageCodec } from '../protocol/wire/message-codec.js';
-import type { Message } from '../protocol/wire/messages.js';
-import { INCARNATION_LENGTH } from '../protocol/wire/requests.js';
-import type { CheckpointOffer } from '../protocol/wire/settling-messages.js';
+import type { CheckpointOffer, Message } from '../protocol/wire/messages.js';
+import { INCARNATION_LENGTH } from '../protocol/wire/statements.js';
 import { type Adversary, createAttackTools } from '../sim/adversaries/adversary.js';
 import { BankNode } from '../sim/hosts/bank-node.js';
 import { EquivocationChecker } from '../sim/invariants/equivocation.js';

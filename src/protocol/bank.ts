@@ -1,9 +1,10 @@
 import { decode } from '../crypto/encoding/encoding.js';
 import { type ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
+import type { BankSecrets } from '../crypto/keys/keys.js';
 import { expectOprfKey } from '../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
-import type { BankOptions } from './bank-options.js';
 import { type ChainState, genesisChain } from './config/chain.js';
+import type { Manifest } from './config/manifest.js';
 import { Safety } from './consensus/safety.js';
 import { OwnData, ownDataScope } from './dispersal/own-data.js';
 import { Epoch } from './epoch.js';
@@ -12,18 +13,48 @@ import { EvidencePool } from './evidence/evidence-pool.js';
 import type { DraftProposal } from './proposal/draft.js';
 import { expectCompatibleSuccessor, reconfigurationStatement } from './reconfiguration/reconfiguration.js';
 import type { Statement } from './signing/statement.js';
+import type { Suite } from './signing/suite.js';
 import { expectProvable } from './statistics/rows.js';
 import { selectOverrides } from './sync/bringing.js';
 import { EPOCH_SYNC_TIMERS, EpochSync, missedEpochOutput } from './sync/epoch-sync.js';
 import type { SyncedEpochs } from './sync/history-sync.js';
-import { MessageSender } from './wire/courier.js';
 import { EarlyMessages, type ReceivedMessage } from './wire/early-messages.js';
-import type { Effects, Input } from './wire/effects.js';
+import { type Effects, type Input, Outbox } from './wire/effects.js';
+import { MessageSender } from './wire/message-sender.js';
 import { epochOf, isEpochMessage, type Message } from './wire/messages.js';
-import { Outbox } from './wire/outbox.js';
 import { RATE_LIMIT_TIMER, ResponseRateLimiter } from './wire/response-rate-limiter.js';
 import { addressOf, routeOf } from './wire/routing.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from './wire/write-ahead-log.js';
+
+/** The arguments of the `Bank` constructor. */
+export interface BankOptions {
+  /** The verified manifest of the consortium. */
+  readonly manifest: Manifest;
+  /** This bank's index in the manifest. */
+  readonly index: number;
+  /** The bank's secret keys. The manifest lists the matching public keys. */
+  readonly secrets: BankSecrets;
+  /** The cryptographic backends. */
+  readonly suite: Suite;
+  /**
+   * The write-ahead log of an earlier run, oldest entry first. The bank signs nothing that contradicts it.
+   */
+  readonly log?: readonly Uint8Array[];
+  /** The chain state to resume from after a restart. Defaults to the state of epoch 0. */
+  readonly chain?: ChainState;
+  /**
+   * A nonce of 16 bytes from a cryptographic source, new at every start. It lets the bank tell fresh history
+   * responses from replayed ones, which it needs in order to recover when its log turns out to lack something
+   * that it signed.
+   */
+  readonly incarnation?: Uint8Array;
+  /**
+   * @internal The number of symbols that the bank sends or requests first when it has no estimate of the
+   * difference, from 8 to the default, `FIRST_SYMBOLS`. Campaigns and tests lower it, so that small datasets
+   * need further symbols.
+   */
+  readonly initialSymbols?: number | undefined;
+}
 
 /** Timers that outlive an epoch. The ids of all others are prefixed with the epoch number. */
 const BANK_TIMERS: ReadonlySet<string> = new Set([...EPOCH_SYNC_TIMERS, RATE_LIMIT_TIMER]);

@@ -9,8 +9,8 @@ import type { DraftProposal } from './proposal/draft.js';
 import type { OverrideOffer } from './proposal/overrides.js';
 import { type Statement, statementDigest } from './signing/statement.js';
 import type { Suite } from './signing/suite.js';
-import type { MessageSender } from './wire/courier.js';
-import type { Outbox } from './wire/outbox.js';
+import type { Outbox } from './wire/effects.js';
+import type { MessageSender } from './wire/message-sender.js';
 import type { ResponseRateLimiter } from './wire/response-rate-limiter.js';
 import type { WriteAheadLog } from './wire/write-ahead-log.js';
 

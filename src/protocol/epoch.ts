@@ -1,7 +1,5 @@
 import type { Outcome } from '../data/outcome/outcome.js';
 import { type ChainState, leaderOf } from './config/chain.js';
-import { Consensus } from './consensus/agreement.js';
-import type { ConsensusApplication } from './consensus/agreement-host.js';
 import {
   ballotStatement,
   type QuorumCertificate,
@@ -9,29 +7,29 @@ import {
   timeoutStatement,
   verifyTimeoutCertificate,
 } from './consensus/certificate.js';
+import { Consensus } from './consensus/consensus.js';
+import type { ConsensusApplication } from './consensus/host.js';
 import type { Safety } from './consensus/safety.js';
 import type { EpochContext } from './context.js';
 import { observeDealerStatement, SliceStore } from './dispersal/slice-store.js';
 import type { Evidence } from './evidence/evidence.js';
 import { Finalizer } from './finalize/finalizer.js';
 import type { EpochConsensus } from './proposal/attestations.js';
-import type { SignedCommitment } from './proposal/commitment.js';
+import { commitmentStatement, type SignedCommitment } from './proposal/commitment.js';
 import type { DraftProposal } from './proposal/draft.js';
-import { DraftStore } from './proposal/drafts.js';
-import { makeCommitment } from './proposal/following.js';
-import { ProposalTracker } from './proposal/proposals.js';
-import { LeaderSketchAudit } from './proposal/shown-books.js';
+import { DraftStore } from './proposal/draft-store.js';
+import { ProposalTracker } from './proposal/proposal-tracker.js';
+import { LeaderSketchAudit } from './proposal/sketch-exchange.js';
 import { View } from './proposal/view.js';
 import type { Seal } from './seal/seal.js';
 import { invariant } from './signing/invariant.js';
 import { lastSlotIndex } from './signing/slot.js';
 import { DraftFetcher, WANT_TIMER } from './sync/draft-fetcher.js';
 import { restoreKept } from './sync/restoring.js';
-import { consensusSender } from './wire/agreement-speaker.js';
-import type { EpochMessage, Message, MessageOf } from './wire/messages.js';
-import type { ProofAnswer } from './wire/proof-messages.js';
+import { consensusSender } from './wire/message-sender.js';
+import type { EpochMessage, Message, MessageOf, NewViewMessage } from './wire/messages.js';
+import type { ProofAnswer } from './wire/proofs.js';
 import type { EpochPhase } from './wire/routing.js';
-import type { NewViewMessage } from './wire/view-messages.js';
 import type { LogEntry } from './wire/write-ahead-log.js';
 
 /**
@@ -430,4 +428,18 @@ export class Epoch implements ConsensusApplication {
     const read = contents && this.#finalizer.begin(decision, contents, this.#slices);
     if (read) this.#leaderSketches.report(read);
   }
+}
+
+/** Signs this bank's commitment for the epoch. */
+export function makeCommitment(context: EpochContext): SignedCommitment {
+  const { manifest, chain, self, own, wal } = context;
+  const commitment = {
+    bank: self,
+    epoch: chain.epoch,
+    dataRoot: own.dataRoot(),
+    records: own.dataset.size,
+    statistics: own.statisticsCommitment(manifest.statistics),
+    ...context.overrideOffer,
+  };
+  return { ...commitment, signature: wal.sign(commitmentStatement(commitment)) };
 }

@@ -16,30 +16,9 @@ export {
   type PostQuantumScheme,
 } from '../crypto/keys/post-quantum.js';
 export type { KeyFault } from '../crypto/keys/public-key.js';
+export type { BankOptions } from './bank.js';
 export { Bank } from './bank.js';
-export type { BankOptions } from './bank-options.js';
 export { type ChainLink, type ChainState, chainCodec, genesisChain, nextChain } from './config/chain.js';
-export {
-  assembleManifest,
-  buildManifestBody,
-  type ManifestSignature,
-  proposeManifest,
-  revealShare,
-  type SetupError,
-  type SetupKeys,
-  setupKeys,
-  signManifest,
-} from './config/joining.js';
-export {
-  keysDocument,
-  proposalDocument,
-  readSetupDocument,
-  revealDocument,
-  SETUP_FORMATS,
-  type SetupDocument,
-  type SetupDocumentError,
-  signatureDocument,
-} from './config/joining-documents.js';
 export {
   type BankEntry,
   type EdwardsKeyName,
@@ -49,6 +28,26 @@ export {
   type ManifestError,
   manifestDigest,
 } from './config/manifest.js';
+export {
+  type GenesisReveal,
+  keySharingOf,
+  type ManifestProposal,
+  type ManifestProposalOptions,
+  type ProposedBank,
+  type ProposedOprfTerms,
+  proposalDigest,
+} from './config/manifest-proposal.js';
+export {
+  nextOverrideSet,
+  type OverrideSet,
+  type OverrideSetChange,
+  type OverrideSetError,
+  type OverrideSetId,
+  type OverrideSetVersion,
+  overrideSetCodec,
+  overrideSetId,
+  signOverrideSet,
+} from './config/override-set.js';
 export {
   DEFAULT_PARAMETERS,
   PROFILES,
@@ -76,15 +75,6 @@ export {
   verificationKeyOf,
 } from './config/proof-terms.js';
 export {
-  type GenesisReveal,
-  keySharingOf,
-  type ManifestProposal,
-  type ManifestProposalOptions,
-  type ProposedBank,
-  type ProposedOprfTerms,
-  proposalDigest,
-} from './config/proposal.js';
-export {
   executorCount,
   expectTolerance,
   maxFaults,
@@ -93,17 +83,26 @@ export {
   sealQuorum,
 } from './config/quorum.js';
 export {
-  nextOverrideSet,
-  type OverrideSet,
-  type OverrideSetChange,
-  type OverrideSetError,
-  type OverrideSetId,
-  type OverrideSetVersion,
-  overrideSetCodec,
-  overrideSetId,
-  signOverrideSet,
-} from './config/register.js';
-export type { Timeout } from './consensus/agreement-host.js';
+  assembleManifest,
+  buildManifestBody,
+  type ManifestSignature,
+  proposeManifest,
+  revealShare,
+  type SetupError,
+  type SetupKeys,
+  setupKeys,
+  signManifest,
+} from './config/setup.js';
+export {
+  keysDocument,
+  proposalDocument,
+  readSetupDocument,
+  revealDocument,
+  SETUP_FORMATS,
+  type SetupDocument,
+  type SetupDocumentError,
+  signatureDocument,
+} from './config/setup-documents.js';
 export type {
   Ballot,
   QuorumCertificate,
@@ -118,6 +117,7 @@ export {
   verifyCertificate,
   verifyTimeoutCertificate,
 } from './consensus/certificate.js';
+export type { Timeout } from './consensus/host.js';
 export type { DealerError } from './dispersal/avid-dealer.js';
 export type { OwnDataError } from './dispersal/own-data.js';
 export type {
@@ -182,11 +182,15 @@ export {
   oprfThreshold,
 } from './oprf/terms.js';
 export { type ProvenOprfOutput, verifyOprfTranscript } from './oprf/transcript.js';
-export type { Attestations, EpochVote, PackedAcknowledgement } from './proposal/attestations.js';
+export type { Attestations, EpochVote, NonAttester, PackedAcknowledgement } from './proposal/attestations.js';
 export { type Commitment, commitmentStatement, type SignedCommitment } from './proposal/commitment.js';
-export type { DraftHeader, DraftProposal, ProposalContents } from './proposal/draft.js';
-export type { NonAttester } from './proposal/silent-input.js';
-export type { AgreedSlices, Holding } from './proposal/value.js';
+export type {
+  AgreedSlices,
+  DraftHeader,
+  DraftProposal,
+  Holding,
+  ProposalContents,
+} from './proposal/draft.js';
 export {
   assembleReconfiguration,
   ConfigurationHistory,
@@ -234,7 +238,6 @@ export {
   sealedEpochCodec,
 } from './seal/sealed-epoch.js';
 export { verifySeal } from './seal/verify-seal.js';
-export { defaultSuite } from './signing/default-suite.js';
 export type { Slot } from './signing/slot.js';
 export {
   PROTOCOL_VERSION,
@@ -243,6 +246,7 @@ export {
   type StatementType,
 } from './signing/statement.js';
 export type { DispersalScheme, IdentityScheme, Suite } from './signing/suite.js';
+export { defaultSuite } from './signing/suite.js';
 export { findFalseClaim } from './statistics/proof-check.js';
 export { checkpointsAt, MIN_KEPT_EPOCHS } from './sync/checkpoints.js';
 export type { BankError } from './sync/epoch-sync.js';
@@ -253,13 +257,6 @@ export {
   recoveryQuorum,
 } from './sync/history-sync.js';
 export type {
-  CertificateMessage,
-  ProposalNotice,
-  SignedStatementMessage,
-  TimeoutMessage,
-  VoteMessage,
-} from './wire/agreement-messages.js';
-export type {
   Effects,
   HistoryRequest,
   Input,
@@ -269,40 +266,46 @@ export type {
   TimerRequest,
 } from './wire/effects.js';
 export { messageCodec, messageTypeOf } from './wire/message-codec.js';
-export type { Message, MessageOf, MessageType, MessageTypes } from './wire/messages.js';
-export type { ProofAnswer, ProofMessage, ProofRequest, ProofStatus } from './wire/proof-messages.js';
 export type {
+  AcknowledgementMessage,
+  CertificateMessage,
   CheckpointOffer,
+  CommitmentMessage,
   CommonSketchMessage,
   CommonSketchRequestMessage,
   CompactSealMessage,
   DraftCopyMessage,
+  DraftMessage,
   EvidenceMessage,
   FetchMessage,
+  ForwardedDraft,
+  ForwardMessage,
   HistoryRequestMessage,
   HistoryResponseMessage,
+  InclusionRequest,
+  Message,
+  MessageOf,
+  MessageType,
+  MessageTypes,
+  NewViewMessage,
+  ProposalMessage,
+  ProposalNotice,
   PrunedMessage,
   RecordsMessage,
+  RefusalMessage,
   ReleaseMessage,
   ReleaseRequestMessage,
+  ReproposalMessage,
   ResultMessage,
   SealMessage,
   SignedDispersal,
-  WantMessage,
-} from './wire/settling-messages.js';
-export type {
-  AcknowledgementMessage,
-  CommitmentMessage,
-  DraftMessage,
-  ForwardedDraft,
-  ForwardMessage,
-  InclusionRequest,
-  NewViewMessage,
-  ProposalMessage,
-  RefusalMessage,
-  ReproposalMessage,
+  SignedStatementMessage,
   SketchPart,
   SketchRequestMessage,
   SlicesMessage,
-} from './wire/view-messages.js';
+  TimeoutMessage,
+  VoteMessage,
+  WantMessage,
+} from './wire/messages.js';
+export type { ProofAnswer, ProofMessage, ProofRequest, ProofStatus } from './wire/proofs.js';
 export { recoveryLog } from './wire/write-ahead-log.js';

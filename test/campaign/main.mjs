@@ -11,7 +11,7 @@
 import { parseArgs } from 'node:util';
 import { loadBls } from '../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
-import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { drawEngineScenario, EngineCampaign } from './consensus/run.js';
 import { drawDecisionScenario, runDecision, smallerDecisionScenarios } from './decisions/campaign.js';
 import { drawScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';

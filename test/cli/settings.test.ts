@@ -16,7 +16,7 @@ import { DEFAULT_PARAMETERS, type ProtocolParameters } from '../../src/protocol/
 import { privacyNotice } from '../../src/protocol/config/profile.js';
 import type { ProofTerms } from '../../src/protocol/config/proof-terms.js';
 import type { OprfLimits } from '../../src/protocol/oprf/terms.js';
-import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { otherKey } from '../protocol/statistics/proving-fixture.js';
 import { concordat, refusal } from './built.js';
 import { password } from './commands/setup-fixture.js';

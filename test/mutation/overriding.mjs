@@ -7,13 +7,13 @@ import { Dataset } from '../../src/data/records/dataset.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { chainCodec, genesisChain, nextChain } from '../../src/protocol/config/chain.js';
-import { nextOverrideSet, overrideSetId, signOverrideSet } from '../../src/protocol/config/register.js';
+import { nextOverrideSet, overrideSetId, signOverrideSet } from '../../src/protocol/config/override-set.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { commitmentStatement } from '../../src/protocol/proposal/commitment.js';
 import { commitmentsDigest, draftDigest, proposalStatement } from '../../src/protocol/proposal/draft.js';
-import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
 import { statementDigest } from '../../src/protocol/signing/statement.js';
+import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 
 export async function overrideAttacks() {

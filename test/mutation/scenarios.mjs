@@ -2,7 +2,7 @@ import { loadBls } from '../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { maxFaults } from '../../src/protocol/config/quorum.js';
 import { Random } from '../../src/protocol/local/random.js';
-import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { EngineCampaign } from '../campaign/consensus/run.js';
 import { drawEngineScenario } from '../campaign/consensus/scenario.js';
 import { drawDecisionScenario, runDecision } from '../campaign/decisions/campaign.js';

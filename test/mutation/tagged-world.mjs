@@ -23,7 +23,7 @@ import { Random } from '../../src/protocol/local/random.js';
 import { OprfClient } from '../../src/protocol/oprf/client.js';
 import { runOprfJob } from '../../src/protocol/oprf/effects.js';
 import { OprfServer } from '../../src/protocol/oprf/server.js';
-import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 
 export function once(make) {

@@ -12,7 +12,7 @@ import { checkOprfElements, withOprfElement } from '../../src/node/ledger/oprf-e
 import { judgePromise } from '../../src/node/ledger/promises.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { genesisChain } from '../../src/protocol/config/chain.js';
-import { nextOverrideSet, signOverrideSet } from '../../src/protocol/config/register.js';
+import { nextOverrideSet, signOverrideSet } from '../../src/protocol/config/override-set.js';
 import { dealSlices } from '../../src/protocol/dispersal/avid-dealer.js';
 import { OwnData, ownDataScope } from '../../src/protocol/dispersal/own-data.js';
 import { checkPayload, payloadCodec, payloadLimit } from '../../src/protocol/dispersal/slice-payload.js';

@@ -3,8 +3,8 @@ import { BankSecrets, publicKeys } from '../../src/crypto/keys/keys.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { genesisCommitment, Manifest, manifestDigest } from '../../src/protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../src/protocol/config/parameters.js';
-import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
 import type { Suite } from '../../src/protocol/signing/suite.js';
+import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { randomBytes, secretKey } from './random-bytes.js';
 
 /** A consortium whose secrets are known. */

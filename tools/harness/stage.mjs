@@ -20,7 +20,7 @@ import { createConsortium } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
 import { manifestDocument, readSeal } from '../../dist/protocol/seal/documents.js';
 import { checkSeal } from '../../dist/protocol/seal/seal.js';
-import { defaultSuite } from '../../dist/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { csvLine } from '../../dist/report/csv-text.js';
 import { EquivocationChecker, signaturesIn } from '../../dist/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../dist/sim/network/message-reader.js';

@@ -17,7 +17,7 @@ import { nodeClock } from '../../dist/node/host/transport.js';
 import { TagHost } from '../../dist/node/oprf/tag-host.js';
 import { createConsortium } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
-import { defaultSuite } from '../../dist/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { Simulation } from '../../dist/sim/hosts/simulation.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
 import { booksOf, idsOf } from '../../test/campaign/epochs/change.js';

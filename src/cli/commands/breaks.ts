@@ -27,8 +27,8 @@ import {
   overrideSetChange,
   requiredOverrideSigners,
   signOverrideSet,
-} from '../../protocol/config/register.js';
-import { defaultSuite } from '../../protocol/signing/default-suite.js';
+} from '../../protocol/config/override-set.js';
+import { defaultSuite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { drawTable } from '../../report/terminal/table.js';

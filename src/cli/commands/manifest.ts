@@ -8,20 +8,20 @@ import { readManifestFile } from '../../node/service/reconfiguration.js';
 import { expectNoOtherManifest, readSetupFiles } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { banksOfOtherProfile, proofTerms, proposedTerms, type Settings } from '../../node/setup/terms.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { type ManifestProposal, proposalDigest } from '../../protocol/config/manifest-proposal.js';
+import { privacyNotice } from '../../protocol/config/profile.js';
 import {
   assembleManifest,
   buildManifestBody,
   proposeManifest,
   type SetupKeys,
-} from '../../protocol/config/joining.js';
-import { proposalDocument, type SetupDocument } from '../../protocol/config/joining-documents.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { privacyNotice } from '../../protocol/config/profile.js';
-import { type ManifestProposal, proposalDigest } from '../../protocol/config/proposal.js';
+} from '../../protocol/config/setup.js';
+import { proposalDocument, type SetupDocument } from '../../protocol/config/setup-documents.js';
 import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
 import { nextKeyVersion } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
-import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { defaultSuite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
 import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.js';

@@ -32,7 +32,7 @@ import { OTHER_SETUP, runSetupExchange } from '../../node/setup/exchange.js';
 import { proposedTerms } from '../../node/setup/terms.js';
 import { BankStore } from '../../node/storage/store.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
-import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { defaultSuite } from '../../protocol/signing/suite.js';
 import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { expectKnownBanks } from '../../report/text/known-banks.js';

@@ -12,7 +12,7 @@ import {
   type ReceiptError,
   readReceipt,
 } from '../../protocol/seal/receipts/receipt.js';
-import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { defaultSuite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import {
   readResult,

@@ -15,7 +15,7 @@ import { withComplaintFile } from '../../node/setup/complaint.js';
 import { RotationFolder } from '../../node/setup/rotation-folder.js';
 import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
 import { KeyRotation, rotationRequest } from '../../protocol/reconfiguration/key-rotation.js';
-import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { defaultSuite } from '../../protocol/signing/suite.js';
 import { profileFacts, showPrivacyNotice } from '../../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { inputError, usageError } from '../../system/errors.js';

@@ -8,10 +8,10 @@ import { bankFiles, expectWrittenBy, readSetupFile, writeOnce } from '../../node
 import { expectCeremony } from '../../node/setup/ceremony-keys.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { ShareFolder } from '../../node/setup/share-folder.js';
-import { buildManifestBody, proposeManifest, signManifest } from '../../protocol/config/joining.js';
-import { signatureDocument } from '../../protocol/config/joining-documents.js';
-import { keySharingOf } from '../../protocol/config/proposal.js';
-import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { keySharingOf } from '../../protocol/config/manifest-proposal.js';
+import { buildManifestBody, proposeManifest, signManifest } from '../../protocol/config/setup.js';
+import { signatureDocument } from '../../protocol/config/setup-documents.js';
+import { defaultSuite } from '../../protocol/signing/suite.js';
 import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { usageError } from '../../system/errors.js';

@@ -1,5 +1,5 @@
 import type { Dataset } from '../../data/records/dataset.js';
-import type { OverrideSet } from '../../protocol/config/register.js';
+import type { OverrideSet } from '../../protocol/config/override-set.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { Clock } from './transport.js';

@@ -7,7 +7,7 @@ import type { Claim } from '../../crypto/proofs/groth16.js';
 import { verificationKeyOf } from '../../protocol/config/proof-terms.js';
 import { findFalseClaim } from '../../protocol/statistics/proof-check.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proof-messages.js';
+import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
 import { nodeError } from './node-error.js';
 import type { NodeOptions } from './node-options.js';
 

@@ -16,7 +16,7 @@ import type { Reader, Writer } from '../../crypto/encoding/encoding-io.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { decodeRecord } from '../../data/records/record.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { type OverrideSet, overrideSetCodec } from '../../protocol/config/register.js';
+import { type OverrideSet, overrideSetCodec } from '../../protocol/config/override-set.js';
 import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../replication/decisions/votes.js';
 import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
 

@@ -1,5 +1,5 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { OverrideSet } from '../../protocol/config/register.js';
+import type { OverrideSet } from '../../protocol/config/override-set.js';
 import { gracePeriodOf } from '../../protocol/sync/epoch-sync.js';
 import { nodeError } from './node-error.js';
 import type { Clock } from './transport.js';

@@ -1,5 +1,5 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { OverrideSet } from '../../protocol/config/register.js';
+import type { OverrideSet } from '../../protocol/config/override-set.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 

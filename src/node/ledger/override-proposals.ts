@@ -7,7 +7,7 @@ import {
   type OverrideSet,
   type OverrideSetChange,
   overrideSetChange,
-} from '../../protocol/config/register.js';
+} from '../../protocol/config/override-set.js';
 import { usageError } from '../../system/errors.js';
 import type { Ledger } from './ledger.js';
 import { ledgerError } from './statements.js';

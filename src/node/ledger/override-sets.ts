@@ -12,7 +12,7 @@ import {
   type OverrideSetVersion,
   overrideSetCodec,
   overrideSetId,
-} from '../../protocol/config/register.js';
+} from '../../protocol/config/override-set.js';
 import { matchesJson, readSeal } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';

@@ -9,7 +9,6 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { conflictTableCodec } from '../../data/conflict/conflict.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { sketchKeyOf } from '../../protocol/proposal/commitment.js';
 import {
   draftCodec,
   draftDigest,
@@ -17,6 +16,7 @@ import {
   maxTableRows,
   tableRule,
 } from '../../protocol/proposal/draft.js';
+import { sketchKeyOf } from '../../protocol/proposal/new-view.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { readJsonAs } from './files.js';

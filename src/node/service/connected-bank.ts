@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
-import type { OverrideSet } from '../../protocol/config/register.js';
+import type { OverrideSet } from '../../protocol/config/override-set.js';
 import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/signing/suite.js';

@@ -7,7 +7,7 @@ import {
   readSetupDocument,
   SETUP_FORMATS,
   type SetupDocument,
-} from '../../protocol/config/joining-documents.js';
+} from '../../protocol/config/setup-documents.js';
 import { jsonText } from '../../report/artifacts.js';
 import { asInput, inputError, outputError, usageError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';

@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { header, hexUpTo } from '../../protocol/config/document-shapes.js';
-import { readSetupDocument, SETUP_FORMATS } from '../../protocol/config/joining-documents.js';
+import { readSetupDocument, SETUP_FORMATS } from '../../protocol/config/setup-documents.js';
 import { Dkg } from '../../protocol/oprf/dkg/dkg.js';
 import { type DkgError, dkgError } from '../../protocol/oprf/dkg/messages.js';
 import type { Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';

@@ -7,6 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { dkgOf, keySharingOf } from '../../protocol/config/manifest-proposal.js';
+import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
 import {
   assembleManifest,
   buildManifestBody,
@@ -14,16 +17,13 @@ import {
   revealShare,
   setupKeys,
   signManifest,
-} from '../../protocol/config/joining.js';
+} from '../../protocol/config/setup.js';
 import {
   keysDocument,
   revealDocument,
   type SetupDocument,
   signatureDocument,
-} from '../../protocol/config/joining-documents.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
-import { dkgOf, keySharingOf } from '../../protocol/config/proposal.js';
+} from '../../protocol/config/setup-documents.js';
 import type { DkgContribution } from '../../protocol/oprf/dkg/offer.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { failureLine } from '../../report/terminal/failure.js';

@@ -6,6 +6,7 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import type { ManifestProposal, ProposedBank } from '../../protocol/config/manifest-proposal.js';
 import {
   DEFAULT_PARAMETERS,
   defaultStatistics,
@@ -25,7 +26,6 @@ import {
   type ProofsMode,
   proofsConflict,
 } from '../../protocol/config/proof-terms.js';
-import type { ManifestProposal, ProposedBank } from '../../protocol/config/proposal.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
 import { readRoles } from '../../protocol/config/role-documents.js';
 import type { Role } from '../../protocol/config/roles.js';

@@ -5,7 +5,7 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkpointsAt, MIN_KEPT_EPOCHS } from '../../protocol/sync/checkpoints.js';
 import { encodeSealedEpoch } from '../../protocol/sync/history-sync.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
-import type { CheckpointOffer } from '../../protocol/wire/settling-messages.js';
+import type { CheckpointOffer } from '../../protocol/wire/messages.js';
 import {
   type LogEntry,
   logEntryCodec,

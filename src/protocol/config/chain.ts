@@ -3,7 +3,7 @@ import { type Codec, fixed, list, struct, u16, u53 } from '../../crypto/encoding
 import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
-import { type OverrideSetId, overrideSetIdCodec } from './register.js';
+import { type OverrideSetId, overrideSetIdCodec } from './override-set.js';
 
 /**
  * The state that one epoch hands to the next: its link in the chain, its seed and its order of leaders. Every

@@ -8,7 +8,6 @@
 import type { Manifest } from '../config/manifest.js';
 import { statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
-import type { Timeout } from './agreement-host.js';
 import {
   highestSlot,
   type TimeoutCertificate,
@@ -16,6 +15,7 @@ import {
   type Voters,
   verifyTimeoutCertificate,
 } from './certificate.js';
+import type { Timeout } from './host.js';
 
 /** Fires when the leader's new-view message is overdue. */
 export const NEW_VIEW_TIMER = 'view-life';

@@ -1,6 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { compareSlots, type Slot } from '../signing/slot.js';
-import { type ConsensusLog, isConsensusLogEntry } from './agreement-host.js';
 import {
   type Ballot,
   ballotStatement,
@@ -8,6 +7,7 @@ import {
   type TimeoutCertificate,
   timeoutStatement,
 } from './certificate.js';
+import { type ConsensusLog, isConsensusLogEntry } from './host.js';
 
 /** The reasons why the safety rules withhold a signature. */
 export type VoteRefusal =

@@ -1,10 +1,119 @@
+import { SignatureCollector } from '../../crypto/bls/bls-certificate.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { Manifest } from '../config/manifest.js';
-import type { Slot } from '../signing/slot.js';
+import { compareSlots, type Slot } from '../signing/slot.js';
+import { statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
-import type { ConsensusApplication, ConsensusSender } from './agreement-host.js';
-import { type QuorumCertificate, type Round, roundKey, type SignedBallot } from './certificate.js';
-import { VotePool } from './vote-pool.js';
-import { type Tally, VoteCollector } from './votes.js';
+import {
+  type Ballot,
+  ballotStatement,
+  type QuorumCertificate,
+  type Round,
+  roundKey,
+  type SignedBallot,
+  type Voters,
+} from './certificate.js';
+import type { ConsensusApplication, ConsensusSender } from './host.js';
+
+/** The leader's count of the votes for one ballot. */
+export interface Tally<V extends SignedBallot = SignedBallot> {
+  /** Adds a bank's first vote for this ballot, and ignores any other. */
+  add(bank: number, vote: V): void;
+  /** The members of the electorate that have not voted; empty if any quorum suffices. */
+  readonly missing: number[];
+  /** Returns the certificate once enough banks have voted, and null before. */
+  certify(): QuorumCertificate | null;
+}
+
+/** The tally of a ballot without an electorate, which any quorum certifies. */
+export class VoteCollector implements Tally {
+  readonly #signatures: SignatureCollector;
+
+  constructor(
+    private readonly manifest: Manifest,
+    suite: Suite,
+    private readonly ballot: Omit<Ballot, 'electorate'>,
+  ) {
+    const digest = statementDigest(
+      manifest.consortiumId,
+      ballotStatement({ ...ballot, electorate: null }, manifest.size),
+    );
+    this.#signatures = new SignatureCollector(suite.bls, manifest.keys, digest);
+  }
+
+  add(bank: number, { phase, slot, value, electorate, signature }: SignedBallot): void {
+    const { ballot } = this;
+    if (phase !== ballot.phase || compareSlots(slot, ballot.slot) !== 0) return;
+    if (electorate === null && equalBytes(value, ballot.value)) this.#signatures.add(bank, signature);
+  }
+
+  get missing(): number[] {
+    return [];
+  }
+
+  certify(): QuorumCertificate | null {
+    const aggregate = this.#signatures.aggregate(this.manifest.quorum);
+    if (!aggregate) return null;
+    const { phase, epoch, slot, value } = this.ballot;
+    return { phase, epoch, slot, value, attested: false, ...aggregate };
+  }
+}
+
+/** The votes of one phase of one slot. */
+interface RoundVotes {
+  readonly round: Round;
+  readonly voters: Set<number>;
+  /** The signatures, grouped by the signed digest in hex; null once one group has been certified. */
+  ballots: Map<string, SignatureCollector> | null;
+}
+
+/**
+ * Aggregates the votes that banks send to all. Votes may overtake their proposal, so unlike a leader's tally
+ * the pool does not know the value and groups equal votes. It keeps one vote of each bank in each round; the
+ * caller bounds the number of rounds.
+ */
+export class VotePool {
+  readonly #rounds = new Map<string, RoundVotes>();
+
+  constructor(
+    private readonly manifest: Voters,
+    private readonly suite: Pick<Suite, 'bls'>,
+  ) {}
+
+  /**
+   * Adds an unverified vote. Returns the verified certificate that it completes, at most once for each round.
+   */
+  add(bank: number, vote: SignedBallot): QuorumCertificate | null {
+    const { consortiumId, keys, quorum, size } = this.manifest;
+    const { phase, epoch, slot, value, electorate } = vote;
+    // A Byzantine bank can name any electorate, even one that contains only itself.
+    if (electorate && (phase !== 'prepare' || electorate.length < quorum || !electorate.includes(bank)))
+      return null;
+    const pooled = this.#votesOf({ phase, slot });
+    if (!pooled.ballots || pooled.voters.has(bank)) return null;
+    pooled.voters.add(bank);
+    const digest = statementDigest(consortiumId, ballotStatement(vote, size));
+    const name = toHex(digest);
+    const alike = pooled.ballots.get(name) ?? new SignatureCollector(this.suite.bls, keys, digest);
+    pooled.ballots.set(name, alike);
+    alike.add(bank, vote.signature);
+    const aggregate = alike.aggregate(electorate?.length ?? quorum);
+    if (!aggregate) return null;
+    pooled.ballots = null;
+    return { phase, epoch, slot, value, attested: electorate !== null, ...aggregate };
+  }
+
+  /** Drops the votes of the rounds that no longer count. */
+  retain(counts: (round: Round) => boolean): void {
+    for (const [name, { round }] of this.#rounds) if (!counts(round)) this.#rounds.delete(name);
+  }
+
+  #votesOf(round: Round): RoundVotes {
+    const pooled = this.#rounds.get(roundKey(round)) ?? { round, voters: new Set(), ballots: new Map() };
+    this.#rounds.set(roundKey(round), pooled);
+    return pooled;
+  }
+}
 
 /**
  * Decides where votes and certificates are sent, and counts votes. Safety does not depend on it: a

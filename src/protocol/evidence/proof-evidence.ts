@@ -13,7 +13,7 @@ import type { Claim } from '../../crypto/proofs/groth16.js';
 import { PROOF_LENGTH } from '../../crypto/proofs/groth16.js';
 import type { Manifest } from '../config/manifest.js';
 import { verificationKeyOf } from '../config/proof-terms.js';
-import { saltVrfInput, seedVrfInput } from '../proposal/commitment.js';
+import { saltVrfInput, seedVrfInput } from '../proposal/new-view.js';
 import type { Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import { type SignedStatement, signedStatementCodec, verifySignedStatement } from './signed-statement.js';

@@ -10,11 +10,11 @@ import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { decodeSymbols, encodeSymbols, MIN_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
-import { commonSketch } from '../proposal/amendment.js';
+import type { DecodedDraft } from '../proposal/decoded-draft.js';
 import { draftSalt, saltedRoot } from '../proposal/draft.js';
-import type { DecodedDraft } from '../proposal/reading.js';
+import { commonSketch } from '../proposal/inclusion.js';
 import type { MessageOf } from '../wire/messages.js';
-import { commonSketchRequestStatement } from '../wire/requests.js';
+import { commonSketchRequestStatement } from '../wire/statements.js';
 import { requestRecords } from './record-exchange.js';
 
 /** The timer that fires when requested symbols or records are overdue. */

@@ -3,9 +3,9 @@ import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { decodeWireRecord, encodeWireRecord } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
-import type { DecodedDraft } from '../proposal/reading.js';
+import type { DecodedDraft } from '../proposal/decoded-draft.js';
 import type { MessageOf } from '../wire/messages.js';
-import { fetchStatement, MAX_FETCH } from '../wire/requests.js';
+import { fetchStatement, MAX_FETCH } from '../wire/statements.js';
 
 /** The timer that fires when records are overdue. */
 export const FETCH_TIMER = 'fetch';

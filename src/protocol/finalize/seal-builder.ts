@@ -6,12 +6,11 @@ import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { EpochContext } from '../context.js';
 import type { Evidence } from '../evidence/evidence.js';
 import { evidenceForSeal } from '../evidence/evidence.js';
-import type { DraftHeader } from '../proposal/draft.js';
-import type { AgreedSlices } from '../proposal/value.js';
+import type { AgreedSlices, DraftHeader } from '../proposal/draft.js';
 import { executorsOf, type ResultClaim, resultStatement, type Seal, unopenedCodec } from '../seal/seal.js';
 import { statementDigest } from '../signing/statement.js';
 import type { MessageOf } from '../wire/messages.js';
-import { wantStatement } from '../wire/requests.js';
+import { wantStatement } from '../wire/statements.js';
 
 /** The timer that fires when the current collector has not produced a seal in time. */
 export const COLLECTOR_TIMER = 'collector';

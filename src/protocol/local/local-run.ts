@@ -10,7 +10,7 @@ import { Bank } from '../bank.js';
 import { countingSuite, type SignatureCounts } from '../signing/counting-suite.js';
 import type { Input, Output } from '../wire/effects.js';
 import { messageCodec, messageTypeOf } from '../wire/message-codec.js';
-import { INCARNATION_LENGTH } from '../wire/requests.js';
+import { INCARNATION_LENGTH } from '../wire/statements.js';
 import { type Consortium, createConsortium, freshBytes, freshKeys } from './consortium.js';
 import {
   beginRecord,

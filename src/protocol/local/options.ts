@@ -17,8 +17,8 @@ import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../config/proof-t
 import { expectTolerance, maxFaults } from '../config/quorum.js';
 import { oprfCost } from '../oprf/messages.js';
 import type { OprfLimits } from '../oprf/terms.js';
-import { defaultSuite } from '../signing/default-suite.js';
 import type { Suite } from '../signing/suite.js';
+import { defaultSuite } from '../signing/suite.js';
 import { choiceOption, integerOption, optionError } from './option-error.js';
 import type { DryRunProver } from './proof-host.js';
 import { describeRules, expectFunctions, type ResultRules, resultRulesOf } from './result-rules.js';

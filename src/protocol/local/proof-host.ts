@@ -11,7 +11,7 @@ import {
   verificationKeyOf,
 } from '../config/proof-terms.js';
 import { findFalseClaim } from '../statistics/proof-check.js';
-import type { ProofAnswer, ProofRequest } from '../wire/proof-messages.js';
+import type { ProofAnswer, ProofRequest } from '../wire/proofs.js';
 import type { ProofCost } from './epoch-record.js';
 import { optionError } from './option-error.js';
 import type { Random } from './random.js';

@@ -2,7 +2,9 @@ import { SignatureCollector } from '../../crypto/bls/bls-certificate.js';
 import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import {
+  bytes,
   type Codec,
+  encode,
   fixed,
   list,
   type Reader,
@@ -10,30 +12,140 @@ import {
   u16,
   type Writer,
 } from '../../crypto/encoding/encoding.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { VERSION_DIGEST_LENGTH } from '../../data/conflict/conflict.js';
 import type { Manifest } from '../config/manifest.js';
-import type { Consensus } from '../consensus/agreement.js';
 import {
   type Ballot,
   ballotStatement,
   type QuorumCertificate,
   type SignedBallot,
 } from '../consensus/certificate.js';
-import type { Tally } from '../consensus/votes.js';
-import { compareSlots } from '../signing/slot.js';
-import { statementDigest } from '../signing/statement.js';
+import type { Consensus } from '../consensus/consensus.js';
+import type { Tally } from '../consensus/voting.js';
+import { compareSlots, type Slot } from '../signing/slot.js';
+import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
-import { type Acknowledgement, verifyAcknowledgement } from './acknowledgements.js';
-import { type DraftHeader, draftDigest, electorateOf } from './draft.js';
-import { type NonAttester, nonAttesterCodec, verifyNonAttester } from './silent-input.js';
 import {
   type AgreedSlices,
   agreedFrom,
   agreedUnanimously,
   agreedValue,
   areHoldings,
+  type DraftHeader,
+  draftDigest,
+  electorateOf,
   type Holding,
   holdingCodec,
-} from './value.js';
+  holdingsCodec,
+  MAX_TABLE_ROWS,
+} from './draft.js';
+
+/**
+ * An input that did not attest a draft. It signed the digest of all its records with the first part of its
+ * sketch, so any bank that holds the common records can check its column. The leader need neither wait for it
+ * nor redraft without it.
+ */
+export interface NonAttester {
+  /** The index of the bank. */
+  readonly bank: number;
+  /** The digest of all its records under the sketch key, 32 bytes, from the first part of its sketch. */
+  readonly records: Uint8Array;
+  /** The digest of the symbols in that part, 32 bytes. */
+  readonly symbols: Uint8Array;
+  /** The bank's Ed25519 signature over that part, 64 bytes. */
+  readonly signature: Uint8Array;
+  /** The bank's versions in the rows where the conflict table hides them, 16 bytes each, concatenated. */
+  readonly versions: Uint8Array;
+}
+
+export const nonAttesterCodec: Codec<NonAttester> = struct<NonAttester>({
+  bank: u16,
+  records: fixed(32, 'records'),
+  symbols: fixed(32, 'symbols'),
+  signature: fixed(64, 'signature'),
+  versions: bytes(VERSION_DIGEST_LENGTH * MAX_TABLE_ROWS, 'versions'),
+});
+
+/** A part of a sketch with its symbols replaced by their digest. */
+export interface HashedSketchPart {
+  readonly epoch: number;
+  readonly view: number;
+  readonly part: number;
+  /** The digest of the symbols, 32 bytes. */
+  readonly symbols: Uint8Array;
+  /** The digest of all the bank's records; null except in part 0. */
+  readonly records: Uint8Array | null;
+}
+
+/**
+ * Returns the statement for a part of a sketch. It has the symbols by digest, so the signature can be
+ * verified without them.
+ */
+export function hashedSketchStatement({ epoch, view, part, symbols, records }: HashedSketchPart): Statement {
+  const body = records ? hash('statement', symbols, records) : symbols;
+  return { type: 'sketch', epoch, slot: { view, index: part }, body };
+}
+
+/** Verifies that a non-attesting bank signed for these records in the view of the draft. */
+export function verifyNonAttester(
+  manifest: Manifest,
+  suite: Suite,
+  { epoch, slot }: DraftHeader,
+  { bank, records, symbols, signature }: NonAttester,
+): boolean {
+  const statement = hashedSketchStatement({
+    epoch,
+    view: slot.view,
+    part: 0,
+    symbols,
+    records,
+  });
+  const digest = statementDigest(manifest.consortiumId, statement);
+  return suite.identity.verify(manifest.banks[bank]!.identity, digest, signature);
+}
+
+/**
+ * The signed list of slices that an input holds under a draft that it has not attested, or need not attest.
+ * It is not a vote, and counts only towards the agreed slices. A bank therefore signs one for each slot
+ * regardless of its votes and timeouts.
+ */
+export interface Acknowledgement {
+  /** The index of the bank. */
+  readonly bank: number;
+  /** The slices that the bank holds, by ascending dealer. */
+  readonly holdings: readonly Holding[];
+  /** The Ed25519 signature over `acknowledgementStatement`, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** Returns the statement of an acknowledgement. `slot` is the draft's slot, and `draft` is its digest. */
+export function acknowledgementStatement(acknowledgement: {
+  readonly epoch: number;
+  readonly slot: Slot;
+  readonly draft: Uint8Array;
+  readonly holdings: readonly Holding[];
+}): Statement {
+  const { epoch, slot, draft, holdings } = acknowledgement;
+  const body = hash('statement', draft, encode(holdingsCodec, holdings));
+  return { type: 'acknowledgement', epoch, slot, body };
+}
+
+/**
+ * Verifies that an input of the draft signed this acknowledgement, and that it lists only slices of inputs.
+ */
+export function verifyAcknowledgement(
+  manifest: Manifest,
+  suite: Suite,
+  header: DraftHeader,
+  { bank, holdings, signature }: Acknowledgement,
+): boolean {
+  if (!header.inputs.includes(bank) || !areHoldings(holdings, header.inputs)) return false;
+  const { epoch, slot } = header;
+  const statement = acknowledgementStatement({ epoch, slot, draft: draftDigest(header), holdings });
+  const digest = statementDigest(manifest.consortiumId, statement);
+  return suite.identity.verify(manifest.banks[bank]!.identity, digest, signature);
+}
 
 /**
  * A vote with the attachment that an epoch adds to it. A vote with an `electorate` is an attestation of a

@@ -1,15 +1,12 @@
-import { concatBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, fixed, nullable, struct, u16, varint } from '../../crypto/encoding/encoding.js';
 import { extended } from '../../crypto/encoding/extended.js';
-import { hash } from '../../crypto/hashes/hash.js';
-import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
 import {
   type OverrideSet,
   type OverrideSetId,
   overrideSetCodec,
   overrideSetIdCodec,
-} from '../config/register.js';
+} from '../config/override-set.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
@@ -86,33 +83,6 @@ export const signedCommitmentCodec: Codec<SignedCommitment> = {
 export function commitmentStatement(commitment: Commitment): Statement {
   const body = encode(commitmentCodec, commitment);
   return { type: 'commitment', epoch: commitment.epoch, slot: null, body };
-}
-
-/** Returns the VRF input of a view's public proof. The label `open` is part of the format. */
-export function seedVrfInput(
-  manifest: Manifest,
-  { seed }: Pick<ChainState, 'seed'>,
-  view: number,
-): Uint8Array {
-  return concatBytes(utf8('open'), manifest.consortiumId, seed, uint64(view));
-}
-
-/**
- * Returns the VRF input of a view's second proof, which drafts carry outside their header. Somebody who has
- * only the seal therefore knows neither the sketch key nor the salts, and the leader still cannot choose
- * them.
- */
-export function saltVrfInput(
-  manifest: Manifest,
-  { seed }: Pick<ChainState, 'seed'>,
-  view: number,
-): Uint8Array {
-  return concatBytes(utf8('salt'), manifest.consortiumId, seed, uint64(view));
-}
-
-/** Derives a view's sketch key from the VRF output on {@link saltVrfInput}. */
-export function sketchKeyOf(manifest: Manifest, output: Uint8Array): Uint8Array {
-  return hash('sketch-key', manifest.consortiumId, output);
 }
 
 /** Whether the commitment is signed by its bank. */

@@ -16,7 +16,7 @@ import {
   type OverrideSetId,
   overrideSetId,
   overrideSetVersionCodec,
-} from '../config/register.js';
+} from '../config/override-set.js';
 import type { Suite } from '../signing/suite.js';
 import type { Commitment, SignedCommitment } from './commitment.js';
 import type { DraftProposal } from './draft.js';

@@ -14,26 +14,31 @@ import { leaderOf } from '../config/chain.js';
 import type { QuorumCertificate, TimeoutCertificate } from '../consensus/certificate.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
+import { badProof } from '../evidence/proof-evidence.js';
 import { invariant } from '../signing/invariant.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../signing/slot.js';
 import { requiresProving } from '../statistics/rows.js';
 import type { MessageOf } from '../wire/messages.js';
-import type { ProofAnswer } from '../wire/proof-messages.js';
-import { sketchRequestStatement } from '../wire/requests.js';
-import { restoreDraft } from './abridging.js';
+import type { ProofAnswer } from '../wire/proofs.js';
+import { newViewStatement, sketchRequestStatement } from '../wire/statements.js';
 import type { EpochConsensus } from './attestations.js';
-import { Attester, INCLUSION_TIMER, SLICES_TIMER } from './attesting.js';
+import { Attester, INCLUSION_TIMER, SLICES_TIMER } from './attester.js';
 import type { SignedCommitment } from './commitment.js';
-import { type DraftHeader, draftDigest, matchesHeader, type ProposalContents } from './draft.js';
-import type { DraftStore } from './drafts.js';
-import { checkDraft, checkNewView } from './following.js';
-import { ATTEST_TIMER, COLLECT_TIMER, Proposer } from './leading.js';
-import type { VerifiedNewView } from './opening.js';
-import type { ProposalTracker } from './proposals.js';
-import { decodeDraft } from './reading.js';
-import { SketchResponder } from './showing.js';
-import type { LeaderSketchAudit } from './shown-books.js';
-import { agreedUnanimously, agreedValue } from './value.js';
+import { decodeDraft } from './decoded-draft.js';
+import {
+  agreedUnanimously,
+  agreedValue,
+  type DraftHeader,
+  draftDigest,
+  matchesHeader,
+  type ProposalContents,
+} from './draft.js';
+import { checkDraft, restoreDraft } from './draft-checks.js';
+import type { DraftStore } from './draft-store.js';
+import { type VerifiedNewView, verifyViewProofs } from './new-view.js';
+import type { ProposalTracker } from './proposal-tracker.js';
+import { ATTEST_TIMER, COLLECT_TIMER, Proposer } from './proposer.js';
+import { type LeaderSketchAudit, SketchResponder } from './sketch-exchange.js';
 
 /** Messages that {@link View.handle} takes. */
 export type ViewMessage = MessageOf<
@@ -492,4 +497,21 @@ export class View {
   #isSlot(slot: Slot): boolean {
     return slot.view === this.number && slot.index <= lastSlotIndex(this.context.manifest.faults);
   }
+}
+
+/**
+ * Verifies the leader's signature and VRF proofs in a new-view message. An invalid proof under a valid
+ * signature becomes evidence.
+ */
+function checkNewView(
+  context: EpochContext,
+  from: number,
+  open: MessageOf<'new-view'>,
+): VerifiedNewView | null {
+  const statement = newViewStatement(open);
+  if (!equalBytes(open.seed, context.chain.seed)) return null;
+  if (!verifyAndObserve(context, from, statement, open.signature)) return null;
+  const newView = verifyViewProofs(context, open.view, open.proof, open.saltProof);
+  if (!newView) context.accuse(badProof(from, { statement, signature: open.signature }));
+  return newView;
 }

@@ -11,7 +11,6 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type BankPublicKeys, type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
 import { header, hex, hexUpTo, postQuantumShape } from '../config/document-shapes.js';
-import { proposeManifest } from '../config/joining.js';
 import { type BankEntry, genesisCommitment, type Manifest, type ManifestBody } from '../config/manifest.js';
 import {
   isSameKey,
@@ -19,6 +18,7 @@ import {
   postQuantumKey,
   postQuantumKeyCodec,
 } from '../config/post-quantum-keys.js';
+import { proposeManifest } from '../config/setup.js';
 import { Dkg, type DkgResult } from '../oprf/dkg/dkg.js';
 import { dkgError, MAX_DEALING_LENGTH } from '../oprf/dkg/messages.js';
 import { dkgPredecessorOf, OFFER_LENGTH } from '../oprf/dkg/offer.js';

@@ -15,8 +15,7 @@ import {
 import { header, hex } from '../config/document-shapes.js';
 import type { Manifest } from '../config/manifest.js';
 import { checkCrossSignatures, isSameKey, schemeOf } from '../config/post-quantum-keys.js';
-import { draftDigest } from '../proposal/draft.js';
-import { agreedValue } from '../proposal/value.js';
+import { agreedValue, draftDigest } from '../proposal/draft.js';
 import { statementDigest } from '../signing/statement.js';
 import { executorsOf, resultStatement, type Seal } from './seal.js';
 

@@ -13,8 +13,7 @@ import type { Profile } from '../config/parameters.js';
 import { schemeOf } from '../config/post-quantum-keys.js';
 import { type ProofTermsSummary, proofTermsSummary } from '../config/proof-terms.js';
 import { evidenceName } from '../evidence/evidence.js';
-import { draftDigest } from '../proposal/draft.js';
-import { agreedValue } from '../proposal/value.js';
+import { agreedValue, draftDigest } from '../proposal/draft.js';
 import type { Suite } from '../signing/suite.js';
 import { type Seal, type SealError, sealCodec } from './seal.js';
 

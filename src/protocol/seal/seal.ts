@@ -14,17 +14,19 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type Totals, totalsCodec, type UnopenedVersions } from '../../data/outcome/outcome.js';
 import { parentOf } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
-import { isCertified } from '../config/register.js';
+import { isCertified } from '../config/override-set.js';
 import { certificateCodec, type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
 import { type Evidence, evidenceCodec, surplusEvidence, verifyEvidence } from '../evidence/evidence.js';
-import { type DraftHeader, draftDigest, draftHeaderCodec } from '../proposal/draft.js';
 import {
   type AgreedSlices,
   agreedCodec,
   agreedValue,
   areHoldings,
+  type DraftHeader,
+  draftDigest,
+  draftHeaderCodec,
   minSummedDealers,
-} from '../proposal/value.js';
+} from '../proposal/draft.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 

@@ -3,8 +3,8 @@ import { type Codec, decode, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainState, nextChain } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
-import { overrideSetId } from '../config/register.js';
-import { leaderOutputOf } from '../proposal/opening.js';
+import { overrideSetId } from '../config/override-set.js';
+import { leaderOutputOf } from '../proposal/new-view.js';
 import type { Suite } from '../signing/suite.js';
 import { checkSeal, type Seal, sealCodec } from './seal.js';
 

@@ -1,5 +1,5 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
-import { defaultSuite } from '../signing/default-suite.js';
+import { defaultSuite } from '../signing/suite.js';
 import { readManifest, readSeal } from './documents.js';
 import {
   checkPartitionSeals,

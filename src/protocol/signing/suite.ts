@@ -1,8 +1,10 @@
 import type { Bls } from '../../crypto/bls/bls.js';
-import type { Vrf } from '../../crypto/hashes/vrf.js';
+import { ell2, type Vrf } from '../../crypto/hashes/vrf.js';
+import { identity } from '../../crypto/keys/identity.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
-import type { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
-import type { Dealing, DealingHeader, DealingShape } from '../../crypto/slices/dealing.js';
+import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
+import { pedersen, SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
+import { Dealing, type DealingHeader, type DealingShape } from '../../crypto/slices/dealing.js';
 
 /** Ed25519 (RFC 8032) as the protocol uses it. */
 export interface IdentityScheme {
@@ -43,4 +45,20 @@ export interface Suite {
   readonly dispersal: DispersalScheme;
   /** The group of the OPRF and of its key generation. Only the `private` profile uses it. */
   readonly ristretto: Ristretto;
+}
+
+const dispersal: DispersalScheme = {
+  dealing: Dealing.accept,
+  statistics: (threshold, width, commitments) =>
+    SharingCommitments.decode(pedersen(width), threshold, commitments),
+};
+
+/**
+ * Returns the suite that every bank runs on: ECVRF-EDWARDS25519-SHA512-ELL2, strict Ed25519, and the given
+ * backends.
+ * @param ristretto under the `private` profile, pass `await oprf.loadRistretto()`: the default, noble, gives
+ * the same bytes several times more slowly
+ */
+export function defaultSuite(bls: Bls, ristretto: Ristretto = nobleRistretto): Suite {
+  return { bls, vrf: ell2, identity, dispersal, ristretto };
 }

@@ -15,8 +15,8 @@ import type { Entry } from '../../data/records/record-store.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Manifest } from '../config/manifest.js';
 import type { OwnData } from '../dispersal/own-data.js';
-import { commitmentIn, type DecodedDraft } from '../proposal/reading.js';
-import type { ProofStatus } from '../wire/proof-messages.js';
+import { commitmentIn, type DecodedDraft } from '../proposal/decoded-draft.js';
+import type { ProofStatus } from '../wire/proofs.js';
 import {
   areProofsDue,
   type HeldRow,

@@ -13,11 +13,11 @@ import {
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { AcceptedSlices } from '../dispersal/slice-check.js';
 import { claimStatement } from '../evidence/proof-evidence.js';
-import type { DecodedDraft } from '../proposal/reading.js';
+import type { DecodedDraft } from '../proposal/decoded-draft.js';
 import { LAST_DRAFT_INDEX, type Slot, slotKey } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';
 import type { MessageOf } from '../wire/messages.js';
-import type { ProofAnswer, ProofMessage } from '../wire/proof-messages.js';
+import type { ProofAnswer, ProofMessage } from '../wire/proofs.js';
 import { checkProof, type ProofCheckContext, type ProofFault, proofCheckContextOf } from './proof-check.js';
 import { areProofsDue, namedRowsDigest, ownRows, proofSubjectOf } from './rows.js';
 

@@ -12,7 +12,7 @@ import { valueError } from '../../data/schema/value.js';
 import type { Manifest } from '../config/manifest.js';
 import { provenColumns } from '../config/proof-terms.js';
 import type { OwnData } from '../dispersal/own-data.js';
-import type { DecodedDraft } from '../proposal/reading.js';
+import type { DecodedDraft } from '../proposal/decoded-draft.js';
 
 /** A row of the conflict table in which a given input bank holds a record. */
 export interface HeldRow {

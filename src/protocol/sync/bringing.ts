@@ -1,5 +1,5 @@
 import { decode } from '../../crypto/encoding/encoding.js';
-import type { OverrideSet } from '../config/register.js';
+import type { OverrideSet } from '../config/override-set.js';
 import type { EpochContext } from '../context.js';
 import { commitmentCodec } from '../proposal/commitment.js';
 import { type OverrideOffer, overrideSetIn, selectOverrideOffer } from '../proposal/overrides.js';

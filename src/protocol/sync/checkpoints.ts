@@ -1,7 +1,7 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { type ChainState, chainCodec } from '../config/chain.js';
-import type { CheckpointOffer } from '../wire/settling-messages.js';
+import type { CheckpointOffer } from '../wire/messages.js';
 
 /**
  * The minimum number of sealed epochs that a host keeps. A bank that is less far behind never skips to a

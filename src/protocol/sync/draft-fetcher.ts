@@ -3,12 +3,11 @@ import type { QuorumCertificate } from '../consensus/certificate.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import type { Finalizer } from '../finalize/finalizer.js';
-import { draftDigest } from '../proposal/draft.js';
-import type { DraftStore } from '../proposal/drafts.js';
-import { agreedValue } from '../proposal/value.js';
+import { agreedValue, draftDigest } from '../proposal/draft.js';
+import type { DraftStore } from '../proposal/draft-store.js';
 import { compareSlots } from '../signing/slot.js';
 import type { MessageOf } from '../wire/messages.js';
-import { wantStatement } from '../wire/requests.js';
+import { wantStatement } from '../wire/statements.js';
 
 /** The timer that fires when a requested draft is overdue. */
 export const WANT_TIMER = 'want';

@@ -15,7 +15,7 @@ import { HOLDER_TIMEOUT_DELTAS } from '../finalize/common-records-sync.js';
 import type { Seal } from '../seal/seal.js';
 import type { Input, Output } from '../wire/effects.js';
 import type { MessageOf } from '../wire/messages.js';
-import { INCARNATION_LENGTH } from '../wire/requests.js';
+import { INCARNATION_LENGTH } from '../wire/statements.js';
 import { MAX_RECONFIGURATION_LEAD } from '../wire/write-ahead-log.js';
 import { CHECKPOINT_TIMER, HISTORY_TIMER, HistorySync, type SyncedEpochs } from './history-sync.js';
 

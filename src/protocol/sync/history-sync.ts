@@ -5,12 +5,11 @@ import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
 import { extendChain, type SealedEpoch, sealedEpochCodec } from '../seal/sealed-epoch.js';
 import type { Suite } from '../signing/suite.js';
-import type { MessageSender } from '../wire/courier.js';
-import type { MessageOf } from '../wire/messages.js';
-import type { Outbox } from '../wire/outbox.js';
-import { INCARNATION_LENGTH, PAGE_EPOCHS } from '../wire/requests.js';
+import type { Outbox } from '../wire/effects.js';
+import type { MessageSender } from '../wire/message-sender.js';
+import type { CheckpointOffer, HistoryRequestMessage, MessageOf } from '../wire/messages.js';
 import type { ResponseRateLimiter } from '../wire/response-rate-limiter.js';
-import type { CheckpointOffer, HistoryRequestMessage } from '../wire/settling-messages.js';
+import { INCARNATION_LENGTH, PAGE_EPOCHS } from '../wire/statements.js';
 import { selectCheckpoint } from './checkpoints.js';
 
 /** The timer that fires when a peer has not answered a request for sealed epochs. */

@@ -1,8 +1,8 @@
 import type { EpochContext } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
-import type { DraftStore } from '../proposal/drafts.js';
-import { verifyDraftProofs } from '../proposal/opening.js';
-import { decodeDraft } from '../proposal/reading.js';
+import { decodeDraft } from '../proposal/decoded-draft.js';
+import type { DraftStore } from '../proposal/draft-store.js';
+import { verifyDraftProofs } from '../proposal/new-view.js';
 import type { LogEntry } from '../wire/write-ahead-log.js';
 
 /**

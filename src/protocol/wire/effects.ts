@@ -4,13 +4,13 @@ import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
-import type { OverrideSet } from '../config/register.js';
+import type { OverrideSet } from '../config/override-set.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { DraftProposal } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
 import type { Slot } from '../signing/slot.js';
-import type { ProofAnswer, ProofRequest, ProofStatus } from './proof-messages.js';
-import type { CheckpointOffer, HistoryRequestMessage } from './settling-messages.js';
+import type { CheckpointOffer, HistoryRequestMessage } from './messages.js';
+import type { ProofAnswer, ProofRequest, ProofStatus } from './proofs.js';
 
 /**
  * An event that the host passes to a {@link Bank}. The host owns the clock, the network, the disk and
@@ -206,3 +206,38 @@ export type Effects = StepEffects<Output>;
 
 /** The output with which a bank reports a sealed epoch. */
 export type SealedOutput = Extract<Output, { type: 'sealed' }>;
+
+/** Collects the effects of one step, of a bank or of another state machine. */
+export class Outbox<O = Output> {
+  #persist: Uint8Array[] = [];
+  #send: OutgoingMessage[] = [];
+  #timers: TimerRequest[] = [];
+  #output: O[] = [];
+
+  persist(entry: Uint8Array): void {
+    this.#persist.push(entry);
+  }
+
+  send(to: number, bytes: Uint8Array): void {
+    this.#send.push({ to, bytes });
+  }
+
+  /** Sets timer `id` to fire after `after` milliseconds, replacing an earlier one; null cancels it. */
+  timer(id: string, after: number | null): void {
+    this.#timers.push({ id, after });
+  }
+
+  output(output: O): void {
+    this.#output.push(output);
+  }
+
+  /** Returns the effects collected so far, and empties the outbox. */
+  take(): StepEffects<O> {
+    const effects = { persist: this.#persist, send: this.#send, timers: this.#timers, output: this.#output };
+    this.#persist = [];
+    this.#send = [];
+    this.#timers = [];
+    this.#output = [];
+    return effects;
+  }
+}

@@ -27,55 +27,53 @@ import {
   contentsCodec,
   draftCodec,
   draftHeaderCodec,
+  holdingsCodec,
   MAX_SKETCH_BYTES,
   MAX_TABLE_ROWS,
   scalarsCodec,
 } from '../proposal/draft.js';
-import { holdingsCodec } from '../proposal/value.js';
 import { keyCountsCodec, sealCodec, unopenedCodec } from '../seal/seal.js';
 import { slotCodec } from '../signing/slot.js';
 import type {
+  AcknowledgementMessage,
   CertificateMessage,
-  ProposalNotice,
-  SignedStatementMessage,
-  TimeoutMessage,
-  VoteMessage,
-} from './agreement-messages.js';
-import type { Message, MessageType, MessageTypes } from './messages.js';
-import { proofMessageCodec } from './proof-messages.js';
-import { INCARNATION_LENGTH, MAX_FETCH, MAX_SEALED_EPOCH_BYTES, PAGE_EPOCHS } from './requests.js';
-import type {
+  CommitmentMessage,
   CommonSketchMessage,
   CommonSketchRequestMessage,
   CompactSealMessage,
   DraftCopyMessage,
+  DraftMessage,
   EvidenceMessage,
   FetchMessage,
+  ForwardMessage,
   HistoryRequestMessage,
   HistoryResponseMessage,
+  InclusionRequest,
+  Message,
+  MessageType,
+  MessageTypes,
+  NewViewMessage,
+  ProposalMessage,
+  ProposalNotice,
   PrunedMessage,
   RecordsMessage,
+  RefusalMessage,
   ReleaseMessage,
   ReleaseRequestMessage,
+  ReproposalMessage,
   ResultMessage,
   SealMessage,
   SignedDispersal,
-  WantMessage,
-} from './settling-messages.js';
-import type {
-  AcknowledgementMessage,
-  CommitmentMessage,
-  DraftMessage,
-  ForwardMessage,
-  InclusionRequest,
-  NewViewMessage,
-  ProposalMessage,
-  RefusalMessage,
-  ReproposalMessage,
+  SignedStatementMessage,
   SketchPart,
   SketchRequestMessage,
   SlicesMessage,
-} from './view-messages.js';
+  TimeoutMessage,
+  VoteMessage,
+  WantMessage,
+} from './messages.js';
+import { proofMessageCodec } from './proofs.js';
+import { INCARNATION_LENGTH, MAX_FETCH, MAX_SEALED_EPOCH_BYTES, PAGE_EPOCHS } from './statements.js';
 
 const signature64 = fixed(64, 'signature');
 const signature96 = fixed(96, 'signature');

@@ -1,42 +1,442 @@
-import type {
-  CertificateMessage,
-  ProposalNotice,
-  SignedStatementMessage,
-  TimeoutMessage,
-  VoteMessage,
-} from './agreement-messages.js';
-import type { ProofMessage } from './proof-messages.js';
-import type {
-  CommonSketchMessage,
-  CommonSketchRequestMessage,
-  CompactSealMessage,
-  DraftCopyMessage,
-  EvidenceMessage,
-  FetchMessage,
-  HistoryRequestMessage,
-  HistoryResponseMessage,
-  PrunedMessage,
-  RecordsMessage,
-  ReleaseMessage,
-  ReleaseRequestMessage,
-  ResultMessage,
-  SealMessage,
-  WantMessage,
-} from './settling-messages.js';
-import type {
-  AcknowledgementMessage,
-  CommitmentMessage,
-  DraftMessage,
-  ForwardMessage,
-  InclusionRequest,
-  NewViewMessage,
-  ProposalMessage,
-  RefusalMessage,
-  ReproposalMessage,
-  SketchPart,
-  SketchRequestMessage,
-  SlicesMessage,
-} from './view-messages.js';
+import type { Slice } from '../../crypto/slices/slices.js';
+import type { Totals } from '../../data/outcome/outcome.js';
+import type { ChainState } from '../config/chain.js';
+import type { QuorumCertificate, TimeoutCertificate } from '../consensus/certificate.js';
+import type { Timeout } from '../consensus/host.js';
+import type { Envelope, SlicesHeaderPart } from '../dispersal/slice-header.js';
+import type { Evidence } from '../evidence/evidence.js';
+import type { SignedStatement } from '../evidence/signed-statement.js';
+import type { Acknowledgement, Attestations, EpochVote } from '../proposal/attestations.js';
+import type { SignedCommitment } from '../proposal/commitment.js';
+import type { DraftHeader, DraftProposal, ProposalContents } from '../proposal/draft.js';
+import type { Seal } from '../seal/seal.js';
+import type { Slot } from '../signing/slot.js';
+import type { ProofMessage } from './proofs.js';
+
+/**
+ * Starts a view. It fixes the view's sketch key and, from view 1 on, proves that the previous view has ended.
+ */
+export interface NewViewMessage {
+  /** The epoch of the view. */
+  readonly epoch: number;
+  /** The view that starts, from 0. */
+  readonly view: number;
+  /**
+   * The epoch's seed, 32 bytes. It is signed together with the VRF proofs, so an invalid proof is evidence
+   * against the leader.
+   */
+  readonly seed: Uint8Array;
+  /**
+   * A VRF proof on (seed, view), 80 bytes. It appears in draft headers, and its output seeds the next epoch.
+   */
+  readonly proof: Uint8Array;
+  /**
+   * A second VRF proof on (seed, view), 80 bytes, that appears in no header. The sketch key and the salts of
+   * drafts derive from it.
+   */
+  readonly saltProof: Uint8Array;
+  /** The timeout certificate of the previous view; null only in view 0. */
+  readonly justification: TimeoutCertificate | null;
+  /** The leader's Ed25519 signature over the seed and both proofs, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** Coded symbols of the sender's records under the view's sketch key. */
+export interface SketchPart {
+  /** The epoch of the view. */
+  readonly epoch: number;
+  /** The view whose sketch key is used. */
+  readonly view: number;
+  /**
+   * The number of the part: 0 for the symbols sent with the commitment, otherwise the number in the request.
+   */
+  readonly part: number;
+  /**
+   * The concatenated symbols, or the list of all items if further symbols would outnumber the sender's
+   * records.
+   */
+  readonly symbols: Uint8Array;
+  /**
+   * The digest of all the sender's records under the sketch key, 32 bytes; null except in part 0. If the
+   * sender does not attest, other banks check its column of the conflict table against this digest.
+   */
+  readonly records: Uint8Array | null;
+  /** The sender's Ed25519 signature over part, symbols and records, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** A bank's commitment with the first symbols of its sketch. */
+export interface CommitmentMessage {
+  /** The commitment, which is the same in every view of an epoch. */
+  readonly commitment: SignedCommitment;
+  /** Part 0 of the sketch of the committed records. */
+  readonly sketch: SketchPart;
+}
+
+/**
+ * The leader's request for more symbols. The leader must reveal as many symbols of its own as it has
+ * received.
+ */
+export interface SketchRequestMessage {
+  /** The epoch of the view. */
+  readonly epoch: number;
+  /** The view of the requesting leader. */
+  readonly view: number;
+  /** The number of the requested part, from 1. */
+  readonly part: number;
+  /**
+   * The leader's own symbols, from the end of its last request to this bank up to the number that it has
+   * received. Both sides then have the same estimate of their difference, and compute the size of the next
+   * part from it.
+   */
+  readonly symbols: Uint8Array;
+  /** The leader's Ed25519 signature over the request, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** Proposes a fresh draft in the slot that its header names. */
+export interface DraftMessage {
+  /** The leader's draft of the inputs. */
+  readonly draft: DraftProposal;
+  /** The request of each bank in `header.includedByRequest`, in that order. */
+  readonly inclusionRequests: readonly InclusionRequest[];
+  /** The leader's Ed25519 signature over the draft's digest in its slot, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** A dealer's dispersal to one bank under a draft: the signed header and the receiver's slice. */
+export interface SlicesMessage {
+  /** The epoch of the draft. */
+  readonly epoch: number;
+  /** The slot of the draft. */
+  readonly slot: Slot;
+  /** The header without the fields that follow from the draft, and the dealer's signature. */
+  readonly dispersal: SlicesHeaderPart;
+  /** The receiver's slice and share, signed for that receiver alone. */
+  readonly envelope: Envelope;
+}
+
+/** A draft with the new-view message of its view. Both carry the leader's signature. */
+export interface ForwardedDraft {
+  /** The new-view message of the draft's view. */
+  readonly newView: NewViewMessage;
+  /** The draft with its inclusion requests. */
+  readonly draft: DraftMessage;
+}
+
+/**
+ * Forwards a draft to a bank that may not have it. The sender waits for that bank's slices, inclusion request
+ * or acknowledgement.
+ */
+export interface ForwardMessage extends ForwardedDraft {
+  /**
+   * Whether the sender waits for an acknowledgement. An input that is only asked to deal need not send one.
+   */
+  readonly wantsAcknowledgement: boolean;
+}
+
+/** A bank's request to become an input, in answer to a partial draft that leaves it out. */
+export interface InclusionRequest {
+  /** The epoch of the draft. */
+  readonly epoch: number;
+  /** The slot of the draft. */
+  readonly slot: Slot;
+  /** The sender's commitment, as the draft would have listed it. */
+  readonly commitment: SignedCommitment;
+  /**
+   * The digest of all the sender's records under the sketch key, 32 bytes. The records that `rows` and
+   * `symbols` describe must match it.
+   */
+  readonly records: Uint8Array;
+  /**
+   * The sender's versions of the keys in the conflict table: key id and version digest, 24 bytes each, by
+   * ascending key id.
+   */
+  readonly rows: readonly Uint8Array[];
+  /** Enough symbols of the sender's sketch to decode its remaining differences from the common records. */
+  readonly symbols: Uint8Array;
+  /** The sender's Ed25519 signature over the request, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/**
+ * Tells the leader why a proposal gets no vote: the sender is locked on another value, the draft leaves out a
+ * bank that requested inclusion, or the agreed slices were computed without a bank's acknowledgement.
+ */
+export interface RefusalMessage {
+  /** The epoch of the refused proposal. */
+  readonly epoch: number;
+  /** The slot of the refused proposal. */
+  readonly slot: Slot;
+  /** The prepare certificate that the sender is locked on, if that is the reason. */
+  readonly certificate: QuorumCertificate | null;
+  /** The requests of banks that the draft should have included. */
+  readonly inclusionRequests: readonly InclusionRequest[];
+  /** The acknowledgements that the proposal should have counted. */
+  readonly acknowledgements: readonly AcknowledgementMessage[];
+}
+
+/** Lists the slices that an input holds under a draft that it has not attested, or need not attest. */
+export interface AcknowledgementMessage extends Acknowledgement {
+  /** The epoch of the draft. */
+  readonly epoch: number;
+  /** The slot of the draft. */
+  readonly slot: Slot;
+  /** The draft's digest. */
+  readonly draft: Uint8Array;
+}
+
+/**
+ * Proposes a draft's agreed slices, when its attestations list different slices or some of its electorate did
+ * not attest.
+ */
+export interface ProposalMessage {
+  /** The slot of this proposal. */
+  readonly slot: Slot;
+  /**
+   * The draft's header. The value is the hash of its digest and the slices that follow from the attestations.
+   */
+  readonly header: DraftHeader;
+  /** The signed lists of the slices that each bank holds. */
+  readonly attestations: Attestations;
+  /** The leader's Ed25519 signature over the value in its slot, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** Proposes a value again that was prepared in an earlier view. */
+export interface ReproposalMessage {
+  /** The slot of this proposal. */
+  readonly slot: Slot;
+  /** The draft and the agreed slices that hash to the prepared value. */
+  readonly contents: ProposalContents;
+  /** The leader's Ed25519 signature over the value in its slot, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/**
+ * A leader's signed proposal without its contents. Banks exchange notices to detect a leader that
+ * equivocates.
+ */
+export interface ProposalNotice {
+  /** The epoch of the proposal. */
+  readonly epoch: number;
+  /** The slot of the proposal. */
+  readonly slot: Slot;
+  /** The digest of a fresh draft, or the proposed value. */
+  readonly subject: Uint8Array;
+  /** The leader's Ed25519 signature over the subject in its slot, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** A statement of one bank, relayed by another so that equivocation is detected. */
+export interface SignedStatementMessage {
+  /** The index of the bank that signed it. */
+  readonly bank: number;
+  /** The statement with its signature. */
+  readonly signed: SignedStatement;
+}
+
+/** A vote of either phase. A vote with an `electorate` is an attestation. */
+export type VoteMessage = EpochVote;
+
+/** Carries a quorum certificate of either phase. */
+export interface CertificateMessage {
+  /** The certificate. It can be verified on its own, so the message is unsigned. */
+  readonly certificate: QuorumCertificate;
+}
+
+/** Announces that the sender has abandoned a view. */
+export interface TimeoutMessage extends Timeout {
+  /** The last proposal that the sender saw in that view, so that an equivocating leader is detected. */
+  readonly proposal: ProposalNotice | null;
+}
+
+/** Requests a draft, or the seal of the epoch. */
+export interface WantMessage {
+  /** The epoch of the draft or the seal. */
+  readonly epoch: number;
+  /** The value whose draft is requested; null requests the seal. */
+  readonly value: Uint8Array | null;
+  /** The sender's Ed25519 signature over the request, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** A dealer's signed slices header, without the fields that follow from the draft. */
+export interface SignedDispersal {
+  /** The index of the dealer. */
+  readonly dealer: number;
+  /** The remaining fields of the header, and the dealer's signature. */
+  readonly part: SlicesHeaderPart;
+}
+
+/** Answers a {@link WantMessage}. It is unsigned, because the receiver checks it against the value. */
+export interface DraftCopyMessage {
+  /** The draft and the agreed slices that hash to the requested value. */
+  readonly contents: ProposalContents;
+  /** The headers of the agreed slices, as far as the sender has them. */
+  readonly dispersals: readonly SignedDispersal[];
+}
+
+/** Requests the raw records of settled keys that the sender lacks. */
+export interface FetchMessage {
+  /** The decided epoch. */
+  readonly epoch: number;
+  /** The agreed value, 32 bytes. */
+  readonly value: Uint8Array;
+  /** The ids of the keys, under the sketch key of the agreed draft. */
+  readonly ids: readonly Uint8Array[];
+  /**
+   * The sender's Ed25519 signature over the request, 64 bytes. The right to a record depends on who requests
+   * it.
+   */
+  readonly signature: Uint8Array;
+}
+
+/**
+ * Raw records, pushed after the decision or in answer to a {@link FetchMessage}. It is unsigned, because the
+ * receiver checks each record against the agreed draft.
+ */
+export interface RecordsMessage {
+  /** The decided epoch. */
+  readonly epoch: number;
+  /** The key id (8 bytes) and the canonical bytes of each record. */
+  readonly records: readonly { readonly id: Uint8Array; readonly record: Uint8Array }[];
+}
+
+/**
+ * Releases the sender's share of the agreed slices. No bank releases anything before it has the commit
+ * certificate.
+ */
+export interface ReleaseMessage {
+  /** The commit certificate of the value that names these slices. */
+  readonly certificate: QuorumCertificate;
+  /** The sender's slice from each agreed dealer that dispersed a payload, by dealer index. */
+  readonly slices: readonly { readonly dealer: number; readonly slice: Slice }[];
+  /** The sender's share of the summed statistics. Any f + 1 shares give the totals. */
+  readonly share: readonly bigint[] | null;
+}
+
+/** Asks a bank to send its release again. */
+export interface ReleaseRequestMessage {
+  /** The decided epoch. */
+  readonly epoch: number;
+  /** The agreed value, 32 bytes. */
+  readonly value: Uint8Array;
+  /** The sender's Ed25519 signature over the request, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** Requests symbols of the sketch of the common records, for a bank that was left out of the agreed draft. */
+export interface CommonSketchRequestMessage {
+  /** The decided epoch. */
+  readonly epoch: number;
+  /** The agreed value, 32 bytes. */
+  readonly value: Uint8Array;
+  /** The index of the first requested symbol, from 0. */
+  readonly from: number;
+  /** The number of requested symbols. */
+  readonly count: number;
+  /** The sender's Ed25519 signature over the request, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/**
+ * Answers a {@link CommonSketchRequestMessage}. It is unsigned, because the receiver checks what it decodes
+ * against the draft's common root.
+ */
+export interface CommonSketchMessage {
+  /** The epoch of the request. */
+  readonly epoch: number;
+  /** The value of the request, 32 bytes. */
+  readonly value: Uint8Array;
+  /** The index of the first symbol, as requested. */
+  readonly from: number;
+  /**
+   * Whether the message lists all common records, which it does if that takes fewer bytes than the requested
+   * symbols.
+   */
+  readonly listed: boolean;
+  /**
+   * The concatenated symbols or, if `listed`, the key id and version digest of every record, 24 bytes each.
+   */
+  readonly symbols: Uint8Array;
+}
+
+/** An executor's vote for the result. */
+export interface ResultMessage {
+  /** The epoch of the result. */
+  readonly epoch: number;
+  /** The agreed value from which the result was computed, 32 bytes. */
+  readonly value: Uint8Array;
+  /** The Merkle root of the result, 32 bytes. */
+  readonly root: Uint8Array;
+  /** The number of keys in each class. */
+  readonly totals: Totals;
+  /** The number of versions that each input claimed and had to open, but never did. */
+  readonly unopened: readonly number[];
+  /** The executor's BLS signature over all of these, 96 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** Carries the seal that ends an epoch. */
+export interface SealMessage {
+  /** The seal. It can be verified on its own, so the message is unsigned. */
+  readonly seal: Seal;
+}
+
+/** Carries evidence of a fault. */
+export interface EvidenceMessage {
+  /** The evidence. It can be verified on its own, so the message is unsigned. */
+  readonly evidence: Evidence;
+}
+
+/** Requests the sealed epochs from a given one on. */
+export interface HistoryRequestMessage {
+  /** The first epoch that the sender does not know to be sealed. */
+  readonly epoch: number;
+  /** A random nonce of 16 bytes from the sender's host. The response repeats it. */
+  readonly incarnation: Uint8Array;
+}
+
+/**
+ * Answers a {@link HistoryRequestMessage}. It is unsigned, because every sealed epoch can be verified on its
+ * own.
+ */
+export interface HistoryResponseMessage {
+  /** The epoch of the request. */
+  readonly epoch: number;
+  /** The nonce of the request, 16 bytes. */
+  readonly incarnation: Uint8Array;
+  /** Consecutive encoded `SealedEpoch`s from `epoch` on; empty if the sender has none. */
+  readonly epochs: readonly Uint8Array[];
+}
+
+/** The checkpoints that a host offers in place of sealed epochs that it has pruned. */
+export interface CheckpointOffer {
+  /** The first epoch from which the host has all seals that it knows of. */
+  readonly first: number;
+  /** Chain states that the host's bank has been in: see `checkpointsAt`. */
+  readonly checkpoints: readonly ChainState[];
+}
+
+/**
+ * Answers a {@link HistoryRequestMessage} for a pruned epoch, and repeats its fields. It cannot be verified,
+ * so f + 1 banks must report the same checkpoint.
+ */
+export interface PrunedMessage extends HistoryRequestMessage, CheckpointOffer {}
+
+/**
+ * A seal without evidence, shortened for one of its signers, who can fill in the rest from its own result
+ * vote.
+ */
+export interface CompactSealMessage {
+  /** The seal's commit certificate. */
+  readonly certificate: QuorumCertificate;
+  /** The indices of the banks that signed the result, ascending. */
+  readonly executors: readonly number[];
+  /** Their aggregate BLS signature, 96 bytes. */
+  readonly signature: Uint8Array;
+}
 
 /** Every message on the wire, by type. */
 export type MessageTypes = {

@@ -1,4 +1,4 @@
-import type { Outbox } from './outbox.js';
+import type { Outbox } from './effects.js';
 
 /** Fires when the buckets may be refilled. */
 export const RATE_LIMIT_TIMER = 'rateLimiter';

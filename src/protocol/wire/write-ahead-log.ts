@@ -29,8 +29,8 @@ import { type Evidence, evidenceCodec } from '../evidence/evidence.js';
 import { contentsCodec, type ProposalContents } from '../proposal/draft.js';
 import { REPEATABLE, type Statement, statementCodec, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
-import type { Outbox } from './outbox.js';
-import { MAX_FETCH } from './requests.js';
+import type { Outbox } from './effects.js';
+import { MAX_FETCH } from './statements.js';
 
 /** The reasons why the log refuses a signature. */
 export type WriteAheadLogError =

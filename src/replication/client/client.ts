@@ -21,7 +21,7 @@ import {
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { labelCodec } from '../../protocol/config/roles.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
-import { Outbox } from '../../protocol/wire/outbox.js';
+import { Outbox } from '../../protocol/wire/effects.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import { decodeReply, encodeReply, encodeRequest, type ReplyAnswer } from '../log/messages.js';
 import {

@@ -13,7 +13,7 @@
 import { expectObject } from '../../crypto/encoding/argument.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
-import { Outbox } from '../../protocol/wire/outbox.js';
+import { Outbox } from '../../protocol/wire/effects.js';
 import { enterAttempt, INITIAL_STATE, nextRound, updateLock, type VoterState } from './lock.js';
 import {
   byzantineRule,

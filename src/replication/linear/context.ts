@@ -9,7 +9,7 @@ import {
   type Voters,
   verifyCertificate,
 } from '../../protocol/consensus/certificate.js';
-import { Outbox } from '../../protocol/wire/outbox.js';
+import { Outbox } from '../../protocol/wire/effects.js';
 import type { EngineOutput } from '../engine/engine.js';
 import { type LinearMessage, type LinearRecord, linearCodecs } from './messages.js';
 

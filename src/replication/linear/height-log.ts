@@ -1,6 +1,6 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { ConsensusLog, ConsensusLogEntry } from '../../protocol/consensus/agreement-host.js';
 import type { QuorumCertificate } from '../../protocol/consensus/certificate.js';
+import type { ConsensusLog, ConsensusLogEntry } from '../../protocol/consensus/host.js';
 import { invariant } from '../../protocol/signing/invariant.js';
 import { type Statement, type StatementType, statementDigest } from '../../protocol/signing/statement.js';
 import { type Block, isCertificateFor } from './block.js';

@@ -7,7 +7,7 @@ import {
 } from '../../protocol/consensus/certificate.js';
 import { TimeoutCollector } from '../../protocol/consensus/pacemaker.js';
 import { Safety, type VoteRefusal } from '../../protocol/consensus/safety.js';
-import { VotePool } from '../../protocol/consensus/vote-pool.js';
+import { VotePool } from '../../protocol/consensus/voting.js';
 import { invariant } from '../../protocol/signing/invariant.js';
 import type { EngineOptions } from '../engine/engine.js';
 import {

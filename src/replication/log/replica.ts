@@ -7,7 +7,7 @@
 
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
-import { Outbox } from '../../protocol/wire/outbox.js';
+import { Outbox } from '../../protocol/wire/effects.js';
 import type {
   Checkpoint,
   Engine,

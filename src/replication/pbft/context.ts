@@ -1,5 +1,5 @@
 import { encode } from '../../crypto/encoding/encoding.js';
-import { Outbox } from '../../protocol/wire/outbox.js';
+import { Outbox } from '../../protocol/wire/effects.js';
 import { type EngineOptions, type EngineOutput, MAX_PAYLOAD } from '../engine/engine.js';
 import { messageCodec, type PbftMessage } from './messages.js';
 import { areConflicting, type PbftCommittee, type PbftVote, proofOf, verifyPbftProof } from './statements.js';

@@ -1,6 +1,6 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { encode, u53 } from '../../crypto/encoding/encoding.js';
-import type { Outbox } from '../../protocol/wire/outbox.js';
+import type { Outbox } from '../../protocol/wire/effects.js';
 import type { Checkpoint, EngineOutput } from '../engine/engine.js';
 import type { RaftCheckpoint, RaftWal } from './wal.js';
 

@@ -15,7 +15,7 @@
 
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { Outbox } from '../../protocol/wire/outbox.js';
+import { Outbox } from '../../protocol/wire/effects.js';
 import {
   corruptLog,
   type Engine,

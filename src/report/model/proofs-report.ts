@@ -4,7 +4,7 @@ import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { ProofCost } from '../../protocol/local/epoch-record.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
-import type { ProofStatus } from '../../protocol/wire/proof-messages.js';
+import type { ProofStatus } from '../../protocol/wire/proofs.js';
 
 /** What one input proved. */
 export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStatus, 'bank'> {

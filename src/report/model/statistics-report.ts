@@ -5,7 +5,7 @@ import { divideHalfEven } from '../../data/resolve/order-statistics.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { minSummedDealers } from '../../protocol/proposal/value.js';
+import { minSummedDealers } from '../../protocol/proposal/draft.js';
 import type { StatisticsReport } from './report.js';
 
 /** Why a sealed epoch has no totals where they were to be opened, as a sentence; null where it has, or was to have none. */

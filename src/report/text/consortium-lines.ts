@@ -1,9 +1,9 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
+import type { ManifestProposal } from '../../protocol/config/manifest-proposal.js';
 import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { type PrivacyTerms, privacyNotice, profileOf } from '../../protocol/config/profile.js';
-import type { ManifestProposal } from '../../protocol/config/proposal.js';
 import { newKeyReason, type Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { DEFAULT_BUDGET_PERIOD, oprfThreshold } from '../../protocol/oprf/terms.js';
 import type { Paint } from '../terminal/paint.js';

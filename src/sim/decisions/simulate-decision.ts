@@ -11,7 +11,7 @@ import { createConsortium } from '../../protocol/local/consortium.js';
 import { expectKnownOptions, optionError } from '../../protocol/local/option-error.js';
 import { Random } from '../../protocol/local/random.js';
 import type { Traffic } from '../../protocol/local/traffic.js';
-import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { defaultSuite } from '../../protocol/signing/suite.js';
 import { DECISION_TIMEOUT_MS } from '../../replication/decisions/decision.js';
 import { decisionVoter } from '../../replication/decisions/terms.js';
 import type { DecisionOptions, DecisionOutcome, DecisionResult } from '../../replication/decisions/types.js';

@@ -1,13 +1,12 @@
 import type { Dataset } from '../../data/records/dataset.js';
-import type { Bank } from '../../protocol/bank.js';
-import type { BankOptions } from '../../protocol/bank-options.js';
+import type { Bank, BankOptions } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Reconcile } from '../../protocol/local/result-rules.js';
 import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proof-messages.js';
+import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
 import type { AdversarialSend, Adversary, AttackContext, ByzantineCore } from '../adversaries/adversary.js';
 import { wholeDraft } from '../adversaries/toolkit/drafts.js';
 import { createMessageReader } from '../network/message-reader.js';

@@ -3,8 +3,8 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { evidenceCodec } from '../../protocol/evidence/evidence.js';
 import { slotKey } from '../../protocol/signing/slot.js';
+import type { InclusionRequest } from '../../protocol/wire/messages.js';
 import { epochOf, type Message, type MessageOf, type MessageType } from '../../protocol/wire/messages.js';
-import type { InclusionRequest } from '../../protocol/wire/view-messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 import { ITEM_BYTES, symbolCounts } from './sketches.js';
 

@@ -10,7 +10,7 @@ import {
   type TimeoutCertificate,
   timeoutStatement,
 } from '../../../src/protocol/consensus/certificate.js';
-import { VoteCollector } from '../../../src/protocol/consensus/votes.js';
+import { VoteCollector } from '../../../src/protocol/consensus/voting.js';
 import { BLS_STATEMENTS } from '../../../src/protocol/evidence/signed-statement.js';
 import type { Random } from '../../../src/protocol/local/random.js';
 import { proposalStatement } from '../../../src/protocol/proposal/draft.js';

@@ -4,14 +4,14 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { type ChainState, genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { Consensus } from '../../../src/protocol/consensus/agreement.js';
-import type { ConsensusApplication } from '../../../src/protocol/consensus/agreement-host.js';
 import {
   ballotStatement,
   type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
 } from '../../../src/protocol/consensus/certificate.js';
+import { Consensus } from '../../../src/protocol/consensus/consensus.js';
+import type { ConsensusApplication } from '../../../src/protocol/consensus/host.js';
 import { attestationTimeout } from '../../../src/protocol/consensus/pacemaker.js';
 import { Safety } from '../../../src/protocol/consensus/safety.js';
 import {
@@ -21,15 +21,14 @@ import {
 } from '../../../src/protocol/evidence/evidence.js';
 import type { EpochConsensus } from '../../../src/protocol/proposal/attestations.js';
 import { proposalStatement } from '../../../src/protocol/proposal/draft.js';
-import { ProposalTracker } from '../../../src/protocol/proposal/proposals.js';
+import { ProposalTracker } from '../../../src/protocol/proposal/proposal-tracker.js';
 import { lastSlotIndex } from '../../../src/protocol/signing/slot.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { consensusSender } from '../../../src/protocol/wire/agreement-speaker.js';
-import { MessageSender } from '../../../src/protocol/wire/courier.js';
 import { EarlyMessages } from '../../../src/protocol/wire/early-messages.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
+import { Outbox } from '../../../src/protocol/wire/effects.js';
+import { consensusSender, MessageSender } from '../../../src/protocol/wire/message-sender.js';
 import type { EpochMessage, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { Outbox } from '../../../src/protocol/wire/outbox.js';
 import { addressOf, type EpochProgress, routeOf } from '../../../src/protocol/wire/routing.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { calm } from './calm-scenario.js';
 import { drawScenario } from './draw-scenario.js';

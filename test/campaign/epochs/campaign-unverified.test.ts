@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { calm } from './calm-scenario.js';
 import { Campaign } from './run.js';
 import type { Scenario } from './scenario.js';

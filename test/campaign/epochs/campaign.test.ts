@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { Network } from '../../../src/sim/network/network.js';
 import { sweep } from '../../sweep.js';

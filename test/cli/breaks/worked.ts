@@ -3,7 +3,7 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { readConfig } from '../../../src/node/service/config.js';
 import { genesisConfiguration, readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import { ledgerOf } from '../../../src/node/service/result-writer.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { ROOT } from '../built.js';
 import { Folder } from '../folder.js';
 

@@ -7,7 +7,7 @@ import { identity } from '../../../src/crypto/keys/identity.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
 import { readManifest } from '../../../src/protocol/seal/documents.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { type Run, withoutNotice } from '../built.js';
 import {
   all,

@@ -4,7 +4,7 @@ import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
-import { proposalDocument, readSetupDocument } from '../../../src/protocol/config/joining-documents.js';
+import { proposalDocument, readSetupDocument } from '../../../src/protocol/config/setup-documents.js';
 import {
   all,
   at,

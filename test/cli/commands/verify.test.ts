@@ -12,8 +12,8 @@ import {
   sealDocument,
 } from '../../../src/protocol/seal/documents.js';
 import { checkSeal } from '../../../src/protocol/seal/seal.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { exitCodeOf } from '../../../src/report/terminal/failure.js';
 import { consortium, Net } from '../../protocol/fixtures/network.js';
 import { concordat, refusal } from '../built.js';

@@ -9,10 +9,10 @@ import { SealSignatureCollector } from '../../../src/node/service/signature-coll
 import { readSetupFile } from '../../../src/node/setup/bank-files.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
-import { buildManifestBody, revealShare, signManifest } from '../../../src/protocol/config/joining.js';
-import { revealDocument, signatureDocument } from '../../../src/protocol/config/joining-documents.js';
 import { Manifest } from '../../../src/protocol/config/manifest.js';
 import { checkCrossSignatures } from '../../../src/protocol/config/post-quantum-keys.js';
+import { buildManifestBody, revealShare, signManifest } from '../../../src/protocol/config/setup.js';
+import { revealDocument, signatureDocument } from '../../../src/protocol/config/setup-documents.js';
 import { KeyRotation, rotationRequest } from '../../../src/protocol/reconfiguration/key-rotation.js';
 import { checkCosignatures } from '../../../src/protocol/seal/cosignatures.js';
 import { readManifest, readSeal, sealDocument } from '../../../src/protocol/seal/documents.js';

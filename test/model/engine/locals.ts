@@ -10,7 +10,7 @@ import { Safety, type VoteRefusal } from '../../../src/protocol/consensus/safety
 import { slotCodec } from '../../../src/protocol/signing/slot.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { Outbox } from '../../../src/protocol/wire/outbox.js';
+import { Outbox } from '../../../src/protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { type Space, VALUES } from './bounds.js';
 import type { Call, Ended } from './call.js';

@@ -5,7 +5,7 @@ import {
   type DispersalTerms,
   type Holding,
   sameHoldings,
-} from '../../../src/protocol/proposal/value.js';
+} from '../../../src/protocol/proposal/draft.js';
 
 /** What one attester lists: by dealer, the root of the header, or null. */
 type List = readonly (number | null)[];

@@ -14,7 +14,7 @@ import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { isOprfRequest, oprfMessageCodec, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 
 const suite = defaultSuite(await loadBls(), await loadRistretto());
 export const group = suite.ristretto;

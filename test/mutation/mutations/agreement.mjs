@@ -9,17 +9,17 @@ export const agreement = [
     breaks: 'integrity: an honest bank contradicts itself after a crash',
     edits: [
       {
-        file: 'protocol/wire/outbox.ts',
+        file: 'protocol/wire/effects.ts',
         find: '  #persist: Uint8Array[] = [];\n',
         replace: '  #persist: Uint8Array[] = [];\n  #before: Uint8Array[] = [];\n',
       },
       {
-        file: 'protocol/wire/outbox.ts',
+        file: 'protocol/wire/effects.ts',
         find: '    const effects = { persist: this.#persist, send',
         replace: '    const effects = { persist: this.#before, send',
       },
       {
-        file: 'protocol/wire/outbox.ts',
+        file: 'protocol/wire/effects.ts',
         find: '    this.#persist = [];\n',
         replace: '    this.#before = this.#persist;\n    this.#persist = [];\n',
       },
@@ -151,7 +151,7 @@ export const agreement = [
     breaks: 'agreement: a value is decided that no timeout reported',
     edits: [
       {
-        file: 'protocol/consensus/agreement.ts',
+        file: 'protocol/consensus/consensus.ts',
         find: 'if (certificate.slot.view !== this.#view || safety.abandoned >= this.#view) {',
         replace: 'if (certificate.slot.view !== this.#view) {',
       },
@@ -209,7 +209,7 @@ export const agreement = [
     breaks: 'agreement: a value is decided that no later view repeats',
     edits: [
       {
-        file: 'protocol/consensus/agreement.ts',
+        file: 'protocol/consensus/consensus.ts',
         find: 'if (certificate.slot.view !== this.#view || safety.abandoned >= this.#view) {',
         replace: 'if (certificate.slot.view > this.#view) {',
       },
@@ -228,7 +228,7 @@ export const agreement = [
     breaks: 'termination: a lost timeout, or one told to a bank that restarts, keeps the others in the view',
     edits: [
       {
-        file: 'protocol/consensus/agreement.ts',
+        file: 'protocol/consensus/consensus.ts',
         find: '    else if (id === RESEND_TIMER) this.#resendTimeout();\n',
         replace: '',
       },
@@ -256,7 +256,7 @@ export const agreement = [
     breaks: 'termination: banks with two such proofs vote for nothing that their leader can propose',
     edits: [
       {
-        file: 'protocol/consensus/agreement.ts',
+        file: 'protocol/consensus/consensus.ts',
         find: '      this.#justification = proof;\n      if (proof.certificate) this.#learn(proof.certificate);\n',
         replace: '      if (proof.certificate) this.#learn(proof.certificate);\n',
       },

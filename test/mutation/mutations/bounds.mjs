@@ -112,12 +112,12 @@ export const bounds = [
     settings: { liars: ['padded-inclusion-request'] },
     edits: [
       {
-        file: 'protocol/proposal/amendment.ts',
+        file: 'protocol/proposal/inclusion.ts',
         find: '  if (decoder.received > maxRequestSymbols(differences.size)) return null;\n',
         replace: '  void maxRequestSymbols;\n',
       },
       {
-        file: 'protocol/proposal/amendment.ts',
+        file: 'protocol/proposal/inclusion.ts',
         find: 'decoder.received > symbolsForBound(decoder.remoteCount + decoded.draft.header.commonRecords)',
         replace: 'false',
       },
@@ -131,7 +131,7 @@ export const bounds = [
     settings: { liars: ['long-sketch'] },
     edits: [
       {
-        file: 'protocol/proposal/collection.ts',
+        file: 'protocol/proposal/sketch-exchange.ts',
         find: 'decoder.received > most',
         replace: 'false',
       },

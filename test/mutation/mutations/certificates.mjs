@@ -69,7 +69,7 @@ export const certificates = [
     settings: { liars: ['minority'] },
     edits: [
       {
-        file: 'protocol/consensus/agreement.ts',
+        file: 'protocol/consensus/consensus.ts',
         find: '    if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;\n',
         replace: '    void verifyCertificate;\n',
       },

@@ -30,12 +30,12 @@ export const disclosure = [
     },
     edits: [
       {
-        file: 'protocol/proposal/showing.ts',
+        file: 'protocol/proposal/sketch-exchange.ts',
         find: 'if (decoder.complete)',
         replace: 'if (decoder.received < 0)',
       },
       {
-        file: 'protocol/proposal/showing.ts',
+        file: 'protocol/proposal/sketch-exchange.ts',
         find: 'const count = furtherSymbols(seen, differenceLimit(manifest));',
         replace: 'const count = furtherSymbols({ ...seen, estimate: 2000 }, differenceLimit(manifest));',
       },

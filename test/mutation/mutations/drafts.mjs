@@ -23,7 +23,7 @@ export const drafts = [
     settings: { liars: ['persuasive-leader'] },
     edits: [
       {
-        file: 'protocol/proposal/following.ts',
+        file: 'protocol/proposal/draft-checks.ts',
         find: "  if (checkColumn(decoded.table, column, (id) => keyed.find(toHex(id))?.version ?? null)) return 'column-wrong';\n",
         replace: '  void checkColumn;\n',
       },
@@ -37,7 +37,7 @@ export const drafts = [
     settings: { liars: ['persuasive-leader'] },
     edits: [
       {
-        file: 'protocol/proposal/following.ts',
+        file: 'protocol/proposal/draft-checks.ts',
         find: "  if (common.size !== header.commonRecords || !equalBytes(root, header.commonRoot))\n    return 'common-root-wrong';\n",
         replace: '',
       },
@@ -51,7 +51,7 @@ export const drafts = [
     settings: { liars: ['stingy-hoarder'], disputed: 0.5 },
     edits: [
       {
-        file: 'protocol/proposal/leading.ts',
+        file: 'protocol/proposal/proposer.ts',
         find: '    const index = this.#slot.index + 1;\n',
         replace: '    const index = this.#slot.index + 2;\n',
       },
@@ -65,12 +65,12 @@ export const drafts = [
     settings: { liars: ['forking-leader'] },
     edits: [
       {
-        file: 'protocol/proposal/following.ts',
+        file: 'protocol/proposal/draft-checks.ts',
         find: "  if (header.epoch !== chain.epoch || !equalBytes(header.parent, chain.parent)) return 'wrong-chain';\n",
         replace: '',
       },
       {
-        file: 'protocol/proposal/following.ts',
+        file: 'protocol/proposal/draft-checks.ts',
         find: 'header.schedule.some((bank, i) => bank !== chain.schedule[i])',
         replace: 'header.schedule.some((bank) => chain.schedule[bank] === undefined)',
       },

@@ -54,12 +54,12 @@ export const evidence = [
     settings: { liars: ['recommitting'] },
     edits: [
       {
-        file: 'protocol/proposal/leading.ts',
+        file: 'protocol/proposal/proposer.ts',
         find: '    this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);\n',
         replace: '    void commitmentStatement;\n',
       },
       {
-        file: 'protocol/proposal/drafts.ts',
+        file: 'protocol/proposal/draft-store.ts',
         find: 'context.observe(commitment.bank, commitmentStatement(commitment), commitment.signature, true);',
         replace: 'void [context, commitment, commitmentStatement];',
       },
@@ -69,7 +69,7 @@ export const evidence = [
         replace: '    void commitmentStatement;\n',
       },
       {
-        file: 'protocol/proposal/following.ts',
+        file: 'protocol/proposal/draft-checks.ts',
         find: '    context.observe(input.bank, commitmentStatement(input), input.signature, true);\n',
         replace: '',
       },

@@ -15,7 +15,7 @@ export const inclusion = [
     breaks: leftOut,
     edits: [
       {
-        file: 'protocol/proposal/attesting.ts',
+        file: 'protocol/proposal/attester.ts',
         find: '      pending.awaitsInclusion = true;\n',
         replace: '',
       },
@@ -27,7 +27,7 @@ export const inclusion = [
     breaks: leftOut,
     edits: [
       {
-        file: 'protocol/proposal/attesting.ts',
+        file: 'protocol/proposal/attester.ts',
         find: '    this.inclusion.answer(from, read, commitment);\n',
         replace: '',
       },
@@ -39,7 +39,7 @@ export const inclusion = [
     breaks: leftOut,
     edits: [
       {
-        file: 'protocol/proposal/attesting.ts',
+        file: 'protocol/proposal/attester.ts',
         find: '    this.inclusion.forward(read, forward);\n',
         replace: '',
       },
@@ -51,7 +51,7 @@ export const inclusion = [
     breaks: leftOut,
     edits: [
       {
-        file: 'protocol/proposal/attesting.ts',
+        file: 'protocol/proposal/attester.ts',
         find: '    if (amendments.length === 0) return;\n',
         replace: '    if (amendments.length >= 0) return;\n',
       },
@@ -76,12 +76,12 @@ export const inclusion = [
     settings: { liars: ['deaf-leader'], disputed: 0.5 },
     edits: [
       {
-        file: 'protocol/proposal/attesting.ts',
+        file: 'protocol/proposal/attester.ts',
         find: 'const kept = this.acknowledgements.inTime(header, lacking);',
         replace: 'const kept = this.acknowledgements.inTime(header, []);',
       },
       {
-        file: 'protocol/proposal/awaiting.ts',
+        file: 'protocol/proposal/waits.ts',
         find: '    return !wait || banks.every(',
         replace: '    return wait !== null || banks.every(',
       },
@@ -95,7 +95,7 @@ export const inclusion = [
     settings: { liars: ['deaf-leader'], disputed: 0.5 },
     edits: [
       {
-        file: 'protocol/proposal/attesting.ts',
+        file: 'protocol/proposal/attester.ts',
         find: 'const kept = this.acknowledgements.inTime(header, lacking);',
         replace: 'const kept = this.acknowledgements.inTime(header, []);',
       },
@@ -109,7 +109,7 @@ export const inclusion = [
     settings: { liars: ['deaf-leader'], disputed: 0.5 },
     edits: [
       {
-        file: 'protocol/proposal/acknowledging.ts',
+        file: 'protocol/proposal/waits.ts',
         find: "courier.broadcast({ type: 'acknowledgement', ...message });",
         replace: 'askers;',
       },
@@ -123,7 +123,7 @@ export const inclusion = [
     settings: { liars: ['passing-leader'], disputed: 0.5 },
     edits: [
       {
-        file: 'protocol/proposal/attesting.ts',
+        file: 'protocol/proposal/attester.ts',
         find: 'const asked = isDealt ? this.acknowledgements.begin(header, lacking) : [];',
         replace: 'const asked: readonly number[] = isDealt ? [] : lacking;',
       },
@@ -137,7 +137,7 @@ export const inclusion = [
     settings: { liars: ['insistent-leader'], leads: true, divergence: 0.3 },
     edits: [
       {
-        file: 'protocol/proposal/attesting.ts',
+        file: 'protocol/proposal/attester.ts',
         find: 'return nonAttesters.every((each) => matchesSignedColumn(this.context, read, each));',
         replace: 'return nonAttesters.every(() => matchesSignedColumn !== null);',
       },
@@ -165,7 +165,7 @@ export const inclusion = [
     settings: { liars: ['deaf-leader'], leads: true, disputed: 0.5, farLinks: true },
     edits: [
       {
-        file: 'protocol/proposal/awaiting.ts',
+        file: 'protocol/proposal/waits.ts',
         find: ', 4 * delta);',
         replace: ', delta);',
       },
@@ -179,7 +179,7 @@ export const inclusion = [
     settings: { liars: ['censor'], leads: true, farLinks: true },
     edits: [
       {
-        file: 'protocol/proposal/attesting.ts',
+        file: 'protocol/proposal/attester.ts',
         find: 'outbox.timer(INCLUSION_TIMER, 2 * this.#delta);',
         replace: 'outbox.timer(INCLUSION_TIMER, this.#delta);',
       },
@@ -192,7 +192,7 @@ export const inclusion = [
     settings: { liars: ['misquoting-leader'], divergence: 0.3 },
     edits: [
       {
-        file: 'protocol/proposal/following.ts',
+        file: 'protocol/proposal/draft-checks.ts',
         find: "  if (!inclusion.matchesRequests(read, amendments)) return 'inclusion-request-wrong';\n",
         replace: '',
       },
@@ -220,7 +220,7 @@ export const inclusion = [
     settings: { liars: ['unsigned-acknowledgement'], statistics: 'aggregate', disputed: 0.5 },
     edits: [
       {
-        file: 'protocol/proposal/awaiting.ts',
+        file: 'protocol/proposal/waits.ts',
         find: "    if (!verifyAndObserve(this.context, bank, acknowledgementStatement(acknowledgement), acknowledgement.signature))\n      return 'acknowledgement-unsigned';\n",
         replace: '    void [verifyAndObserve, acknowledgementStatement];\n',
       },
@@ -234,7 +234,7 @@ export const inclusion = [
     settings: { liars: ['staggering-leader'], disputed: 0.5 },
     edits: [
       {
-        file: 'protocol/proposal/acknowledging.ts',
+        file: 'protocol/proposal/waits.ts',
         find: 'ACKNOWLEDGE_TIMER + index, 2 * ',
         replace: 'ACKNOWLEDGE_TIMER + index, 0 * ',
       },
@@ -248,7 +248,7 @@ export const inclusion = [
     settings: { liars: ['misleading-leader'], leads: true, records: 1800, divergence: 0.6 },
     edits: [
       {
-        file: 'protocol/proposal/following.ts',
+        file: 'protocol/proposal/draft-checks.ts',
         find: "  if (thin && !equalBytes(inclusion.symbolsOf(root, decoded), draft.symbols)) return 'symbols-wrong';\n",
         replace: '',
       },

@@ -32,7 +32,7 @@ export const signer = [
     settings: { attack: 'forged certificates' },
     edits: [
       {
-        file: 'protocol/consensus/agreement.ts',
+        file: 'protocol/consensus/consensus.ts',
         find: 'if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;',
         replace: '',
       },

@@ -79,7 +79,7 @@ export const slices = [
     settings: { liars: ['stingy-hoarder'], disputed: 0.5 },
     edits: [
       {
-        file: 'protocol/proposal/value.ts',
+        file: 'protocol/proposal/draft.ts',
         find: '    .filter(({ count }) => count >= manifest.quorum)',
         replace: '    .filter(({ count }) => count >= manifest.quorum - 1)',
       },
@@ -93,12 +93,12 @@ export const slices = [
     settings: { liars: ['stingy-hoarder'], statistics: 'aggregate', disputed: 0 },
     edits: [
       {
-        file: 'protocol/proposal/value.ts',
+        file: 'protocol/proposal/draft.ts',
         find: '    .filter(({ count }) => count >= manifest.quorum)',
         replace: '    .filter(({ count }) => count >= manifest.faults + 1)',
       },
       {
-        file: 'protocol/proposal/value.ts',
+        file: 'protocol/proposal/draft.ts',
         find: '  const holders = held.slice(0, manifest.quorum);',
         replace: '  const holders = held.slice(0, manifest.faults + 1);',
       },

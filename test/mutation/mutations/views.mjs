@@ -66,7 +66,7 @@ export const views = [
     settings: { liars: ['greedy-leader'], leads: true },
     edits: [
       {
-        file: 'protocol/proposal/further-symbols.ts',
+        file: 'protocol/proposal/sketch-exchange.ts',
         find: 'further > records + LIST_MARGIN',
         replace: 'false',
       },
@@ -80,7 +80,7 @@ export const views = [
     settings: { records: 400, divergence: 0, disputed: 1, rateLimit: 0, room: 0 },
     edits: [
       {
-        file: 'protocol/proposal/further-symbols.ts',
+        file: 'protocol/proposal/sketch-exchange.ts',
         find: 'minDifferingKeys({ estimate, surplus, received }) > keys',
         replace: 'estimate > keys',
       },
@@ -94,7 +94,7 @@ export const views = [
     settings: { epochs: 2, initialSymbols: 8, room: 0 },
     edits: [
       {
-        file: 'protocol/proposal/first-symbols.ts',
+        file: 'protocol/proposal/sketch-exchange.ts',
         find: 'return Math.min(',
         replace: 'return 1 + Math.max(',
       },

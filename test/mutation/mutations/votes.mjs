@@ -9,7 +9,7 @@ export const votes = [
     settings: { votes: 'all' },
     edits: [
       {
-        file: 'protocol/consensus/vote-pool.ts',
+        file: 'protocol/consensus/voting.ts',
         find: 'electorate?.length ?? quorum',
         replace: 'electorate?.length ?? quorum - 1',
       },
@@ -21,7 +21,7 @@ export const votes = [
     does: 'makes a certificate of attestations whose electorate is no quorum',
     breaks: 'termination: a liar alone locks banks on what nobody proposed',
     settings: { votes: 'all', liars: ['lone-elector'], farLinks: true },
-    edits: [{ file: 'protocol/consensus/vote-pool.ts', find: ' || electorate.length < quorum', replace: '' }],
+    edits: [{ file: 'protocol/consensus/voting.ts', find: ' || electorate.length < quorum', replace: '' }],
     rings: /^termination:/,
   }),
   epochs({

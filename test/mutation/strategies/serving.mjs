@@ -3,7 +3,7 @@ import { Dataset, entryOf } from '../../../src/data/records/dataset.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { fetchStatement } from '../../../src/protocol/wire/requests.js';
+import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { misstateField } from '../../../src/sim/datasets/falsify.js';

@@ -8,7 +8,7 @@ import { TagHost } from '../../../src/node/oprf/tag-host.js';
 import type { ProcessName } from '../../../src/node/storage/processes.js';
 import { type Consortium, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { Disk } from '../storage/disk.js';
 
 export const suite = defaultSuite(await loadBls(), await loadRistretto());

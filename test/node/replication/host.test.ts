@@ -3,7 +3,7 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { localTransports, ReplicaHost } from '../../../src/node/index.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import {
   type AuditDocument,
   ENGINE_NAMES,

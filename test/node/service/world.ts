@@ -10,6 +10,8 @@ import { formatProblem } from '../../../src/node/service/config.js';
 import { inspectNode } from '../../../src/node/service/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService, type ServiceOptions } from '../../../src/node/service/service.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
 import {
   assembleManifest,
   buildManifestBody,
@@ -17,12 +19,10 @@ import {
   revealShare,
   setupKeys,
   signManifest,
-} from '../../../src/protocol/config/joining.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
+} from '../../../src/protocol/config/setup.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { Folder } from '../../cli/folder.js';
 import { reservePort } from '../../ports.js';
 

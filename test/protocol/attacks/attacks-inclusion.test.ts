@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
-import { acknowledgementStatement } from '../../../src/protocol/proposal/acknowledgements.js';
+import { acknowledgementStatement } from '../../../src/protocol/proposal/attestations.js';
 import { lastSlotIndex } from '../../../src/protocol/signing/slot.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import {

@@ -6,10 +6,15 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import { slotTimeout } from '../../../src/protocol/consensus/pacemaker.js';
-import { type DraftProposal, draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
-import { agreedValue, NOTHING_DEALT } from '../../../src/protocol/proposal/value.js';
+import {
+  agreedValue,
+  type DraftProposal,
+  draftDigest,
+  NOTHING_DEALT,
+  proposalStatement,
+} from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { sketchRequestStatement, wantStatement } from '../../../src/protocol/wire/requests.js';
+import { sketchRequestStatement, wantStatement } from '../../../src/protocol/wire/statements.js';
 import { consortium, DELTA, type Fixture, type Letter, ledger, Net, others } from '../fixtures/network.js';
 
 let four: Fixture;

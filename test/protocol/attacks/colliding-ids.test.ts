@@ -4,14 +4,14 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
+import { checkDraft } from '../../../src/protocol/proposal/draft-checks.js';
 import {
   commonSketch,
   decodeInclusionRequest,
+  InclusionTracker,
   makeInclusionRequest,
   matchesInclusionRequest,
-} from '../../../src/protocol/proposal/amendment.js';
-import { checkDraft } from '../../../src/protocol/proposal/following.js';
-import { InclusionTracker } from '../../../src/protocol/proposal/inclusion.js';
+} from '../../../src/protocol/proposal/inclusion.js';
 import { deskOf, draftOf, openView } from '../fixtures/drafting.js';
 import { consortium, type Fixture, LEDGER, ledger, Net, RECORDS } from '../fixtures/network.js';
 

@@ -2,16 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
-import { recordsIn } from '../../../src/protocol/proposal/amendment.js';
-import { maxRequestSymbols } from '../../../src/protocol/proposal/amendment-size.js';
 import type { SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import type { DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
 import {
-  commitmentStatement,
-  saltVrfInput,
-  seedVrfInput,
-  sketchKeyOf,
-} from '../../../src/protocol/proposal/commitment.js';
-import {
+  agreedUnanimously,
+  agreedValue,
   classRule,
   commitmentsDigest,
   type DraftProposal,
@@ -22,10 +18,10 @@ import {
   symbolsDigest,
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
-import type { DecodedDraft } from '../../../src/protocol/proposal/reading.js';
-import { agreedUnanimously, agreedValue } from '../../../src/protocol/proposal/value.js';
+import { maxRequestSymbols, recordsIn } from '../../../src/protocol/proposal/inclusion.js';
+import { saltVrfInput, seedVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/new-view.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { inclusionRequestStatement, newViewStatement } from '../../../src/protocol/wire/requests.js';
+import { inclusionRequestStatement, newViewStatement } from '../../../src/protocol/wire/statements.js';
 import { consortium, type Fixture, ledger, Net } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 import { placeOf } from '../fixtures/slice-fixture.js';

@@ -8,7 +8,6 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { entriesRoot } from '../../../src/data/records/records-root.js';
 import { encodeStatistics } from '../../../src/data/records/statistics.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { seedVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
 import {
   draftSalt,
   matchesHeader,
@@ -17,7 +16,7 @@ import {
   symbolsDigest,
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
-import { verifyDraftProofs } from '../../../src/protocol/proposal/opening.js';
+import { seedVrfInput, sketchKeyOf, verifyDraftProofs } from '../../../src/protocol/proposal/new-view.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';

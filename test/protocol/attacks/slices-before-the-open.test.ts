@@ -3,7 +3,6 @@ import { encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import type { SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
-import { saltVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
 import {
   classRule,
   commitmentsDigest,
@@ -16,6 +15,7 @@ import {
   symbolsDigest,
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
+import { saltVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/new-view.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, ledger, Net, others } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';

@@ -7,12 +7,13 @@ import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { deal, sliceCodec } from '../../../src/crypto/slices/slices.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { setupKeys } from '../../../src/protocol/config/joining.js';
 import { STATISTICS_MODES, type StatisticsMode } from '../../../src/protocol/config/parameters.js';
+import { setupKeys } from '../../../src/protocol/config/setup.js';
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
-import { commitmentStatement, seedVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { seedVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/new-view.js';
 import { consortium, type Fixture, ledger } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 

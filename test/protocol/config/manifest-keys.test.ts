@@ -2,13 +2,13 @@ import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberBE, numberToBytesBE, numberToBytesLE } from '@noble/curves/utils.js';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { proposeManifest } from '../../../src/protocol/config/joining.js';
 import {
   type BankEntry,
   Manifest,
   type ManifestBody,
   manifestDigest,
 } from '../../../src/protocol/config/manifest.js';
+import { proposeManifest } from '../../../src/protocol/config/setup.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 
 let fixture: Fixture;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { partition } from '../../../src/data/schema/partition.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { readSetupDocument } from '../../../src/protocol/config/joining-documents.js';
+import { readSetupDocument } from '../../../src/protocol/config/setup-documents.js';
 import * as protocol from '../../../src/protocol/index.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';

@@ -11,7 +11,7 @@ import {
 import { Safety } from '../../../src/protocol/consensus/safety.js';
 import { compareSlots, type Slot } from '../../../src/protocol/signing/slot.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { Outbox } from '../../../src/protocol/wire/outbox.js';
+import { Outbox } from '../../../src/protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 

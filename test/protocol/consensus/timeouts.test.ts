@@ -15,7 +15,7 @@ import {
   viewLimit,
 } from '../../../src/protocol/consensus/pacemaker.js';
 import type { Slot } from '../../../src/protocol/signing/slot.js';
-import type { TimeoutMessage } from '../../../src/protocol/wire/agreement-messages.js';
+import type { TimeoutMessage } from '../../../src/protocol/wire/messages.js';
 import { consortium, DELTA, type Fixture, Net, others } from '../fixtures/network.js';
 
 const N = 7;

@@ -5,7 +5,7 @@ import {
   type SignedBallot,
   verifyCertificate,
 } from '../../../src/protocol/consensus/certificate.js';
-import { VotePool } from '../../../src/protocol/consensus/vote-pool.js';
+import { VotePool } from '../../../src/protocol/consensus/voting.js';
 import { consortium, DELTA, type Fixture, type Letter, Net, others } from '../fixtures/network.js';
 
 let four: Fixture;

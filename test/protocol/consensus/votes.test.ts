@@ -5,7 +5,7 @@ import {
   type SignedBallot,
   verifyCertificate,
 } from '../../../src/protocol/consensus/certificate.js';
-import { VoteCollector } from '../../../src/protocol/consensus/votes.js';
+import { VoteCollector } from '../../../src/protocol/consensus/voting.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 

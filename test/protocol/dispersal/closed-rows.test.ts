@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { fetchStatement } from '../../../src/protocol/wire/requests.js';
+import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 
 /** What a bank does not hold says nothing: so two of four banks settle a key that the others lack. */

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { releaseRequestStatement } from '../../../src/protocol/wire/requests.js';
+import { releaseRequestStatement } from '../../../src/protocol/wire/statements.js';
 import {
   consortium,
   DELTA,

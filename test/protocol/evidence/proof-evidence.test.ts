@@ -5,7 +5,7 @@ import { type Evidence, evidenceCodec, verifyEvidence } from '../../../src/proto
 import { badProof } from '../../../src/protocol/evidence/proof-evidence.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
-import { newViewStatement } from '../../../src/protocol/wire/requests.js';
+import { newViewStatement } from '../../../src/protocol/wire/statements.js';
 import { consortium, type Fixture, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;

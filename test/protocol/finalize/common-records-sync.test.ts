@@ -4,7 +4,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
 import { HOLDER_TIMEOUT_DELTAS } from '../../../src/protocol/finalize/common-records-sync.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { commonSketchRequestStatement } from '../../../src/protocol/wire/requests.js';
+import { commonSketchRequestStatement } from '../../../src/protocol/wire/statements.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import type { AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import {

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { fetchStatement } from '../../../src/protocol/wire/requests.js';
+import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';
 

@@ -12,21 +12,21 @@ import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { chainCodec, genesisChain } from '../../../src/protocol/config/chain.js';
+import { Manifest } from '../../../src/protocol/config/manifest.js';
 import {
   proposeManifest,
   revealShare,
   type SetupKeys,
   setupKeys,
   signManifest,
-} from '../../../src/protocol/config/joining.js';
+} from '../../../src/protocol/config/setup.js';
 import {
   keysDocument,
   proposalDocument,
   readSetupDocument,
   revealDocument,
   signatureDocument,
-} from '../../../src/protocol/config/joining-documents.js';
-import { Manifest } from '../../../src/protocol/config/manifest.js';
+} from '../../../src/protocol/config/setup-documents.js';
 import {
   certificateCodec,
   timeoutCertificateCodec,

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { BankFuzzer, DecoderFuzzer, problemOf } from './fuzz.js';
 import { fuzzTargets } from './fuzz-targets.js';
 import { type Corpus, makeCorpus } from './hostile.js';

@@ -5,8 +5,9 @@ import {
   slicesRoot,
   slicesStatement,
 } from '../../../src/protocol/dispersal/slice-header.js';
-import { acknowledgementStatement } from '../../../src/protocol/proposal/acknowledgements.js';
+import { acknowledgementStatement } from '../../../src/protocol/proposal/attestations.js';
 import {
+  agreedValue,
   commitmentsDigest,
   draftDigest,
   draftSalt,
@@ -14,7 +15,6 @@ import {
   symbolsDigest,
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
-import { agreedValue } from '../../../src/protocol/proposal/value.js';
 import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import type { Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
@@ -23,7 +23,7 @@ import {
   fetchStatement,
   inclusionRequestStatement,
   releaseRequestStatement,
-} from '../../../src/protocol/wire/requests.js';
+} from '../../../src/protocol/wire/statements.js';
 import {
   consortium,
   type Fixture,

@@ -2,7 +2,7 @@ import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { dkgOf } from '../../../src/protocol/config/proposal.js';
+import { dkgOf } from '../../../src/protocol/config/manifest-proposal.js';
 import * as protocol from '../../../src/protocol/index.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import {

@@ -4,7 +4,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { createConsortium, freshKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { loadRememberingBls, reconcile, simulate } from '../../sim/remembered.js';
 
 const schema = defineSchema({

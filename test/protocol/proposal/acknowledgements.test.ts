@@ -1,14 +1,18 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
-import { ACKNOWLEDGE_TIMER, AcknowledgementSender } from '../../../src/protocol/proposal/acknowledging.js';
-import { makeInclusionRequest } from '../../../src/protocol/proposal/amendment.js';
 import {
   type Attestations,
   AttestationTally,
   verifyAttestations,
 } from '../../../src/protocol/proposal/attestations.js';
-import { AcknowledgementTracker, AWAIT_TIMER } from '../../../src/protocol/proposal/awaiting.js';
-import { ProofDeadlines } from '../../../src/protocol/proposal/proof-deadlines.js';
+import { makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.js';
+import {
+  ACKNOWLEDGE_TIMER,
+  AcknowledgementSender,
+  AcknowledgementTracker,
+  AWAIT_TIMER,
+  ProofDeadlines,
+} from '../../../src/protocol/proposal/waits.js';
 import { acknowledgement, attestation, type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
 import { consortium, DELTA, type Fixture, ledger } from '../fixtures/network.js';
 

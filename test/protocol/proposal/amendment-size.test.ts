@@ -7,15 +7,13 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import {
+  areInclusionRequestsBounded,
   commonSketch,
   decodeInclusionRequest,
   makeInclusionRequest,
-} from '../../../src/protocol/proposal/amendment.js';
-import {
-  areInclusionRequestsBounded,
   maxRequestSymbols,
   symbolsToList,
-} from '../../../src/protocol/proposal/amendment-size.js';
+} from '../../../src/protocol/proposal/inclusion.js';
 import { symbolCounts } from '../../../src/sim/invariants/sketches.js';
 import { deskOf, draftOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, LEDGER, ledger } from '../fixtures/network.js';

@@ -4,17 +4,17 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import type { VersionDifferences } from '../../../src/protocol/dispersal/records-digest.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import type { DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
+import type { DraftProposal } from '../../../src/protocol/proposal/draft.js';
 import {
   commonSketch,
   decodeInclusionRequest,
   makeInclusionRequest,
   matchesInclusionRequest,
-} from '../../../src/protocol/proposal/amendment.js';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import type { DraftProposal } from '../../../src/protocol/proposal/draft.js';
-import { verifyDraftProofs } from '../../../src/protocol/proposal/opening.js';
-import type { DecodedDraft } from '../../../src/protocol/proposal/reading.js';
-import type { InclusionRequest } from '../../../src/protocol/wire/view-messages.js';
+} from '../../../src/protocol/proposal/inclusion.js';
+import { verifyDraftProofs } from '../../../src/protocol/proposal/new-view.js';
+import type { InclusionRequest } from '../../../src/protocol/wire/messages.js';
 import { type Desk, deskOf, draftOf, signDraft } from '../fixtures/drafting.js';
 import { consortium, type Fixture, ledger, RECORDS } from '../fixtures/network.js';
 

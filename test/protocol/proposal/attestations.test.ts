@@ -9,8 +9,8 @@ import {
   verifyAttestations,
 } from '../../../src/protocol/proposal/attestations.js';
 import type { DraftHeader } from '../../../src/protocol/proposal/draft.js';
-import { agreedFrom, agreedUnanimously, type Holding } from '../../../src/protocol/proposal/value.js';
-import type { VoteMessage } from '../../../src/protocol/wire/agreement-messages.js';
+import { agreedFrom, agreedUnanimously, type Holding } from '../../../src/protocol/proposal/draft.js';
+import type { VoteMessage } from '../../../src/protocol/wire/messages.js';
 import { attestation, type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 

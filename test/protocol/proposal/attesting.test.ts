@@ -1,18 +1,19 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import type { CheckedProposal } from '../../../src/protocol/consensus/agreement-host.js';
 import type { QuorumCertificate } from '../../../src/protocol/consensus/certificate.js';
+import type { CheckedProposal } from '../../../src/protocol/consensus/host.js';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
-import { acknowledgementStatement } from '../../../src/protocol/proposal/acknowledgements.js';
-import { ACKNOWLEDGE_TIMER } from '../../../src/protocol/proposal/acknowledging.js';
-import { makeInclusionRequest } from '../../../src/protocol/proposal/amendment.js';
-import { AttestationTally, verifyAttestations } from '../../../src/protocol/proposal/attestations.js';
-import { Attester, INCLUSION_TIMER, SLICES_TIMER } from '../../../src/protocol/proposal/attesting.js';
-import { AWAIT_TIMER } from '../../../src/protocol/proposal/awaiting.js';
-import { DraftStore } from '../../../src/protocol/proposal/drafts.js';
-import { agreedValue, type Holding } from '../../../src/protocol/proposal/value.js';
-import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import type { InclusionRequest } from '../../../src/protocol/wire/view-messages.js';
+import {
+  AttestationTally,
+  acknowledgementStatement,
+  verifyAttestations,
+} from '../../../src/protocol/proposal/attestations.js';
+import { Attester, INCLUSION_TIMER, SLICES_TIMER } from '../../../src/protocol/proposal/attester.js';
+import { agreedValue, type Holding } from '../../../src/protocol/proposal/draft.js';
+import { DraftStore } from '../../../src/protocol/proposal/draft-store.js';
+import { makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.js';
+import { ACKNOWLEDGE_TIMER, AWAIT_TIMER } from '../../../src/protocol/proposal/waits.js';
+import type { InclusionRequest, Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { acknowledgement, attestation, type Desk, deskOf, draftOf, openView } from '../fixtures/drafting.js';
 import { consortium, type Fixture, ledger } from '../fixtures/network.js';
 

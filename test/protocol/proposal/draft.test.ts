@@ -6,6 +6,8 @@ import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
 import {
+  agreedUnanimously,
+  agreedValue,
   classRule,
   commitmentsDigest,
   type DraftHeader,
@@ -20,7 +22,6 @@ import {
   proposalStatement,
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
-import { agreedUnanimously, agreedValue } from '../../../src/protocol/proposal/value.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';
 

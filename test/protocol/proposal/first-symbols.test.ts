@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { Bank } from '../../../src/protocol/bank.js';
-import { sketchStatement } from '../../../src/protocol/wire/requests.js';
+import { sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { symbolCounts } from '../../../src/sim/invariants/sketches.js';
 import { consortium, type Fixture, type Letter, ledger, Net, others } from '../fixtures/network.js';
 

@@ -10,7 +10,7 @@ import {
   furtherSymbols,
   MAX_PARTS,
   observedDifference,
-} from '../../../src/protocol/proposal/further-symbols.js';
+} from '../../../src/protocol/proposal/sketch-exchange.js';
 
 /** Sketches of two sets that hold so many keys in different versions. */
 function pair(keys: number, seed: number): [Sketch, Sketch] {

@@ -1,12 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { makeInclusionRequest } from '../../../src/protocol/proposal/amendment.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import { InclusionTracker } from '../../../src/protocol/proposal/inclusion.js';
-import type { DecodedDraft } from '../../../src/protocol/proposal/reading.js';
-import { inclusionRequestStatement } from '../../../src/protocol/wire/requests.js';
-import type { InclusionRequest } from '../../../src/protocol/wire/view-messages.js';
+import type { DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
+import { InclusionTracker, makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.js';
+import type { InclusionRequest } from '../../../src/protocol/wire/messages.js';
+import { inclusionRequestStatement } from '../../../src/protocol/wire/statements.js';
 import { type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, ledger } from '../fixtures/network.js';
 

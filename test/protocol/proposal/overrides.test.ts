@@ -9,7 +9,7 @@ import {
   nextOverrideSet,
   type OverrideSet,
   signOverrideSet,
-} from '../../../src/protocol/config/register.js';
+} from '../../../src/protocol/config/override-set.js';
 import { bareCommitmentCodec } from '../../../src/protocol/proposal/commitment.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.js';

@@ -4,17 +4,16 @@ import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import type { VersionDifferences } from '../../../src/protocol/dispersal/records-digest.js';
+import type { NonAttester } from '../../../src/protocol/proposal/attestations.js';
 import {
   type Attestations,
   AttestationTally,
   verifyAttestations,
 } from '../../../src/protocol/proposal/attestations.js';
-import { SketchCollector } from '../../../src/protocol/proposal/collection.js';
-import { matchesSignedColumn } from '../../../src/protocol/proposal/column.js';
+import type { DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
 import { classRule, draftSalt, tableDigest } from '../../../src/protocol/proposal/draft.js';
-import { makeSketchPart } from '../../../src/protocol/proposal/following.js';
-import type { DecodedDraft } from '../../../src/protocol/proposal/reading.js';
-import type { NonAttester } from '../../../src/protocol/proposal/silent-input.js';
+import { matchesSignedColumn } from '../../../src/protocol/proposal/draft-checks.js';
+import { makeSketchPart, SketchCollector } from '../../../src/protocol/proposal/sketch-exchange.js';
 import {
   acknowledgement,
   attestation,

@@ -12,7 +12,7 @@ import {
   holdingsCodec,
   NOTHING_DEALT,
   sameHoldings,
-} from '../../../src/protocol/proposal/value.js';
+} from '../../../src/protocol/proposal/draft.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 
 const N = 7;

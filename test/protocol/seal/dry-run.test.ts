@@ -2,14 +2,14 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
+import { Manifest, type ManifestBody, manifestDigest } from '../../../src/protocol/config/manifest.js';
+import type { ManifestProposal } from '../../../src/protocol/config/manifest-proposal.js';
 import {
   buildManifestBody,
   proposeManifest,
   revealShare,
   setupKeys,
-} from '../../../src/protocol/config/joining.js';
-import { Manifest, type ManifestBody, manifestDigest } from '../../../src/protocol/config/manifest.js';
-import type { ManifestProposal } from '../../../src/protocol/config/proposal.js';
+} from '../../../src/protocol/config/setup.js';
 import {
   assembleReconfiguration,
   ConfigurationHistory,

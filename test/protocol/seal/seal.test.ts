@@ -15,8 +15,7 @@ import {
   MAX_EVIDENCE_BYTES,
   surplusEvidence,
 } from '../../../src/protocol/evidence/evidence.js';
-import { type DraftHeader, draftDigest } from '../../../src/protocol/proposal/draft.js';
-import { agreedValue } from '../../../src/protocol/proposal/value.js';
+import { agreedValue, type DraftHeader, draftDigest } from '../../../src/protocol/proposal/draft.js';
 import {
   checkSeal,
   executorsOf,

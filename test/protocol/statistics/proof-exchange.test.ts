@@ -11,12 +11,12 @@ import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispers
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { claimStatement } from '../../../src/protocol/evidence/proof-evidence.js';
-import { commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/reading.js';
+import { commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
 import { findFalseClaim } from '../../../src/protocol/statistics/proof-check.js';
 import { ProofExchange, proofMessage } from '../../../src/protocol/statistics/proof-exchange.js';
 import { ownRows, proofSubjectOf } from '../../../src/protocol/statistics/rows.js';
-import { Outbox } from '../../../src/protocol/wire/outbox.js';
-import type { ProofMessage } from '../../../src/protocol/wire/proof-messages.js';
+import { Outbox } from '../../../src/protocol/wire/effects.js';
+import type { ProofMessage } from '../../../src/protocol/wire/proofs.js';
 import type { AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { flipBit } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';

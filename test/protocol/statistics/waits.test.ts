@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { simulateProofs } from '../../../src/crypto/proofs/development-key.js';
-import { PROOF_TIMER } from '../../../src/protocol/proposal/proof-deadlines.js';
-import type { ProofAnswer, ProofRequest } from '../../../src/protocol/wire/proof-messages.js';
+import { PROOF_TIMER } from '../../../src/protocol/proposal/waits.js';
+import type { ProofAnswer, ProofRequest } from '../../../src/protocol/wire/proofs.js';
 import { DELTA, type Fixture, ledger, Net, type NetOptions, others } from '../fixtures/network.js';
 import { proving } from './proving-fixture.js';
 

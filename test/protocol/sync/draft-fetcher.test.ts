@@ -5,9 +5,9 @@ import type { QuorumCertificate } from '../../../src/protocol/consensus/certific
 import type { EpochContext } from '../../../src/protocol/context.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { DraftFetcher, type DraftFetcherHost, WANT_TIMER } from '../../../src/protocol/sync/draft-fetcher.js';
-import { MessageSender } from '../../../src/protocol/wire/courier.js';
 import { MAX_EARLY_BYTES } from '../../../src/protocol/wire/early-messages.js';
-import { Outbox } from '../../../src/protocol/wire/outbox.js';
+import { Outbox } from '../../../src/protocol/wire/effects.js';
+import { MessageSender } from '../../../src/protocol/wire/message-sender.js';
 import { ResponseRateLimiter } from '../../../src/protocol/wire/response-rate-limiter.js';
 import { WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, DELTA, type Fixture } from '../fixtures/network.js';

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
+import type { BankOptions } from '../../../src/protocol/bank.js';
 import { Bank } from '../../../src/protocol/bank.js';
-import type { BankOptions } from '../../../src/protocol/bank-options.js';
 import { type ChainState, genesisChain } from '../../../src/protocol/config/chain.js';
 import { expectTolerance } from '../../../src/protocol/config/quorum.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
@@ -16,8 +16,8 @@ import {
 } from '../../../src/protocol/sync/history-sync.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { PAGE_EPOCHS } from '../../../src/protocol/wire/requests.js';
 import { RATE_LIMIT_TIMER } from '../../../src/protocol/wire/response-rate-limiter.js';
+import { PAGE_EPOCHS } from '../../../src/protocol/wire/statements.js';
 import { type LogEntry, logEntryCodec, recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { codeOf } from '../../code-of.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';

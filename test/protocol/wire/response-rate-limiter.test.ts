@@ -1,14 +1,14 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { leaderOf } from '../../../src/protocol/config/chain.js';
 import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
+import { Outbox } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { Outbox } from '../../../src/protocol/wire/outbox.js';
-import { wantStatement } from '../../../src/protocol/wire/requests.js';
 import {
   DEFAULT_BURST,
   RATE_LIMIT_TIMER,
   ResponseRateLimiter,
 } from '../../../src/protocol/wire/response-rate-limiter.js';
+import { wantStatement } from '../../../src/protocol/wire/statements.js';
 import { consortium, DELTA, type Fixture, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;

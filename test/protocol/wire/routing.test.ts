@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Bank } from '../../../src/protocol/bank.js';
-import { Consensus } from '../../../src/protocol/consensus/agreement.js';
+import { Consensus } from '../../../src/protocol/consensus/consensus.js';
 import { SliceReconstructor } from '../../../src/protocol/dispersal/slice-reconstructor.js';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
 import { EvidencePool } from '../../../src/protocol/evidence/evidence-pool.js';

@@ -7,7 +7,7 @@ import {
   type Statement,
   statementDigest,
 } from '../../../src/protocol/signing/statement.js';
-import { Outbox } from '../../../src/protocol/wire/outbox.js';
+import { Outbox } from '../../../src/protocol/wire/effects.js';
 import {
   type LogEntry,
   logEntryCodec,

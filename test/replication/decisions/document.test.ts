@@ -3,7 +3,7 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { defineSchema } from '../../../src/index.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { decisionDocument, verifyDecision } from '../../../src/replication/decisions/document.js';
 import { decisionVoter } from '../../../src/replication/decisions/terms.js';
 import type { DecisionRecord } from '../../../src/replication/decisions/types.js';

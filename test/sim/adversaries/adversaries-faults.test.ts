@@ -6,13 +6,13 @@ import { nextChain } from '../../../src/protocol/config/chain.js';
 import { type QuorumCertificate, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { saltVrfInput, seedVrfInput } from '../../../src/protocol/proposal/commitment.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import { saltVrfInput, seedVrfInput } from '../../../src/protocol/proposal/new-view.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { newViewStatement } from '../../../src/protocol/wire/requests.js';
+import { newViewStatement } from '../../../src/protocol/wire/statements.js';
 import type { AdversarialSend, Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import {

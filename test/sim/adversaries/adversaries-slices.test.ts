@@ -11,7 +11,7 @@ import {
 import { digestAvidFragment } from '../../../src/protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { claimsOf, commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/reading.js';
+import { claimsOf, commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';

@@ -15,10 +15,10 @@ import {
   proposalStatement,
 } from '../../../src/protocol/proposal/draft.js';
 import { resultStatement } from '../../../src/protocol/seal/seal.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
-import { sketchStatement } from '../../../src/protocol/wire/requests.js';
+import { sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';

@@ -11,7 +11,7 @@ import {
 } from '../../../src/protocol/evidence/evidence.js';
 import { badShares, type OpenedProof } from '../../../src/protocol/evidence/slice-evidence.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import { claimsOf, commitmentIn } from '../../../src/protocol/proposal/reading.js';
+import { claimsOf, commitmentIn } from '../../../src/protocol/proposal/decoded-draft.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { flipBit, otherScalar } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';

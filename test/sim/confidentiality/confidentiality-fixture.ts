@@ -10,12 +10,15 @@ import type { EpochContext } from '../../../src/protocol/context.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { restoreDraft } from '../../../src/protocol/proposal/abridging.js';
+import {
+  commitmentIn,
+  type DecodedDraft,
+  decodeDraft,
+} from '../../../src/protocol/proposal/decoded-draft.js';
 import { draftDigest, matchesHeader } from '../../../src/protocol/proposal/draft.js';
-import { verifyDraftProofs } from '../../../src/protocol/proposal/opening.js';
-import { commitmentIn, type DecodedDraft, decodeDraft } from '../../../src/protocol/proposal/reading.js';
-import type { Message } from '../../../src/protocol/wire/messages.js';
-import type { SlicesMessage } from '../../../src/protocol/wire/view-messages.js';
+import { restoreDraft } from '../../../src/protocol/proposal/draft-checks.js';
+import { verifyDraftProofs } from '../../../src/protocol/proposal/new-view.js';
+import type { Message, SlicesMessage } from '../../../src/protocol/wire/messages.js';
 import { GroundTruth } from '../../../src/sim/invariants/ground-truth.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { requestOf, run, type Setup, suite } from '../run/disputed-fixture.js';

@@ -15,8 +15,8 @@ import { type ChainState, genesisChain } from '../../../src/protocol/config/chai
 import type { EpochContext } from '../../../src/protocol/context.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
-import { type VerifiedNewView, verifyViewProofs } from '../../../src/protocol/proposal/opening.js';
-import { decodeDraft } from '../../../src/protocol/proposal/reading.js';
+import { decodeDraft } from '../../../src/protocol/proposal/decoded-draft.js';
+import { type VerifiedNewView, verifyViewProofs } from '../../../src/protocol/proposal/new-view.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { keyOfShares } from '../../../src/sim/invariants/oprf.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';

@@ -8,7 +8,7 @@ import type { Evidence } from '../../../src/protocol/evidence/evidence.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';

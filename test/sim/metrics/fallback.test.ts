@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { countingSuite } from '../../../src/protocol/signing/counting-suite.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { reportPage } from '../../../src/report/html/report-html.js';
 import { cryptographyOf } from '../../../src/report/model/dry-run-report.js';
 import type { Report } from '../../../src/report/model/report.js';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { StatisticsMode } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';

@@ -5,7 +5,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { ProtocolParameters } from '../../../src/protocol/config/parameters.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';

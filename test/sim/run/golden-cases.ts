@@ -1,7 +1,6 @@
 import type { ProtocolParameters, VoteRoute } from '../../../src/protocol/config/parameters.js';
 import { verifyAttestations } from '../../../src/protocol/proposal/attestations.js';
-import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
-import { agreedValue } from '../../../src/protocol/proposal/value.js';
+import { agreedValue, draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import {
   consortium,

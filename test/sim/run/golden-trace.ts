@@ -1,8 +1,8 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { highestSlot } from '../../../src/protocol/consensus/certificate.js';
 import { evidenceName } from '../../../src/protocol/evidence/evidence.js';
+import type { Holding } from '../../../src/protocol/proposal/draft.js';
 import { electorateOf, isPartial } from '../../../src/protocol/proposal/draft.js';
-import type { Holding } from '../../../src/protocol/proposal/value.js';
 import type { Slot } from '../../../src/protocol/signing/slot.js';
 import type { Effects, Input, Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';

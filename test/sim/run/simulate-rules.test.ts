@@ -9,7 +9,7 @@ import type { Resolver } from '../../../src/data/resolve/resolve.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { ReconcileOptions } from '../../../src/protocol/local/options.js';
 import type { Reconcile } from '../../../src/protocol/local/result-rules.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, Simulation, simulate, simulateDatasets } from '../remembered.js';

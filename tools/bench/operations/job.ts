@@ -7,7 +7,7 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { type Clock, nodeClock } from '../../../src/node/host/transport.js';
 import { localTransports, ReplicaHost } from '../../../src/node/index.js';
 import { SqliteStore } from '../../../src/node/sqlite/index.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { BATCH_SIZE, type EngineName, MemoryStore, replicaSetup } from '../../../src/replication/index.js';
 import { dryRunConsortium, paymentsOf } from '../../../src/sim/comparison/workload.js';
 import { PAYMENT_MACHINE } from '../../../src/sim/replication/payments.js';

@@ -5,7 +5,7 @@ import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { type BankKeys, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';

@@ -3,7 +3,7 @@ import { BankSecrets, publicKeys } from '../../../crypto/keys/keys.js';
 import { defineSchema } from '../../../data/schema/schema-json.js';
 import { genesisCommitment, Manifest, manifestDigest } from '../../../protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../../protocol/config/parameters.js';
-import { defaultSuite } from '../../../protocol/signing/default-suite.js';
+import { defaultSuite } from '../../../protocol/signing/suite.js';
 
 export type Name = 'a' | 'b' | 'c' | 'd' | 'e';
 

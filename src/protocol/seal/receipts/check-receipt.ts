@@ -15,8 +15,8 @@ import {
 import type { Schema } from '../../../data/schema/schema.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../config/manifest.js';
-import { defaultSuite } from '../../signing/default-suite.js';
 import type { Suite } from '../../signing/suite.js';
+import { defaultSuite } from '../../signing/suite.js';
 import { readManifest } from '../documents.js';
 import { decodeCose, isRootSigned, type SealedRoot } from './cose.js';
 import {

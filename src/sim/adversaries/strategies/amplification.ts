@@ -12,8 +12,8 @@ import {
   slicesStatement,
 } from '../../../protocol/dispersal/slice-header.js';
 import { payloadLimit } from '../../../protocol/dispersal/slice-payload.js';
-import { verifyViewProofs } from '../../../protocol/proposal/opening.js';
-import { commitmentIn } from '../../../protocol/proposal/reading.js';
+import { commitmentIn } from '../../../protocol/proposal/decoded-draft.js';
+import { verifyViewProofs } from '../../../protocol/proposal/new-view.js';
 import { compareSlots } from '../../../protocol/signing/slot.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageOf, MessageType } from '../../../protocol/wire/messages.js';
@@ -24,7 +24,7 @@ import {
   releaseRequestStatement,
   sketchStatement,
   wantStatement,
-} from '../../../protocol/wire/requests.js';
+} from '../../../protocol/wire/statements.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { otherBanks, rewriteMessages } from '../toolkit/attack-steps.js';
 import { type DealtFragment, dealFrom, replaceDealing } from '../toolkit/dealing.js';

@@ -12,14 +12,13 @@ import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-s
 import { Random } from '../../../protocol/local/random.js';
 import { commitmentStatement, type SignedCommitment } from '../../../protocol/proposal/commitment.js';
 import type { DraftProposal } from '../../../protocol/proposal/draft.js';
-import { verifyViewProofs } from '../../../protocol/proposal/opening.js';
-import type { MessageOf } from '../../../protocol/wire/messages.js';
+import { verifyViewProofs } from '../../../protocol/proposal/new-view.js';
+import type { InclusionRequest, MessageOf } from '../../../protocol/wire/messages.js';
 import {
   fetchStatement,
   inclusionRequestStatement,
   sketchRequestStatement,
-} from '../../../protocol/wire/requests.js';
-import type { InclusionRequest } from '../../../protocol/wire/view-messages.js';
+} from '../../../protocol/wire/statements.js';
 import { falsifyRecord } from '../../datasets/falsify.js';
 import { symbolCounts } from '../../invariants/sketches.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';

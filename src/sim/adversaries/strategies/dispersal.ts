@@ -10,7 +10,7 @@ import { OwnData } from '../../../protocol/dispersal/own-data.js';
 import { dispersalShape } from '../../../protocol/dispersal/slice-check.js';
 import { type AvidFragment, dispersalContext } from '../../../protocol/dispersal/slice-header.js';
 import type { SignedCommitment } from '../../../protocol/proposal/commitment.js';
-import { commitmentIn } from '../../../protocol/proposal/reading.js';
+import { commitmentIn } from '../../../protocol/proposal/decoded-draft.js';
 import type { MessageType } from '../../../protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, honestBanks, otherScalar } from '../toolkit/attack-steps.js';

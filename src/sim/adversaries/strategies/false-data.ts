@@ -5,7 +5,7 @@
 import { concatBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { Dataset, type Entry } from '../../../data/records/dataset.js';
 import { Random } from '../../../protocol/local/random.js';
-import { sketchStatement } from '../../../protocol/wire/requests.js';
+import { sketchStatement } from '../../../protocol/wire/statements.js';
 import { falsifyRecord, misstateField } from '../../datasets/falsify.js';
 import { defineAdversary, type RecordsContext } from '../adversary.js';
 import { rewriteMessages } from '../toolkit/attack-steps.js';

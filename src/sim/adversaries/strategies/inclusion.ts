@@ -2,11 +2,10 @@
  * Strategies that try to exclude honest banks from the inputs, or to stall the steps that include them.
  */
 
-import { recordsIn } from '../../../protocol/proposal/amendment.js';
-import { maxRequestSymbols } from '../../../protocol/proposal/amendment-size.js';
+import { maxRequestSymbols, recordsIn } from '../../../protocol/proposal/inclusion.js';
 import { lastSlotIndex } from '../../../protocol/signing/slot.js';
 import type { MessageOf, MessageType } from '../../../protocol/wire/messages.js';
-import { inclusionRequestStatement } from '../../../protocol/wire/requests.js';
+import { inclusionRequestStatement } from '../../../protocol/wire/statements.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { honestBanks, isLeader, remember } from '../toolkit/attack-steps.js';
 import { decodeDraft, ownData, signDraft } from '../toolkit/drafts.js';

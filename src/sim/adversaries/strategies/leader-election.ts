@@ -8,9 +8,7 @@ import { nextChain } from '../../../protocol/config/chain.js';
 import { type QuorumCertificate, timeoutStatement } from '../../../protocol/consensus/certificate.js';
 import { TimeoutCollector } from '../../../protocol/consensus/pacemaker.js';
 import type { EpochContext } from '../../../protocol/context.js';
-import { commonSketch } from '../../../protocol/proposal/amendment.js';
 import { AttestationTally } from '../../../protocol/proposal/attestations.js';
-import { saltVrfInput, seedVrfInput } from '../../../protocol/proposal/commitment.js';
 import {
   commitmentsDigest,
   type DraftHeader,
@@ -22,8 +20,10 @@ import {
   symbolsDigest,
   tableRule,
 } from '../../../protocol/proposal/draft.js';
+import { commonSketch } from '../../../protocol/proposal/inclusion.js';
+import { saltVrfInput, seedVrfInput } from '../../../protocol/proposal/new-view.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
-import { newViewStatement } from '../../../protocol/wire/requests.js';
+import { newViewStatement } from '../../../protocol/wire/statements.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, isLeader, remember, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
 import { decodeDraft, holdingsOf, ownData, signDraft, withTable } from '../toolkit/drafts.js';

@@ -15,7 +15,7 @@ import { columnStatistics, statisticsFields } from '../../../data/records/statis
 import type { StatisticsMode } from '../../../protocol/config/parameters.js';
 import { OwnData } from '../../../protocol/dispersal/own-data.js';
 import type { StatisticsOpening } from '../../../protocol/dispersal/slice-payload.js';
-import type { DecodedDraft } from '../../../protocol/proposal/reading.js';
+import type { DecodedDraft } from '../../../protocol/proposal/decoded-draft.js';
 import { proofMessage } from '../../../protocol/statistics/proof-exchange.js';
 import { ownRows, proofSubjectOf } from '../../../protocol/statistics/rows.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';

@@ -7,7 +7,7 @@ import { decode, encode } from '../../../crypto/encoding/encoding.js';
 import { MIN_SYMBOL_LENGTH } from '../../../data/sketch/sketch-symbols.js';
 import { type SealedEpoch, sealedEpochCodec } from '../../../protocol/seal/sealed-epoch.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
-import { PAGE_EPOCHS } from '../../../protocol/wire/requests.js';
+import { PAGE_EPOCHS } from '../../../protocol/wire/statements.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, rewriteMessages } from '../toolkit/attack-steps.js';
 

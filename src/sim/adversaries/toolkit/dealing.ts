@@ -14,8 +14,8 @@ import {
 } from '../../../protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../protocol/dispersal/slice-store.js';
 import { verifySignedStatement } from '../../../protocol/evidence/signed-statement.js';
+import { claimsOf, commitmentIn, type DecodedDraft } from '../../../protocol/proposal/decoded-draft.js';
 import type { DraftProposal } from '../../../protocol/proposal/draft.js';
-import { claimsOf, commitmentIn, type DecodedDraft } from '../../../protocol/proposal/reading.js';
 import { ownNamedRows } from '../../../protocol/statistics/rows.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { Adversary, AttackContext } from '../adversary.js';

@@ -19,6 +19,10 @@ import type { EpochContext } from '../../../protocol/context.js';
 import { OwnData, type OwnDataScope, ownDataScope } from '../../../protocol/dispersal/own-data.js';
 import type { Random } from '../../../protocol/local/random.js';
 import {
+  type DecodedDraft,
+  decodeDraft as decodeVerifiedDraft,
+} from '../../../protocol/proposal/decoded-draft.js';
+import {
   type DraftProposal,
   draftDigest,
   draftSalt,
@@ -26,8 +30,7 @@ import {
   tableDigest,
   tableRule,
 } from '../../../protocol/proposal/draft.js';
-import { verifyDraftProofs } from '../../../protocol/proposal/opening.js';
-import { type DecodedDraft, decodeDraft as decodeVerifiedDraft } from '../../../protocol/proposal/reading.js';
+import { verifyDraftProofs } from '../../../protocol/proposal/new-view.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, AttackContext } from '../adversary.js';

@@ -8,26 +8,25 @@ import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { buildConflictTable, type ConflictRow, checkColumn } from '../../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
 import { type Ballot, ballotStatement } from '../../../protocol/consensus/certificate.js';
-import { type Tally, VoteCollector } from '../../../protocol/consensus/votes.js';
+import { type Tally, VoteCollector } from '../../../protocol/consensus/voting.js';
+import type { NonAttester } from '../../../protocol/proposal/attestations.js';
 import {
   AttestationTally,
   attestationBallot,
   type EpochVote,
   verifyAttestations,
 } from '../../../protocol/proposal/attestations.js';
-import { rowsWithHiddenVersion } from '../../../protocol/proposal/column.js';
 import {
+  agreedValue,
   type DraftHeader,
   type DraftProposal,
   draftDigest,
   proposalStatement,
   tableRule,
 } from '../../../protocol/proposal/draft.js';
-import type { NonAttester } from '../../../protocol/proposal/silent-input.js';
-import { agreedValue } from '../../../protocol/proposal/value.js';
-import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
-import { hashSymbols } from '../../../protocol/wire/requests.js';
-import type { SketchPart } from '../../../protocol/wire/view-messages.js';
+import { rowsWithHiddenVersion } from '../../../protocol/proposal/draft-checks.js';
+import type { Message, MessageOf, SketchPart } from '../../../protocol/wire/messages.js';
+import { hashSymbols } from '../../../protocol/wire/statements.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../adversary.js';
 import { remember, toOthers } from './attack-steps.js';
 import { decodeDraft, holdingsOf, ownData, signDraft, withTable } from './drafts.js';

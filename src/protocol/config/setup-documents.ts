@@ -8,13 +8,13 @@ import { schemaCodec } from '../../data/schema/schema.js';
 import { MAX_DEALING_LENGTH } from '../oprf/dkg/messages.js';
 import { OFFER_LENGTH, predecessorCodec } from '../oprf/dkg/offer.js';
 import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
-import type { ManifestSignature, SetupKeys } from './joining.js';
 import { MAX_BANKS } from './manifest.js';
+import { type GenesisReveal, type ManifestProposal, proposalDigest } from './manifest-proposal.js';
 import { DEFAULT_PARAMETERS, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from './parameters.js';
 import { profileOf } from './profile.js';
 import { MAX_PROVEN_ROWS } from './proof-terms.js';
-import { type GenesisReveal, type ManifestProposal, proposalDigest } from './proposal.js';
 import { readRoles, rolesDocument, rolesShape } from './role-documents.js';
+import type { ManifestSignature, SetupKeys } from './setup.js';
 
 /** The `format` of each document that banks exchange during setup. */
 export const SETUP_FORMATS = {

@@ -1,34 +1,46 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { CheckedProposal } from '../consensus/agreement-host.js';
 import type { QuorumCertificate } from '../consensus/certificate.js';
+import type { CheckedProposal } from '../consensus/host.js';
 import { deltaIn, paceOf } from '../consensus/pacemaker.js';
 import type { EpochContext } from '../context.js';
 import { slicesStatement } from '../dispersal/slice-header.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import { compareSlots, type Slot } from '../signing/slot.js';
 import { requiresProving } from '../statistics/rows.js';
-import type { MessageOf } from '../wire/messages.js';
-import type { ProofAnswer } from '../wire/proof-messages.js';
 import type {
   AcknowledgementMessage,
   DraftMessage,
   ForwardedDraft,
   InclusionRequest,
+  MessageOf,
   NewViewMessage,
   RefusalMessage,
-} from '../wire/view-messages.js';
-import { ACKNOWLEDGE_TIMER, AcknowledgementSender } from './acknowledging.js';
+} from '../wire/messages.js';
+import type { ProofAnswer } from '../wire/proofs.js';
 import { attestationBallot, verifyAttestations } from './attestations.js';
-import { AcknowledgementTracker, AWAIT_TIMER } from './awaiting.js';
-import { matchesSignedColumn } from './column.js';
 import type { SignedCommitment } from './commitment.js';
-import { type DraftHeader, draftDigest, electorateOf, isPartial } from './draft.js';
-import type { DraftStore } from './drafts.js';
+import type { DecodedDraft } from './decoded-draft.js';
+import {
+  type AgreedSlices,
+  agreedUnanimously,
+  type DraftHeader,
+  draftDigest,
+  electorateOf,
+  type Holding,
+  isPartial,
+} from './draft.js';
+import { matchesSignedColumn } from './draft-checks.js';
+import type { DraftStore } from './draft-store.js';
 import { InclusionTracker } from './inclusion.js';
-import { PROOF_TIMER, ProofDeadlines } from './proof-deadlines.js';
-import type { DecodedDraft } from './reading.js';
-import { type AgreedSlices, agreedUnanimously, type Holding } from './value.js';
+import {
+  ACKNOWLEDGE_TIMER,
+  AcknowledgementSender,
+  AcknowledgementTracker,
+  AWAIT_TIMER,
+  PROOF_TIMER,
+  ProofDeadlines,
+} from './waits.js';
 
 /**
  * Fires when slices are overdue: first to forward the draft to the missing dealers, and then to stop waiting.

@@ -1,7 +1,9 @@
 import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
+import type { ConsensusSender } from '../consensus/host.js';
+import type { Holding } from '../proposal/draft.js';
+import type { Outbox } from './effects.js';
 import { messageCodec } from './message-codec.js';
-import type { Message } from './messages.js';
-import type { Outbox } from './outbox.js';
+import type { Message, ProposalNotice } from './messages.js';
 
 /**
  * Encodes messages and puts them into the outbox. Messages to the bank itself are queued, and delivered later
@@ -45,4 +47,25 @@ export class MessageSender {
   decode(bytes: Uint8Array): Message {
     return decode(this.#codec, bytes);
   }
+}
+
+/**
+ * Sends the votes, certificates and timeouts of consensus as messages of an epoch.
+ * @param lastProposal returns the last proposal that this bank saw in a view. It is attached to timeouts, so
+ * that an equivocating leader is detected.
+ */
+export function consensusSender(
+  sender: MessageSender,
+  lastProposal: (view: number) => ProposalNotice | null,
+): ConsensusSender<readonly Holding[]> {
+  return {
+    vote: (to, vote, holdings) => sender.send(to, { type: 'vote', ...vote, holdings }),
+    certificate: (certificate, to) => {
+      const message = { type: 'certificate', certificate } as const;
+      if (to === undefined) sender.broadcast(message);
+      else sender.send(to, message);
+    },
+    timeout: (timeout) =>
+      sender.broadcast({ type: 'timeout', ...timeout, proposal: lastProposal(timeout.view) }),
+  };
 }

@@ -20,15 +20,6 @@ import type { Manifest } from '../config/manifest.js';
 import { invariant } from '../signing/invariant.js';
 import type { Slot } from '../signing/slot.js';
 import type { Suite } from '../signing/suite.js';
-import type {
-  CheckedProposal,
-  ConsensusApplication,
-  ConsensusLog,
-  ConsensusSender,
-  NewView,
-  Timeout,
-  TimerScheduler,
-} from './agreement-host.js';
 import {
   type QuorumCertificate,
   type Round,
@@ -37,6 +28,15 @@ import {
   verifyCertificate,
   verifyTimeoutCertificate,
 } from './certificate.js';
+import type {
+  CheckedProposal,
+  ConsensusApplication,
+  ConsensusLog,
+  ConsensusSender,
+  NewView,
+  Timeout,
+  TimerScheduler,
+} from './host.js';
 import {
   CONSENSUS_TIMERS,
   firstProposalTimeout,
@@ -54,8 +54,7 @@ import {
   viewLimit,
 } from './pacemaker.js';
 import type { Safety } from './safety.js';
-import { type Tally, VoteCollector } from './votes.js';
-import { VoteRouter } from './voting.js';
+import { type Tally, VoteCollector, VoteRouter } from './voting.js';
 
 /**
  * The consensus state machine of one epoch. It acts on certificates and changes views. {@link Safety} signs

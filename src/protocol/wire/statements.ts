@@ -2,16 +2,19 @@ import { concatBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, list, nullable } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
+import { hashedSketchStatement } from '../proposal/attestations.js';
 import { MAX_TABLE_ROWS } from '../proposal/draft.js';
-import { hashedSketchStatement } from '../proposal/silent-input.js';
 import type { Statement } from '../signing/statement.js';
 import type {
   CommonSketchRequestMessage,
   FetchMessage,
+  InclusionRequest,
+  NewViewMessage,
   ReleaseRequestMessage,
+  SketchPart,
+  SketchRequestMessage,
   WantMessage,
-} from './settling-messages.js';
-import type { InclusionRequest, NewViewMessage, SketchPart, SketchRequestMessage } from './view-messages.js';
+} from './messages.js';
 
 /** The most keys that one `fetch` message requests. */
 export const MAX_FETCH = 4096;

@@ -3,7 +3,7 @@ import { leaderOf } from '../config/chain.js';
 import type { QuorumCertificate } from '../consensus/certificate.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import { lastSlotIndex, type Slot, slotKey } from '../signing/slot.js';
-import type { ProposalNotice } from '../wire/agreement-messages.js';
+import type { ProposalNotice } from '../wire/messages.js';
 import { proposalStatement } from './draft.js';
 
 /**

@@ -1,74 +1,35 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { checkColumn } from '../../data/conflict/conflict.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { restoreTable } from '../../data/conflict/abridged.js';
+import {
+  type ConflictRow,
+  checkColumn,
+  encodeConflictTable,
+  VERSION_DIGEST_LENGTH,
+} from '../../data/conflict/conflict.js';
+import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
-import { type EpochContext, verifyAndObserve } from '../context.js';
-import { badProof } from '../evidence/proof-evidence.js';
+import type { EpochContext } from '../context.js';
 import { LAST_DRAFT_INDEX } from '../signing/slot.js';
-import type { MessageOf } from '../wire/messages.js';
-import { newViewStatement, sketchStatement } from '../wire/requests.js';
-import type { DraftMessage, SketchPart } from '../wire/view-messages.js';
-import { areInclusionRequestsBounded } from './amendment-size.js';
+import type { DraftMessage } from '../wire/messages.js';
+import type { NonAttester } from './attestations.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from './commitment.js';
-import { draftSalt, electorateOf, isPartial, matchesHeader, saltedRoot } from './draft.js';
-import type { InclusionTracker } from './inclusion.js';
-import { isMadeUnder, type VerifiedNewView, verifyViewProofs } from './opening.js';
+import { commitmentIn, type DecodedDraft } from './decoded-draft.js';
+import {
+  classRule,
+  type DraftProposal,
+  draftSalt,
+  electorateOf,
+  isPartial,
+  MAX_TABLE_BYTES,
+  matchesHeader,
+  maxTableRows,
+  saltedRoot,
+} from './draft.js';
+import { areInclusionRequestsBounded, differencesInRows, type InclusionTracker } from './inclusion.js';
+import { isMadeUnder, type VerifiedNewView } from './new-view.js';
 import { hasRightOverrides } from './overrides.js';
-import type { DecodedDraft } from './reading.js';
-
-/** Signs this bank's commitment for the epoch. */
-export function makeCommitment(context: EpochContext): SignedCommitment {
-  const { manifest, chain, self, own, wal } = context;
-  const commitment = {
-    bank: self,
-    epoch: chain.epoch,
-    dataRoot: own.dataRoot(),
-    records: own.dataset.size,
-    statistics: own.statisticsCommitment(manifest.statistics),
-    ...context.overrideOffer,
-  };
-  return { ...commitment, signature: wal.sign(commitmentStatement(commitment)) };
-}
-
-/**
- * Returns an unsigned part of this bank's sketch: `count` symbols starting at `from`, or the list of all its
- * items.
- */
-export function sketchPart(
-  context: EpochContext,
-  newView: VerifiedNewView,
-  part: number,
-  from: number,
-  count: number | 'list',
-): Omit<SketchPart, 'signature'> {
-  const { sketch, digest } = context.own.keyed(newView.sketchKey);
-  const symbols = count === 'list' ? sketch.items.list() : sketch.symbols(from, count);
-  const records = part === 0 ? digest.of().digest : null;
-  return { epoch: context.chain.epoch, view: newView.view, part, symbols, records };
-}
-
-/** Returns a signed part of this bank's sketch. */
-export function makeSketchPart(...[context, ...which]: Parameters<typeof sketchPart>): SketchPart {
-  const unsigned = sketchPart(context, ...which);
-  return { ...unsigned, signature: context.wal.sign(sketchStatement(unsigned)) };
-}
-
-/**
- * Verifies the leader's signature and VRF proofs in a new-view message. An invalid proof under a valid
- * signature becomes evidence.
- */
-export function checkNewView(
-  context: EpochContext,
-  from: number,
-  open: MessageOf<'new-view'>,
-): VerifiedNewView | null {
-  const statement = newViewStatement(open);
-  if (!equalBytes(open.seed, context.chain.seed)) return null;
-  if (!verifyAndObserve(context, from, statement, open.signature)) return null;
-  const newView = verifyViewProofs(context, open.view, open.proof, open.saltProof);
-  if (!newView) context.accuse(badProof(from, { statement, signature: open.signature }));
-  return newView;
-}
 
 /** The reasons why a draft is not attested. */
 export type DraftRefusal =
@@ -147,4 +108,68 @@ export function checkDraft(
 
 function sameCommitment(a: SignedCommitment, b: SignedCommitment): boolean {
   return equalBytes(commitmentStatement(a).body, commitmentStatement(b).body);
+}
+
+/** Yields the rows in which the input at position `place` holds a version whose digest the table hides. */
+export function* rowsWithHiddenVersion(rows: Iterable<ConflictRow>, place: number): Generator<ConflictRow> {
+  for (const row of rows) {
+    const version = row.column[place]!;
+    if (version > 0 && row.digests[version - 1] === null) yield row;
+  }
+}
+
+/**
+ * Whether a non-attesting bank's column matches the digest of records that it signed. Only inputs can check
+ * this, because it takes the common records.
+ */
+export function matchesSignedColumn(
+  context: EpochContext,
+  decoded: DecodedDraft,
+  nonAttester: NonAttester,
+): boolean {
+  const { versions } = nonAttester;
+  const place = decoded.draft.header.inputs.indexOf(nonAttester.bank);
+  const held = new Map<string, Uint8Array>();
+  for (const row of decoded.table.rows) {
+    const digest = row.digests[row.column[place]! - 1];
+    if (digest) held.set(toHex(row.id), digest);
+  }
+  let from = 0;
+  for (const row of rowsWithHiddenVersion(decoded.table.rows, place)) {
+    const version = versions.subarray(from, from + VERSION_DIGEST_LENGTH);
+    from += VERSION_DIGEST_LENGTH;
+    // A hidden version must not be one that the table shows for another class.
+    if (from > versions.length || !mayBeVersion(row, row.column[place]!, version)) return false;
+    held.set(toHex(row.id), version);
+  }
+  if (from !== versions.length) return false;
+  const { digest } = context.own.keyed(decoded.newView.sketchKey);
+  const dataset = digest.of(differencesInRows(context, decoded, held));
+  // A bank whose key ids collide has fewer records here than it committed to. Such a bank joins by an
+  // inclusion request instead.
+  return (
+    dataset.records === commitmentIn(decoded, nonAttester.bank).records &&
+    equalBytes(dataset.digest, nonAttester.records)
+  );
+}
+
+/**
+ * Restores an abridged conflict table from this bank's own records. Returns null if the result is malformed
+ * or too long to forward. The caller must still check it with `matchesHeader`.
+ */
+export function restoreDraft(
+  { manifest, self, own }: EpochContext,
+  draft: DraftProposal,
+  { sketchKey: key }: VerifiedNewView,
+): DraftProposal | null {
+  const { inputs } = draft.header;
+  if (!inputs.includes(self)) return null;
+  const keyed = own.keyed(key);
+  const held = (id: Uint8Array) => keyed.find(toHex(id))?.version ?? null;
+  const reader = { inputs: inputs.length, position: inputs.indexOf(self), ownDigest: held };
+  const rule = classRule(manifest);
+  const table = unlessRefused(() =>
+    encodeConflictTable(restoreTable(draft.table, reader, rule, maxTableRows(manifest)), rule),
+  );
+  return table && table.length <= MAX_TABLE_BYTES ? { ...draft, table } : null;
 }

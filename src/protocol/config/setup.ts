@@ -25,10 +25,6 @@ import {
   type ManifestBody,
   manifestDigest,
 } from './manifest.js';
-import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from './parameters.js';
-import { isSameKey, postQuantumFault } from './post-quantum-keys.js';
-import { DEFAULT_PROFILE, oprfLimitsFor, profileError, profileFault } from './profile.js';
-import { proofTermsFault } from './proof-terms.js';
 import {
   dkgOf,
   type GenesisReveal,
@@ -37,7 +33,11 @@ import {
   type ManifestProposalOptions,
   type ProposedBank,
   proposalDigest,
-} from './proposal.js';
+} from './manifest-proposal.js';
+import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from './parameters.js';
+import { isSameKey, postQuantumFault } from './post-quantum-keys.js';
+import { DEFAULT_PROFILE, oprfLimitsFor, profileError, profileFault } from './profile.js';
+import { proofTermsFault } from './proof-terms.js';
 import { expectTolerance } from './quorum.js';
 
 /** The reasons why setup can fail. Most name the bank at fault. */

@@ -1,8 +1,14 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { EpochContext } from '../context.js';
 import { commitmentStatement } from './commitment.js';
-import { type DraftProposal, draftDigest, matchesHeader, type ProposalContents } from './draft.js';
-import { type AgreedSlices, agreedValue } from './value.js';
+import {
+  type AgreedSlices,
+  agreedValue,
+  type DraftProposal,
+  draftDigest,
+  matchesHeader,
+  type ProposalContents,
+} from './draft.js';
 
 /**
  * Stores the drafts of one epoch by digest, and the values that are known to be made of them. Drafts stay

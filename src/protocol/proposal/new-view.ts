@@ -1,8 +1,8 @@
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { concatBytes, equalBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
+import { hash } from '../../crypto/hashes/hash.js';
 import { type ChainState, leaderOf } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
 import type { Suite } from '../signing/suite.js';
-import { saltVrfInput, seedVrfInput, sketchKeyOf } from './commitment.js';
 import type { DraftProposal } from './draft.js';
 
 /** The verified VRF proofs of a view, with what derives from them. */
@@ -22,6 +22,33 @@ interface ChainPosition {
   readonly manifest: Manifest;
   readonly suite: Suite;
   readonly chain: ChainState;
+}
+
+/** Returns the VRF input of a view's public proof. The label `open` is part of the format. */
+export function seedVrfInput(
+  manifest: Manifest,
+  { seed }: Pick<ChainState, 'seed'>,
+  view: number,
+): Uint8Array {
+  return concatBytes(utf8('open'), manifest.consortiumId, seed, uint64(view));
+}
+
+/**
+ * Returns the VRF input of a view's second proof, which drafts carry outside their header. Somebody who has
+ * only the seal therefore knows neither the sketch key nor the salts, and the leader still cannot choose
+ * them.
+ */
+export function saltVrfInput(
+  manifest: Manifest,
+  { seed }: Pick<ChainState, 'seed'>,
+  view: number,
+): Uint8Array {
+  return concatBytes(utf8('salt'), manifest.consortiumId, seed, uint64(view));
+}
+
+/** Derives a view's sketch key from the VRF output on {@link saltVrfInput}. */
+export function sketchKeyOf(manifest: Manifest, output: Uint8Array): Uint8Array {
+  return hash('sketch-key', manifest.consortiumId, output);
 }
 
 /**

@@ -15,7 +15,7 @@ import type { EpochContext } from '../context.js';
 import type { Claims } from '../dispersal/slice-header.js';
 import type { SignedCommitment } from './commitment.js';
 import { type DraftProposal, draftDigest, maxTableRows, tableRule } from './draft.js';
-import type { VerifiedNewView } from './opening.js';
+import type { VerifiedNewView } from './new-view.js';
 import { overrideSetIn } from './overrides.js';
 
 /**

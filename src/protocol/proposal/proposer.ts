@@ -1,4 +1,7 @@
-import type { ConflictRow } from '../../data/conflict/conflict.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { abridgeTable } from '../../data/conflict/abridged.js';
+import { type ConflictRow, encodeConflictTable } from '../../data/conflict/conflict.js';
+import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import type { TimeoutCertificate } from '../consensus/certificate.js';
 import {
   attestationTimeout,
@@ -9,35 +12,34 @@ import {
 } from '../consensus/pacemaker.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../signing/slot.js';
-import type { MessageOf } from '../wire/messages.js';
-import { newViewStatement, sketchRequestStatement, sketchStatement } from '../wire/requests.js';
-import { sendDraft } from './abridging.js';
-import type { Acknowledgement } from './acknowledgements.js';
-import { AttestationTally, verifyAttestations } from './attestations.js';
-import { SketchCollector, type SketchProgress } from './collection.js';
+import type { DraftMessage, InclusionRequest, MessageOf } from '../wire/messages.js';
+import { newViewStatement, sketchRequestStatement, sketchStatement } from '../wire/statements.js';
+import { type Acknowledgement, AttestationTally, verifyAttestations } from './attestations.js';
+import { commitmentStatement, type SignedCommitment, verifyCommitment } from './commitment.js';
 import {
-  commitmentStatement,
-  type SignedCommitment,
-  saltVrfInput,
-  seedVrfInput,
-  verifyCommitment,
-} from './commitment.js';
-import {
+  agreedValue,
+  classRule,
+  commitmentsDigest,
   type DraftHeader,
   differenceLimit,
   draftDigest,
+  draftSalt,
   electorateOf,
+  isPartial,
+  MAX_TABLE_BYTES,
+  maxTableRows,
   type ProposalContents,
   proposalStatement,
+  saltedRoot,
+  symbolsDigest,
+  tableDigest,
+  tableRule,
 } from './draft.js';
-import { DraftBuilder } from './drafting.js';
-import { makeSketchPart } from './following.js';
-import { MAX_PARTS } from './further-symbols.js';
-import type { ValidInclusionRequest } from './inclusion.js';
-import { type VerifiedNewView, verifyViewProofs } from './opening.js';
-import { isValidOffer } from './overrides.js';
-import type { ProofDeadlines } from './proof-deadlines.js';
-import { agreedValue } from './value.js';
+import { commonSketch, type ValidInclusionRequest } from './inclusion.js';
+import { saltVrfInput, seedVrfInput, type VerifiedNewView, verifyViewProofs } from './new-view.js';
+import { isValidOffer, overrideSetIn, withOneOverrideSet } from './overrides.js';
+import { MAX_PARTS, makeSketchPart, SketchCollector, type SketchProgress } from './sketch-exchange.js';
+import type { ProofDeadlines } from './waits.js';
 
 /** Fires when commitments or parts of sketches are overdue. */
 export const COLLECT_TIMER = 'collect';
@@ -363,3 +365,130 @@ export class Proposer {
 /** Whether a bank has attested a draft. */
 const isAttester = (header: DraftHeader, { missing }: AttestationTally, bank: number): boolean =>
   electorateOf(header).includes(bank) && !missing.includes(bank);
+
+/**
+ * Chooses the inputs and builds a draft from the sketches that the leader collected. {@link Proposer} decides
+ * when.
+ */
+export class DraftBuilder {
+  /** The requests of the banks that drafts of this view include by request, by bank. */
+  readonly #inclusionRequests = new Map<number, InclusionRequest>();
+
+  constructor(
+    private readonly context: EpochContext,
+    private readonly newView: VerifiedNewView,
+    private readonly collector: SketchCollector,
+  ) {}
+
+  /** Makes a bank available to later drafts, as its inclusion request describes it. */
+  include({ request, differences }: ValidInclusionRequest): void {
+    this.collector.include(request.commitment, differences);
+    this.#inclusionRequests.set(request.commitment.bank, request);
+  }
+
+  /**
+   * Drops the inputs that differ from the leader on more keys than half of its records, unless that makes the
+   * draft partial. The threshold doubles with every view. An unrelated dataset would make the conflict table
+   * long for everybody.
+   */
+  withoutOutliers(decoded: readonly number[]): readonly number[] {
+    const { manifest, own, initialSymbols } = this.context;
+    const cap = Math.max(initialSymbols, own.dataset.size / 2) * 2 ** Math.min(this.newView.view, 30);
+    let inputs = decoded;
+    while (inputs.length > 1) {
+      const { others, most } = this.collector.withoutMostDifferent(inputs);
+      if (most <= cap || isPartial(manifest, others)) break;
+      inputs = others;
+    }
+    return inputs;
+  }
+
+  /**
+   * Builds an unsigned draft of as many candidates as fit, and returns it with the rows of its conflict
+   * table.
+   */
+  draft(
+    slot: Slot,
+    candidates: readonly number[],
+  ): Omit<DraftMessage, 'signature'> & { readonly rows: readonly ConflictRow[] } {
+    const { chain, own, manifest } = this.context;
+    const { inputs, table, encodedTable } = this.#tableOf(candidates);
+    const included = inputs.filter((bank) => this.#inclusionRequests.has(bank));
+    const rows = new Map(table.rows.map((row) => [toHex(row.id), row]));
+    const common = own.common(this.newView.sketchKey, new Set(rows.keys()));
+    const commitments = withOneOverrideSet(inputs.map((bank) => this.collector.commitment(bank)!));
+    const overrideSet = overrideSetIn({ commitments });
+    const symbols = isPartial(manifest, inputs)
+      ? commonSketch(this.context, { newView: this.newView, rows }).symbols(0, FIRST_SYMBOLS)
+      : new Uint8Array(0);
+    const { saltProof } = this.newView;
+    const salt = draftSalt(saltProof);
+    const header: DraftHeader = {
+      epoch: chain.epoch,
+      slot,
+      parent: chain.parent,
+      schedule: chain.schedule,
+      vrfProof: this.newView.proof,
+      inputs,
+      includedByRequest: included,
+      commonRoot: saltedRoot(salt, common.root),
+      commonRecords: common.size,
+      table: tableDigest(salt, encodedTable),
+      commitments: commitmentsDigest(commitments),
+      symbols: symbolsDigest(salt, symbols),
+      ...(overrideSet && { overrides: overrideSet.version }),
+    };
+    return {
+      draft: { header, saltProof, commitments, table: encodedTable, symbols },
+      inclusionRequests: included.map((bank) => this.#inclusionRequests.get(bank)!),
+      rows: table.rows,
+    };
+  }
+
+  /**
+   * Builds the conflict table, dropping the banks that differ most until it is within the size limits, as
+   * long as a quorum is left to attest. Byzantine banks that claim to differ everywhere could otherwise keep
+   * every honest leader from drafting.
+   */
+  #tableOf(candidates: readonly number[]) {
+    const { manifest, chain } = this.context;
+    for (let inputs = candidates; ; ) {
+      const table = this.collector.table(inputs, tableRule(manifest, chain, { inputs }));
+      const encodedTable = encodeConflictTable(table, classRule(manifest));
+      const fits = table.rows.length <= maxTableRows(manifest) && encodedTable.length <= MAX_TABLE_BYTES;
+      if (fits || inputs.length <= manifest.quorum) return { inputs, table, encodedTable };
+      const { others } = this.collector.withoutMostDifferent(inputs);
+      const electorate = electorateOf({
+        inputs: others,
+        includedByRequest: [...this.#inclusionRequests.keys()],
+      });
+      if (electorate.length < manifest.quorum) return { inputs, table, encodedTable };
+      inputs = others;
+    }
+  }
+}
+
+/** A conflict table with fewer bytes than this is not abridged. */
+const MIN_ABRIDGED_BYTES = 200;
+
+/**
+ * Sends a draft to every bank. Each member of the electorate gets a conflict table without the digests that
+ * it already knows.
+ */
+export function sendDraft(
+  { manifest, self, sender }: EpochContext,
+  message: MessageOf<'draft'>,
+  rows: readonly ConflictRow[],
+): void {
+  const { draft } = message;
+  const { inputs } = draft.header;
+  const readers = draft.table.length < MIN_ABRIDGED_BYTES ? [] : electorateOf(draft.header);
+  const tableFor = abridgeTable({ inputs: inputs.length, rows });
+  for (let bank = 0; bank < manifest.size; bank++) {
+    const table = bank !== self && readers.includes(bank) ? tableFor(inputs.indexOf(bank)) : draft.table;
+    sender.send(
+      bank,
+      table.length < draft.table.length ? { ...message, draft: { ...draft, table } } : message,
+    );
+  }
+}

@@ -1,0 +1,566 @@
+import { equalBytes, fromHex, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import {
+  buildConflictTable,
+  type ConflictRow,
+  type ConflictTable,
+  type Holdings,
+  type TableRule,
+} from '../../data/conflict/conflict.js';
+import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
+import {
+  FIRST_SYMBOLS,
+  minDifferences,
+  symbolsFor,
+  symbolsForBound,
+  symbolsForRepeat,
+} from '../../data/sketch/sketch-estimate.js';
+import { SketchItems } from '../../data/sketch/sketch-items.js';
+import { leaderOf } from '../config/chain.js';
+import type { EpochContext } from '../context.js';
+import type { KeyedRecords } from '../dispersal/own-data.js';
+import type { VersionDifferences } from '../dispersal/records-digest.js';
+import type { MessageOf, SketchPart } from '../wire/messages.js';
+import { hashSymbols, sketchStatement } from '../wire/statements.js';
+import type { NonAttester } from './attestations.js';
+import type { SignedCommitment } from './commitment.js';
+import type { DecodedDraft } from './decoded-draft.js';
+import { differenceLimit } from './draft.js';
+import { rowsWithHiddenVersion } from './draft-checks.js';
+import type { VerifiedNewView } from './new-view.js';
+
+/**
+ * Returns the most symbols that may accompany a commitment to `records` records. The leader has revealed
+ * nothing yet, and may have differed on purpose in the previous epoch, so they must decode only a small part
+ * of the dataset.
+ */
+export const maxFirstSymbols = (records: number, initial = FIRST_SYMBOLS): number =>
+  Math.max(initial, Math.floor(records / 4));
+
+/**
+ * Returns the number of symbols to send with this bank's commitment. They cover as many differences as the
+ * bank had from this leader in the previous epoch, or the median of all inputs if that is more. Without that
+ * history it is `initialSymbols`. This is only a heuristic: too few symbols cost one more request.
+ */
+export function firstSymbols(
+  { manifest, lastAgreed, self, own, initialSymbols }: EpochContext,
+  leader: number,
+): number {
+  const inputs = lastAgreed?.draft.header.inputs ?? [];
+  const [mine, led] = [inputs.indexOf(self), inputs.indexOf(leader)];
+  if (!lastAgreed || mine < 0 || led < 0) return initialSymbols;
+  const items = inputs.map(() => 0);
+  for (const { column } of lastAgreed.table.rows)
+    for (const [place, version] of column.entries())
+      if (version !== column[led]) items[place]! += version && column[led] ? 2 : 1;
+  const median = items.toSorted((a, b) => a - b)[inputs.length >> 1]!;
+  const most = maxFirstSymbols(own.dataset.size, initialSymbols);
+  return Math.min(
+    symbolsForRepeat(Math.max(items[mine]!, median)),
+    most,
+    symbolsForBound(differenceLimit(manifest)),
+  );
+}
+
+/** The most requests for more symbols that a leader may send to one bank in a view. */
+export const MAX_PARTS = 3;
+/** The most symbols in one part for each symbol that the leader has revealed so far. */
+const MAX_GROWTH = 16;
+/**
+ * The symbols that one part may always have, 120 kB. With them the difference can be estimated to a few per
+ * cent.
+ */
+const ALWAYS_ALLOWED = 1 << 12;
+/** The most symbols in total for each estimated difference. */
+const MAX_PER_DIFFERENCE = 3;
+/** The symbols allowed on top of that, because a low estimate from few symbols would cost another round. */
+const MAX_EXTRA = 64;
+/**
+ * The smallest part, as a fraction of the symbols received so far. A sketch that did not decode may lack very
+ * few.
+ */
+const MIN_GROWTH = 1 / 4;
+
+/**
+ * Returns the size of the next part of a sketch that has not decoded yet, or null if the two banks differ on
+ * too many keys. Both sides compute it from the same symbols, so the leader cannot ask for more, nor the bank
+ * send fewer.
+ *
+ * A part has at most 16 times as many symbols as the leader revealed, or 4,096. The total is at most three
+ * for each estimated difference plus 64, or a quarter more than before. Starting from 8 symbols, three parts
+ * decode 2^18 changed keys.
+ *
+ * @param keys the most keys on which a bank may differ from the leader
+ */
+export function furtherSymbols(
+  { estimate, surplus, received }: { estimate: number; surplus: number; received: number },
+  keys: number,
+): number | null {
+  const limit = symbolsForBound(keys);
+  if (minDifferingKeys({ estimate, surplus, received }) > keys || received >= limit) return null;
+  const wanted = Math.min(symbolsFor(estimate, received), MAX_PER_DIFFERENCE * estimate + MAX_EXTRA);
+  const least = Math.ceil(received * (1 + MIN_GROWTH));
+  return (
+    Math.min(Math.max(wanted, least), limit, received + Math.max(ALWAYS_ALLOWED, MAX_GROWTH * received)) -
+    received
+  );
+}
+
+/**
+ * The further symbols allowed beyond one for each record before a list is sent instead. Small differences
+ * have a long tail.
+ */
+const LIST_MARGIN = 128;
+
+/**
+ * Whether a bank sends the list of its items in place of the next part, and nothing after it. A leader can
+ * inflate the estimate by claiming records that nobody has, but both sides know the bank's record count from
+ * its commitment.
+ *
+ * @param further the number of symbols after part 0, including the next part
+ */
+export const shouldSendList = (further: number, records: number): boolean => further > records + LIST_MARGIN;
+
+/** Returns a decoder's current estimate of the difference. */
+export function observedDifference(decoder: SketchDecoder): {
+  readonly estimate: number;
+  readonly surplus: number;
+  readonly received: number;
+} {
+  return { estimate: decoder.estimate(), surplus: decoder.surplus, received: decoder.received };
+}
+
+/** Returns a lower bound on the number of differing keys that allows for the error of the estimate. */
+export const minDifferingKeys = (seen: { estimate: number; surplus: number; received: number }): number =>
+  estimateDifferingKeys({ estimate: minDifferences(seen.estimate, seen.received), surplus: seen.surplus });
+
+/**
+ * Returns the fewest keys that explain an estimated number of differing items. A key with two different
+ * versions counts as two items.
+ */
+export function estimateDifferingKeys({ estimate, surplus }: { estimate: number; surplus: number }): number {
+  return Math.ceil((Math.max(estimate, surplus) + surplus) / 2);
+}
+
+/**
+ * Returns an unsigned part of this bank's sketch: `count` symbols starting at `from`, or the list of all its
+ * items.
+ */
+export function sketchPart(
+  context: EpochContext,
+  newView: VerifiedNewView,
+  part: number,
+  from: number,
+  count: number | 'list',
+): Omit<SketchPart, 'signature'> {
+  const { sketch, digest } = context.own.keyed(newView.sketchKey);
+  const symbols = count === 'list' ? sketch.items.list() : sketch.symbols(from, count);
+  const records = part === 0 ? digest.of().digest : null;
+  return { epoch: context.chain.epoch, view: newView.view, part, symbols, records };
+}
+
+/** Returns a signed part of this bank's sketch. */
+export function makeSketchPart(...[context, ...which]: Parameters<typeof sketchPart>): SketchPart {
+  const unsigned = sketchPart(context, ...which);
+  return { ...unsigned, signature: context.wal.sign(sketchStatement(unsigned)) };
+}
+
+/**
+ * The reaction to a sketch request: the next part, or a refusal code, which is null if the request is ignored
+ * silently.
+ */
+export type SketchResponse =
+  /**
+   * `differences` is a lower bound on the number of keys on which the leader's symbols differ from this
+   * bank's.
+   */
+  | { readonly part: SketchPart; readonly differences: number }
+  | { readonly refused: string | null; readonly suspected?: string };
+
+/**
+ * A follower's side of set reconciliation in one view. It sends the first symbols unasked. It sends more only
+ * in exchange for as many of the leader's own, from which it computes how many the leader needs. A leader
+ * thus gets no more than its claimed difference requires; {@link LeaderSketchAudit} checks that claim
+ * afterwards.
+ */
+export class SketchResponder {
+  readonly #decoder: SketchDecoder;
+  /** The number of symbols that this bank has sent. */
+  #sent: number;
+  /** The number of those that were sent on request. */
+  #further = 0;
+  #parts = 0;
+
+  constructor(
+    private readonly context: EpochContext,
+    private readonly newView: VerifiedNewView,
+  ) {
+    const { manifest, own } = context;
+    this.#decoder = new SketchDecoder(
+      own.keyed(newView.sketchKey).sketch,
+      symbolsForBound(differenceLimit(manifest)),
+    );
+    this.#sent = firstSymbols(context, leaderOf(context.chain, newView.view));
+  }
+
+  /**
+   * Returns the first symbols, which accompany the commitment. Returns null if the log forbids signing them:
+   * before a restart, the bank may have known the previous epoch and sent a different number.
+   */
+  first(): SketchPart | null {
+    const { wal } = this.context;
+    const part = sketchPart(this.context, this.newView, 0, 0, this.#sent);
+    const statement = sketchStatement(part);
+    return wal.permits(statement) ? { ...part, signature: wal.sign(statement) } : null;
+  }
+
+  /** Answers a request for the next part, whose signature the caller has verified. Each part is sent once. */
+  answer({ part, symbols }: MessageOf<'sketch-request'>): SketchResponse {
+    const { wal, chain, manifest } = this.context;
+    const place = {
+      type: 'sketch',
+      epoch: chain.epoch,
+      slot: { view: this.newView.view, index: part },
+    } as const;
+    // A part that was sent before a restart is not sent again, because the state of the earlier parts is
+    // lost.
+    if (part > MAX_PARTS || part !== this.#parts + 1 || wal.signed(place)) return { refused: null };
+    this.#parts = part;
+    const decoder = this.#decoder;
+    try {
+      decoder.add(symbols);
+    } catch (error) {
+      if (!isConcordatError(error)) throw error;
+      return { refused: 'symbols-invalid' };
+    }
+    if (decoder.received !== this.#sent) return { refused: 'symbols-invalid' };
+    if (decoder.complete)
+      return {
+        refused: 'symbols-too-many',
+        suspected: 'asked for symbols of a difference that it could list already',
+      };
+    const seen = observedDifference(decoder);
+    const count = furtherSymbols(seen, differenceLimit(manifest));
+    if (count === null)
+      return {
+        refused: 'symbols-too-many',
+        suspected: 'asked for symbols of a difference that is larger than any that is drafted',
+      };
+    this.#further += count;
+    const lists = shouldSendList(this.#further, this.context.own.dataset.size);
+    if (lists) this.#parts = MAX_PARTS;
+    const given = makeSketchPart(this.context, this.newView, part, this.#sent, lists ? 'list' : count);
+    this.#sent += count;
+    return { part: given, differences: minDifferingKeys(seen) };
+  }
+}
+
+/**
+ * Detects leaders that requested symbols for a dataset other than their own. While a leader asks, nobody
+ * knows what it holds. The agreed conflict table later shows on how many keys it differs from this bank; if
+ * its symbols differed on more, it made this bank reveal records for nothing.
+ */
+export class LeaderSketchAudit {
+  readonly #differences = new Map<number, number>();
+
+  constructor(private readonly context: EpochContext) {}
+
+  /** Records that a leader's symbols differed from this bank's on at least `keys` keys. */
+  record(leader: number, keys: number): void {
+    this.#differences.set(leader, Math.max(keys, this.#differences.get(leader) ?? 0));
+  }
+
+  /**
+   * Reports as `suspected` each leader whose symbols do not fit its column of the agreed draft. This is not
+   * provable to others.
+   */
+  report({ draft, table }: DecodedDraft): void {
+    const { self, chain, outbox } = this.context;
+    const { inputs } = draft.header;
+    const own = inputs.indexOf(self);
+    for (const [bank, keys] of this.#differences) {
+      const place = inputs.indexOf(bank);
+      if (own < 0 || place < 0) continue;
+      // Two banks that are listed with the same hidden version may still hold different ones.
+      const most = table.rows.filter(({ column, digests }) => {
+        const version = column[own]!;
+        return version !== column[place] || (version > 0 && !digests[version - 1]);
+      }).length;
+      if (keys > most)
+        outbox.output({
+          type: 'suspected',
+          epoch: chain.epoch,
+          bank,
+          reason: `asked for what another book than its own lacks: ${keys} keys or more, where it differs on ${most}`,
+        });
+    }
+    this.#differences.clear();
+  }
+}
+
+/** One bank's sketch, as far as the leader has decoded it. */
+interface BankSketch {
+  readonly commitment: SignedCommitment;
+  /**
+   * Part 0, with which the bank signed for its records; null for the leader and for banks included by
+   * request.
+   */
+  readonly sketch: SketchPart | null;
+  readonly decoder: SketchDecoder;
+  /** The number of further parts that were requested. */
+  parts: number;
+  /** The number of symbols that the last requested part must have. */
+  due: number;
+  /** The number of symbols in all requested parts together. */
+  further: number;
+  /** Whether the last part was already outstanding when the leader's timer last fired. */
+  overdue: boolean;
+  /**
+   * The differences from the leader's records by key id in hex: the bank's version, or null if it lacks the
+   * key. Null until decoded.
+   */
+  differences: VersionDifferences | null;
+}
+
+/** The items that only the leader has, and those that only the other bank has. */
+type ItemDifference = Pick<SketchDecoder, 'localOnly' | 'remoteOnly'>;
+
+/** The result of adding a bank's symbols. */
+export type SketchProgress =
+  | { readonly state: 'decoded' }
+  /**
+   * The leader must request part `part`, and reveal its own symbols `from … from + count − 1` in the request.
+   */
+  | { readonly state: 'need-symbols'; readonly part: number; readonly from: number; readonly count: number }
+  /** The bank differs on too many keys: at least `keys`. */
+  | { readonly state: 'too-different'; readonly keys: number }
+  | { readonly state: 'undecodable' };
+
+/**
+ * The leader's side of set reconciliation in one view. It decodes each bank's sketch against its own records,
+ * and builds the conflict table from the differences.
+ */
+export class SketchCollector {
+  readonly #sketches = new Map<number, BankSketch>();
+  readonly #undecodable = new Set<number>();
+
+  constructor(
+    private readonly options: {
+      readonly self: number;
+      readonly own: KeyedRecords;
+      readonly maxDifferences: number;
+    },
+  ) {}
+
+  /** The banks whose differences from the leader are known, ascending. */
+  get decoded(): number[] {
+    return [...this.#sketches]
+      .filter(([, answer]) => answer.differences !== null)
+      .map(([bank]) => bank)
+      .sort((a, b) => a - b);
+  }
+
+  /** The number of banks that have answered, decoded or not. */
+  get answered(): number {
+    return this.#sketches.size;
+  }
+
+  /** Whether no bank that answered is still expected to send symbols. */
+  get settled(): boolean {
+    return [...this.#sketches].every(([bank, a]) => a.differences !== null || this.#undecodable.has(bank));
+  }
+
+  /** Returns the commitment of a bank that has answered. */
+  commitment(bank: number): SignedCommitment | undefined {
+    return this.#sketches.get(bank)?.commitment;
+  }
+
+  /** Adds the leader's own commitment, with no differences. */
+  addOwn(commitment: SignedCommitment): void {
+    this.#sketches.set(this.options.self, this.#newSketch(commitment, null, new Map()));
+  }
+
+  /** Adds a bank's commitment and the first part of its sketch. The caller has verified both signatures. */
+  add(bank: number, commitment: SignedCommitment, sketch: SketchPart): SketchProgress {
+    if (this.#sketches.has(bank)) return { state: 'undecodable' };
+    const answer = this.#newSketch(commitment, sketch, null);
+    this.#sketches.set(bank, answer);
+    return this.#decode(bank, answer, sketch.symbols);
+  }
+
+  /** Adds a further part of a sketch. Returns null if it is not the part that was requested. */
+  addMore(bank: number, part: number, symbols: Uint8Array): SketchProgress | null {
+    const answer = this.#sketches.get(bank);
+    if (answer?.parts !== part || answer.differences || this.#undecodable.has(bank)) return null;
+    if (shouldSendList(answer.further, answer.commitment.records))
+      return this.#compare(bank, answer, symbols);
+    return this.#decode(bank, answer, symbols);
+  }
+
+  /**
+   * Called when the leader's timer fires. Returns whether to keep waiting, which it does only for parts
+   * requested since the timer last fired.
+   */
+  wait(): boolean {
+    let waiting = false;
+    for (const [bank, answer] of this.#sketches) {
+      if (answer.differences !== null || this.#undecodable.has(bank)) continue;
+      waiting ||= !answer.overdue;
+      answer.overdue = true;
+    }
+    return waiting;
+  }
+
+  #newSketch(
+    commitment: SignedCommitment,
+    sketch: SketchPart | null,
+    differences: VersionDifferences | null,
+  ): BankSketch {
+    const { own, maxDifferences } = this.options;
+    const decoder = new SketchDecoder(own.sketch, symbolsForBound(maxDifferences));
+    return { commitment, sketch, decoder, parts: 0, due: 0, further: 0, overdue: false, differences };
+  }
+
+  #decode(bank: number, answer: BankSketch, symbols: Uint8Array): SketchProgress {
+    const { decoder } = answer;
+    const before = decoder.received;
+    try {
+      decoder.add(symbols);
+    } catch (error) {
+      if (!isConcordatError(error)) throw error;
+      return this.#giveUp(bank);
+    }
+    // Symbol 0 counts all records. A sketch with another count than the commitment's is not of the committed
+    // dataset.
+    if (decoder.remoteCount !== answer.commitment.records) return this.#giveUp(bank);
+    if (answer.parts > 0 && decoder.received !== before + answer.due) return this.#giveUp(bank);
+    if (decoder.complete) return this.#found(bank, answer, decoder);
+    // The leader reveals as many symbols as it received, so without this bound the sender could choose how
+    // many.
+    const most = maxFirstSymbols(answer.commitment.records);
+    if (answer.parts === 0 && decoder.received > most) return this.#giveUp(bank);
+    const seen = observedDifference(decoder);
+    const count = furtherSymbols(seen, this.options.maxDifferences);
+    if (count === null) return this.#tooDifferent(bank, estimateDifferingKeys(seen));
+    if (answer.parts === MAX_PARTS) return this.#giveUp(bank);
+    answer.parts++;
+    answer.due = count;
+    answer.further += count;
+    answer.overdue = false;
+    const from = answer.parts === 1 ? 0 : before;
+    return { state: 'need-symbols', part: answer.parts, from, count: decoder.received - from };
+  }
+
+  /**
+   * Computes the differences from a bank's full list of items, which it sends when symbols would be longer.
+   */
+  #compare(bank: number, answer: BankSketch, list: Uint8Array): SketchProgress {
+    const own = this.options.own.sketch.items;
+    const theirs = SketchItems.fromList(own.key, list, answer.commitment.records);
+    if (!theirs) return this.#giveUp(bank);
+    return this.#found(bank, answer, { localOnly: own.without(theirs), remoteOnly: theirs.without(own) });
+  }
+
+  #found(bank: number, answer: BankSketch, apart: ItemDifference): SketchProgress {
+    const differences = differencesOf(apart);
+    if (!differences) return this.#giveUp(bank);
+    if (differences.size > this.options.maxDifferences) return this.#tooDifferent(bank, differences.size);
+    // If the bank does not attest, its column is checked against this digest. With a wrong digest no bank
+    // could vote for the draft.
+    const { records } = answer.sketch!;
+    if (!records || !equalBytes(this.options.own.digest.of(differences).digest, records))
+      return this.#giveUp(bank);
+    answer.differences = differences;
+    return { state: 'decoded' };
+  }
+
+  #tooDifferent(bank: number, keys: number): SketchProgress {
+    this.#undecodable.add(bank);
+    return { state: 'too-different', keys };
+  }
+
+  #giveUp(bank: number): SketchProgress {
+    this.#undecodable.add(bank);
+    return { state: 'undecodable' };
+  }
+
+  /**
+   * Removes the input that differs most from the leader, never the leader itself. Returns the others, and the
+   * number of keys on which the removed one differs.
+   */
+  withoutMostDifferent(inputs: readonly number[]): { readonly others: number[]; readonly most: number } {
+    const count = (bank: number): number => this.#sketches.get(bank)!.differences!.size;
+    const candidates = inputs.filter((bank) => bank !== this.options.self);
+    const furthest = candidates.reduce((a, b) => (count(b) > count(a) ? b : a));
+    return { others: inputs.filter((bank) => bank !== furthest), most: count(furthest) };
+  }
+
+  /** Replaces what is known about a bank with the contents of its inclusion request. */
+  include(commitment: SignedCommitment, differences: VersionDifferences): void {
+    this.#sketches.set(commitment.bank, this.#newSketch(commitment, null, differences));
+    this.#undecodable.delete(commitment.bank);
+  }
+
+  /**
+   * Returns the proof that stands in for an input's missing attestation.
+   * @param rows the rows of the draft's conflict table
+   * @param place the bank's position among the inputs
+   * @param sketch signs the leader's own part 0, in case the leader is the non-attesting bank
+   */
+  nonAttester(
+    bank: number,
+    rows: readonly ConflictRow[],
+    place: number,
+    sketch: () => SketchPart,
+  ): NonAttester {
+    const { differences, sketch: shown } = this.#sketches.get(bank)!;
+    const { records, symbols, signature } = shown ?? sketch();
+    const versions = [...rowsWithHiddenVersion(rows, place)].map(({ id }) => {
+      const name = toHex(id);
+      return differences!.get(name) ?? this.options.own.find(name)!.version;
+    });
+    return {
+      bank,
+      records: records!,
+      symbols: hashSymbols(symbols),
+      signature,
+      versions: joinBytes(versions),
+    };
+  }
+
+  /**
+   * Builds the conflict table of these inputs, which must all be decoded. A bank has the leader's version of
+   * every key that is not among its differences.
+   */
+  table(inputs: readonly number[], rule: TableRule): ConflictTable {
+    const ids = new Set<string>();
+    for (const bank of inputs) for (const id of this.#sketches.get(bank)!.differences!.keys()) ids.add(id);
+    const holdings: [Uint8Array, Holdings][] = [];
+    for (const id of ids) {
+      const own = this.options.own.find(id)?.version ?? null;
+      const held = inputs.map((bank) => {
+        const difference = this.#sketches.get(bank)!.differences!.get(id);
+        return difference === undefined ? own : difference;
+      });
+      holdings.push([fromHex(id), held]);
+    }
+    return buildConflictTable(inputs.length, holdings, rule);
+  }
+}
+
+/**
+ * Indexes decoded differences by key id. Returns null if the bank has two versions of one key, which no
+ * honest bank does.
+ */
+function differencesOf({ localOnly, remoteOnly }: ItemDifference): Map<string, Uint8Array | null> | null {
+  const differences = new Map<string, Uint8Array | null>();
+  for (const item of localOnly) differences.set(toHex(item.subarray(0, 8)), null);
+  const seen = new Set<string>();
+  for (const item of remoteOnly) {
+    const id = toHex(item.subarray(0, 8));
+    if (seen.has(id)) return null;
+    seen.add(id);
+    differences.set(id, item.subarray(8));
+  }
+  return differences;
+}

@@ -1,0 +1,337 @@
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { deltaIn, paceOf, provingTimeIn } from '../consensus/pacemaker.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
+import type { SliceStore } from '../dispersal/slice-store.js';
+import type { AcknowledgementMessage, ForwardedDraft } from '../wire/messages.js';
+import { acknowledgementStatement } from './attestations.js';
+import type { DecodedDraft } from './decoded-draft.js';
+import { areHoldings, type DraftHeader, draftDigest } from './draft.js';
+
+/** The prefix of the timers that mark the proof deadlines of a draft. */
+export const PROOF_TIMER = 'proofs/';
+
+/** The deadlines of a draft in order. They pass 4 Δ, 6 Δ, 8 Δ and 10 Δ plus `provingTime` after this bank took the draft. */
+const DEADLINES = ['proofs', 'attestations', 'acknowledgements', 'refusals'] as const;
+
+/** A deadline, named after the messages that are awaited until it passes. */
+export type ProofDeadline = (typeof DEADLINES)[number];
+
+interface TimedDraft {
+  readonly decoded: DecodedDraft;
+  /** The draft as it is forwarded to dealers that have sent no slices after 2 Δ; null once that is done. */
+  forward: ForwardedDraft | null;
+  /** The number of deadlines that have passed. */
+  passed: number;
+}
+
+/**
+ * Tracks the deadlines of the drafts of one view that list this bank as an input and require proofs.
+ *
+ * Every wait of a view first runs for its usual multiple of Δ. After that it continues only for a bank whose
+ * slices have arrived, and only until a deadline that is counted from the draft. Honest dealers send their
+ * slices before they prove, so a bank that sends none costs no proving time, and the waits under one draft
+ * share one `provingTime`. docs/security.md, "Time for proofs", has the argument.
+ */
+export class ProofDeadlines {
+  /** The drafts by digest in hex. */
+  readonly #drafts = new Map<string, TimedDraft>();
+
+  constructor(
+    private readonly context: EpochContext,
+    private readonly slices: SliceStore,
+  ) {}
+
+  /** Starts the deadlines of a draft that this bank has just taken. */
+  begin(read: DecodedDraft, forward: ForwardedDraft): void {
+    const { manifest, outbox } = this.context;
+    const name = toHex(read.digest);
+    this.#drafts.set(name, { decoded: read, forward, passed: 0 });
+    outbox.timer(PROOF_TIMER + name, 2 * deltaIn(paceOf(manifest), read.draft.header.slot.view));
+  }
+
+  /** Whether a draft requires proofs and this deadline of it has not passed. */
+  isBefore(header: DraftHeader, deadline: ProofDeadline): boolean {
+    const draft = this.#drafts.get(toHex(draftDigest(header)));
+    return draft !== undefined && draft.passed <= DEADLINES.indexOf(deadline);
+  }
+
+  /** Whether proofs can still explain why one of these banks is late: its slices have arrived, and the deadline has not passed. */
+  excusesAny(header: DraftHeader, banks: readonly number[], deadline: ProofDeadline): boolean {
+    return (
+      banks.some((bank) => this.slices.proofs.hasDealt(header.slot, bank)) && this.isBefore(header, deadline)
+    );
+  }
+
+  /** Whether this bank still waits for the proof of a dealer whose slices have arrived. */
+  awaitsProof(read: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>): boolean {
+    return this.excusesAny(read.draft.header, this.slices.missing(read), 'proofs');
+  }
+
+  /** Advances a draft to its next deadline. */
+  onTimer(id: string): void {
+    const draft = this.#drafts.get(id.slice(PROOF_TIMER.length));
+    if (!draft) return;
+    const { manifest, outbox, sender } = this.context;
+    const { view } = draft.decoded.draft.header.slot;
+    const step = 2 * deltaIn(paceOf(manifest), view);
+    if (draft.forward) {
+      // The deadlines assume that every honest dealer has the draft 3 Δ after this bank, whatever the leader has proposed since.
+      for (const bank of this.slices.undelivered(draft.decoded))
+        sender.send(bank, { type: 'forward', ...draft.forward, wantsAcknowledgement: false });
+      draft.forward = null;
+      outbox.timer(id, step + provingTimeIn(manifest, view));
+      return;
+    }
+    draft.passed++;
+    if (draft.passed < DEADLINES.length) outbox.timer(id, step);
+  }
+
+  /** Cancels the timers at the end of the view. */
+  close(): void {
+    for (const name of this.#drafts.keys()) this.context.outbox.timer(PROOF_TIMER + name, null);
+  }
+}
+
+/** The prefix of the timers that end the wait for slices before an acknowledgement. */
+export const ACKNOWLEDGE_TIMER = 'acknowledge/';
+
+/** A draft that this bank has yet to acknowledge. */
+interface PendingAcknowledgement {
+  readonly decoded: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>;
+  /**
+   * The banks that asked for the acknowledgement; null if it goes to all, because this bank was included by
+   * request.
+   */
+  readonly askers: Set<number> | null;
+  /** Whether the wait of 2Δ for slices is over. */
+  overdue: boolean;
+}
+
+/**
+ * Sends this bank's acknowledgements in one view. A bank that was included by request sends one to all banks.
+ * Any other input sends one to the banks that ask, which they do if a proposal lists it as non-attesting.
+ *
+ * It does so regardless of its votes. A leader could otherwise keep its slices from being counted, by sending
+ * it another slot, ignoring its attestation, or letting its view time out.
+ */
+export class AcknowledgementSender {
+  /** The drafts that are yet to be acknowledged, by slot index. */
+  readonly #pending = new Map<number, PendingAcknowledgement>();
+  /** The acknowledgements that were sent, by slot index. */
+  readonly #sent = new Map<number, AcknowledgementMessage>();
+  /** The banks to which an acknowledgement was sent again, keyed by slot index and bank. */
+  readonly #answered = new Set<string>();
+
+  constructor(
+    private readonly context: EpochContext,
+    private readonly slices: SliceStore,
+    private readonly deadlines: ProofDeadlines,
+  ) {}
+
+  /** Starts to acknowledge a draft that includes this bank by request. */
+  onDraft(read: DecodedDraft, forward: ForwardedDraft): void {
+    this.#begin(read, forward, null);
+  }
+
+  /**
+   * Answers a bank that asks for the acknowledgement. If it was already sent, the bank gets it once more,
+   * because it may not have been in the view at the time.
+   */
+  answer(to: number, read: DecodedDraft, forward: ForwardedDraft): void {
+    const { index } = read.draft.header.slot;
+    const acknowledgement = this.#sent.get(index);
+    const name = `${index}/${to}`;
+    if (!acknowledgement) {
+      const waiting = this.#pending.get(index);
+      if (waiting) waiting.askers?.add(to);
+      else this.#begin(read, forward, new Set([to]));
+      return;
+    }
+    if (this.#answered.has(name)) return;
+    this.#answered.add(name);
+    this.context.sender.send(to, { type: 'acknowledgement', ...acknowledgement });
+  }
+
+  /** Acknowledges each draft whose slices are complete, or are overdue with no proof left to wait for. */
+  retry(): void {
+    for (const [index, { decoded: read, overdue }] of this.#pending) {
+      const isOver = overdue && !this.deadlines.awaitsProof(read);
+      if (isOver || this.slices.missing(read).length === 0) this.#send(index);
+    }
+  }
+
+  /** Ends the wait for a draft's slices. */
+  onTimer(id: string): void {
+    const waiting = this.#pending.get(Number(id.slice(ACKNOWLEDGE_TIMER.length)));
+    if (waiting) waiting.overdue = true;
+    this.retry();
+  }
+
+  /**
+   * Waits at most 2Δ for slices, because the banks that forwarded the draft wait 4Δ for the acknowledgement.
+   */
+  #begin(read: DecodedDraft, forward: ForwardedDraft, askers: Set<number> | null): void {
+    const { manifest, outbox, sender } = this.context;
+    if (read.dealers.length === 0) return;
+    const { index, view } = read.draft.header.slot;
+    this.#pending.set(index, { decoded: read, askers, overdue: false });
+    for (const bank of this.slices.undelivered(read))
+      sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: false });
+    outbox.timer(ACKNOWLEDGE_TIMER + index, 2 * deltaIn(paceOf(manifest), view));
+    this.retry();
+  }
+
+  #send(index: number): void {
+    const { chain, self: bank, wal, sender } = this.context;
+    const waiting = this.#pending.get(index);
+    if (!waiting) return;
+    this.#pending.delete(index);
+    const { decoded: read, askers } = waiting;
+    const acknowledgement = {
+      epoch: chain.epoch,
+      slot: read.draft.header.slot,
+      draft: read.digest,
+      holdings: this.slices.holdings(read.digest),
+    };
+    const statement = acknowledgementStatement(acknowledgement);
+    // Before a restart, this bank may have acknowledged other slices.
+    if (!wal.permits(statement)) return;
+    this.slices.persist(read.digest);
+    const message = { bank, ...acknowledgement, signature: wal.sign(statement) };
+    this.#sent.set(index, message);
+    if (!askers) sender.broadcast({ type: 'acknowledgement', ...message });
+    else for (const to of askers) sender.send(to, { type: 'acknowledgement', ...message });
+  }
+}
+
+/** The prefix of the timers that end the wait for acknowledgements. */
+export const AWAIT_TIMER = 'await/';
+
+/** The acknowledgements of one draft. */
+interface DraftAcknowledgements {
+  readonly header: DraftHeader;
+  /** The banks that were asked, grouped by the timer that was started for them. */
+  readonly asked: (readonly number[])[];
+  readonly received: Map<number, AcknowledgementMessage>;
+  /** The banks whose 4Δ are over. */
+  readonly overdue: Set<number>;
+  /** The banks whose acknowledgement had not arrived when their wait ended. */
+  readonly late: Set<number>;
+}
+
+/**
+ * Collects the acknowledgements of one view, and tracks which are still awaited.
+ *
+ * A bank votes for the agreed slices only if they count every input's attestation or acknowledgement, except
+ * those that have not answered 4Δ after it forwarded them the draft. So a leader cannot drop an honest bank's
+ * list, and with it an honest dealer. Byzantine banks that acknowledge later cannot get one proposal after
+ * another refused.
+ */
+export class AcknowledgementTracker {
+  /** The drafts for which a bank was asked, by digest in hex. */
+  readonly #waits = new Map<string, DraftAcknowledgements>();
+  /** The acknowledgements of other drafts: the first of each bank in each slot. */
+  readonly #early = new Map<string, AcknowledgementMessage>();
+
+  /** @param isExcused whether a bank may still be waiting for proofs, so that it is awaited beyond the 4 Δ */
+  constructor(
+    private readonly context: EpochContext,
+    private readonly isExcused: (header: DraftHeader, bank: number) => boolean,
+  ) {}
+
+  /**
+   * Starts waiting for these inputs, which have the draft or will within Δ. Returns those that were not
+   * awaited before.
+   */
+  begin(header: DraftHeader, banks: readonly number[]): readonly number[] {
+    const name = toHex(draftDigest(header));
+    const wait: DraftAcknowledgements = this.#waits.get(name) ?? {
+      header,
+      asked: [],
+      received: new Map(),
+      overdue: new Set(),
+      late: new Set(),
+    };
+    const asked = banks.filter((bank) => !wait.asked.flat().includes(bank));
+    if (asked.length === 0) return [];
+    this.#waits.set(name, wait);
+    const { manifest, outbox } = this.context;
+    const delta = deltaIn(paceOf(manifest), header.slot.view);
+    outbox.timer(`${AWAIT_TIMER}${name}/${wait.asked.length}`, 4 * delta);
+    wait.asked.push(asked);
+    for (const bank of header.inputs) {
+      const early = this.#early.get(earlyKey(header.slot.index, bank));
+      if (early) this.#take(early);
+    }
+    return asked;
+  }
+
+  /** Marks a group of awaited banks as overdue. */
+  onTimer(id: string): void {
+    const [name, place] = id.slice(AWAIT_TIMER.length).split('/') as [string, string];
+    const wait = this.#waits.get(name);
+    for (const bank of wait?.asked[Number(place)] ?? []) wait!.overdue.add(bank);
+    this.expire();
+  }
+
+  /** Stops waiting for the overdue banks that proofs no longer excuse. */
+  expire(): void {
+    for (const { header, overdue, received: held, late } of this.#waits.values())
+      for (const bank of overdue) if (!held.has(bank) && !this.isExcused(header, bank)) late.add(bank);
+  }
+
+  /** Verifies and stores an acknowledgement, from its sender or relayed. Returns a refusal code, or null. */
+  add(acknowledgement: AcknowledgementMessage): string | null {
+    const { manifest, chain } = this.context;
+    const { bank, slot, draft } = acknowledgement;
+    const known = this.#waits.get(toHex(draft));
+    const early = this.#early.get(earlyKey(slot.index, bank));
+    if (known?.received.has(bank) || (early && equalBytes(early.signature, acknowledgement.signature)))
+      return null;
+    if (bank >= manifest.size || acknowledgement.epoch !== chain.epoch) return 'acknowledgement-invalid';
+    if (
+      !verifyAndObserve(
+        this.context,
+        bank,
+        acknowledgementStatement(acknowledgement),
+        acknowledgement.signature,
+      )
+    )
+      return 'acknowledgement-unsigned';
+    if (known) return this.#take(acknowledgement);
+    if (!early) this.#early.set(earlyKey(slot.index, bank), acknowledgement);
+    return null;
+  }
+
+  /** Returns the acknowledgements of a draft that have arrived, by ascending bank. */
+  received(header: DraftHeader): readonly AcknowledgementMessage[] {
+    const held = this.#waits.get(toHex(draftDigest(header)))?.received;
+    return header.inputs.flatMap((bank) => held?.get(bank) ?? []);
+  }
+
+  /** Returns the acknowledgements of these banks that arrived in time. */
+  inTime(header: DraftHeader, banks: readonly number[]): readonly AcknowledgementMessage[] {
+    const late = this.#waits.get(toHex(draftDigest(header)))?.late;
+    return this.received(header).filter(({ bank }) => banks.includes(bank) && !late?.has(bank));
+  }
+
+  /** Whether none of these banks is still awaited. */
+  isOver(header: DraftHeader, banks: readonly number[]): boolean {
+    const wait = this.#waits.get(toHex(draftDigest(header)));
+    return !wait || banks.every((bank) => wait.received.has(bank) || wait.late.has(bank));
+  }
+
+  #take(acknowledgement: AcknowledgementMessage): string | null {
+    const wait = this.#waits.get(toHex(acknowledgement.draft));
+    const { header } = wait ?? {};
+    const fitting =
+      header?.inputs.includes(acknowledgement.bank) &&
+      header.slot.index === acknowledgement.slot.index &&
+      areHoldings(acknowledgement.holdings, header.inputs);
+    if (!wait || !fitting) return 'acknowledgement-invalid';
+    if (!wait.received.has(acknowledgement.bank)) wait.received.set(acknowledgement.bank, acknowledgement);
+    return null;
+  }
+}
+
+const earlyKey = (index: number, bank: number): string => `${index}/${bank}`;
