@@ -38,7 +38,9 @@ if (then) Object.assign(then.strategies, await strategiesBefore(resolve(before))
 
 const names = only
   ? only.split(',')
-  : Object.keys(now.strategies).filter((name) => !now.strategies[name].description?.startsWith('with tags'));
+  : Object.keys(now.strategies).filter(
+      (name) => !now.strategies[name].description?.startsWith('private profile'),
+    );
 const columns = then ? ['follows, before', 'after', 'leads, before', 'after'] : ['follows', 'leads'];
 console.log(`| strategy | ${columns.join(' | ')} | views | time | kept of the liar, bytes |`);
 console.log(`|---|${columns.map(() => '---|').join('')}---|---|---|`);

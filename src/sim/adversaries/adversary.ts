@@ -237,9 +237,9 @@ export interface OprfAttackContext {
    * Stores an OPRF element that the attack has computed. The checker counts it as a tested guess if it is
    * correct.
    */
-  storeElement(digest: Uint8Array, witness: Uint8Array): void;
+  storeElement(digest: Uint8Array, element: Uint8Array): void;
   /** Makes the bank's dataset use this element in this epoch instead of the true one. */
-  forgeElement(digest: Uint8Array, witness: Uint8Array): void;
+  forgeElement(digest: Uint8Array, element: Uint8Array): void;
 }
 
 /**

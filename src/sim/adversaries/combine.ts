@@ -19,7 +19,7 @@ export function combineAdversaries(strategies: readonly Adversary[]): Adversary 
         altering.reduce((altered, each) => each.records!(altered, context), dataset),
     }),
     oprf: (outgoing, context) =>
-      strategies.reduce((sent, { oprf: tags }) => tags?.(sent, context) ?? sent, outgoing),
+      strategies.reduce((sent, { oprf }) => oprf?.(sent, context) ?? sent, outgoing),
     accepts: (context) => strategies.every((each) => each.accepts?.(withOwnMemory(each, context)) ?? true),
     attack: (outgoing, context) =>
       strategies.reduce((sent, each) => applyAttack(each, sent, withOwnMemory(each, context)), outgoing),

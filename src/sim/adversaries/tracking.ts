@@ -20,7 +20,7 @@ export function createTrackedAdversary(
 
 /** Wraps a strategy so that `note` is called whenever it departs from honest behaviour. */
 function trackDeviations(
-  { records, core, accepts: hears, attack, oprf: tags, ...rest }: Adversary,
+  { records, core, accepts, attack, oprf, ...rest }: Adversary,
   onDeviation: () => void,
 ): Adversary {
   const reportIf = <T>(hasDeviated: boolean, result: T): T => {
@@ -35,20 +35,20 @@ function trackDeviations(
         return reportIf(altered !== dataset, altered);
       },
     }),
-    ...(tags && {
+    ...(oprf && {
       oprf: (outgoing, context) => {
-        const sent = tags(outgoing, {
+        const sent = oprf(outgoing, {
           ...context,
           later: (deltas, action) => reportIf(true, context.later(deltas, action)),
-          forgeElement: (digest, witness) => reportIf(true, context.forgeElement(digest, witness)),
+          forgeElement: (digest, element) => reportIf(true, context.forgeElement(digest, element)),
         });
         return reportIf(!areSame(sent, outgoing), sent);
       },
     }),
     ...(core && { core: (context) => reportIf(true, core(context)) }),
-    ...(hears && {
+    ...(accepts && {
       accepts: (context) => {
-        const isAccepted = hears(context);
+        const isAccepted = accepts(context);
         return reportIf(!isAccepted, isAccepted);
       },
     }),

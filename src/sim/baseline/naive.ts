@@ -153,8 +153,8 @@ class NaiveBank implements SimNode {
   }
 
   start(): NodeEffects {
-    const { datasets, self, messages: mail } = this.options;
-    const chunks = mail.recordMessages(datasets[self]!);
+    const { datasets, self, messages } = this.options;
+    const chunks = messages.recordMessages(datasets[self]!);
     const { send, timers } = this.#proceed();
     return { send: [...chunks.flatMap((chunk) => this.#toAll(chunk)), ...send], timers };
   }
@@ -185,18 +185,18 @@ class NaiveBank implements SimNode {
   }
 
   #publish(): NodeEffects['send'] {
-    const { self, messages: mail, union } = this.options;
+    const { self, messages, union } = this.options;
     const { digest, records } = union.of(this.#complete);
     const round = (this.#digests[self]?.round ?? 0) + 1;
     this.#digests[self] = { round, digest };
     this.#records = records;
-    return this.#toAll(mail.digestMessage(round, digest));
+    return this.#toAll(messages.digestMessage(round, digest));
   }
 
   /** Returns the timeout: 2Δ, plus the time to upload a dataset of this bank's size to all others. */
   #patienceMs(): number {
-    const { datasets, self, network, messages: mail } = this.options;
-    const size = mail.recordMessages(datasets[self]!).reduce((sum, chunk) => sum + chunk.length, 0);
+    const { datasets, self, network, messages } = this.options;
+    const size = messages.recordMessages(datasets[self]!).reduce((sum, chunk) => sum + chunk.length, 0);
     const upload = Math.ceil((size * (datasets.length - 1)) / network.bandwidthBytesPerMs);
     return 2 * network.deltaMs + upload;
   }

@@ -20,9 +20,9 @@ export interface ErrorSource {
 }
 
 /** Returns the mutable errors of one bank. */
-function errorsOf(slips: BankErrors, bank: number): Map<number, readonly Value[] | null> {
-  const own = slips.get(bank) ?? new Map<number, readonly Value[] | null>();
-  slips.set(bank, own);
+function errorsOf(errors: BankErrors, bank: number): Map<number, readonly Value[] | null> {
+  const own = errors.get(bank) ?? new Map<number, readonly Value[] | null>();
+  errors.set(bank, own);
   return own;
 }
 
@@ -37,16 +37,16 @@ export function drawErrors(
   wrong: number,
   extra: (place: number) => readonly Value[],
   random: Random,
-): { readonly slips: BankErrors; readonly places: ReadonlySet<number> } {
-  const slips: BankErrors = new Map();
+): { readonly errors: BankErrors; readonly places: ReadonlySet<number> } {
+  const errors: BankErrors = new Map();
   const places = random.shuffle([...rows.keys()]).slice(0, wrong);
   for (const [i, place] of places.entries()) {
-    const own = errorsOf(slips, random.pick(honest));
+    const own = errorsOf(errors, random.pick(honest));
     if (i % 4 === 1) own.set(place, null);
     else if (i % 4 === 3) own.set(rows.length + i, extra(rows.length + i));
     else own.set(place, misstateField(schema, rows[place]!, random));
   }
-  return { slips, places: new Set(places) };
+  return { errors, places: new Set(places) };
 }
 
 /**
@@ -61,7 +61,7 @@ export const dissentersNeeded = (banks: number, faults: number): number =>
  * last. Most banks then have the right value in every single field, although few have the same record.
  */
 export function addDisputes(
-  slips: BankErrors,
+  errors: BankErrors,
   { schema, rows, honest }: ErrorSource,
   places: readonly number[],
   dissenters: number,
@@ -73,7 +73,7 @@ export function addDisputes(
     const banks = random.shuffle(honest).slice(0, dissenters);
     for (const [i, bank] of banks.entries()) {
       const row = restateField(schema, rows[place]!, order[i % order.length]!, random);
-      errorsOf(slips, bank).set(place, row);
+      errorsOf(errors, bank).set(place, row);
     }
   }
 }
@@ -86,7 +86,7 @@ export const MAX_NOISE = 5;
  * other error. Up to eleven banks get distinct offsets.
  */
 export function addNoise(
-  slips: BankErrors,
+  errors: BankErrors,
   { rows, honest }: ErrorSource,
   places: readonly number[],
   field: number,
@@ -96,7 +96,7 @@ export function addNoise(
   for (const place of places) {
     const drawn = random.shuffle([...offsets]);
     for (const [i, bank] of honest.entries()) {
-      const own = errorsOf(slips, bank);
+      const own = errorsOf(errors, bank);
       const row = own.has(place) ? own.get(place)! : rows[place]!;
       if (row !== null) own.set(place, row.with(field, (row[field] as bigint) + drawn[i % drawn.length]!));
     }

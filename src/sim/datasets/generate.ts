@@ -175,9 +175,9 @@ function changeTruth({ rows: earlier, truth }: Truth, share: number, random: Ran
 function datasetsOf({ rows, truth }: Truth, options: GenerateOptions): GeneratedDatasets {
   const { banks, honest } = options;
   const { schema } = truth;
-  const slips = drawAllErrors({ schema, rows, honest }, options);
+  const errors = drawAllErrors({ schema, rows, honest }, options);
   const datasets = Array.from({ length: banks }, (_, bank) => {
-    const own = slips.get(bank);
+    const own = errors.get(bank);
     return own ? truth.update(toChanges(schema, rows, own)) : truth;
   });
   return { schema, datasets, truth };
@@ -187,30 +187,30 @@ function drawAllErrors(source: ErrorSource, options: GenerateOptions): BankError
   const { banks, records, random, divergence, disputed = 0, noise = 0 } = options;
   const draw = random.fork('slips');
   const extra = (place: number): Value[] => payment(place, draw);
-  const { slips, places } = drawErrors(source, Math.round(records * divergence), extra, draw);
+  const { errors, places } = drawErrors(source, Math.round(records * divergence), extra, draw);
   const others = random
     .fork('disputes')
     .shuffle([...source.rows.keys()].filter((place) => !places.has(place)));
   const dissenters = dissentersNeeded(banks, options.faults ?? maxFaults(banks));
   const split = others.slice(0, Math.round(records * disputed));
-  addDisputes(slips, source, split, dissenters, random.fork('dissenters'));
+  addDisputes(errors, source, split, dissenters, random.fork('dissenters'));
   const noisy = random
     .fork('noise')
     .shuffle([...source.rows.keys()])
     .slice(0, Math.round(records * noise));
-  addNoise(slips, source, noisy, AMOUNT, random.fork('offsets'));
-  return slips;
+  addNoise(errors, source, noisy, AMOUNT, random.fork('offsets'));
+  return errors;
 }
 
 /** Converts one bank's errors to changes of the true dataset. A null row is a missing record. */
 function toChanges(
   schema: Schema,
   rows: readonly Value[][],
-  slips: ReadonlyMap<number, readonly Value[] | null>,
+  errors: ReadonlyMap<number, readonly Value[] | null>,
 ): DatasetChanges {
-  const missing = [...slips].flatMap(([place, row]) => (row === null && rows[place] ? [rows[place]] : []));
+  const missing = [...errors].flatMap(([place, row]) => (row === null && rows[place] ? [rows[place]] : []));
   return {
-    records: [...slips.values()].filter((row) => row !== null),
+    records: [...errors.values()].filter((row) => row !== null),
     removed: missing.map((row) => keyDigest(schema, row)),
   };
 }
@@ -289,12 +289,12 @@ function checkOptions(options: GenerateOptions): void {
   checkCount('banks', banks);
   checkCount('records', records);
   for (const [option, share] of Object.entries({ divergence, disputed, noise })) checkShare(option, share);
-  if (divergence + disputed > 1) generateError('disputed', 'and divergence are above 1 together');
+  if (divergence + disputed > 1) generateError('disputed', 'and divergence add up to more than 1');
   if (disputed > 0 && banks === 1) generateError('disputed', 'needs two banks that can differ');
   if (honest.some((bank) => !Number.isInteger(bank) || bank < 0 || bank >= banks))
     generateError('honest', `names a bank that is not among ${banks}`);
   if (honest.length === 0 && divergence + disputed + noise > 0)
-    generateError('honest', 'is empty, so that nobody can err');
+    generateError('honest', 'is empty, so no bank can have errors');
 }
 
 function checkCount(option: string, count: number): void {

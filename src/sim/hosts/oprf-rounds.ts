@@ -155,7 +155,7 @@ export class OprfRounds {
       periodsWaited++;
     }
     if (short.length > maxSittingOut)
-      this.#alarm('termination', 'banks wait for tags that no renewal brings');
+      this.#alarm('termination', 'banks wait for OPRF outputs that no budget renewal provides');
     this.#period.epochs++;
     const datasets = plainDatasets.map((dataset, bank) => {
       if (dataset.oprf) return dataset;
@@ -257,7 +257,7 @@ export class OprfRounds {
       onTrace,
     });
     if (world.run({ maxTimeMs: Infinity, maxEvents: MAX_EVENTS_PER_PAIR * nodes.length ** 2 }) !== 'quiet')
-      this.#alarm('termination', 'asking for tags does not end');
+      this.#alarm('termination', 'the OPRF requests do not end');
     return { nodes, traffic: world.traffic };
   }
 

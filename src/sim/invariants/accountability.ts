@@ -41,7 +41,10 @@ export class AccountabilityChecker {
     const { ids, timely } = this.facts;
     for (const [bank, by] of this.#proven)
       if (timely && !this.#accused.has(bank))
-        this.alarm('accountability', `${ids[by]} shows two Commitments of ${ids[bank]}, whom nobody accuses`);
+        this.alarm(
+          'accountability',
+          `${ids[by]} shows two commitments of ${ids[bank]}, but no bank accuses it`,
+        );
     this.#shown.clear();
     this.#proven.clear();
   }
@@ -80,7 +83,10 @@ export class EvidenceChecker {
       if (honest.includes(accused)) continue; // a false accusation is reported elsewhere
       const others = honest.filter((bank) => !holders.has(bank)).map((bank) => ids[bank]);
       if (others.length > 0)
-        this.alarm('accountability', `${others.join(', ')} was not shown the proof against ${ids[accused]}`);
+        this.alarm(
+          'accountability',
+          `${others.join(', ')} did not receive the evidence against ${ids[accused]}`,
+        );
     }
   }
 }

@@ -120,7 +120,7 @@ export class MessageSizeChecker {
       case 'evidence':
         this.#expect(
           from,
-          'a proof of fault',
+          'evidence',
           encode(evidenceCodec, message.evidence).length,
           message.evidence.kind === 'false-proof' ? PROOF_CLAIM_BYTES : this.#maxEvidenceBytes(),
         );
@@ -159,7 +159,7 @@ export class MessageSizeChecker {
     const limit =
       MAX_SYMBOL_BYTES * (SYMBOLS_PER_KEY * 2 * this.#records + EXTRA_SYMBOLS) +
       2 * ITEM_BYTES * this.#records;
-    this.#expect(from, 'an amendment', ITEM_BYTES * rows.length + symbols.length, limit);
+    this.#expect(from, 'an inclusion request', ITEM_BYTES * rows.length + symbols.length, limit);
   }
 
   /**
@@ -178,7 +178,7 @@ export class MessageSizeChecker {
     const name = `${from}/${to}`;
     const given = (this.#recordsSent.get(name) ?? 0) + records.length;
     this.#recordsSent.set(name, given);
-    if (timely) this.#expect(from, `what it gives ${ids[to]}`, given, 4 * this.#records, 'records');
+    if (timely) this.#expect(from, `records to ${ids[to]}`, given, 4 * this.#records, 'records');
   }
 
   #expect(from: number, what: string, got: number, limit: number, unit = 'bytes'): void {

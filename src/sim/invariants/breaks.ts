@@ -50,7 +50,7 @@ export function checkBreaks(
     ])
       faults.push(`${fault} (row ${id})`);
   }
-  for (const id of byRow.keys()) faults.push(`tells of a break that is not in the table (row ${id})`);
+  for (const id of byRow.keys()) faults.push(`reports a break that is not in the table (row ${id})`);
   return faults;
 }
 
@@ -105,7 +105,7 @@ function unreportedDifferences(subject: RowUnderCheck): string[] {
     new Set(breaks.flatMap((each) => (each.about === about && each.field === field ? each.dissenters : [])));
   const faults: string[] = [];
   const isOpen = closed || (exists !== false && !values);
-  if (isOpen && breaks.length === 0) faults.push('tells nothing of a key that stays open');
+  if (isOpen && breaks.length === 0) faults.push('reports no break for an undecided key');
   if (isOpen) return faults;
   const voted = facts.schema.absence === 'vote';
   row.column.forEach((version, place) => {
@@ -139,7 +139,7 @@ function falseStatements(subject: RowUnderCheck, { about, field, dissenters, sid
   const faults: string[] = [];
   const listed = sides.flatMap(({ banks }) => banks);
   if (listed.length !== request.banks.length || new Set([...listed, ...request.banks]).size !== listed.length)
-    faults.push('tells a break in which not every input has its one side');
+    faults.push('reports a break that does not put every input on exactly one side');
   const { exists, class: keyClass, winner } = classifyRow(subject);
   const f = facts.schema.fields.findIndex(({ name }) => name === field);
   for (const bank of dissenters) {
@@ -154,7 +154,7 @@ function falseStatements(subject: RowUnderCheck, { about, field, dissenters, sid
           ? (keyClass === 'settled' && version !== 0 && `${version}` !== winner) ||
             (own === undefined && isTwin(subject, version))
           : values?.[f] !== undefined && (own === undefined || (own !== null && differs(subject, f, own))));
-    if (!isRight) faults.push(`calls ${bank} a dissenter where it is none`);
+    if (!isRight) faults.push(`calls ${bank} a dissenter although it agrees`);
   }
   return faults;
 }

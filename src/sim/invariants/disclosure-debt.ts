@@ -4,7 +4,7 @@ import type { Seal } from '../../protocol/seal/seal.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
- * Returns each bank's rate-limit penalty in an epoch. A bank incurs it by claiming versions that it never
+ * Returns each bank's disclosure debt in an epoch, which lowers its rate limit. A bank incurs it by claiming versions that it never
  * opens, and it decays by an eighth in each epoch.
  */
 export function debtsInEpoch(
@@ -12,18 +12,18 @@ export function debtsInEpoch(
   seals: ReadonlyMap<number, Seal>,
   epoch: number,
 ): number[] {
-  let owed = ids.map(() => 0);
+  let debts = ids.map(() => 0);
   for (let earlier = 0; earlier < epoch; earlier++) {
     const seal = seals.get(earlier);
-    owed = owed.map((debt, bank) => {
+    debts = debts.map((debt, bank) => {
       const place = seal?.header.inputs.indexOf(bank) ?? -1;
       return Math.floor((7 * debt) / 8) + (seal?.unopened[place] ?? 0);
     });
   }
-  return owed;
+  return debts;
 }
 
-/** Checks that no honest bank is penalised for unopened versions while Δ holds. */
+/** Checks that no honest bank incurs a debt for unopened versions while Δ holds. */
 export function checkDebts(
   { ids, honest, timely }: CheckerFacts,
   { header, unopened }: Seal,
@@ -32,22 +32,22 @@ export function checkDebts(
 ): void {
   for (const [place, bank] of header.inputs.entries())
     if (timely && honest.includes(bank) && !isExcused(bank) && unopened[place])
-      alarm('inclusion', `honest ${ids[bank]} is to pay for versions that it opened`);
+      alarm('inclusion', `honest ${ids[bank]} is charged a disclosure debt although it opened its versions`);
 }
 
 /**
- * Checks that a checkpoint adopted by an honest bank follows the previous seal, and has the penalties that
+ * Checks that a checkpoint adopted by an honest bank follows the previous seal, and has the debts that
  * result from all earlier seals.
  */
 export function checkCheckpoint(
   facts: CheckerFacts,
   seals: ReadonlyMap<number, Seal>,
   bank: number,
-  { epoch, parent, disclosureDebt: owed }: ChainState,
+  { epoch, parent, disclosureDebt: debts }: ChainState,
   alarm: Alarm,
 ): void {
   const seal = seals.get(epoch - 1);
   const follows = seal && equalBytes(parent, parentOf(epoch - 1, seal.commit.value, seal.root));
-  if (!follows || owed.join() !== debtsInEpoch(facts, seals, epoch).join())
-    alarm('agreement', `${facts.ids[bank]} goes on at a false checkpoint of epoch ${epoch}`);
+  if (!follows || debts.join() !== debtsInEpoch(facts, seals, epoch).join())
+    alarm('agreement', `${facts.ids[bank]} resumes from a false checkpoint of epoch ${epoch}`);
 }

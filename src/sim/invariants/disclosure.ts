@@ -46,7 +46,7 @@ export class DisclosureChecker {
       this.#leak(from, 'released slices before the inputs were agreed');
     if (message.type === 'slices') {
       const { slice } = message.envelope;
-      if (slice && slice.index !== to) this.#leak(from, `sent ${this.#name(to)} a slice of another bank's`);
+      if (slice && slice.index !== to) this.#leak(from, `sent ${this.#name(to)} another bank's slice`);
     }
   }
 
@@ -67,7 +67,7 @@ export class DisclosureChecker {
     for (const [bank, keys] of this.#opened)
       for (const key of keys)
         if (!this.#mayOpen(bank, key, epoch, truth))
-          this.#leak(bank, 'opened a record that nobody may demand');
+          this.#leak(bank, 'opened a record that it was not required to open');
     for (const [bank, { versions }] of epoch.requests)
       for (const [row, entries] of versions) {
         const id = toHex(row.id);
@@ -76,7 +76,7 @@ export class DisclosureChecker {
         const held = row.column.map((version) => (version === 0 ? null : `${version}`));
         const standing = classifyKey(held, this.facts);
         if (open.length > 0 && (!isOpenable(standing) || truth.closed.has(id)))
-          this.alarm('confidentiality', `${this.#name(bank)} was given versions of a row that stays shut`);
+          this.alarm('confidentiality', `${this.#name(bank)} was given versions of a row that stays closed`);
       }
   }
 

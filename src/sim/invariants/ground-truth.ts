@@ -43,7 +43,7 @@ export interface EpochFacts {
   /** The reconcile request of each honest bank, by index. */
   readonly requests: ReadonlyMap<number, ReconcileRequest>;
   /** The number of records by which each bank's rate limit is lowered. The default is 0 for all. */
-  readonly owed?: readonly number[];
+  readonly debts?: readonly number[];
 }
 
 /**
@@ -82,7 +82,7 @@ export class GroundTruth {
     this.disclosing = table ? disclosingIn(table, facts, epoch) : new Map();
     this.closed = new Set([...this.disclosing].flatMap(([id, places]) => (places.length === 0 ? [id] : [])));
     if (table?.rows.some((row) => revealsClosedVersion(row, this.disclosing.get(toHex(row.id)))))
-      wrong.push('the table shows versions that stay shut');
+      wrong.push('the table shows versions that stay closed');
     const rowOfKey = new Map([...this.keyOfRow].map(([id, key]) => [key, rows.get(id) ?? null]));
     const isTrusted = inputs.map((bank) => honest.includes(bank));
     const keys = new Map<string, TrueKey>();
@@ -93,7 +93,7 @@ export class GroundTruth {
     )) {
       const row = rowOfKey.get(key) ?? null;
       if (row && !matchesHonestInputs(row, held, isTrusted))
-        wrong.push(`the table has ${nameKey(key)} otherwise than honest banks`);
+        wrong.push(`the table has ${nameKey(key)} differently from what honest banks hold`);
       const claimed = table
         ? held.map((own, place) => (isTrusted[place] ? own : claimOf(row, held, isTrusted, place)))
         : held;
@@ -165,11 +165,11 @@ export const isOpenable = ({ class: keyClass, exists }: KeyClassification): bool
 function disclosingIn(
   table: ConflictTable,
   facts: CheckerFacts,
-  { inputs, owed = [] }: EpochFacts,
+  { inputs, debts = [] }: EpochFacts,
 ): Map<string, readonly number[]> {
   const { faults } = facts;
   const disclosing = new Map<string, readonly number[]>();
-  const allowance = inputs.map((bank) => facts.rateLimit - (owed[bank] ?? 0));
+  const allowance = inputs.map((bank) => facts.rateLimit - (debts[bank] ?? 0));
   const ordered = table.rows
     .map((row) => ({ row, id: toHex(row.id) }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));

@@ -17,13 +17,13 @@ export function findOutliers(
   { honest, faults, maxDifferences = Number.POSITIVE_INFINITY }: CheckerFacts,
   datasets: readonly Dataset[],
 ): ReadonlySet<number> {
-  const beyond = honest.filter((bank) => {
+  const outliers = honest.filter((bank) => {
     const far = honest.filter(
       (other) => other !== bank && differ(datasets[bank]!, datasets[other]!) > maxDifferences,
     );
     return far.length > faults;
   });
-  return new Set(beyond);
+  return new Set(outliers);
 
   function differ(a: Dataset, b: Dataset): number {
     // Two datasets cannot differ in more keys than they hold together, so small ones need no comparison.
@@ -67,7 +67,10 @@ export function checkInputs(
     );
   const byzantine = inputs.filter((bank) => !honest.includes(bank)).length;
   if (outliers.size === 0 && byzantine > 0 && 2 * byzantine >= inputs.length - 1)
-    alarm('inclusion', `${byzantine} of ${inputs.length} inputs lie, which is half of the others`);
+    alarm(
+      'inclusion',
+      `${byzantine} of ${inputs.length} inputs are Byzantine, which is at least half of the others`,
+    );
 }
 
 /**
@@ -88,13 +91,13 @@ export function checkVersions(
   let isComplete = true;
   const closed = new Set([...request.closed.keys()].map((row) => toHex(row.id)));
   if (closed.size !== truth.closed.size || [...closed].some((id) => !truth.closed.has(id)))
-    alarm('result', `${name} shuts other rows than the disclosure rules do`);
+    alarm('result', `${name} closes different rows than the disclosure rules require`);
   const honest = new Set(facts.honest.map((each) => facts.ids[each]));
   const isHonest = (place: number): boolean => honest.has(request.banks[place]);
   const given = new Map([...request.versions].map(([row, entries]) => [toHex(row.id), entries]));
   for (const [key, truthOfKey] of truth.keys) {
-    const { row, held, entries, closed: shut } = truthOfKey;
-    if (!row || !isOpenable(truthOfKey) || shut) continue;
+    const { row, held, entries, closed: isClosed } = truthOfKey;
+    if (!row || !isOpenable(truthOfKey) || isClosed) continue;
     // A version may stay closed if its honest holders have reached their rate limit and only a Byzantine bank
     // has to open it.
     const opening = new Set(

@@ -229,7 +229,7 @@ export class InvariantChecker {
       datasets: this.#datasets,
       inputs: this.#inputs,
       requests: this.#requests,
-      owed: debtsInEpoch(this.facts, this.#seals, this.#epoch),
+      debts: debtsInEpoch(this.facts, this.#seals, this.#epoch),
     };
     if (seal) {
       checkDebts(this.facts, seal, (bank) => this.isExcused(bank), this.#alarm);
@@ -237,7 +237,7 @@ export class InvariantChecker {
       // and learn those of one bank.
       const summed = seal.agreed.summed.length;
       if (summed > 0 && summed < this.facts.faults + 3)
-        this.#alarm('confidentiality', `totals over ${summed} banks tell what one of them has`);
+        this.#alarm('confidentiality', `totals over ${summed} banks reveal the figures of one of them`);
     }
     const truth = epoch && new GroundTruth(this.facts, epoch);
     if (epoch && truth) {
@@ -335,10 +335,13 @@ export class InvariantChecker {
     if (executors.length < 2 * faults + 1)
       this.#violated(
         'integrity',
-        `${this.#name(bank)} took a seal that ${executors.length} executors signed`,
+        `${this.#name(bank)} accepted a seal that ${executors.length} executors signed`,
       );
     if (2 * commit.signers.length <= ids.length + faults)
-      this.#violated('integrity', `${this.#name(bank)} took a decision of ${commit.signers.length} banks`);
+      this.#violated(
+        'integrity',
+        `${this.#name(bank)} accepted a decision of ${commit.signers.length} banks`,
+      );
   }
 
   #checkTermination(): void {

@@ -31,7 +31,7 @@ export class ScheduleChecker {
     if (known !== next)
       this.alarm(
         'schedule',
-        `${name} goes on from epoch ${epoch} with the order ${next}, others with ${known}`,
+        `${name} continues from epoch ${epoch} with the order ${next}, others with ${known}`,
       );
   }
 

@@ -45,7 +45,7 @@ class EvaluationCounter {
   }
 
   /** Returns the number of evaluations that exceed the budget of their period. */
-  beyond(budget: number): number {
+  overBudget(budget: number): number {
     return [...this.#periods.values()].reduce((sum, count) => sum + Math.max(0, count - budget), 0);
   }
 }
@@ -120,9 +120,9 @@ export class OprfChecker {
     this.#accounts = isKept ? previous.#accounts : new Map();
     this.#lost = isKept ? previous.#lost : new Map();
     if (!equalBytes(group.multiplyBase(this.#key), this.#terms.commitments[0]!))
-      alarm('tags', 'the shares are not those of the key');
+      alarm('oprf', 'the shares do not match the OPRF key');
     if (manifest.faults > 0 && keyOf(2 * manifest.faults) === this.#key)
-      alarm('guessing', '2f shares make the key');
+      alarm('guessing', '2f shares reconstruct the key');
     for (const { id } of isKept ? previous.facts.manifest.banks : [])
       if (manifest.banks.every((bank) => bank.id !== id))
         alarm('guessing', `${id} has left with a share of the key`);
@@ -205,7 +205,7 @@ export class OprfChecker {
     this.#genuine.add(toHex(hash('simulation', bytes)));
     asked.add(0, body.blinded, body.blinded.length / ELEMENT_BYTES);
     if (bare && equalBytes(bare, body.blinded.subarray(0, ELEMENT_BYTES)))
-      this.alarm('confidentiality', `${this.#name(from)} asks for a tag without blinding`);
+      this.alarm('confidentiality', `${this.#name(from)} requests an evaluation without blinding`);
   }
 
   /**
@@ -228,7 +228,7 @@ export class OprfChecker {
   onElement(bank: number, digest: Uint8Array, element: Uint8Array): void {
     const isTrue = equalBytes(element, this.#trueElement(digest));
     if (this.facts.honest.includes(bank)) {
-      if (!isTrue) this.alarm('tags', `${this.#name(bank)} takes a false witness`);
+      if (!isTrue) this.alarm('oprf', `${this.#name(bank)} accepts a false OPRF element`);
     } else if (isTrue) this.#confirmed.add(toHex(digest));
   }
 
@@ -244,9 +244,10 @@ export class OprfChecker {
     // Every batch ends with one extra element that verifies the others.
     const due = Math.min(wanted, credit - Math.floor(credit / (this.facts.batchSize + 1)));
     const name = this.#name(bank);
-    if (got < due) this.alarm('termination', `${name} got ${got} tags, where its budget covers ${due}`);
+    if (got < due)
+      this.alarm('termination', `${name} got ${got} OPRF outputs, where its budget covers ${due}`);
     if (asked.total > wanted + Math.ceil(wanted / this.facts.batchSize))
-      this.alarm('budget', `${name} asks for ${asked.total} evaluations for ${wanted} tags`);
+      this.alarm('budget', `${name} asks for ${asked.total} evaluations for ${wanted} OPRF outputs`);
     for (const client of this.facts.honest)
       if (charged[client]! > this.#between(bank, client).asked.total)
         this.alarm('budget', `${name} charges ${this.#name(client)} for more than it asked`);
@@ -258,10 +259,11 @@ export class OprfChecker {
     const isTrue = (entry: Entry): boolean => {
       const key = outputOf(keyDigest(dataset.schema, entry.values));
       const both = concatBytes(key, outputOf(recordDigest(dataset.schema, entry.bytes)));
+      // The hash domain is part of the format.
       return equalBytes(entry.keyDigest, key) && equalBytes(entry.digest, hash('tagged-record', both));
     };
     if (!dataset.entries.every(isTrue))
-      this.alarm('tags', `${this.#name(bank)} has a record under a false tag`);
+      this.alarm('oprf', `${this.#name(bank)} has a record with a false OPRF output`);
   }
 
   /**
@@ -274,7 +276,7 @@ export class OprfChecker {
     const most = Math.floor((faults * (size - faults) * credit) / (faults + 1));
     const guesses = Math.max(this.guesses, this.confirmedGuesses);
     if (guesses > most)
-      this.alarm('guessing', `liars can test ${guesses} guesses, where ${most} is the bound`);
+      this.alarm('guessing', `Byzantine banks can test ${guesses} guesses, where ${most} is the bound`);
   }
 
   #onAnswer(server: number, client: number, count: number): void {
@@ -292,7 +294,7 @@ export class OprfChecker {
     if (request.periodEnd !== this.#period) wrong('what was asked for another period');
     const { granted } = this.#between(server, client);
     const fresh = granted.add(this.#period, request.blinded, count);
-    if (granted.beyond(budget) > allowance) wrong('more than budget and allowance');
+    if (granted.overBudget(budget) > allowance) wrong('more than budget and allowance');
     if (!isHonest)
       this.#byzantineEvaluations.set(server, (this.#byzantineEvaluations.get(server) ?? 0) + fresh);
   }
@@ -303,7 +305,7 @@ export class OprfChecker {
     const closedThrough = this.#lost.get(this.#name(server));
     if (closedThrough !== undefined && this.#period <= closedThrough) return 0;
     const { asked } = this.#between(server, client);
-    const drawn = closedThrough === undefined ? asked.beyond(budget) : allowance;
+    const drawn = closedThrough === undefined ? asked.overBudget(budget) : allowance;
     return Math.max(0, budget - asked.within(this.#period)) + Math.max(0, allowance - drawn);
   }
 

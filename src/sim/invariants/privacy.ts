@@ -169,8 +169,8 @@ export class PrivacyChecker {
   }
 
   /** The record in these bytes, if an honest bank holds it in that epoch and too few honest banks hold its key. */
-  #protectedEntry(epoch: number, carried: Uint8Array): Entry | null {
-    const bytes = carried.subarray(0, Math.max(0, carried.length - this.privacy.oprfElementBytes));
+  #protectedEntry(epoch: number, wireRecord: Uint8Array): Entry | null {
+    const bytes = wireRecord.subarray(0, Math.max(0, wireRecord.length - this.privacy.oprfElementBytes));
     const entry = unlessRefused(() => entryOf(this.facts.schema, bytes));
     if (!entry || !this.facts.honest.some((bank) => this.#holds(epoch, bank, entry))) return null;
     return this.#honestHolders(epoch, entry).length < this.#threshold ? entry : null;

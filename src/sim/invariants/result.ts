@@ -70,7 +70,7 @@ function unsupportedFields(
     const right = isKey
       ? claims.some(({ value: own }) => own === value)
       : value === undefined || isSupported(field, value, claims, faults, ids);
-    return right ? [] : [`decided field ${field.name} of ${nameKey(key)} as no rule decides it`];
+    return right ? [] : [`decided field ${field.name} of ${nameKey(key)} with a value that no rule allows`];
   });
 }
 
@@ -116,10 +116,10 @@ function overlookedMajorities(
   values: readonly (Value | undefined)[] | undefined,
 ): string[] {
   // An OPRF output is confirmed only when more than f holders open it, and Byzantine holders may refuse.
-  const hasOprfOutputs = [...truth.entries.values()].some(({ oprfElements: witnesses }) => witnesses);
+  const hasOprfOutputs = [...truth.entries.values()].some(({ oprfElements }) => oprfElements);
   const sure = truth.held.filter((version) => version !== null && truth.entries.has(version));
   if (!values && hasOprfOutputs && sure.length <= faults) return [];
-  if (!values) return [`left ${nameKey(key)} open though its versions are open`];
+  if (!values) return [`left ${nameKey(key)} undecided although its versions were opened`];
   return schema.fields.flatMap((field, f) => {
     if (field.resolve !== 'majority' || schema.keyIndexes.includes(f)) return [];
     const claims = claimsOf(honest, truth, inputs, f).filter((claim) => !abstains(field, claim));

@@ -73,9 +73,9 @@ export function checkProofs(
   const { statistics } = outcome;
   const { rows } = request.table;
   const isDue = inputs.every((_, place) => rows.filter(({ column }) => column[place]).length <= provenRows);
-  if (!isDue && statistics) alarm('proofs', 'totals, though nobody was to prove');
+  if (!isDue && statistics) alarm('proofs', 'there are totals although no proofs were due');
   for (const bank of inputs.filter((each) => honest.includes(each))) {
-    const state = proofs.find((each) => each.bank === bank)?.state ?? 'not told of';
+    const state = proofs.find((each) => each.bank === bank)?.state ?? 'not reported';
     const isExcused = state === 'unopened-rows' || (state === 'unproven' && !timely);
     if (isDue && state !== 'proven' && !isExcused) alarm('proofs', `honest ${ids[bank]} is ${state}`);
   }
@@ -99,7 +99,7 @@ export function checkProofs(
     const left = (power: number) =>
       numbers.reduce((rest, x) => rest - x ** BigInt(power), statistics.totals[3 * i + power]!);
     if (!isFeasible(field, free, left(0), left(1), left(2)))
-      alarm('proofs', `the totals of ${field.name} are not those of the books`);
+      alarm('proofs', `the totals of ${field.name} do not match the datasets`);
   }
 }
 

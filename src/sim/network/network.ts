@@ -238,7 +238,7 @@ function checkInstability({ untilMs, drop, late, lateMs }: Instability): void {
   checkMs('unstable.lateMs', lateMs);
   checkChance('unstable.drop', drop, 1);
   checkChance('unstable.late', late, 1);
-  if (late > 0 && lateMs < 1) networkError('unstable.lateMs', 'is 0, so that nothing could be late');
+  if (late > 0 && lateMs < 1) networkError('unstable.lateMs', 'is 0, so no message could be late');
 }
 
 function checkPartition({ fromMs, untilMs, groups }: Partition, banks: number): void {

@@ -159,7 +159,7 @@ export function describeNetwork(model: NetworkModel): Record<string, number | st
 }
 
 function describeInstability({ untilMs, drop, late, lateMs }: Instability): string {
-  return `until ${untilMs} ms: ${drop} lost for good, ${late} up to ${lateMs} ms late`;
+  return `until ${untilMs} ms: ${drop} lost permanently, ${late} up to ${lateMs} ms late`;
 }
 
 function describePartition({ fromMs, untilMs, groups }: Partition): string {

@@ -131,8 +131,8 @@ type Event =
   | { readonly type: 'start' | 'restart'; readonly node: number }
   | { readonly type: 'timer'; readonly node: number; readonly id: string }
   | { readonly type: 'call'; readonly action: () => void }
-  | { readonly type: 'transmit'; readonly parcel: Packet }
-  | { readonly type: 'deliver'; readonly parcel: Packet };
+  | { readonly type: 'transmit'; readonly packet: Packet }
+  | { readonly type: 'deliver'; readonly packet: Packet };
 
 /**
  * A discrete-event simulation of nodes that send each other bytes. The same nodes, network model and seed
@@ -299,10 +299,10 @@ export class World {
         event.action();
         break;
       case 'transmit':
-        this.#transmit(event.parcel);
+        this.#transmit(event.packet);
         break;
       case 'deliver':
-        this.#deliver(event.parcel);
+        this.#deliver(event.packet);
         break;
     }
     return true;
@@ -347,22 +347,22 @@ export class World {
     this.restart(node, downMs);
   }
 
-  #transmit(parcel: Packet): void {
-    const { from, to, bytes, label, sentAt, crashes } = parcel;
+  #transmit(packet: Packet): void {
+    const { from, to, bytes, label, sentAt, crashes } = packet;
     if (crashes.from !== this.#crashes[from]) return;
     const transmission = this.#network.transmit(this.#now, from, to, bytes.length);
     if (transmission.kind !== 'held') this.#meter.sent(from, label, bytes.length);
     if (transmission.kind === 'dropped') return;
     if (transmission.kind !== 'sent') {
-      this.#queue.add(transmission.retryAt, { type: 'transmit', parcel });
+      this.#queue.add(transmission.retryAt, { type: 'transmit', packet });
       return;
     }
     const [first, ...copies] = transmission.arrivals as [number, ...number[]];
     this.#slowestMs = Math.max(this.#slowestMs, first - sentAt);
-    this.#queue.add(first, { type: 'deliver', parcel });
+    this.#queue.add(first, { type: 'deliver', packet });
     for (const at of copies) {
       this.#meter.sent(from, label, bytes.length);
-      this.#queue.add(at, { type: 'deliver', parcel });
+      this.#queue.add(at, { type: 'deliver', packet });
     }
   }
 

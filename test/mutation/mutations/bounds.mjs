@@ -89,7 +89,7 @@ export const bounds = [
         replace: '',
       },
     ],
-    rings: /^bytes: .*proof of fault/,
+    rings: /^bytes: .*sends evidence/,
   }),
   epochs({
     name: 'overlong-lists-proven',
@@ -103,7 +103,7 @@ export const bounds = [
         replace: '  return points + faults + statisticsWidth(schema) + (share?.length ?? 0) < 0;\n',
       },
     ],
-    rings: /^bytes: .*proof of fault/,
+    rings: /^bytes: .*sends evidence/,
   }),
   epochs({
     name: 'padded-inclusion-requests-heeded',
@@ -122,7 +122,7 @@ export const bounds = [
         replace: 'false',
       },
     ],
-    rings: /^bytes: .*amendment/,
+    rings: /^bytes: .*inclusion request/,
   }),
   epochs({
     name: 'first-sketch-of-any-length',
@@ -169,6 +169,6 @@ export const bounds = [
         replace: '    void this.#chargeRateLimit;\n',
       },
     ],
-    rings: /^bytes: .*what it gives/,
+    rings: /^bytes: .*records to/,
   }),
 ];

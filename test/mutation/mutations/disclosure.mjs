@@ -84,7 +84,7 @@ export const disclosure = [
   epochs({
     name: 'too-many-dealers',
     does: 'has f + 2 holders of a disputed version open it',
-    breaks: 'confidentiality: a bank opens a record that nobody may demand',
+    breaks: 'confidentiality: a bank opens a record that it was not required to open',
     settings: { banks: 7, disputed: 0.5 },
     edits: [
       {
@@ -130,7 +130,7 @@ export const disclosure = [
     does: 'shows the digests of versions that the rate limit closed, and so has them asked for and handed out',
     breaks: 'confidentiality: whoever has a list of likely records finds which one it is',
     settings: { disputed: 0.5, rateLimit: 2 },
-    rings: /^result: .*shows versions that stay shut/,
+    rings: /^result: .*shows versions that stay closed/,
     edits: [
       {
         file: 'data/conflict/withheld-digests.ts',

@@ -74,7 +74,7 @@ export const evidence = [
         replace: '',
       },
     ],
-    rings: /^accountability: .*two Commitments/,
+    rings: /^accountability: .*two commitments/,
   }),
   epochs({
     name: 'proof-kept-to-oneself',
@@ -88,7 +88,7 @@ export const evidence = [
         replace: '    void [from, this.#gossip];\n',
       },
     ],
-    rings: /^accountability: .*was not shown the proof/,
+    rings: /^accountability: .*did not receive the evidence/,
   }),
   epochs({
     name: 'epochs-in-conflict',

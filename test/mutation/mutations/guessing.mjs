@@ -130,14 +130,14 @@ export const guessing = [
     'checks the plain sum of a batch',
     BAD,
     [THRESHOLD, 'take(WEIGHT_LENGTH).slice()', 'new Uint8Array(16).fill(1)'],
-    /^tags: .*false witness/,
+    /^oprf: .*false OPRF element/,
   ),
   mistake(
     'tag-of-witness',
     'makes a tag without its input',
     {},
     ['protocol/oprf/effects.ts', 'tagOf(inputs[i]!, witness)', 'witness'],
-    /^tags: .*false tag/,
+    /^oprf: .*false OPRF output/,
   ),
   mistake(
     'quorum-accused',

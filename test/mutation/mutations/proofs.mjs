@@ -22,7 +22,7 @@ export const proofs = [
         replace: 'if (round !== undefined) hold();',
       },
     ],
-    rings: /^proofs: .*not those of the books/,
+    rings: /^proofs: .*do not match the datasets/,
   },
   {
     name: 'pairings-ignored',
@@ -33,7 +33,7 @@ export const proofs = [
     edits: [
       { file: 'protocol/statistics/proof-exchange.ts', find: 'if (at === null)', replace: 'if (at !== -1)' },
     ],
-    rings: /^proofs: .*not those of the books/,
+    rings: /^proofs: .*do not match the datasets/,
   },
   {
     name: 'proof-not-linked',
@@ -48,7 +48,7 @@ export const proofs = [
         replace: 'if (dealer < 0 && !linksTo(',
       },
     ],
-    rings: /^proofs: .*not those of the books/,
+    rings: /^proofs: .*do not match the datasets/,
   },
   {
     name: 'rows-not-held-against-records',
@@ -63,7 +63,7 @@ export const proofs = [
         replace: 'digest',
       },
     ],
-    rings: /^proofs: .*not those of the books/,
+    rings: /^proofs: .*do not match the datasets/,
   },
   {
     name: 'spoilt-totals-kept',
@@ -72,7 +72,7 @@ export const proofs = [
     breaks: 'proofs: false statistics are summed',
     settings: { ...PROVEN, liars: ['false-row-commitment'], banks: 6, records: 1, divergence: 0, noise: 1 },
     edits: [{ file: 'protocol/finalize/finalizer.ts', find: 'hasUnprovenSummand ? null : ', replace: '' }],
-    rings: /^proofs: .*not those of the books/,
+    rings: /^proofs: .*do not match the datasets/,
   },
   {
     name: 'no-time-for-proofs',

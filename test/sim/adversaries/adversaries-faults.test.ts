@@ -38,9 +38,9 @@ const isSigned = (bank: number, statement: Statement, signature: Uint8Array): bo
 const IDLE: Effects = { persist: [], send: [], timers: [], output: [] };
 const letter = (from: number): Input => ({ type: 'message', from, bytes: Uint8Array.of(from) });
 /** A core that notes its inputs, and answers each with a message to everybody. */
-function echo(name: string, heard: string[]): Bank {
+function echo(name: string, received: string[]): Bank {
   const step = (input: Input): Effects => {
-    heard.push(
+    received.push(
       `${name} ${input.type === 'message' ? input.from : input.type === 'timer' ? input.id : input.type}`,
     );
     const send = [0, 1, 2, 3].filter((to) => to !== 3).map((to) => ({ to, bytes: new Uint8Array(1) }));
@@ -52,13 +52,13 @@ const START: Input = { type: 'start', dataset: BOOKS.datasets[3]! };
 
 describe('amnesia', () => {
   it('goes on with a core that knows nothing of what it signed, at the same place of the chain, and not for ever', () => {
-    const heard: string[] = [];
+    const received: string[] = [];
     const restarts: unknown[] = [];
     const core = named('amnesia').core!({
-      bank: echo('first', heard),
+      bank: echo('first', received),
       create: (restart) => {
         restarts.push(restart);
-        return echo(`core ${restarts.length}`, heard);
+        return echo(`core ${restarts.length}`, received);
       },
       index: 3,
       manifest,
@@ -69,8 +69,8 @@ describe('amnesia', () => {
     expect(restarts.length).toBe(20);
     for (const restart of restarts) expect(restart).toEqual({ chain });
     // Each is started before it hears anything, and none is heard of when the next one is there.
-    const names = heard.map((line) => line.replace(/ \S+$/, ''));
-    expect([...new Set(names)].every((name) => heard[names.indexOf(name)] === `${name} start`)).toBe(true);
+    const names = received.map((line) => line.replace(/ \S+$/, ''));
+    expect([...new Set(names)].every((name) => received[names.indexOf(name)] === `${name} start`)).toBe(true);
     expect(
       names.every((name, i) => i === 0 || name === names[i - 1] || !names.slice(0, i).includes(name)),
     ).toBe(true);
@@ -81,27 +81,27 @@ describe('split-brain', () => {
   it('runs two cores, of which every other bank talks to one or both, and each sees its own timers', () => {
     let toTwinOnly = 0;
     for (let seed = 1; seed <= 20; seed++) {
-      const heard: string[] = [];
+      const received: string[] = [];
       const core = named('split-brain').core!({
-        bank: echo('first', heard),
-        create: () => echo('twin', heard),
+        bank: echo('first', received),
+        create: () => echo('twin', received),
         index: 3,
         manifest,
         random: new Random(seed),
       });
       const { timers } = core.step(START);
-      expect(heard).toEqual(['first start', 'twin start']);
+      expect(received).toEqual(['first start', 'twin start']);
       for (const from of [0, 1, 2]) {
-        heard.length = 0;
+        received.length = 0;
         const { send } = core.step(letter(from));
-        expect(heard.length).toBeGreaterThanOrEqual(1);
+        expect(received.length).toBeGreaterThanOrEqual(1);
         // It answers whom it hears.
-        expect(send.filter(({ to }) => to === from)).toHaveLength(heard.length);
-        if (heard.join() === `twin ${from}`) toTwinOnly++;
+        expect(send.filter(({ to }) => to === from)).toHaveLength(received.length);
+        if (received.join() === `twin ${from}`) toTwinOnly++;
       }
-      heard.length = 0;
+      received.length = 0;
       for (const { id } of timers) core.step({ type: 'timer', id });
-      expect(heard).toEqual(['first view', 'twin view']);
+      expect(received).toEqual(['first view', 'twin view']);
     }
     expect(toTwinOnly).toBeGreaterThanOrEqual(20);
   });
@@ -196,8 +196,8 @@ describe('forge-vrf', () => {
 describe('grind-schedule', () => {
   const grind = named('grind-schedule').attack!;
   const opening = messagesIn(sentBy(leader, 'new-view'), 'new-view')[0]!;
-  const outcome = (index: number, seed: number, send: AdversarialSend[], heard: Message | null = null) =>
-    grind(send, contextOf(index, seed, { received: heard }));
+  const outcome = (index: number, seed: number, send: AdversarialSend[], received: Message | null = null) =>
+    grind(send, contextOf(index, seed, { received }));
 
   it('keeps back its Commitment or its draft only where an accomplice would not lead next', () => {
     const none = new Uint8Array(32);
@@ -225,8 +225,8 @@ describe('stale-certificate', () => {
   const [{ certificate }] = messagesIn(sentBy(leader, 'certificate'), 'certificate') as [
     MessageOf<'certificate'>,
   ];
-  const shown = (seed: number, held: QuorumCertificate | null, heard: Message | null): Message[] => {
-    const context = contextOf(follower, seed, { received: heard });
+  const shown = (seed: number, held: QuorumCertificate | null, received: Message | null): Message[] => {
+    const context = contextOf(follower, seed, { received });
     const signature = context.sign(timeoutStatement(0, 1, held?.slot ?? null));
     const said = { type: 'timeout', epoch: 0, view: 1, proposal: null, justification: null } as const;
     const bytes = context.encode({ ...said, certificate: held, signature });

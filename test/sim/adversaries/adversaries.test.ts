@@ -27,7 +27,7 @@ import { loadRememberingBls, Simulation } from '../remembered.js';
 
 const suite = defaultSuite(await loadRememberingBls());
 const BANKS = 4;
-const books = generate({
+const bankDatasets = generate({
   banks: BANKS,
   records: 60,
   divergence: 0.1,
@@ -60,7 +60,7 @@ function simulation(
 
 const watched = new Map<string, ReturnType<typeof epochUnder>>();
 /** An epoch as {@link epochUnder} has it, on the same books, run once. */
-function watch(adversary: Adversary, place: 'leader' | 'follower', seed = 1) {
+function checker(adversary: Adversary, place: 'leader' | 'follower', seed = 1) {
   const name = `${adversary.name} ${place} ${seed}`;
   const known = watched.get(name) ?? epochUnder(adversary, place, seed);
   watched.set(name, known);
@@ -72,7 +72,7 @@ function epochUnder(
   adversary: Adversary,
   place: 'leader' | 'follower',
   seed: number,
-  datasets = books.datasets,
+  datasets = bankDatasets.datasets,
 ) {
   const { schedule } = genesisChain(simulation(new Map(), seed, datasets).consortium.manifest);
   const bank = schedule[place === 'leader' ? 0 : 2]!;
@@ -118,7 +118,7 @@ const hexed = (_: string, value: unknown): unknown =>
 describe('silent', () => {
   it('sends nothing, whatever its core wants to send', () => {
     for (const place of ['leader', 'follower'] as const) {
-      const { moments, all } = watch(name('silent'), place);
+      const { moments, all } = checker(name('silent'), place);
       expect(moments.flatMap(({ wanted }) => wanted).length).toBeGreaterThan(0);
       expect(all).toEqual([]);
     }
@@ -128,7 +128,7 @@ describe('silent', () => {
 describe('crash', () => {
   it('sends what its core wants up to a moment within its first dozen messages, then nothing', () => {
     const lives = [1, 2, 3, 4].map((seed) => {
-      const { moments, all } = watch(name('crash'), 'leader', seed);
+      const { moments, all } = checker(name('crash'), 'leader', seed);
       const wanted = moments.flatMap(({ wanted }) => wanted);
       expect(all.map(({ message }) => message)).toEqual(wanted.slice(0, all.length));
       expect(all.length).toBeGreaterThanOrEqual(1);
@@ -173,7 +173,7 @@ describe('falsify', () => {
   });
 
   it('then follows the protocol', () => {
-    expect(changesOnly(watch(name('falsify'), 'leader').moments)).toBe(true);
+    expect(changesOnly(checker(name('falsify'), 'leader').moments)).toBe(true);
   });
 });
 
@@ -217,7 +217,7 @@ describe('collude', () => {
 });
 
 describe('equivocate', () => {
-  const follower = watch(name('equivocate'), 'follower');
+  const follower = checker(name('equivocate'), 'follower');
 
   it('sends two Commitments that both verify', () => {
     const both = follower.of('commitment').map(({ commitment }) => commitment);
@@ -244,7 +244,7 @@ describe('equivocate', () => {
   });
 
   it('sends as leader one draft to each half, whole and signed', () => {
-    const leader = watch(name('equivocate'), 'leader');
+    const leader = checker(name('equivocate'), 'leader');
     const [first] = leader.moments.filter(({ sent }) => sent.some(({ message }) => message.type === 'draft'));
     const drafts = first!.sent.flatMap(({ message }) => (message.type === 'draft' ? [message] : []));
     expect(drafts).toHaveLength(BANKS - 1);
@@ -268,7 +268,7 @@ describe('equivocate', () => {
 
 describe('double-vote', () => {
   it('sends two of every vote, both signed, after one that is not, and changes nothing else', () => {
-    const { moments, of, verifies, all } = watch(name('double-vote'), 'follower');
+    const { moments, of, verifies, all } = checker(name('double-vote'), 'follower');
     expect(changesOnly(moments, 'vote')).toBe(true);
     const wanted = moments.flatMap(({ wanted }) => wanted).filter(({ type }) => type === 'vote');
     expect(wanted.length).toBeGreaterThan(0);
@@ -278,12 +278,12 @@ describe('double-vote', () => {
   });
 
   it('is proven by evidence all the same', () => {
-    const { record, bank } = watch(name('double-vote'), 'follower');
+    const { record, bank } = checker(name('double-vote'), 'follower');
     expect(record.evidence.flat().some(({ accused }) => accused === bank)).toBe(true);
   });
 
   it('shows as leader both of its own votes to another bank', () => {
-    const { all, bank, record } = watch(name('double-vote'), 'leader');
+    const { all, bank, record } = checker(name('double-vote'), 'leader');
     const shown = all.filter(({ message }) => message.type === 'vote');
     expect(shown.length).toBeGreaterThanOrEqual(2);
     expect(shown.every(({ to }) => to !== bank)).toBe(true);
@@ -293,7 +293,7 @@ describe('double-vote', () => {
 
 describe('confide', () => {
   it('shows the proof of its own fault to one bank, and every honest bank has it in the end', () => {
-    const { all, bank, record } = watch(name('confide'), 'follower');
+    const { all, bank, record } = checker(name('confide'), 'follower');
     expect(all.filter(({ message }) => message.type === 'evidence')).toHaveLength(1);
     for (const [i, evidence] of record.evidence.entries())
       if (i !== bank) expect(evidence.map(({ accused }) => accused)).toEqual([bank]);
@@ -302,7 +302,7 @@ describe('confide', () => {
 
 describe('delay', () => {
   it('sends all that its core wants, each message up to four Δ later', () => {
-    const { moments, all, manifest } = watch(name('delay'), 'follower');
+    const { moments, all, manifest } = checker(name('delay'), 'follower');
     expect(changesOnly(moments)).toBe(true);
     const { delta } = manifest.parameters;
     for (const { after } of all) expect(after).toBeLessThan(4 * delta);
@@ -312,7 +312,7 @@ describe('delay', () => {
 
 describe('replay', () => {
   it('sends all that its core wants, and old messages of its own and of others', () => {
-    const { moments } = watch(name('replay'), 'follower');
+    const { moments } = checker(name('replay'), 'follower');
     const known = new Set<string>();
     let replays = 0;
     let foreign = 0;
@@ -338,7 +338,7 @@ describe('lying-leader', () => {
   it('sends all banks one draft with a false table, whole, canonical and signed', () => {
     const lies = new Set<string>();
     for (const seed of [1, 2, 3, 4, 5]) {
-      const { moments, verifies, manifest } = watch(name('lying-leader'), 'leader', seed);
+      const { moments, verifies, manifest } = checker(name('lying-leader'), 'leader', seed);
       expect(changesOnly(moments, 'draft', 'timeout', 'forward')).toBe(true);
       for (const { wanted, sent } of moments) {
         const drafts = sent.flatMap(({ message }) => (message.type === 'draft' ? [message] : []));
@@ -363,7 +363,7 @@ describe('lying-leader', () => {
 
   it('signs no second draft and shows none: it lies, but it does not equivocate', () => {
     for (const seed of [1, 2, 3]) {
-      const { of, record } = watch(name('lying-leader'), 'leader', seed);
+      const { of, record } = checker(name('lying-leader'), 'leader', seed);
       for (const { proposal } of of('timeout')) expect(proposal).toBeNull();
       expect(record.evidence.flat()).toEqual([]);
     }
@@ -381,7 +381,7 @@ describe('lying-leader', () => {
   });
 
   it('is honest while it does not lead', () => {
-    const { moments, of } = watch(name('lying-leader'), 'follower');
+    const { moments, of } = checker(name('lying-leader'), 'follower');
     expect(of('draft')).toEqual([]);
     expect(changesOnly(moments)).toBe(true);
   });
@@ -389,7 +389,7 @@ describe('lying-leader', () => {
 
 describe('garbage-sketch', () => {
   it('sends random symbols, as many and signed, and changes nothing else', () => {
-    const { moments, of, verifies } = watch(name('garbage-sketch'), 'follower');
+    const { moments, of, verifies } = checker(name('garbage-sketch'), 'follower');
     expect(changesOnly(moments, 'commitment', 'sketch')).toBe(true);
     const [sent] = of('commitment');
     const wanted = moments.flatMap(({ wanted }) => wanted).find(({ type }) => type === 'commitment');

@@ -31,18 +31,18 @@ function verdict({ manifest }: Seen, evidence: Evidence): string {
   }
 }
 
-const heardOf = <T extends Message['type']>({ heard }: Liar, type: T) =>
-  heard.flatMap(({ from, message }) =>
+const heardOf = <T extends Message['type']>({ heard: received }: Liar, type: T) =>
+  received.flatMap(({ from, message }) =>
     message.type === type ? [{ from, message: message as MessageOf<T> }] : [],
   );
 
 // One liar listened to a whole run; all that the slander is made of was sent to it.
 const seen = run('replay');
-const { manifest, honest, liars } = seen;
-const liar = liars[0]!;
-const { sign } = liar.context!;
-const read = decodeDraft(liar.context!, heardOf(liar, 'draft')[0]!.message.draft)!;
-const dealt = heardOf(liar, 'slices').filter(({ from }) => honest.includes(from));
+const { manifest, honest, liars: byzantine } = seen;
+const attacker = byzantine[0]!;
+const { sign } = attacker.context!;
+const read = decodeDraft(attacker.context!, heardOf(attacker, 'draft')[0]!.message.draft)!;
+const dealt = heardOf(attacker, 'slices').filter(({ from }) => honest.includes(from));
 const [{ from: victim, message: dealing }, { from: other }] = [dealt[0]!, dealt.at(-1)!];
 
 /** What every proof against a dealer rests on, here of an honest one. */
@@ -51,7 +51,7 @@ const proofOf = (bank: number) => {
   const slices = { header: headerOf(read, bank, message.dispersal), signature: message.dispersal.signature };
   return { accused: bank, slices, commitment: commitmentIn(read, bank) };
 };
-const released = heardOf(liar, 'release').flatMap(({ message }) =>
+const released = heardOf(attacker, 'release').flatMap(({ message }) =>
   message.slices.flatMap(({ dealer, slice }) => (dealer === victim ? [slice] : [])),
 );
 const opened = [...new Map([dealing.envelope.slice!, ...released].map((s) => [s.index, s])).values()]
@@ -74,10 +74,10 @@ describe('evidence forged against an honest bank from all that a liar heard in a
     const forged = (delivery: { receiver: number; envelope: Envelope } | null) =>
       verdict(seen, badShares(slices, commitment, delivery));
     expect(forged(null)).toBe('no-fault');
-    expect(forged({ receiver: liar.bank, envelope })).toBe('no-fault');
+    expect(forged({ receiver: attacker.bank, envelope })).toBe('no-fault');
     expect(forged({ receiver: other, envelope })).toBe('signature');
-    expect(forged({ receiver: liar.bank, envelope: { ...envelope, slice } })).toBe('signature');
-    expect(forged({ receiver: liar.bank, envelope: { ...envelope, slice: null } })).toBe('signature');
+    expect(forged({ receiver: attacker.bank, envelope: { ...envelope, slice } })).toBe('signature');
+    expect(forged({ receiver: attacker.bank, envelope: { ...envelope, slice: null } })).toBe('signature');
   });
 
   it.each(['bad-slices', 'false-attestation'] as const)(

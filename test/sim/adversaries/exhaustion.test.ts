@@ -7,8 +7,8 @@ import { follower, named, simulation } from './attack-fixture.js';
 function sentBeside(strategy: string | null) {
   const counts = new Map<string, number>();
   let total = 0;
-  const liars = new Map(strategy ? [[follower, named(strategy)]] : []);
-  const run = simulation(liars, (from, _, encoded) => {
+  const byzantine = new Map(strategy ? [[follower, named(strategy)]] : []);
+  const run = simulation(byzantine, (from, _, encoded) => {
     const type = messageTypeOf(encoded);
     if (from === follower) counts.set(type, (counts.get(type) ?? 0) + 1);
     else total += encoded.length;

@@ -7,7 +7,7 @@ import { booksOf, REFERENCE, run } from '../run/disputed-fixture.js';
 
 const RECORDS = 200;
 const SETUP = { initialSymbols: 16, parameters: { statistics: 'none' } } as const;
-const books = booksOf(4, RECORDS, (truth, i, bank) =>
+const datasets = booksOf(4, RECORDS, (truth, i, bank) =>
   i < 5 * bank ? truth.with(REFERENCE, `${truth[REFERENCE]} ${bank}`) : truth,
 );
 
@@ -18,14 +18,14 @@ const countOf = (symbols: Uint8Array, part: number): number => symbolCounts(symb
 function greedy(seed: number) {
   const codec = messageCodec(4);
   const sent: { readonly from: number; readonly to: number; readonly message: Message }[] = [];
-  const liar = run(books, { ...SETUP, seed }).record.sealed[0]!.seal.header.schedule[0]!;
-  const ran = run(books, {
+  const attacker = run(datasets, { ...SETUP, seed }).record.sealed[0]!.seal.header.schedule[0]!;
+  const ran = run(datasets, {
     ...SETUP,
     seed,
-    liars: { [liar]: 'greedy-leader' },
+    liars: { [attacker]: 'greedy-leader' },
     onSend: (from, to, bytes) => sent.push({ from, to, message: decode(codec, bytes) }),
   });
-  return { ...ran, liar, sent };
+  return { ...ran, liar: attacker, sent };
 }
 
 describe('a greedy leader', () => {
@@ -33,17 +33,17 @@ describe('a greedy leader', () => {
     const suspected = new Set<string>();
     let [given, shown, rounds] = [0, 0, 0];
     for (let seed = 1; seed <= 4; seed++) {
-      const { simulation, record, liar, sent, outputs } = greedy(seed);
+      const { simulation, record, liar: attacker, sent, outputs } = greedy(seed);
       expect([record.complete, simulation.checker.violations]).toEqual([true, []]);
       for (const { from, message } of sent) {
-        if (message.type === 'sketch-request' && from === liar) rounds = Math.max(rounds, message.part);
-        if (message.type === 'sketch-request' && from === liar)
+        if (message.type === 'sketch-request' && from === attacker) rounds = Math.max(rounds, message.part);
+        if (message.type === 'sketch-request' && from === attacker)
           shown += countOf(message.symbols, message.part - 1);
         if (message.type === 'sketch') given += countOf(message.symbols, message.part);
       }
       for (const output of outputs.flat())
         if (output.type === 'suspected') {
-          expect(output.bank).toBe(liar);
+          expect(output.bank).toBe(attacker);
           suspected.add(output.reason);
         }
     }
@@ -60,19 +60,19 @@ describe('a greedy leader', () => {
   it('rings an alarm where a bank shows it more', () => {
     const alarms: string[] = [];
     const facts = { ids: ['a', 'b'], faults: 0, honest: [1] } as never;
-    const watch = new SketchChecker(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
-    const { sent, liar } = greedy(1);
+    const checker = new SketchChecker(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
+    const { sent, liar: attacker } = greedy(1);
     const commitment = sent.find(({ message }) => message.type === 'commitment')!.message;
     const request = sent.find(
-      ({ from, message }) => from === liar && message.type === 'sketch-request',
+      ({ from, message }) => from === attacker && message.type === 'sketch-request',
     )!.message;
     const part = sent.find(({ message }) => message.type === 'commitment')!.message;
     if (commitment.type !== 'commitment' || part.type !== 'commitment') throw new Error('no commitment');
-    watch.onMessage(1, 0, commitment);
-    watch.onMessage(0, 1, request);
+    checker.onMessage(1, 0, commitment);
+    checker.onMessage(0, 1, request);
     const { symbols, ...rest } = part.sketch;
     const many = { ...rest, part: 1, symbols: repeated(symbols, 400) };
-    watch.onMessage(1, 0, { type: 'sketch', ...many });
+    checker.onMessage(1, 0, { type: 'sketch', ...many });
     expect(alarms[0]).toMatch(
       /^confidentiality: b shows a 6400 further symbols, where they seem to differ in /,
     );

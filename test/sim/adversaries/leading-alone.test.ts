@@ -5,7 +5,7 @@ import { grindSchedule } from '../../../src/sim/adversaries/strategies/leader-el
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { ScheduleChecker } from '../../../src/sim/invariants/leader-schedule.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { FACTS } from '../invariants/oracle-fixture.js';
+import { FACTS } from '../invariants/checker-fixture.js';
 import { Simulation } from '../remembered.js';
 import { BANKS, BOOKS, leader, suite } from './attack-fixture.js';
 
@@ -30,8 +30,8 @@ function seals(ways: ReadonlyMap<number, string>): { seals: Seal[]; violations: 
     seed: 1,
   });
   const honest = [0, 1, 2, 3].find((bank) => !ways.has(bank))!;
-  const books = BOOKS.datasets.map(() => BOOKS.datasets[0]!);
-  const sealed = [undefined, books].map((each) => simulation.runEpoch(each).sealed[honest]!.seal);
+  const datasets = BOOKS.datasets.map(() => BOOKS.datasets[0]!);
+  const sealed = [undefined, datasets].map((each) => simulation.runEpoch(each).sealed[honest]!.seal);
   return { seals: sealed, violations: simulation.checker.violations };
 }
 
@@ -61,9 +61,9 @@ describe('the watch over the order of leaders', () => {
   });
 
   it('says nothing of epochs that follow from one another', () => {
-    const { alarms, watch } = watched();
-    for (const bank of [0, 1, 2]) watch.onSealed(bank, first);
-    for (const bank of [0, 1, 2]) watch.onSealed(bank, second);
+    const { alarms, watch: checker } = watched();
+    for (const bank of [0, 1, 2]) checker.onSealed(bank, first);
+    for (const bank of [0, 1, 2]) checker.onSealed(bank, second);
     expect(alarms).toEqual([]);
   });
 

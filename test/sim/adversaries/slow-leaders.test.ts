@@ -11,8 +11,8 @@ const suite = defaultSuite(await loadRememberingBls());
 /** Runs an epoch whose first f leaders are slow. Returns when honest banks saw the views begin and the inputs agreed, in Δ. */
 function epoch(banks: number, faults: number) {
   const honest = [...Array(banks).keys()];
-  const books = { banks, faults, records: 8, divergence: 0, disputed: 0, honest };
-  const { schema, datasets } = generate({ ...books, random: new Random(1) });
+  const bankDatasets = { banks, faults, records: 8, divergence: 0, disputed: 0, honest };
+  const { schema, datasets } = generate({ ...bankDatasets, random: new Random(1) });
   const network = networkPreset('synchronous', { banks });
   const run = (slow: readonly number[]) => {
     const views: number[] = [];

@@ -27,9 +27,9 @@ afterEach(() => vi.restoreAllMocks());
 describe('naive broadcast, compressed', () => {
   it('takes brotli of the book of every bank that speaks for each other bank, and the digests as they are', () => {
     const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 14 };
-    const books = datasets.slice(1).flatMap((book) => new NaiveMessages().recordMessages(book));
-    const saved = books.reduce(
-      (sum, book) => sum + book.length - brotliCompressSync(book, { params }).length,
+    const bankDatasets = datasets.slice(1).flatMap((dataset) => new NaiveMessages().recordMessages(dataset));
+    const saved = bankDatasets.reduce(
+      (sum, dataset) => sum + dataset.length - brotliCompressSync(dataset, { params }).length,
       0,
     );
     expect(compressedNaiveBytes(broadcast({ silent: [0] }))).toBe(
@@ -40,11 +40,11 @@ describe('naive broadcast, compressed', () => {
   it('is measured of large books only when asked for, and of small ones unless refused', () => {
     const fields = { id: { type: 'integer' }, text: { type: 'string', maxLength: 1000 } };
     const schema = defineSchema({ name: 'long', version: 1, absence: 'vote', key: ['id'], fields });
-    const book = Dataset.fromRecords(
+    const dataset = Dataset.fromRecords(
       schema,
       Array.from({ length: 2200 }, (_, i) => [BigInt(i), 'a'.repeat(1000)]),
     );
-    const large = { datasets: datasets.map(() => book) };
+    const large = { datasets: datasets.map(() => dataset) };
     expect(compressedNaiveBytes(broadcast(large))).toBeNull();
     expect(compressedNaiveBytes(broadcast(large), true)).toBeGreaterThan(0);
     expect(compressedNaiveBytes(broadcast(), false)).toBeNull();

@@ -26,10 +26,10 @@ const tiny = (rows: Record<number, string>, schema = TINY): Dataset =>
   );
 
 const honest = [0, 1, 2, 3, 4, 5, 6];
-const books = generate({ banks: 7, records: 200, divergence: 0.1, random: new Random(1), honest });
+const bankDatasets = generate({ banks: 7, records: 200, divergence: 0.1, random: new Random(1), honest });
 const run = (changes: Partial<NaiveOptions> = {}): NaiveResult =>
   runNaive({
-    datasets: books.datasets,
+    datasets: bankDatasets.datasets,
     faults: 2,
     network: networkPreset('synchronous', { banks: 7 }),
     random: new Random(1),
@@ -62,7 +62,7 @@ describe('runNaive', () => {
   });
 
   it('costs at least the canonical bytes of all data sets to all others, and little more', () => {
-    const canonical = books.datasets
+    const canonical = bankDatasets.datasets
       .flatMap((dataset) => dataset.entries)
       .reduce((sum, entry) => sum + entry.bytes.length, 0);
     const { bytes } = run().traffic.byLabel.records!;
@@ -73,7 +73,7 @@ describe('runNaive', () => {
   it('finds the truth when errors are few', () => {
     const { records } = run();
     expect(records.map((entry) => toHex(entry.digest))).toEqual(
-      books.truth.entries.map((entry) => toHex(entry.digest)),
+      bankDatasets.truth.entries.map((entry) => toHex(entry.digest)),
     );
   });
 
@@ -156,7 +156,10 @@ describe('runNaive', () => {
 describe('NaiveMail', () => {
   it('encodes what its messages say, so that looking them up is as good as decoding them', () => {
     const mail = new NaiveMessages();
-    for (const encoded of [...mail.recordMessages(books.truth), mail.digestMessage(3, new Uint8Array(32))])
+    for (const encoded of [
+      ...mail.recordMessages(bankDatasets.truth),
+      mail.digestMessage(3, new Uint8Array(32)),
+    ])
       expect(decode(naiveCodec, encoded)).toEqual(mail.read(encoded));
   });
 
@@ -180,7 +183,7 @@ describe('NaiveMail', () => {
 
   it('encodes a data set once, whoever asks', () => {
     const mail = new NaiveMessages();
-    expect(mail.recordMessages(books.truth)).toBe(mail.recordMessages(books.truth));
+    expect(mail.recordMessages(bankDatasets.truth)).toBe(mail.recordMessages(bankDatasets.truth));
   });
 
   it('carries chunks in several messages to agreement', () => {

@@ -115,7 +115,7 @@ export class CoalitionSearch {
   constructor(private readonly transcript: Transcript) {
     const { books, trusted } = transcript;
     this.#search = new LeakSearch(secretsIn(trusted.map((bank) => books[bank]!)).values());
-    this.#own = books.map((book) => new Set(secretsIn([book]).keys()));
+    this.#own = books.map((dataset) => new Set(secretsIn([dataset]).keys()));
     this.#dealings = dealingsOf(transcript);
     this.#disclosed = disclosedIn(transcript);
   }

@@ -94,10 +94,10 @@ describe('what any f banks can read', () => {
   ] as const)(
     'of %i banks, the last f of them %s, statistics %s, is what the rules let out',
     (banks, name, statistics) => {
-      const liars = Object.fromEntries(
+      const byzantine = Object.fromEntries(
         Array.from({ length: faultsOf(banks) }, (_, i) => [banks - 1 - i, name]),
       );
-      const transcript = transcriptOf(booksFor(banks), { liars, parameters: { statistics } });
+      const transcript = transcriptOf(booksFor(banks), { liars: byzantine, parameters: { statistics } });
       expect(transcript.violations).toEqual([]);
       expect(leaksOf(transcript)).toEqual([]);
     },
@@ -138,12 +138,12 @@ const ACCOMPLICE = 0;
 const BOOKS = booksFor(4);
 /** A record that the leaker alone holds. */
 const PRIVATE = BOOKS[LEAKER]!.entries.find(({ keyDigest }) =>
-  BOOKS.every((book, bank) => bank === LEAKER || !book.get(keyDigest)),
+  BOOKS.every((dataset, bank) => bank === LEAKER || !dataset.get(keyDigest)),
 )!;
 /** A version of a disputed key that the leaker alone holds: it is let out after commit, and not before. */
 const DISPUTED = BOOKS[LEAKER]!.entries.find(
   ({ keyDigest, values }) =>
-    (values[AMOUNT] as bigint) > 2n ** 64n && BOOKS.every((book) => book.get(keyDigest)),
+    (values[AMOUNT] as bigint) > 2n ** 64n && BOOKS.every((dataset) => dataset.get(keyDigest)),
 )!;
 
 /** What the leaker's accomplice can read, though the leaker is said to be honest. */

@@ -72,13 +72,13 @@ export class GuessSearch {
       .flatMap((bank) => [...(record.requests[bank]?.versions.values() ?? [])].flat())
       .filter((entry) => entry !== null);
     const known = new Map(bought);
-    for (const { bytes, values, oprfElements: witnesses } of [
+    for (const { bytes, values, oprfElements: elements } of [
       ...given,
       ...banks.flatMap((bank) => record.datasets[bank]!.entries),
     ]) {
-      if (!witnesses) continue;
-      known.set(toHex(keyDigest(schema, values)), witnesses.subarray(0, OPRF_ELEMENT_LENGTH));
-      known.set(toHex(recordDigest(schema, bytes)), witnesses.subarray(OPRF_ELEMENT_LENGTH));
+      if (!elements) continue;
+      known.set(toHex(keyDigest(schema, values)), elements.subarray(0, OPRF_ELEMENT_LENGTH));
+      known.set(toHex(recordDigest(schema, bytes)), elements.subarray(OPRF_ELEMENT_LENGTH));
     }
     const namings = [...this.offline(consortium, shares), namingBy((digest) => known.get(toHex(digest)))];
     const found = new Set<string>();
@@ -106,18 +106,18 @@ export class GuessSearch {
     const key = holders.length === 0 ? 1n : keyOfShares(shares, holders);
     if (!this.#namings.has(key)) {
       const made = new Map<string, Uint8Array>();
-      const witness = (digest: Uint8Array, name = toHex(digest)) =>
+      const element = (digest: Uint8Array, name = toHex(digest)) =>
         made.get(name) ?? made.set(name, witnessOf(this.group, key, digest)).get(name);
-      this.#namings.set(key, namingBy(witness));
+      this.#namings.set(key, namingBy(element));
     }
     return [plain, this.#namings.get(key)!];
   }
 }
 
 const namingBy =
-  (witness: (digest: Uint8Array) => Uint8Array | undefined): Naming =>
+  (element: (digest: Uint8Array) => Uint8Array | undefined): Naming =>
   (candidate) => {
-    const [ofKey, ofRecord] = [witness(candidate.keyDigest), witness(candidate.digest)];
+    const [ofKey, ofRecord] = [element(candidate.keyDigest), element(candidate.digest)];
     return ofKey && ofRecord ? oprfEntry(candidate, concatBytes(ofKey, ofRecord)) : null;
   };
 

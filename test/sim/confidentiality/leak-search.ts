@@ -21,12 +21,12 @@ export const LEAST_SECRET = 8;
  * tested, or its tags and their witnesses;
  * and every value of it that is long enough to be told from chance, as text and as canonical bytes.
  */
-export function secretsOf({ bytes, keyDigest, digest, values, oprfElements: witnesses }: Entry): Secret[] {
+export function secretsOf({ bytes, keyDigest, digest, values, oprfElements: elements }: Entry): Secret[] {
   const secrets = [secret('record', bytes), secret('key digest', keyDigest), secret('record digest', digest)];
-  if (witnesses)
+  if (elements)
     secrets.push(
-      secret('key witness', witnesses.subarray(0, OPRF_ELEMENT_LENGTH)),
-      secret('record witness', witnesses.subarray(OPRF_ELEMENT_LENGTH)),
+      secret('key witness', elements.subarray(0, OPRF_ELEMENT_LENGTH)),
+      secret('record witness', elements.subarray(OPRF_ELEMENT_LENGTH)),
     );
   for (const value of values) {
     if (typeof value === 'string') secrets.push(secret('text', utf8(value)));
@@ -40,11 +40,11 @@ const secret = (what: string, bytes: Uint8Array): Secret => ({ name: toHex(bytes
 
 /** All that gives records of these books away, by name; of a tagged book also the plain digests, and what it left out. */
 export function secretsIn(
-  books: Iterable<Pick<Dataset, 'entries'> & Partial<Pick<Dataset, 'oprf'>>>,
+  datasets: Iterable<Pick<Dataset, 'entries'> & Partial<Pick<Dataset, 'oprf'>>>,
 ): Map<string, Secret> {
   const secrets = new Map<string, Secret>();
-  for (const { entries, oprf: tagging } of books)
-    for (const entry of [...entries, ...(tagging?.plain.entries ?? [])])
+  for (const { entries, oprf: oprfRounds } of datasets)
+    for (const entry of [...entries, ...(oprfRounds?.plain.entries ?? [])])
       for (const each of secretsOf(entry)) secrets.set(each.name, each);
   return secrets;
 }

@@ -205,8 +205,8 @@ describe.each([
     // Among 3f + 3 banks a draft without one bank is not thin, so nobody objects to it.
     const deaf: Adversary = {
       name: 'deaf to bank-0',
-      accepts: ({ input, received: heard }) =>
-        !(input.type === 'message' && input.from === 0 && heard?.type === 'commitment'),
+      accepts: ({ input, received }) =>
+        !(input.type === 'message' && input.from === 0 && received?.type === 'commitment'),
     };
     const run = consortium({ profile: 'private', own: ownOf(6), strategy: deaf, parameters });
     run.runUntilLed(5);

@@ -77,14 +77,14 @@ const late = defineAdversary({
 });
 
 /** A real epoch: every sharing of every draft, every share of the sums, and the totals. */
-function epoch(banks: number, faults: number, liar: number) {
-  const books = booksOf(banks, 20, (truth, i, bank) => truth.with(AMOUNT, BigInt(1000 * i + 31 * bank)));
+function epoch(banks: number, faults: number, attacker: number) {
+  const datasets = booksOf(banks, 20, (truth, i, bank) => truth.with(AMOUNT, BigInt(1000 * i + 31 * bank)));
   const read = createMessageReader(banks);
   const dealt = new Map<string, { share: Vector[]; commitments: readonly string[] }>();
   const sums = new Map<number, Vector>();
-  const { simulation, outputs, record, honest } = run(books, {
+  const { simulation, outputs, record, honest } = run(datasets, {
     faults,
-    liars: { [liar]: late },
+    liars: { [attacker]: late },
     onSend: (from, to, bytes) => {
       const message = read(bytes);
       if (message?.type === 'release' && message.share) sums.set(from, message.share);
@@ -172,8 +172,8 @@ const vectors = fc.array(scalars, { minLength: FIGURES, maxLength: FIGURES });
 describe.each([
   [5, 1, 0],
   [7, 2, 6],
-] as const)('the statistics of one of %i banks, as any %i of them see them', (banks, faults, liar) => {
-  const of = epoch(banks, faults, liar);
+] as const)('the statistics of one of %i banks, as any %i of them see them', (banks, faults, attacker) => {
+  const of = epoch(banks, faults, attacker);
   const drafts = [...new Set([...of.sharings.keys()].map((name) => name.split('/')[0]!))];
 
   const everyone = Array.from({ length: banks }, (_, bank) => bank);

@@ -3,7 +3,7 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { AMOUNT, booksOf, CUSTOMER, requestOf, run, type Setup } from '../run/disputed-fixture.js';
 
 /** Books that differ in every figure: amounts are each bank's own, some are missing, some negative. */
-const books = (banks: number): Dataset[] =>
+const datasets = (banks: number): Dataset[] =>
   booksOf(banks, 40, (truth, i, bank) => {
     if (i === bank) return null;
     if (i < 30) return truth;
@@ -19,7 +19,7 @@ function figures({ entries }: Dataset): bigint[] {
 
 /** What the honest banks of a run saw of the statistics, all the same; and what each bank's are. */
 function opened(banks: number, setup: Setup) {
-  const { simulation, record, honest, outputs } = run(books(banks), setup);
+  const { simulation, record, honest, outputs } = run(datasets(banks), setup);
   expect(simulation.checker.violations).toEqual([]);
   expect(record.complete).toBe(true);
   const { inputs } = record.sealed[honest[0]!]!;
@@ -42,17 +42,20 @@ describe('aggregate statistics', () => {
     [7, { 1: 'falsify', 3: 'silent' }],
     [7, { 2: 'collude', 6: 'collude' }],
     [7, { 0: 'equivocate', 4: 'withhold-slices' }],
-  ] as const)('of %i banks, liars %o, are the exact sums over the banks that they name', (banks, liars) => {
-    const { statistics, own, inputs, quorum } = opened(banks, { liars });
-    expect(statistics.each).toBeNull();
-    // A total over few banks would tell much of each.
-    expect(statistics.banks.length).toBeGreaterThanOrEqual(Math.max(quorum, banks > 6 ? 5 : 4));
-    for (const name of statistics.banks) expect(inputs.map((bank) => `bank-${bank}`)).toContain(name);
-    const sums = statistics.totals.map((_, f) =>
-      statistics.banks.reduce((sum, name) => sum + own(name)[f]!, 0n),
-    );
-    expect(statistics.totals).toEqual(sums);
-  });
+  ] as const)(
+    'of %i banks, liars %o, are the exact sums over the banks that they name',
+    (banks, byzantine) => {
+      const { statistics, own, inputs, quorum } = opened(banks, { liars: byzantine });
+      expect(statistics.each).toBeNull();
+      // A total over few banks would tell much of each.
+      expect(statistics.banks.length).toBeGreaterThanOrEqual(Math.max(quorum, banks > 6 ? 5 : 4));
+      for (const name of statistics.banks) expect(inputs.map((bank) => `bank-${bank}`)).toContain(name);
+      const sums = statistics.totals.map((_, f) =>
+        statistics.banks.reduce((sum, name) => sum + own(name)[f]!, 0n),
+      );
+      expect(statistics.totals).toEqual(sums);
+    },
+  );
 });
 
 describe('totals over too few', () => {
@@ -64,8 +67,8 @@ describe('totals over too few', () => {
     [4, { 3: 'withhold-slices' }, 1],
     [2, {}, 0],
     [1, {}, 0],
-  ] as const)('of %i banks, of which %o, are opened to nobody', (banks, liars, faults) => {
-    const { statistics } = opened(banks, { liars, faults });
+  ] as const)('of %i banks, of which %o, are opened to nobody', (banks, byzantine, faults) => {
+    const { statistics } = opened(banks, { liars: byzantine, faults });
     expect(statistics).toBeNull();
   });
 
@@ -82,8 +85,11 @@ describe('open statistics', () => {
     [7, { 2: 'collude', 6: 'silent' }],
   ] as const)(
     'of %i banks, liars %o, are those of every bank that they name, and their sums',
-    (banks, liars) => {
-      const { statistics, own, quorum } = opened(banks, { liars, parameters: { statistics: 'open' } });
+    (banks, byzantine) => {
+      const { statistics, own, quorum } = opened(banks, {
+        liars: byzantine,
+        parameters: { statistics: 'open' },
+      });
       expect(statistics.banks.length).toBeGreaterThanOrEqual(Math.max(quorum, banks > 6 ? 5 : 4));
       expect(statistics.each).toEqual(statistics.banks.map(own));
       expect(statistics.totals).toEqual(
@@ -96,7 +102,7 @@ describe('open statistics', () => {
 describe('no statistics', () => {
   it('are opened when the manifest says none', () => {
     const { outputs } = run(
-      books(4).map(
+      datasets(4).map(
         (_, bank) =>
           booksOf(4, 20, (truth, i) => (i === 3 ? truth.with(CUSTOMER, `${bank} it is`) : truth))[bank]!,
       ),

@@ -25,7 +25,7 @@ describe('the books of several epochs', () => {
       generate({ ...options, random: new Random(1).fork(`data/${epoch}`) }).datasets;
     for (const epochs of [generateEpochs(options), generateEpochs({ ...options, change: 0.5 }).slice(0, 1)])
       for (const [epoch, { datasets }] of epochs.entries())
-        expect(own(epoch).flatMap((book, bank) => differences(book, datasets[bank]!))).toEqual([]);
+        expect(own(epoch).flatMap((dataset, bank) => differences(dataset, datasets[bank]!))).toEqual([]);
   });
 
   it.each([0, 0.1, 1])(
@@ -33,7 +33,7 @@ describe('the books of several epochs', () => {
     (change) => {
       const epochs = generateEpochs({ ...options, change });
       const errors = epochs.map(({ truth, datasets }) =>
-        datasets.flatMap((book) => differences(book, truth)),
+        datasets.flatMap((dataset) => differences(dataset, truth)),
       );
       for (const epoch of [1, 2]) {
         expect(differences(epochs[epoch]!.truth, epochs[epoch - 1]!.truth)).toHaveLength(200 * change);

@@ -10,7 +10,7 @@ import type { Liar, Seen } from './guarantees-run.js';
 /** What a strategy may be proven to have done, and whether in a given run it must be, by what it did in it. */
 export interface Provable {
   readonly kinds: readonly string[];
-  readonly must: (liar: Liar, seen: Seen) => boolean;
+  readonly must: (attacker: Liar, seen: Seen) => boolean;
 }
 
 /** What honest banks sealed: the same for all, as the oracle has checked. */
@@ -26,16 +26,16 @@ function dealtInAgreed({ sent }: Liar, seen: Seen): MessageOf<'slices'>[] {
 }
 
 /** Whether it dealt a payload that was agreed to be put together. */
-function wasOpened(liar: Liar, seen: Seen): boolean {
+function wasOpened(attacker: Liar, seen: Seen): boolean {
   const { holdings } = sealedBy(seen).seal.agreed;
-  const dealt = dealtInAgreed(liar, seen).some(({ envelope }) => envelope.slice !== null);
-  return dealt && holdings.some(({ dealer }) => dealer === liar.bank);
+  const dealt = dealtInAgreed(attacker, seen).some(({ envelope }) => envelope.slice !== null);
+  return dealt && holdings.some(({ dealer }) => dealer === attacker.bank);
 }
 
 /** Whether one of the versions that it had to open is not the one under its data root. */
-function misclaims({ context, bank, sent, heard }: Liar, seen: Seen): boolean {
+function misclaims({ context, bank, sent, heard: received }: Liar, seen: Seen): boolean {
   const { seal, table } = sealedBy(seen);
-  const { saltProof } = [...sent, ...heard].flatMap(({ message }) =>
+  const { saltProof } = [...sent, ...received].flatMap(({ message }) =>
     message.type === 'new-view' && message.view === seal.header.slot.view ? [message] : [],
   )[0]!;
   const encoded = encodeConflictTable(table!, classRule(seen.manifest));
@@ -63,21 +63,22 @@ export const PROVABLE: Readonly<Record<string, Provable>> = {
   'corrupt-slices': { kinds: ['bad-slices'], must: wasOpened },
   'split-slices': {
     kinds: ['two-slices'],
-    must: (liar, seen) =>
-      new Set(dealtInAgreed(liar, seen).map(({ dispersal: dealing }) => toHex(dealing.signature))).size > 1,
+    must: (attacker, seen) =>
+      new Set(dealtInAgreed(attacker, seen).map(({ dispersal: dealing }) => toHex(dealing.signature))).size >
+      1,
   },
-  'bad-shares': { kinds: ['bad-shares'], must: (liar, seen) => dealtInAgreed(liar, seen).length > 0 },
+  'bad-shares': { kinds: ['bad-shares'], must: (attacker, seen) => dealtInAgreed(attacker, seen).length > 0 },
   'false-attestation': {
     kinds: ['false-attestation'],
-    must: (liar, seen) => wasOpened(liar, seen) && misclaims(liar, seen),
+    must: (attacker, seen) => wasOpened(attacker, seen) && misclaims(attacker, seen),
   },
   'forge-stats': {
     kinds: ['bad-shares', 'bad-slices'],
-    must: (liar, seen) => {
-      if (!liar.context?.memory.get('deals falsely')) return false;
+    must: (attacker, seen) => {
+      if (!attacker.context?.memory.get('deals falsely')) return false;
       const { statistics } = seen.cell;
-      if (statistics === 'open') return wasOpened(liar, seen);
-      return statistics === 'aggregate' && dealtInAgreed(liar, seen).length > 0;
+      if (statistics === 'open') return wasOpened(attacker, seen);
+      return statistics === 'aggregate' && dealtInAgreed(attacker, seen).length > 0;
     },
   },
 };

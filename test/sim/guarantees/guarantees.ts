@@ -26,10 +26,10 @@ const STATES: Readonly<Record<string, readonly BankState[]>> = {
 
 /** Everything that must hold of a run with at most f liars, whatever they do. */
 export function expectGuarantees(seen: Seen): void {
-  const { record, honest, faults, manifest, liars } = seen;
+  const { record, honest, faults, manifest, liars: byzantine } = seen;
   expect(seen.violations).toEqual([]);
   expect(record.complete).toBe(true);
-  expect(liars).toHaveLength(faults);
+  expect(byzantine).toHaveLength(faults);
   const { inputs } = sealedBy(seen);
   const root = record.roots[honest[0]!];
   for (const bank of honest) {
@@ -43,16 +43,16 @@ export function expectGuarantees(seen: Seen): void {
   }
   const proven = new Set(seen.evidence.map(({ accused }) => accused));
   const states = bankStates(record, honest, proven);
-  for (const liar of liars) expectLiar(liar, seen, states[liar.bank]!);
+  for (const attacker of byzantine) expectLiar(attacker, seen, states[attacker.bank]!);
 }
 
 /** Proven to have done what it did, if that can be proven, and nothing else. */
-function expectLiar(liar: Liar, seen: Seen, state: BankState): void {
-  const { bank, adversary } = liar;
+function expectLiar(attacker: Liar, seen: Seen, state: BankState): void {
+  const { bank, adversary } = attacker;
   const names = seen.evidence.filter(({ accused }) => accused === bank).map(evidenceName);
   const provable = PROVABLE[adversary];
   for (const name of names) expect(provable?.kinds ?? [], `${bank}, ${adversary}`).toContain(name);
-  if (provable?.must(liar, seen)) expect(names, `${bank}, ${adversary}`).toHaveLength(1);
+  if (provable?.must(attacker, seen)) expect(names, `${bank}, ${adversary}`).toHaveLength(1);
   if (names.length > 0) expect(state).toBe('faulty');
   else expect(STATES[adversary] ?? ['agreed'], `${bank}, ${adversary}`).toContain(state);
 }
@@ -99,9 +99,9 @@ export function describeGuarantees(mixes: readonly string[], places?: readonly P
 }
 
 /** A strategy that did nothing in a run would pass it without being seen. */
-function expectDeviations({ liars, cell }: Seen): void {
-  for (const strategy of new Set(liars.map(({ adversary }) => adversary))) {
-    const did = liars.some(({ adversary, deviated }) => adversary === strategy && deviated);
+function expectDeviations({ liars: byzantine, cell }: Seen): void {
+  for (const strategy of new Set(byzantine.map(({ adversary }) => adversary))) {
+    const did = byzantine.some(({ adversary, deviated }) => adversary === strategy && deviated);
     expect(did, `${strategy} in ${nameOf(cell)}`).toBe(true);
   }
 }

@@ -145,11 +145,11 @@ export const heavySlices = defineAdversary({
   name: 'heavy-slices',
   description: 'signs slices with large, wrong fragments, to make the evidence against it large',
   attack: replaceDealing((read, context) => {
-    const { header, fragments: parcels } = dealFrom(ownData(context), read, context);
+    const { header, fragments } = dealFrom(ownData(context), read, context);
     const fragment = new Uint8Array(Math.min(LONG_FRAGMENT_BYTES, maxFragment(context.manifest.size)));
     return (receiver) => {
-      const { slice, share } = parcels[receiver]!;
-      return { header, parcel: { slice: slice && { ...slice, fragment }, share } };
+      const { slice, share } = fragments[receiver]!;
+      return { header, avidFragment: { slice: slice && { ...slice, fragment }, share } };
     };
   }),
 });
@@ -274,7 +274,7 @@ export const evidenceBomb = defineAdversary({
     const own = ownData(context);
     const dealt = dealFrom(own, read, context);
     if (!dealt.header.dispersal)
-      return (receiver) => ({ header: dealt.header, parcel: dealt.fragments[receiver]! });
+      return (receiver) => ({ header: dealt.header, avidFragment: dealt.fragments[receiver]! });
     const place = dispersalContext(manifest, dealt.header, commitmentIn(read, index).dataRoot);
     const payload = new Uint8Array(
       Math.min(MAX_JUNK_BYTES, payloadLimit(manifest, dealt.claims.items.length)),
@@ -283,7 +283,7 @@ export const evidenceBomb = defineAdversary({
     const junk = deal({ ...dispersalShape(manifest), payload, context: place, entropy });
     return (receiver): DealtFragment => ({
       header: { ...dealt.header, dispersal: junk.header },
-      parcel: { slice: junk.slices[receiver]!, share: dealt.fragments[receiver]!.share },
+      avidFragment: { slice: junk.slices[receiver]!, share: dealt.fragments[receiver]!.share },
     });
   }),
 });

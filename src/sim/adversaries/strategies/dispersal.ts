@@ -34,12 +34,8 @@ export const corruptSlices = defineAdversary({
   description: 'deals slices that every bank accepts, but that are inconsistent when they are reconstructed',
   attack: replaceDealing((read, context) => {
     const dealt = dealFrom(ownData(context), read, context);
-    const { header, fragments: parcels } = corruptFragment(
-      dealt,
-      context.manifest,
-      commitmentIn(read, context.index),
-    );
-    return (receiver) => ({ header, parcel: parcels[receiver]! });
+    const { header, fragments } = corruptFragment(dealt, context.manifest, commitmentIn(read, context.index));
+    return (receiver) => ({ header, avidFragment: fragments[receiver]! });
   }),
 });
 
@@ -84,8 +80,8 @@ export const splitSlices = defineAdversary({
     const deals = [ownData(context), other].map((own) => dealFrom(own, read, context));
     const halves = drawHonestHalf(context);
     return (receiver) => {
-      const { header, fragments: parcels } = deals[halves.has(receiver) ? 1 : 0]!;
-      return { header, parcel: parcels[receiver]! };
+      const { header, fragments } = deals[halves.has(receiver) ? 1 : 0]!;
+      return { header, avidFragment: fragments[receiver]! };
     };
   }),
 });
@@ -101,11 +97,11 @@ export const badShares = defineAdversary({
   name: 'bad-shares',
   description: 'sends signed but wrong shares to half of the banks',
   attack: replaceDealing((read, context) => {
-    const { header, fragments: parcels } = dealFrom(ownData(context), read, context);
+    const { header, fragments } = dealFrom(ownData(context), read, context);
     const victims = drawHonestHalf(context);
     return (receiver) => {
-      const parcel = parcels[receiver]!;
-      return { header, parcel: victims.has(receiver) ? wrongShares(parcel) : parcel };
+      const avidFragment = fragments[receiver]!;
+      return { header, avidFragment: victims.has(receiver) ? wrongShares(avidFragment) : avidFragment };
     };
   }),
 });

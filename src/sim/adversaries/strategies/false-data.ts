@@ -28,8 +28,8 @@ export const falsify = defineAdversary({
 export const collude = defineAdversary({
   name: 'collude',
   description: 'all colluding banks make the same changes to the same 5% of the records',
-  records: (dataset, { sharedRandom: common }: RecordsContext) => {
-    const seed = common.fork('lie').bytes(32);
+  records: (dataset, { sharedRandom }: RecordsContext) => {
+    const seed = sharedRandom.fork('lie').bytes(32);
     return Dataset.fromRecords(
       dataset.schema,
       dataset.entries.map(({ values, keyDigest }) => {
@@ -90,8 +90,8 @@ export const disputeStorm = defineAdversary({
   name: 'dispute-storm',
   description:
     'commits to a false version of every record, half of them shared with its accomplices, to force records to be opened',
-  records: (dataset, { random, sharedRandom: common }) => {
-    const seed = common.fork('storm').bytes(32);
+  records: (dataset, { random, sharedRandom }) => {
+    const seed = sharedRandom.fork('storm').bytes(32);
     const rows = dataset.entries.map(({ values, keyDigest }) => {
       const shared = new Random(concatBytes(seed, keyDigest, utf8('version')));
       return misstateField(dataset.schema, values, shared.chance(0.5) ? shared : random);

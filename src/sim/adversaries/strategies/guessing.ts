@@ -25,7 +25,7 @@ import { honestServers, signRequest } from '../toolkit/oprf-requests.js';
 export interface GuessingGoal {
   /** Returns the digests to test, most wanted first. Digests that were already evaluated are skipped. */
   readonly guesses: (context: OprfAttackContext) => Iterable<Uint8Array>;
-  readonly onEvaluated?: (digest: Uint8Array, witness: Uint8Array) => void;
+  readonly onEvaluated?: (digest: Uint8Array, element: Uint8Array) => void;
 }
 
 interface Guess {
@@ -206,8 +206,8 @@ export const guessedRecords = defineAdversary({
   name: 'guessed-records',
   description:
     'private profile: adds two guessed records for each of its own, and requests OPRF outputs for all of them',
-  records: (dataset, { isPrivate: isTagged, random }) => {
-    if (!isTagged) return dataset;
+  records: (dataset, { isPrivate, random }) => {
+    if (!isPrivate) return dataset;
     const { schema, entries } = dataset;
     return Dataset.build(schema, (add) => {
       for (const { values } of entries) add(values);

@@ -137,11 +137,11 @@ function twoFacedPlanOf(context: AttackContext): TwoFacedPlan {
  * slots.
  */
 function inLastSlot(message: MessageOf<'draft'>, context: AttackContext): MessageOf<'draft'> | null {
-  const { draft, inclusionRequests: amendments } = message;
+  const { draft, inclusionRequests } = message;
   const index = lastSlotIndex(context.manifest.faults);
   if (draft.header.slot.index >= index) return null;
   const header = { ...draft.header, slot: { ...draft.header.slot, index } };
-  return { ...signDraft({ ...draft, header }, context), inclusionRequests: amendments };
+  return { ...signDraft({ ...draft, header }, context), inclusionRequests };
 }
 
 /**

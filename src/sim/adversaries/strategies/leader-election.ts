@@ -173,8 +173,8 @@ export const grindSchedule = defineAdversary({
     return outgoing.filter(({ bytes }) => {
       const message = context.decode(bytes);
       if (tactic === 'withhold-draft' && message.type === 'draft') {
-        const { vrfProof: opening, slot } = message.draft.header;
-        return favorsAccomplice(context, opening, slot.view);
+        const { vrfProof, slot } = message.draft.header;
+        return favorsAccomplice(context, vrfProof, slot.view);
       }
       if (tactic === 'withhold-commitment' && message.type === 'commitment') {
         const { received } = context;

@@ -132,8 +132,8 @@ function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext)
 }
 
 function replayRequests(context: OprfAttackContext): OprfSend[] {
-  const { intercepted: overheard, random, periodEnd, manifest } = context;
-  const bodies = overheard.map(oprfBodyOf);
+  const { intercepted, random, periodEnd, manifest } = context;
+  const bodies = intercepted.map(oprfBodyOf);
   const isPaid = (request: OprfRequest, batch = batchId(request.blinded)) =>
     bodies.some(
       (body) =>
@@ -142,7 +142,7 @@ function replayRequests(context: OprfAttackContext): OprfSend[] {
         equalBytes(body.batch, batch) &&
         body.evaluated.length === request.blinded.length,
     );
-  const stolen = random.shuffle(overheard.filter(isOprfRequest)).slice(0, REPLAYED_REQUESTS);
+  const stolen = random.shuffle(intercepted.filter(isOprfRequest)).slice(0, REPLAYED_REQUESTS);
   return [
     ...stolen.flatMap((bytes) => misuses(bytes, isPaid(oprfBodyOf(bytes) as OprfRequest), context)),
     ...honestServers(context).map((to) =>
@@ -181,11 +181,11 @@ export const oldKey = defineAdversary({
     'private profile: answers with its previous key share, requests under the previous key, and uses OPRF outputs of that key',
   oprf: (outgoing, context) => {
     if (!context.isFirstStep) return withOldShare(outgoing, context);
-    const { dataset: book, former, group, manifest, random, forgeElement: pretend } = context;
-    for (const entry of book.entries.filter(() => random.chance(0.5)))
+    const { dataset, former, group, manifest, random, forgeElement } = context;
+    for (const entry of dataset.entries.filter(() => random.chance(0.5)))
       for (const digest of [entry.keyDigest, entry.digest]) {
         const element = former ? former.cache.get(digest) : witnessOf(group, FOREIGN_KEY, digest);
-        if (element) pretend(digest, element);
+        if (element) forgeElement(digest, element);
       }
     const version = manifest.oprf!.version - 1;
     return [...honestServers(context).map((to) => signRequest(to, context, { version })), ...outgoing];
@@ -205,12 +205,12 @@ export const falseOprfElement = defineAdversary({
   name: 'false-oprf-element',
   description:
     'private profile: commits to true records with made-up OPRF elements shared with its accomplices, and corrupts the elements it sends',
-  oprf: (outgoing, { isFirstStep, dataset: book, sharedRandom: common, forgeElement: pretend }) => {
+  oprf: (outgoing, { isFirstStep, dataset, sharedRandom, forgeElement }) => {
     const makeUp = (digest: Uint8Array, share: number): void => {
-      const choice = common.fork(toHex(digest));
-      if (choice.chance(share)) pretend(digest, choice.bytes(OPRF_ELEMENT_LENGTH));
+      const choice = sharedRandom.fork(toHex(digest));
+      if (choice.chance(share)) forgeElement(digest, choice.bytes(OPRF_ELEMENT_LENGTH));
     };
-    for (const { keyDigest, digest } of isFirstStep ? book.entries : []) {
+    for (const { keyDigest, digest } of isFirstStep ? dataset.entries : []) {
       makeUp(keyDigest, FALSE_KEYS);
       makeUp(digest, FALSE_RECORDS);
     }

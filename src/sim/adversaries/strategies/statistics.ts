@@ -38,8 +38,8 @@ const excesses = new WeakMap<Dataset, readonly bigint[]>();
  */
 export const falsifyStatistics =
   (where: 'common' | 'row'): NonNullable<Adversary['records']> =>
-  (dataset, { datasets = [], requiresProofs: isProven, random }) => {
-    if (!isProven) return dataset;
+  (dataset, { datasets = [], requiresProofs, random }) => {
+    if (!requiresProofs) return dataset;
     const { schema, entries } = dataset;
     const held = datasets.map((data) => new Set(data.entries.map(({ digest }) => toHex(digest))));
     const [chosen] = entries
@@ -146,12 +146,12 @@ class OtherFigures extends OwnData {
 
 const dealOtherFigures = replaceDealing((read, context) => {
   const { dataset, secrets } = context;
-  const { header, fragments: parcels } = dealFrom(
+  const { header, fragments } = dealFrom(
     new OtherFigures(dataset, secrets.vault, ownDataPlace(context)),
     read,
     context,
   );
-  return (receiver) => ({ header, parcel: parcels[receiver]! });
+  return (receiver) => ({ header, avidFragment: fragments[receiver]! });
 });
 
 /**

@@ -22,11 +22,11 @@ import type { Adversary, AttackContext } from '../adversary.js';
 import { decodeDraft, trackDrafts } from './drafts.js';
 
 /** The fragment that one receiver is sent, and the header that comes with it. */
-export type DealtFragment = Pick<DealtSlices, 'header'> & { readonly parcel: AvidFragment };
+export type DealtFragment = Pick<DealtSlices, 'header'> & { readonly avidFragment: AvidFragment };
 
 /** Finds the draft under which the core dealt these slices, by checking their signature. */
 function findDealtDraft(
-  { slot, dispersal: dealing }: MessageOf<'slices'>,
+  { slot, dispersal }: MessageOf<'slices'>,
   drafts: Iterable<DraftProposal>,
   context: AttackContext,
 ): DecodedDraft | null {
@@ -35,8 +35,8 @@ function findDealtDraft(
     if (draft.header.slot.view !== slot.view || draft.header.slot.index !== slot.index) continue;
     const read = decodeDraft(context, draft);
     if (!read) continue;
-    const statement = slicesStatement(headerOf(read, index, dealing));
-    if (verifySignedStatement(manifest, suite, index, { statement, signature: dealing.signature }))
+    const statement = slicesStatement(headerOf(read, index, dispersal));
+    if (verifySignedStatement(manifest, suite, index, { statement, signature: dispersal.signature }))
       return read;
   }
   return null;
@@ -77,12 +77,12 @@ export function replaceDealing(
       if (!read) return [send];
       const name = toHex(read.digest);
       if (!deals.has(name)) deals.set(name, redeal(read, context));
-      const { header, parcel } = deals.get(name)!(send.to);
-      const { dispersal: dealing, statistics } = header;
+      const { header, avidFragment } = deals.get(name)!(send.to);
+      const { dispersal, statistics } = header;
       const place = { epoch, slot, root: slicesRoot(header) };
-      const signed = envelopeStatement(place, send.to, digestAvidFragment(parcel));
-      const part = { dispersal: dealing, statistics, signature: sign(slicesStatement(header)) };
-      const envelope = { ...parcel, signature: sign(signed) };
+      const signed = envelopeStatement(place, send.to, digestAvidFragment(avidFragment));
+      const part = { dispersal, statistics, signature: sign(slicesStatement(header)) };
+      const envelope = { ...avidFragment, signature: sign(signed) };
       return [{ ...send, bytes: encode({ type: 'slices', epoch, slot, dispersal: part, envelope }) }];
     });
   };

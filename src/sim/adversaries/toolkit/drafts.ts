@@ -77,7 +77,7 @@ export function trackDrafts(
  * empty, the common root is falsified instead.
  */
 export function falsifyDraft(
-  { draft, inclusionRequests: amendments }: MessageOf<'draft'>,
+  { draft, inclusionRequests }: MessageOf<'draft'>,
   context: AttackContext,
 ): MessageOf<'draft'> {
   const { manifest, random, bank } = context;
@@ -89,7 +89,7 @@ export function falsifyDraft(
     truth.rows.length === 0
       ? withFalseCommonRoot(draft, random)
       : withTable(draft, falseTable(truth, rule, random), rule);
-  return { ...signDraft(lie, context), inclusionRequests: amendments };
+  return { ...signDraft(lie, context), inclusionRequests };
 }
 
 /** Signs a draft as its leader, without any inclusion requests. */
@@ -128,8 +128,8 @@ function falseTable({ inputs, rows }: ConflictTable, rule: TableRule, random: Ra
 export function holdingsOf(row: ConflictRow, random: Random): (Uint8Array | null)[] {
   const madeUp = (v: number): Uint8Array => {
     const digest = random.bytes(16);
-    const { bits = 0, values: of = [] } = row.prefixes ?? {};
-    for (const [i, byte] of firstBits(digest, bits).entries()) digest[i]! ^= byte ^ of[v]![i]!;
+    const { bits = 0, values = [] } = row.prefixes ?? {};
+    for (const [i, byte] of firstBits(digest, bits).entries()) digest[i]! ^= byte ^ values[v]![i]!;
     return digest;
   };
   const digests = row.digests.map((digest, v) => digest ?? madeUp(v));

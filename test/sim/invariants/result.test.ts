@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Entry } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { book, entry, guarantees, judge, RIGHT } from './oracle-epoch-fixture.js';
+import { book, entry, guarantees, judge, RIGHT } from './epoch-fixture.js';
 
 const partial = defineSchema({
   name: 'tiny',
@@ -31,26 +31,26 @@ describe('the result', () => {
   });
 
   it('is wrong when a key is decided that f banks hold, or none', () => {
-    const books = [book([1, 'a'], [6, 'f']), book([1, 'a']), book([1, 'a']), book([1, 'a'])];
-    const rows = [entry(books[0]!, 1)];
-    expect(judge({ books, all: { rows } })).toEqual([]);
-    for (const more of [entry(books[0]!, 6), entry(book([7, 'g']), 7)])
-      expect(judge({ books, sealed: { 0: { rows: [...rows, more] } }, all: { rows } })).toEqual([
+    const datasets = [book([1, 'a'], [6, 'f']), book([1, 'a']), book([1, 'a']), book([1, 'a'])];
+    const rows = [entry(datasets[0]!, 1)];
+    expect(judge({ books: datasets, all: { rows } })).toEqual([]);
+    for (const more of [entry(datasets[0]!, 6), entry(book([7, 'g']), 7)])
+      expect(judge({ books: datasets, sealed: { 0: { rows: [...rows, more] } }, all: { rows } })).toEqual([
         expect.stringMatching(/^result: epoch 0: north decided key [0-9a-f]{8} that the inputs leave open$/),
       ]);
   });
 
   it('is wrong when a key is settled without most of its honest holders: then more than f banks lie', () => {
     // Two liars where one is borne: with one of two honest banks they settle key 2.
-    const books = [
+    const datasets = [
       book([1, 'a'], [2, 'b']),
       book([1, 'a'], [2, 'x']),
       book([1, 'a'], [2, 'x']),
       book([1, 'a'], [2, 'x']),
     ];
-    const rows = [entry(books[1]!, 1), entry(books[1]!, 2)];
+    const rows = [entry(datasets[1]!, 1), entry(datasets[1]!, 2)];
     const facts = { honest: [0, 1], timely: false };
-    const violations = judge({ books, facts, all: { rows } });
+    const violations = judge({ books: datasets, facts, all: { rows } });
     expect(violations).toHaveLength(1);
     expect(violations[0]).toMatch(
       /^result: epoch 0: key [0-9a-f]{8} settled without most of its honest holders$/,
@@ -58,12 +58,12 @@ describe('the result', () => {
   });
 
   it('counts absence only where it is a claim', () => {
-    const books = [book([5, 'e']), book(), book(), book()];
-    const row = entry(books[0]!, 5);
-    const two = [books[0]!, books[0]!, book(), book()];
+    const datasets = [book([5, 'e']), book(), book(), book()];
+    const row = entry(datasets[0]!, 5);
+    const two = [datasets[0]!, datasets[0]!, book(), book()];
     // Where it is, three of four settle that there is no such record; where it is not, two holders settle that there is.
-    expect(judge({ books, all: { rows: [] } })).toEqual([]);
-    expect(guarantees(judge({ books, all: { rows: [row] } }))).toEqual(['result']);
+    expect(judge({ books: datasets, all: { rows: [] } })).toEqual([]);
+    expect(guarantees(judge({ books: datasets, all: { rows: [row] } }))).toEqual(['result']);
     expect(judge({ books: two, all: { rows: [] } })).toEqual([]);
     expect(judge({ books: two, facts: { schema: partial }, all: { rows: [row] } })).toEqual([]);
     expect(guarantees(judge({ books: two, facts: { schema: partial }, all: { rows: [] } }))).toEqual([

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { VoteOrderChecker } from '../../../src/sim/invariants/equivocation.js';
-import { FACTS } from './oracle-fixture.js';
+import { FACTS } from './checker-fixture.js';
 
 type Step = readonly [from: number, said: 'prepare' | 'commit' | 'timeout', view: number, index?: number];
 
 function alarmsOf(steps: readonly Step[], epochs: readonly number[] = []): string[] {
   const alarms: string[] = [];
-  const watch = new VoteOrderChecker(FACTS, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
+  const checker = new VoteOrderChecker(FACTS, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
   for (const [i, [from, said, view, index = 0]] of steps.entries()) {
     const epoch = epochs[i] ?? 0;
     const message =
       said === 'timeout'
         ? { type: said, epoch, view }
         : { type: 'vote', phase: said, epoch, slot: { view, index } };
-    watch.onMessage(from, message as Message);
+    checker.onMessage(from, message as Message);
   }
   return alarms;
 }

@@ -3,7 +3,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
 import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
-import { HEADER } from './oracle-fixture.js';
+import { HEADER } from './checker-fixture.js';
 
 const schema = defineSchema({
   name: 'tiny',
@@ -89,25 +89,25 @@ interface Deviation {
   readonly sealed?: Readonly<Record<number, Sealed | null>>;
   readonly all?: Sealed;
   /** Before anything is agreed. */
-  readonly early?: (oracle: InvariantChecker) => void;
+  readonly early?: (checker: InvariantChecker) => void;
   /** After it is agreed, before anybody seals. */
-  readonly late?: (oracle: InvariantChecker) => void;
+  readonly late?: (checker: InvariantChecker) => void;
 }
 
 /** The violations that the oracle finds in a fabricated epoch. */
 export function judge(deviation: Deviation = {}): string[] {
-  const oracle = new InvariantChecker({ ...FACTS, ...deviation.facts });
-  oracle.beginEpoch(0, deviation.books ?? BOOKS);
-  for (let bank = 0; bank < 4; bank++) oracle.onOutput(bank, view(0));
-  deviation.early?.(oracle);
-  for (let bank = 0; bank < 4; bank++) oracle.onOutput(bank, agreed());
-  deviation.late?.(oracle);
+  const checker = new InvariantChecker({ ...FACTS, ...deviation.facts });
+  checker.beginEpoch(0, deviation.books ?? BOOKS);
+  for (let bank = 0; bank < 4; bank++) checker.onOutput(bank, view(0));
+  deviation.early?.(checker);
+  for (let bank = 0; bank < 4; bank++) checker.onOutput(bank, agreed());
+  deviation.late?.(checker);
   for (let bank = 0; bank < 4; bank++) {
     const special = deviation.sealed?.[bank];
-    if (special !== null) oracle.onOutput(bank, sealed({ ...deviation.all, ...special }));
+    if (special !== null) checker.onOutput(bank, sealed({ ...deviation.all, ...special }));
   }
-  oracle.endEpoch();
-  return [...oracle.violations];
+  checker.endEpoch();
+  return [...checker.violations];
 }
 
 export const guarantees = (violations: readonly string[]): string[] => [

@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
 import { EvidenceChecker } from '../../../src/sim/invariants/accountability.js';
-import { FACTS } from './oracle-fixture.js';
+import { FACTS } from './checker-fixture.js';
 
 function judged(holders: readonly number[], timely = true): string[] {
   const alarms: string[] = [];
-  const watch = new EvidenceChecker({ ...FACTS, timely }, (guarantee, what) =>
+  const checker = new EvidenceChecker({ ...FACTS, timely }, (guarantee, what) =>
     alarms.push(`${guarantee}: ${what}`),
   );
-  for (const bank of holders) watch.onEvidence(bank, 3);
-  watch.check();
+  for (const bank of holders) checker.onEvidence(bank, 3);
+  checker.check();
   return alarms;
 }
 
 describe('EvidenceWatch', () => {
   it('rings for honest banks that do not have a proof which another one has', () => {
-    expect(judged([0])).toEqual(['accountability: east, south was not shown the proof against west']);
-    expect(judged([0, 2])).toEqual(['accountability: east was not shown the proof against west']);
+    expect(judged([0])).toEqual(['accountability: east, south did not receive the evidence against west']);
+    expect(judged([0, 2])).toEqual(['accountability: east did not receive the evidence against west']);
   });
 
   it('does not ring when all have it or nobody, nor where messages may be late', () => {

@@ -22,24 +22,24 @@ const heldBy = (count: number): Dataset[] => ids.map((_, bank) => (bank < count 
 /** A checker of seven banks, of which f and g are Byzantine. */
 function checker() {
   const alarms: string[] = [];
-  const watch = new PrivacyChecker(
+  const subChecker = new PrivacyChecker(
     { ids, faults: 2, schema, rateLimit: 100, honest: [0, 1, 2, 3, 4], timely: true },
     { opensStatistics: false, oprfElementBytes: 0, viewKey: () => new Uint8Array(32) },
     (_, what) => alarms.push(what),
   );
-  return { watch, alarms };
+  return { watch: subChecker, alarms };
 }
 
 describe('the checker of what banks can know', () => {
   it('judges a record by the holders in its own epoch, however late it is sent', () => {
-    const { watch, alarms } = checker();
-    watch.beginEpoch(0, heldBy(2));
-    watch.beginEpoch(1, heldBy(3));
+    const { watch: subChecker, alarms } = checker();
+    subChecker.beginEpoch(0, heldBy(2));
+    subChecker.beginEpoch(1, heldBy(3));
     const records = [{ id: new Uint8Array(8), record }];
-    watch.onMessage(0, 4, { type: 'records', epoch: 1, records });
-    watch.onMessage(0, 1, { type: 'records', epoch: 0, records });
+    subChecker.onMessage(0, 4, { type: 'records', epoch: 1, records });
+    subChecker.onMessage(0, 1, { type: 'records', epoch: 0, records });
     expect(alarms).toEqual([]);
-    watch.onMessage(0, 4, { type: 'records', epoch: 0, records });
+    subChecker.onMessage(0, 4, { type: 'records', epoch: 0, records });
     expect(alarms).toEqual([expect.stringMatching(/^e can read a record of epoch 0 .* are a and b$/)]);
   });
 
@@ -48,29 +48,29 @@ describe('the checker of what banks can know', () => {
     const records = [{ index: 0, salt: new Uint8Array(32), record }];
     const payload = encode(payloadCodec(1), { records, proof: [], statistics: null });
     const { header, slices } = deal({ ...shape, payload, context, entropy: new Uint8Array(32) });
-    const { watch, alarms } = checker();
-    watch.beginEpoch(0, heldBy(1));
-    watch.onDealing(Dealing.accept(header, context, shape, payload.length));
+    const { watch: subChecker, alarms } = checker();
+    subChecker.beginEpoch(0, heldBy(1));
+    subChecker.onDealing(Dealing.accept(header, context, shape, payload.length));
     for (const [to, slice] of slices.entries())
-      watch.onMessage(0, to, {
+      subChecker.onMessage(0, to, {
         type: 'slices',
         epoch: 0,
         dispersal: { dispersal: header },
         envelope: { slice },
       } as Message);
-    watch.check();
+    subChecker.check();
     expect(alarms).toEqual([]);
 
     // Two epochs later one honest bank releases its slice. That makes f + 1 shares for the coalition, and two for bank c.
-    for (const epoch of [1, 2]) watch.beginEpoch(epoch, heldBy(7));
+    for (const epoch of [1, 2]) subChecker.beginEpoch(epoch, heldBy(7));
     const release = {
       type: 'release',
       certificate: { epoch: 0 },
       slices: [{ dealer: 0, slice: slices[1] }],
       share: null,
     };
-    for (const to of [2, 6]) watch.onMessage(1, to, release as unknown as Message);
-    watch.check();
+    for (const to of [2, 6]) subChecker.onMessage(1, to, release as unknown as Message);
+    subChecker.check();
     expect(alarms).toEqual([expect.stringMatching(/^f and g can read a record of epoch 0/)]);
   });
 });

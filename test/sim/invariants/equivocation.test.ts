@@ -17,18 +17,18 @@ const vote = (signature: number, changes: object = {}): Message =>
     ...changes,
   }) as Message;
 
-function heard(...said: readonly (readonly [number, Message])[]): string[] {
+function received(...said: readonly (readonly [number, Message])[]): string[] {
   const alarms: string[] = [];
   const ids = ['a', 'b'];
   const facts = { ids, faults: 0, schema: PAYMENTS, rateLimit: 0, honest: [0, 1], timely: true };
-  const watch = new EquivocationChecker(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
-  for (const [from, message] of said) watch.onMessage(from, message);
+  const checker = new EquivocationChecker(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
+  for (const [from, message] of said) checker.onMessage(from, message);
   return alarms;
 }
 
 describe('StatementWatch', () => {
   it('rings when a bank says two things in one place, however often it restarted in between', () => {
-    expect(heard([0, vote(1)], [0, vote(1)], [0, vote(2)])).toEqual([
+    expect(received([0, vote(1)], [0, vote(1)], [0, vote(2)])).toEqual([
       'integrity: honest a contradicts itself: prepare 0/0.0',
     ]);
   });
@@ -41,7 +41,7 @@ describe('StatementWatch', () => {
       [0, vote(5, { epoch: 1 })],
       [1, vote(6)],
     ];
-    expect(heard([0, vote(1)], ...others)).toEqual([]);
+    expect(received([0, vote(1)], ...others)).toEqual([]);
   });
 
   it('knows what of each kind may be said once, and what may be repeated', () => {
@@ -57,10 +57,10 @@ describe('StatementWatch', () => {
     };
     for (const [type, make] of Object.entries(pairs)) {
       const [one, other] = [1, 2].map((s) => make(s) as unknown as Message);
-      expect(heard([0, one!], [0, one!]), type).toEqual([]);
-      expect(heard([0, one!], [0, other!]), type).toHaveLength(1);
+      expect(received([0, one!], [0, one!]), type).toEqual([]);
+      expect(received([0, one!], [0, other!]), type).toHaveLength(1);
     }
     const want = (s: number) => ({ type: 'want', epoch: 0, value: null, signature: bytes(s) }) as Message;
-    expect(heard([0, want(1)], [0, want(2)])).toEqual([]);
+    expect(received([0, want(1)], [0, want(2)])).toEqual([]);
   });
 });

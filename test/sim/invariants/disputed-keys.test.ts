@@ -6,17 +6,17 @@ import type { Value } from '../../../src/data/schema/value.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
-import { type Fabricated, judge as judgeAll, LEDGER, withValue } from './oracle-fixture.js';
+import { type Fabricated, judge as judgeAll, LEDGER, withValue } from './checker-fixture.js';
 
 type Row = readonly [id: bigint, text: string, amount: bigint, rate: bigint, owner: string, booked: bigint];
-const book = (...rows: readonly Row[]): Dataset => Dataset.fromRecords(LEDGER, rows);
+const dataset = (...rows: readonly Row[]): Dataset => Dataset.fromRecords(LEDGER, rows);
 /** Key 1 is unanimous; key 2 is disputed, three honest banks and a liar with four versions of it. */
 const COMMON: Row = [1n, 'a', 1n, 1n, 'o', 1n];
 const BOOKS = [
-  book(COMMON, [2n, 'x', 100n, 10n, 'north', 1000n]),
-  book(COMMON, [2n, 'x', 104n, 12n, 'east', 2000n]),
-  book(COMMON, [2n, 'x', 110n, 14n, 'south', 3000n]),
-  book(COMMON, [2n, 'y', 999n, 99n, 'west', 9000n]),
+  dataset(COMMON, [2n, 'x', 100n, 10n, 'north', 1000n]),
+  dataset(COMMON, [2n, 'x', 104n, 12n, 'east', 2000n]),
+  dataset(COMMON, [2n, 'x', 110n, 14n, 'south', 3000n]),
+  dataset(COMMON, [2n, 'y', 999n, 99n, 'west', 9000n]),
 ];
 const entry = (bank: number, id: bigint): Entry =>
   BOOKS[bank]!.entries.find(({ values }) => values[0] === id)!;
@@ -36,7 +36,8 @@ const decided = (field: string, value: Value | undefined): string[] =>
   });
 const unruly = (field: string): string[] =>
   ['north', 'east', 'south'].map(
-    (bank) => `result: epoch 0: ${bank} decided field ${field} of ${keyName} as no rule decides it`,
+    (bank) =>
+      `result: epoch 0: ${bank} decided field ${field} of ${keyName} with a value that no rule allows`,
   );
 
 describe('a disputed key', () => {
@@ -70,12 +71,12 @@ describe('a disputed key', () => {
   });
 
   it('may be decided as a liar says who is trusted', () => {
-    const books = [...BOOKS.slice(0, 1), book(COMMON), ...BOOKS.slice(2)];
+    const datasets = [...BOOKS.slice(0, 1), dataset(COMMON), ...BOOKS.slice(2)];
     const rows = () => [
       UNANIMOUS,
       withValue({ ...entry(0, 2n), values: DECIDED.values as Value[] }, 'owner', 'west'),
     ];
-    expect(judge({ books, rows })).toEqual([]);
+    expect(judge({ books: datasets, rows })).toEqual([]);
   });
 
   it('must have what honest holders say who outvote all others', () => {
@@ -88,7 +89,7 @@ describe('a disputed key', () => {
   it('must be in the result when its versions are open, and need not when they are not', () => {
     const rows = () => [UNANIMOUS];
     expect(judge({ rows })).toContain(
-      `result: epoch 0: north left ${keyName} open though its versions are open`,
+      `result: epoch 0: north left ${keyName} undecided although its versions were opened`,
     );
     const request = (right: ReconcileRequest): ReconcileRequest => ({ ...right, versions: new Map() });
     expect(judge({ rows, request, facts: { timely: false } })).toEqual([]);
@@ -148,11 +149,11 @@ describe('the versions of a disputed key', () => {
     );
     const opened = versionsOf(() => [entry(0, 2n)]);
     expect(judge({ rows, facts: { rateLimit: 0 }, request: opened })).toContain(
-      'confidentiality: epoch 0: north was given versions of a row that stays shut',
+      'confidentiality: epoch 0: north was given versions of a row that stays closed',
     );
     const unshut = (right: ReconcileRequest): ReconcileRequest => ({ ...right, closed: new Map() });
     expect(judge({ rows, facts: { rateLimit: 0 }, request: unshut })).toContain(
-      'result: epoch 0: north shuts other rows than the disclosure rules do',
+      'result: epoch 0: north closes different rows than the disclosure rules require',
     );
   });
 
@@ -162,7 +163,7 @@ describe('the versions of a disputed key', () => {
       closed: new Map(right.table.rows.map((row) => [row, 'rate-limit'])),
     });
     expect(judge({ request: shut })).toContain(
-      'result: epoch 0: north shuts other rows than the disclosure rules do',
+      'result: epoch 0: north closes different rows than the disclosure rules require',
     );
   });
 });
@@ -187,7 +188,7 @@ describe('the table', () => {
   it('must list honest banks as they are', () => {
     for (const version of [0, 1])
       expect(judge({ request: withColumn(1, version) })).toContain(
-        `result: epoch 0: the table has ${keyName} otherwise than honest banks`,
+        `result: epoch 0: the table has ${keyName} differently from what honest banks hold`,
       );
   });
 
@@ -220,7 +221,8 @@ describe('opening', () => {
     to: null,
     keyDigest: entry(bank, id).keyDigest,
   });
-  const send = (message: unknown) => (oracle: InvariantChecker) => oracle.onMessage(0, 1, message as Message);
+  const send = (message: unknown) => (checker: InvariantChecker) =>
+    checker.onMessage(0, 1, message as Message);
   const release = send({ type: 'release', certificate: { epoch: 0 }, slices: [] });
   const slot = { view: 0, index: 0 };
   const dealing = { signature: new Uint8Array(64) };
@@ -228,7 +230,7 @@ describe('opening', () => {
     send({ type: 'slices', epoch: 0, slot, dealing, envelope: { slice: { index } } });
 
   it('is right after agreement, of what is disputed', () => {
-    expect(judge({ late: (oracle) => oracle.onOutput(0, disclosed(0, 2n)) })).toEqual([]);
+    expect(judge({ late: (checker) => checker.onOutput(0, disclosed(0, 2n)) })).toEqual([]);
     expect(judge({ late: release })).toEqual([]);
     expect(judge({ early: slicesFor(1) })).toEqual([]);
   });
@@ -237,58 +239,62 @@ describe('opening', () => {
     expect(judge({ early: release })).toEqual([
       'confidentiality: epoch 0: north released slices before the inputs were agreed',
     ]);
-    expect(judge({ early: (oracle) => oracle.onOutput(0, disclosed(0, 2n)) })).toEqual([
+    expect(judge({ early: (checker) => checker.onOutput(0, disclosed(0, 2n)) })).toEqual([
       'confidentiality: epoch 0: north opened a record before the inputs were agreed',
     ]);
   });
 
   it('is a leak of what is not disputed, or beyond the rate limit', () => {
-    const leak = 'confidentiality: epoch 0: north opened a record that nobody may demand';
-    expect(judge({ late: (oracle) => oracle.onOutput(0, disclosed(0, 1n)) })).toEqual([leak]);
-    const late = (oracle: InvariantChecker) => oracle.onOutput(0, disclosed(0, 2n));
+    const leak = 'confidentiality: epoch 0: north opened a record that it was not required to open';
+    expect(judge({ late: (checker) => checker.onOutput(0, disclosed(0, 1n)) })).toEqual([leak]);
+    const late = (checker: InvariantChecker) => checker.onOutput(0, disclosed(0, 2n));
     expect(judge({ late, rows: () => [UNANIMOUS], facts: { rateLimit: 0 } })).toEqual([leak]);
   });
 
   it('is a leak by the third holder of a version, where two suffice', () => {
-    const books = [...BOOKS.slice(0, 1), BOOKS[0]!, BOOKS[0]!, BOOKS[3]!];
-    const alike = [...books.slice(0, 1), book(COMMON), BOOKS[0]!, BOOKS[3]!];
+    const datasets = [...BOOKS.slice(0, 1), BOOKS[0]!, BOOKS[0]!, BOOKS[3]!];
+    const alike = [...datasets.slice(0, 1), dataset(COMMON), BOOKS[0]!, BOOKS[3]!];
     const rows = () => [UNANIMOUS, entry(0, 2n)];
     // Three of four settle it: nobody opens anything.
-    expect(judge({ books, rows, late: (oracle) => oracle.onOutput(0, disclosed(0, 2n)) })).toHaveLength(1);
-    expect(judge({ books: alike, rows, late: (oracle) => oracle.onOutput(2, disclosed(0, 2n)) })).toEqual([]);
     expect(
-      judge({ books: alike, rows, late: (oracle) => oracle.onOutput(1, disclosed(0, 2n)) }),
+      judge({ books: datasets, rows, late: (checker) => checker.onOutput(0, disclosed(0, 2n)) }),
+    ).toHaveLength(1);
+    expect(judge({ books: alike, rows, late: (checker) => checker.onOutput(2, disclosed(0, 2n)) })).toEqual(
+      [],
+    );
+    expect(
+      judge({ books: alike, rows, late: (checker) => checker.onOutput(1, disclosed(0, 2n)) }),
     ).toHaveLength(1);
   });
 
   it("is a leak when a bank is dealt another bank's slice", () => {
     expect(judge({ early: slicesFor(2) })).toEqual([
-      "confidentiality: epoch 0: north sent east a slice of another bank's",
+      "confidentiality: epoch 0: north sent east another bank's slice",
     ]);
   });
 
   it('is nobody’s business when a liar does it', () => {
-    const early = (oracle: InvariantChecker) => {
-      oracle.onMessage(3, 1, {
+    const early = (checker: InvariantChecker) => {
+      checker.onMessage(3, 1, {
         type: 'release',
         certificate: { epoch: 0 },
         slices: [],
       } as unknown as Message);
-      oracle.onOutput(3, disclosed(3, 2n));
+      checker.onOutput(3, disclosed(3, 2n));
     };
     expect(judge({ early })).toEqual([]);
   });
 });
 
 describe('slots', () => {
-  const drafts = (from: number, count: number) => (oracle: InvariantChecker) => {
+  const drafts = (from: number, count: number) => (checker: InvariantChecker) => {
     for (let index = 0; index < count; index++) {
       const message = {
         type: 'draft',
         draft: { header: { epoch: 0, slot: { view: 0, index } }, commitments: [] },
         inclusionRequests: [],
       };
-      oracle.onMessage(from, 1, message as unknown as Message);
+      checker.onMessage(from, 1, message as unknown as Message);
     }
   };
 
@@ -302,10 +308,10 @@ describe('slots', () => {
   });
 
   it('follow one another under an honest leader', () => {
-    const apart = (from: number) => (oracle: InvariantChecker) => {
+    const apart = (from: number) => (checker: InvariantChecker) => {
       for (const index of [0, 2]) {
         const draft = { header: { epoch: 0, slot: { view: 0, index } }, commitments: [] };
-        oracle.onMessage(from, 1, { type: 'draft', draft, inclusionRequests: [] } as unknown as Message);
+        checker.onMessage(from, 1, { type: 'draft', draft, inclusionRequests: [] } as unknown as Message);
       }
     };
     expect(judge({ early: apart(0) })).toEqual([
@@ -316,15 +322,15 @@ describe('slots', () => {
   });
 
   it('of all kinds of proposals count', () => {
-    const early = (oracle: InvariantChecker) => {
-      drafts(0, 1)(oracle);
+    const early = (checker: InvariantChecker) => {
+      drafts(0, 1)(checker);
       const header = { epoch: 0 };
       const slot = { view: 0, index: 1 };
       for (const what of [
         { type: 'proposal', header },
         { type: 'reproposal', contents: { draft: { header } } },
       ])
-        oracle.onMessage(0, 1, { ...what, slot } as unknown as Message);
+        checker.onMessage(0, 1, { ...what, slot } as unknown as Message);
     };
     expect(judge({ facts: { honest: [0, 1, 2, 3] }, early })).toContainEqual(
       expect.stringContaining('used 2 slots'),

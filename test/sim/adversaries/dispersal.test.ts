@@ -32,17 +32,17 @@ const sentOf = <T extends Message['type']>({ sent }: Liar, type: T) =>
   );
 
 /** The draft that a liar dealt under, as it heard it. */
-function draftHeard({ heard, context }: Liar): DecodedDraft {
-  const draft = heard.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0]!;
+function draftHeard({ heard: received, context }: Liar): DecodedDraft {
+  const draft = received.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0]!;
   return decodeDraft(context!, draft)!;
 }
 
 /** What each bank was dealt, as it would judge it. */
-function judged({ manifest }: Seen, liar: Liar) {
-  const read = draftHeard(liar);
-  return sentOf(liar, 'slices').map(({ to, message }) => {
-    const header = headerOf(read, liar.bank, message.dispersal);
-    const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, liar.bank));
+function judged({ manifest }: Seen, attacker: Liar) {
+  const read = draftHeard(attacker);
+  return sentOf(attacker, 'slices').map(({ to, message }) => {
+    const header = headerOf(read, attacker.bank, message.dispersal);
+    const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, attacker.bank));
     expect(typeof accepted, 'the header').toBe('object');
     const { root } = accepted as AcceptedSlices;
     return {
@@ -57,30 +57,30 @@ function judged({ manifest }: Seen, liar: Liar) {
 
 describe('withhold-slices', () => {
   it('sends no slices and no release, and all else', () => {
-    const { liar } = run('withhold-slices');
-    expect(sentOf(liar, 'slices')).toEqual([]);
-    expect(sentOf(liar, 'release')).toEqual([]);
-    expect(sentOf(liar, 'commitment')).toHaveLength(1);
-    expect(sentOf(liar, 'vote').length).toBeGreaterThan(0);
+    const { liar: attacker } = run('withhold-slices');
+    expect(sentOf(attacker, 'slices')).toEqual([]);
+    expect(sentOf(attacker, 'release')).toEqual([]);
+    expect(sentOf(attacker, 'commitment')).toHaveLength(1);
+    expect(sentOf(attacker, 'vote').length).toBeGreaterThan(0);
   });
 });
 
 describe('corrupt-slices', () => {
   it('deals slices that every bank accepts, and that open to no codeword', () => {
-    const { seen, liar } = run('corrupt-slices');
-    const dealt = judged(seen, liar);
+    const { seen, liar: attacker } = run('corrupt-slices');
+    const dealt = judged(seen, attacker);
     expect(dealt.map(({ verdict }) => verdict)).toEqual(['valid', 'valid', 'valid']);
     expect(new Set(dealt.map(({ root }) => root)).size).toBe(1);
     const slices = dealt.map(({ slice }) => slice);
-    const opening = openSlices(dealt[0]!.accepted, slices, claimsOf(draftHeard(liar), liar.bank));
+    const opening = openSlices(dealt[0]!.accepted, slices, claimsOf(draftHeard(attacker), attacker.bank));
     expect(opening.verdict).toBe('not-codeword');
   });
 });
 
 describe('split-slices', () => {
   it('deals twice, each dealing in order, and gives nobody both', () => {
-    const { seen, liar } = run('split-slices');
-    const dealt = judged(seen, liar);
+    const { seen, liar: attacker } = run('split-slices');
+    const dealt = judged(seen, attacker);
     expect(dealt.map(({ to }) => to).sort()).toEqual([...seen.honest]);
     expect(dealt.every(({ verdict }) => verdict === 'valid')).toBe(true);
     expect(new Set(dealt.map(({ root }) => root)).size).toBe(2);
@@ -89,17 +89,17 @@ describe('split-slices', () => {
 
 describe('bad-shares', () => {
   it('deals once, with wrong shares for some banks and right ones for others', () => {
-    const { seen, liar } = run('bad-shares');
-    const dealt = judged(seen, liar);
+    const { seen, liar: attacker } = run('bad-shares');
+    const dealt = judged(seen, attacker);
     expect(new Set(dealt.map(({ root }) => root)).size).toBe(1);
     expect(new Set(dealt.map(({ verdict }) => verdict))).toEqual(new Set(['valid', 'wrong-slice']));
   });
 
   it('has wrong shares of statistics where they are shared', () => {
-    const { seen, liar } = run('bad-shares', { statistics: 'aggregate' });
-    const shares = sentOf(liar, 'slices').map(({ message }) => message.envelope.share);
+    const { seen, liar: attacker } = run('bad-shares', { statistics: 'aggregate' });
+    const shares = sentOf(attacker, 'slices').map(({ message }) => message.envelope.share);
     expect(shares.every((share) => share !== null)).toBe(true);
-    expect(judged(seen, liar).some(({ verdict }) => verdict !== 'valid')).toBe(true);
+    expect(judged(seen, attacker).some(({ verdict }) => verdict !== 'valid')).toBe(true);
   });
 });
 
@@ -134,38 +134,38 @@ describe('false-attestation', () => {
 
 describe('censor', () => {
   it('leaves honest banks out of the first draft when it leads, and is undone', () => {
-    const { seen, liar } = run('censor', { leads: true });
-    const [draft] = sentOf(liar, 'draft');
+    const { seen, liar: attacker } = run('censor', { leads: true });
+    const [draft] = sentOf(attacker, 'draft');
     const { inputs } = draft!.message.draft.header;
     expect(seen.honest.filter((bank) => !inputs.includes(bank))).toHaveLength(1);
     expect(sealedBy(seen).inputs).toEqual([0, 1, 2, 3]);
   });
 
   it('changes nothing when it does not lead', () => {
-    const { seen, liar } = run('censor');
-    expect(leaderOf(liar.context!.bank.chain, 0)).not.toBe(liar.bank);
+    const { seen, liar: attacker } = run('censor');
+    expect(leaderOf(attacker.context!.bank.chain, 0)).not.toBe(attacker.bank);
     expect([seen.record.views, seen.record.slots]).toEqual([1, 1]);
   });
 });
 
 describe('late-inclusion', () => {
   it('never commits in time, and speaks to one bank only', () => {
-    const { seen, liar } = run('late-inclusion');
-    expect(sentOf(liar, 'commitment')).toEqual([]);
-    const told = [...sentOf(liar, 'inclusion-request'), ...sentOf(liar, 'acknowledgement')].map(
+    const { seen, liar: attacker } = run('late-inclusion');
+    expect(sentOf(attacker, 'commitment')).toEqual([]);
+    const told = [...sentOf(attacker, 'inclusion-request'), ...sentOf(attacker, 'acknowledgement')].map(
       ({ to }) => to,
     );
     expect(new Set(told).size).toBeLessThanOrEqual(1);
-    expect(sentOf(liar, 'inclusion-request')).toHaveLength(1);
+    expect(sentOf(attacker, 'inclusion-request')).toHaveLength(1);
     expect(seen.record.slots).toBeGreaterThan(1);
   });
 });
 
 describe('reticent', () => {
   it('attests nothing, tells one bank what it holds, and is an input all the same', () => {
-    const { seen, liar } = run('reticent', { statistics: 'aggregate' });
-    expect(sentOf(liar, 'vote').every(({ message }) => message.electorate === null)).toBe(true);
-    const told = sentOf(liar, 'acknowledgement').map(({ to }) => to);
+    const { seen, liar: attacker } = run('reticent', { statistics: 'aggregate' });
+    expect(sentOf(attacker, 'vote').every(({ message }) => message.electorate === null)).toBe(true);
+    const told = sentOf(attacker, 'acknowledgement').map(({ to }) => to);
     expect(told.length).toBeGreaterThan(0);
     expect(new Set(told).size).toBe(1);
     expect(sealedBy(seen).inputs).toEqual([0, 1, 2, 3]);
@@ -175,43 +175,45 @@ describe('reticent', () => {
 
 describe('copycat', () => {
   it('gets a draft agreed that has it in the version of an honest bank, and leaves no proof', () => {
-    const { seen, liar } = run('copycat', { leads: true });
-    const [draft] = sentOf(liar, 'draft');
+    const { seen, liar: attacker } = run('copycat', { leads: true });
+    const [draft] = sentOf(attacker, 'draft');
     const { seal, inputs } = sealedBy(seen);
     expect(toHex(seal.header.table)).toBe(toHex(draft!.message.draft.header.table));
-    const read = decodeDraft(liar.context!, draft!.message.draft)!;
-    const own = ownData(liar.context!).keyed(read.newView.sketchKey);
+    const read = decodeDraft(attacker.context!, draft!.message.draft)!;
+    const own = ownData(attacker.context!).keyed(read.newView.sketchKey);
     const copied = read.table.rows.filter(({ id, column, digests }) => {
-      const listed = digests[column[inputs.indexOf(liar.bank)]! - 1];
+      const listed = digests[column[inputs.indexOf(attacker.bank)]! - 1];
       const held = own.find(toHex(id))?.version;
       return listed && !(held && equalBytes(listed, held));
     });
     expect(copied).toHaveLength(1);
     const { column, classification: standing } = copied[0]!;
     expect(standing.class).toBe('disputed');
-    const version = column[inputs.indexOf(liar.bank)];
-    expect(inputs.filter((bank, i) => bank !== liar.bank && column[i] === version)).toHaveLength(1);
+    const version = column[inputs.indexOf(attacker.bank)];
+    expect(inputs.filter((bank, i) => bank !== attacker.bank && column[i] === version)).toHaveLength(1);
     expect(seen.evidence).toEqual([]);
   });
 });
 
 describe('feigned-lack', () => {
   it('commits to about half of its records and asks everybody for every row of the table', () => {
-    const { seen, liar } = run('feigned-lack');
-    const { size } = liar.context!.dataset;
+    const { seen, liar: attacker } = run('feigned-lack');
+    const { size } = attacker.context!.dataset;
     expect(size).toBeGreaterThan(15);
     expect(size).toBeLessThan(45);
     const rows = sealedBy(seen).table!.rows.length;
-    const greedy = sentOf(liar, 'fetch').filter(({ message }) => message.ids.length === rows);
+    const greedy = sentOf(attacker, 'fetch').filter(({ message }) => message.ids.length === rows);
     expect(greedy.map(({ to }) => to)).toEqual([...seen.honest]);
   });
 });
 
 describe('forge-stats', () => {
   it('gives back a share of the sum that is none, and is suspected of it or not needed', () => {
-    const { seen, liar } = run('forge-stats', { statistics: 'aggregate' });
-    const shares = sentOf(liar, 'release').flatMap(({ message }) => (message.share ? [message.share] : []));
+    const { seen, liar: attacker } = run('forge-stats', { statistics: 'aggregate' });
+    const shares = sentOf(attacker, 'release').flatMap(({ message }) =>
+      message.share ? [message.share] : [],
+    );
     expect(shares.length).toBeGreaterThan(0);
-    expect(seen.record.suspicions.every(({ bank }) => bank === liar.bank)).toBe(true);
+    expect(seen.record.suspicions.every(({ bank }) => bank === attacker.bank)).toBe(true);
   });
 });

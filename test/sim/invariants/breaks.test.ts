@@ -4,7 +4,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { checkBreaks } from '../../../src/sim/invariants/breaks.js';
 import { GroundTruth } from '../../../src/sim/invariants/ground-truth.js';
-import { FACTS, requestOf } from './oracle-fixture.js';
+import { FACTS, requestOf } from './checker-fixture.js';
 
 const schema = defineSchema({
   name: 'positions',
@@ -15,7 +15,7 @@ const schema = defineSchema({
 });
 const facts = { ...FACTS, schema };
 /** Four books: 1 is settled, 2 disputed, 3 not held by most, 4 held by two of four, 5 held by three. */
-const books = [
+const datasets = [
   [
     [1n, 'a', 1n],
     [2n, 'x', 10n],
@@ -41,8 +41,10 @@ const books = [
 ].map((rows) => Dataset.fromRecords(schema, rows as never));
 
 const inputs = [0, 1, 2, 3];
-const requests = new Map([0, 1, 2].map((bank) => [bank, { ...requestOf(facts, books, bank), self: bank }]));
-const keys = new GroundTruth(facts, { datasets: books, inputs, requests });
+const requests = new Map(
+  [0, 1, 2].map((bank) => [bank, { ...requestOf(facts, datasets, bank), self: bank }]),
+);
+const keys = new GroundTruth(facts, { datasets, inputs, requests });
 const outcomes = new Map([...requests].map(([bank, request]) => [bank, reconcileOutcome(request)]));
 
 const judge = (bank: number, breaks: (right: readonly Break[]) => readonly Break[]): string[] => {
@@ -85,7 +87,7 @@ describe('the breaks that a bank tells', () => {
     expect(withSides([...first!.sides, first!.sides[0]!])).not.toEqual([]);
     const foreign = { ...first!, id: new Uint8Array(8).fill(255) };
     expect(judge(0, (right) => [...right, foreign])).toContain(
-      'tells of a break that is not in the table (row ffffffffffffffff)',
+      'reports a break that is not in the table (row ffffffffffffffff)',
     );
   });
 });

@@ -33,11 +33,11 @@ describe('a bank whose versions never open', () => {
     const disputed = booksOf(4, 60, (truth, i, bank) =>
       i < 30 ? truth.with(AMOUNT, BigInt(100 * i + 7 * bank)) : truth,
     );
-    const liars = { 3: 'corrupt-slices' };
+    const byzantine = { 3: 'corrupt-slices' };
     const parameters = { statistics: 'none', disclosureRateLimit: 8 } as const;
-    const simulation = simulationOf(disputed, { liars, parameters });
-    const epochs = [null, disputed, disputed].map((books) => {
-      const { sealed } = books ? simulation.runEpoch(books) : simulation.runEpoch();
+    const simulation = simulationOf(disputed, { liars: byzantine, parameters });
+    const epochs = [null, disputed, disputed].map((datasets) => {
+      const { sealed } = datasets ? simulation.runEpoch(datasets) : simulation.runEpoch();
       const { seal, outcome } = sealed[0]!;
       return {
         unopened: seal.unopened[3],

@@ -32,15 +32,17 @@ function led(
   parameters: Setup['parameters'] = {},
 ) {
   const order = schedule(banks, seed);
-  const liars = Object.fromEntries(names.flatMap((name, i) => (name === null ? [] : [[order[i]!, name]])));
+  const byzantine = Object.fromEntries(
+    names.flatMap((name, i) => (name === null ? [] : [[order[i]!, name]])),
+  );
   const read = createMessageReader(banks);
   const used = new Map<string, Set<number>>();
   const ran = run(booksFor(banks), {
-    liars,
+    liars: byzantine,
     seed,
     parameters,
     onSend: (from, _, bytes) => {
-      const message = liars[from] ? null : read(bytes);
+      const message = byzantine[from] ? null : read(bytes);
       if (message?.type !== 'draft' && message?.type !== 'proposal' && message?.type !== 'reproposal') return;
       const { view, index } = message.type === 'draft' ? message.draft.header.slot : message.slot;
       const name = `${from}/${view}`;

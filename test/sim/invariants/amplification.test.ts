@@ -10,7 +10,7 @@ const schema = defineSchema({
   key: ['id'],
   fields: { id: { type: 'integer' } },
 });
-const books = [10, 20].map((size) =>
+const datasets = [10, 20].map((size) =>
   Dataset.fromRecords(
     schema,
     Array.from({ length: size }, (_, i) => [BigInt(i)]),
@@ -20,10 +20,10 @@ const books = [10, 20].map((size) =>
 function alarmsAt(messages: readonly Message[]): string[] {
   const alarms: string[] = [];
   const facts = { ids: ['a', 'b'], faults: 0, schema, rateLimit: 16, honest: [0, 1], timely: true };
-  const watch = new MessageSizeChecker(facts, books, (guarantee, what) =>
+  const checker = new MessageSizeChecker(facts, datasets, (guarantee, what) =>
     alarms.push(`${guarantee}: ${what}`),
   );
-  for (const message of messages) watch.onMessage(0, 1, message);
+  for (const message of messages) checker.onMessage(0, 1, message);
   return alarms;
 }
 
@@ -46,13 +46,13 @@ describe('what an honest bank sends about twenty records', () => {
       'bytes: a sends the common records in 481 bytes, where 480 suffice',
     ]);
     expect(alarmsAt([refusal(1e5)])).toEqual([
-      expect.stringMatching(/^bytes: a sends an amendment in 100000 bytes/),
+      expect.stringMatching(/^bytes: a sends an inclusion request in 100000 bytes/),
     ]);
   });
 
   it('is reported when records go to one bank over and over', () => {
     expect(alarmsAt([records(40), records(40), records(1)])).toEqual([
-      'bytes: a sends what it gives b in 81 records, where 80 suffice',
+      'bytes: a sends records to b in 81 records, where 80 suffice',
     ]);
   });
 });

@@ -13,7 +13,7 @@ import {
   sealed,
   TRUTH,
   view,
-} from './oracle-epoch-fixture.js';
+} from './epoch-fixture.js';
 
 const accuses = (accused: number): Output =>
   ({ type: 'evidence', evidence: { accused } }) as unknown as Output;
@@ -31,11 +31,11 @@ describe('a run in which nothing is wrong', () => {
   });
 
   it('rings none for what Byzantine banks report', () => {
-    const byzantine = (oracle: InvariantChecker): void => {
-      oracle.onOutput(3, view(99));
-      oracle.onOutput(3, agreed(2));
-      oracle.onOutput(3, sealed({ root: 9, rows: [] }));
-      oracle.onOutput(3, accuses(0));
+    const byzantine = (checker: InvariantChecker): void => {
+      checker.onOutput(3, view(99));
+      checker.onOutput(3, agreed(2));
+      checker.onOutput(3, sealed({ root: 9, rows: [] }));
+      checker.onOutput(3, accuses(0));
     };
     expect(judge({ early: byzantine, late: byzantine })).toEqual([]);
   });
@@ -45,37 +45,37 @@ describe('a run in which nothing is wrong', () => {
   });
 
   it('rings none for evidence against a Byzantine bank', () => {
-    const show = (banks: readonly number[]) => (oracle: InvariantChecker) => {
-      for (const bank of banks) oracle.onOutput(bank, accuses(3));
+    const show = (banks: readonly number[]) => (checker: InvariantChecker) => {
+      for (const bank of banks) checker.onOutput(bank, accuses(3));
     };
     expect(judge({ late: show([0, 1, 2]) })).toEqual([]);
     expect(judge({ late: show([0, 1]) })).toEqual([
-      'accountability: epoch 0: south was not shown the proof against west',
+      'accountability: epoch 0: south did not receive the evidence against west',
     ]);
   });
 
   it('rings none for a settled record that goes to the bank that lacks it, after agreement', () => {
-    expect(judge({ late: (oracle) => oracle.onMessage(0, 1, records(0, 2)) })).toEqual([]);
+    expect(judge({ late: (checker) => checker.onMessage(0, 1, records(0, 2)) })).toEqual([]);
   });
 
   it('rings none for what a Byzantine bank gives away', () => {
-    expect(judge({ early: (oracle) => oracle.onMessage(3, 0, records(3, 3)) })).toEqual([]);
+    expect(judge({ early: (checker) => checker.onMessage(3, 0, records(3, 3)) })).toEqual([]);
   });
 
   it('rings none for a bank that passes on what is not its own record', () => {
-    expect(judge({ early: (oracle) => oracle.onMessage(1, 0, records(0, 2)) })).toEqual([]);
+    expect(judge({ early: (checker) => checker.onMessage(1, 0, records(0, 2)) })).toEqual([]);
   });
 });
 
 describe('agreement', () => {
   it('is broken when two honest banks agree on different inputs', () => {
-    const violations = judge({ late: (oracle) => oracle.onOutput(2, agreed(7)) });
+    const violations = judge({ late: (checker) => checker.onOutput(2, agreed(7)) });
     expect(guarantees(violations)).toEqual(['agreement']);
     expect(violations[0]).toBe('agreement: epoch 0: south and north agreed on different inputs');
   });
 
   it('is broken when one honest bank agrees on two', () => {
-    const twice = (oracle: InvariantChecker): void => oracle.onOutput(0, agreed(7));
+    const twice = (checker: InvariantChecker): void => checker.onOutput(0, agreed(7));
     expect(guarantees(judge({ late: twice }))).toEqual(['agreement']);
   });
 
@@ -94,23 +94,23 @@ describe('agreement', () => {
 
 describe('integrity', () => {
   it('is broken when an honest bank accuses an honest one', () => {
-    expect(judge({ late: (oracle) => oracle.onOutput(0, accuses(2)) })).toEqual([
+    expect(judge({ late: (checker) => checker.onOutput(0, accuses(2)) })).toEqual([
       'integrity: epoch 0: north accuses honest south',
     ]);
   });
 
   it('is broken by an accusation of oneself, too', () => {
-    expect(guarantees(judge({ late: (oracle) => oracle.onOutput(0, accuses(0)) }))).toEqual(['integrity']);
+    expect(guarantees(judge({ late: (checker) => checker.onOutput(0, accuses(0)) }))).toEqual(['integrity']);
   });
 });
 
 describe('a seal', () => {
   it('breaks integrity when fewer than 2f + 1 executors signed it, or fewer than a quorum decided', () => {
     expect(judge({ sealed: { 1: { executors: [0, 1] } } })).toEqual([
-      'integrity: epoch 0: east took a seal that 2 executors signed',
+      'integrity: epoch 0: east accepted a seal that 2 executors signed',
     ]);
     expect(judge({ sealed: { 1: { signers: [0, 1] } } })).toEqual([
-      'integrity: epoch 0: east took a decision of 2 banks',
+      'integrity: epoch 0: east accepted a decision of 2 banks',
     ]);
   });
 });
@@ -132,19 +132,21 @@ describe('termination', () => {
   });
 
   it('is broken by more views than there are Byzantine leaders, and one', () => {
-    const views = (last: number) => (oracle: InvariantChecker) => oracle.onOutput(0, view(last));
+    const views = (last: number) => (checker: InvariantChecker) => checker.onOutput(0, view(last));
     expect(judge({ early: views(1) })).toEqual([]);
     expect(judge({ early: views(2) })).toEqual(['termination: epoch 0: 3 views, where 2 suffice']);
   });
 
   it('allows any number of views while messages are late', () => {
-    expect(judge({ facts: { timely: false }, early: (oracle) => oracle.onOutput(0, view(40)) })).toEqual([]);
+    expect(judge({ facts: { timely: false }, early: (checker) => checker.onOutput(0, view(40)) })).toEqual(
+      [],
+    );
   });
 
   it('is all that is broken when nobody seals: what was settled is then not known', () => {
     const stuck = judge({
       sealed: { 0: null, 1: null, 2: null },
-      late: (oracle) => oracle.onMessage(0, 1, records(0, 2)),
+      late: (checker) => checker.onMessage(0, 1, records(0, 2)),
     });
     expect(stuck).toEqual(['termination: epoch 0: north, east, south did not seal']);
   });
@@ -156,7 +158,7 @@ describe('inclusion', () => {
   it('is broken when an honest bank is left out of 2f + 1 inputs, whoever leads', () => {
     expect(judge({ all: without })).toEqual([
       'inclusion: epoch 0: honest south left out of 3 inputs',
-      'inclusion: epoch 0: 1 of 3 inputs lie, which is half of the others',
+      'inclusion: epoch 0: 1 of 3 inputs are Byzantine, which is at least half of the others',
     ]);
   });
 
@@ -167,7 +169,9 @@ describe('inclusion', () => {
   it('is broken when liars are half of the other inputs', () => {
     // Two liars where one is borne: nobody honest is left out, and still they are too many.
     const violations = judge({ facts: { honest: [0, 1] } });
-    expect(violations).toContain('inclusion: epoch 0: 2 of 4 inputs lie, which is half of the others');
+    expect(violations).toContain(
+      'inclusion: epoch 0: 2 of 4 inputs are Byzantine, which is at least half of the others',
+    );
   });
 
   it('is not broken when only a Byzantine bank is left out', () => {
@@ -183,22 +187,22 @@ describe('inclusion', () => {
 
 describe('confidentiality', () => {
   it('is broken by a record that leaves before the inputs are agreed', () => {
-    expect(judge({ early: (oracle) => oracle.onMessage(0, 1, records(0, 2)) })).toEqual([
+    expect(judge({ early: (checker) => checker.onMessage(0, 1, records(0, 2)) })).toEqual([
       'confidentiality: epoch 0: north sent east a record before the inputs were agreed',
     ]);
   });
 
   it('is broken by a record that is not settled', () => {
-    expect(judge({ late: (oracle) => oracle.onMessage(0, 1, records(0, 3)) })).toEqual([
+    expect(judge({ late: (checker) => checker.onMessage(0, 1, records(0, 3)) })).toEqual([
       'confidentiality: epoch 0: north sent east a record that is not settled',
     ]);
-    expect(judge({ late: (oracle) => oracle.onMessage(1, 0, records(1, 2)) })).toEqual([
+    expect(judge({ late: (checker) => checker.onMessage(1, 0, records(1, 2)) })).toEqual([
       'confidentiality: epoch 0: east sent north a record that is not settled',
     ]);
   });
 
   it('is broken by a record that its receiver holds', () => {
-    expect(judge({ late: (oracle) => oracle.onMessage(0, 3, records(0, 2)) })).toEqual([
+    expect(judge({ late: (checker) => checker.onMessage(0, 3, records(0, 2)) })).toEqual([
       'confidentiality: epoch 0: north sent west a record that it holds',
     ]);
   });
@@ -206,34 +210,34 @@ describe('confidentiality', () => {
 
 describe('the oracle', () => {
   it('forgets an epoch with its end, but not its violations', () => {
-    const oracle = new InvariantChecker(FACTS);
-    oracle.beginEpoch(0, BOOKS);
-    oracle.onOutput(0, agreed(1));
-    oracle.endEpoch();
-    const before = oracle.violations.length;
+    const checker = new InvariantChecker(FACTS);
+    checker.beginEpoch(0, BOOKS);
+    checker.onOutput(0, agreed(1));
+    checker.endEpoch();
+    const before = checker.violations.length;
     expect(before).toBe(1);
-    oracle.beginEpoch(1, BOOKS);
+    checker.beginEpoch(1, BOOKS);
     for (const bank of [0, 1, 2]) {
-      oracle.onOutput(bank, agreed(2, 1));
-      oracle.onOutput(bank, sealed({ epoch: 1, root: 5 }));
+      checker.onOutput(bank, agreed(2, 1));
+      checker.onOutput(bank, sealed({ epoch: 1, root: 5 }));
     }
-    oracle.endEpoch();
-    expect(oracle.violations).toHaveLength(before);
+    checker.endEpoch();
+    expect(checker.violations).toHaveLength(before);
   });
 
   it('remembers what was decided, for those who learn of it later', () => {
     const learns = (late: Output): string[] => {
-      const oracle = new InvariantChecker(FACTS);
-      oracle.beginEpoch(0, BOOKS);
+      const checker = new InvariantChecker(FACTS);
+      checker.beginEpoch(0, BOOKS);
       for (const bank of [0, 1, 2]) {
-        oracle.onOutput(bank, agreed(2));
-        oracle.onOutput(bank, sealed({ root: 5 }));
+        checker.onOutput(bank, agreed(2));
+        checker.onOutput(bank, sealed({ root: 5 }));
       }
-      oracle.endEpoch();
-      const before = oracle.violations.length;
-      oracle.beginEpoch(1, BOOKS);
-      oracle.onOutput(1, late);
-      return oracle.violations.slice(before);
+      checker.endEpoch();
+      const before = checker.violations.length;
+      checker.beginEpoch(1, BOOKS);
+      checker.onOutput(1, late);
+      return checker.violations.slice(before);
     };
     expect(learns(sealed({ root: 5, value: 2 }))).toEqual([]);
     expect(learns(agreed(2))).toEqual([]);
@@ -246,8 +250,8 @@ describe('the oracle', () => {
   it('stops counting after a hundred violations', () => {
     expect(
       judge({
-        late: (oracle) => {
-          for (let i = 0; i < 500; i++) oracle.onOutput(0, accuses(1));
+        late: (checker) => {
+          for (let i = 0; i < 500; i++) checker.onOutput(0, accuses(1));
         },
       }),
     ).toHaveLength(100);

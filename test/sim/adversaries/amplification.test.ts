@@ -5,28 +5,28 @@ import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { booksOf, REFERENCE, run } from '../run/disputed-fixture.js';
 
 /** Four keys on which nobody agrees with anybody, so that everybody has something to deal. */
-const books = booksOf(4, 100, (truth, i, bank) =>
+const datasets = booksOf(4, 100, (truth, i, bank) =>
   i < 4 ? truth.with(REFERENCE, `${truth[REFERENCE]} ${bank}`) : truth,
 );
 const PARAMETERS = { statistics: 'none' } as const;
-const { schedule } = run(books, { parameters: PARAMETERS }).record.sealed[0]!.seal.header;
-const liar = schedule[2]!;
+const { schedule } = run(datasets, { parameters: PARAMETERS }).record.sealed[0]!.seal.header;
+const attacker = schedule[2]!;
 
 /** What honest banks and the liar send in an epoch with this strategy, or none, in bytes; by the liar also by type. */
 function sentBeside(strategy: string | null) {
   const byLiar = new Map<string, number>();
   let honest = 0;
-  const { record, simulation } = run(books, {
+  const { record, simulation } = run(datasets, {
     parameters: PARAMETERS,
-    liars: strategy ? { [liar]: strategy } : {},
+    liars: strategy ? { [attacker]: strategy } : {},
     onSend: (from, _, encoded) => {
       const type = messageTypeOf(encoded);
-      if (from !== liar) honest += encoded.length;
+      if (from !== attacker) honest += encoded.length;
       else byLiar.set(type, (byLiar.get(type) ?? 0) + encoded.length);
     },
   });
   expect([record.complete, simulation.checker.violations]).toEqual([true, []]);
-  return { honest, byLiar, evidence: record.evidence.filter((_, bank) => bank !== liar).flat() };
+  return { honest, byLiar, evidence: record.evidence.filter((_, bank) => bank !== attacker).flat() };
 }
 
 const usual = sentBeside(null).honest;
@@ -48,7 +48,7 @@ describe('what a liar sends once, and others would pass on or answer in kind', (
     const { evidence } = sentBeside('heavy-slices');
     expect(evidence).toHaveLength(3);
     for (const each of evidence) {
-      expect([each.kind, each.accused]).toEqual(['bad-shares', liar]);
+      expect([each.kind, each.accused]).toEqual(['bad-shares', attacker]);
       expect(encode(evidenceCodec, each).length).toBeLessThan(1000);
     }
     expect(sentBeside('heavy-proof').evidence).toEqual([]);

@@ -42,7 +42,7 @@ export function requestOf(facts: CheckerFacts, books: readonly Dataset[], bank: 
   const { faults, rateLimit, ids, schema } = facts;
   const keys = new Map<string, Entry>();
   for (const { entries } of books) for (const entry of entries) keys.set(toHex(entry.keyDigest), entry);
-  const held = (entry: Entry) => books.map((book) => book.get(entry.keyDigest));
+  const held = (entry: Entry) => books.map((dataset) => dataset.get(entry.keyDigest));
   const alike = (entry: Entry) =>
     held(entry).every((own) => own && toHex(own.digest) === toHex(entry.digest));
   const differing = [...keys.values()].filter((entry) => !alike(entry));
@@ -98,9 +98,9 @@ export interface Fabricated {
     bank: number,
   ) => readonly { readonly keyDigest: Uint8Array; readonly values: readonly unknown[] }[];
   /** Before anything is agreed. */
-  readonly early?: (oracle: InvariantChecker) => void;
+  readonly early?: (checker: InvariantChecker) => void;
   /** After it is agreed, before anybody seals. */
-  readonly late?: (oracle: InvariantChecker) => void;
+  readonly late?: (checker: InvariantChecker) => void;
 }
 
 /** As much of a seal as the oracle reads. */
@@ -127,22 +127,22 @@ export const SEAL = {
 /** The violations that the oracle finds in a fabricated epoch of four inputs. */
 export function judge({ facts, books, request, rows, early, late }: Fabricated): string[] {
   const all = { ...FACTS, ...facts };
-  const oracle = new InvariantChecker(all);
-  oracle.beginEpoch(0, books);
-  early?.(oracle);
+  const checker = new InvariantChecker(all);
+  checker.beginEpoch(0, books);
+  early?.(checker);
   for (const bank of [0, 1, 2, 3])
-    oracle.onOutput(bank, { type: 'agreed', epoch: 0, slot: { view: 0, index: 0 }, value: bytes(1) });
-  late?.(oracle);
+    checker.onOutput(bank, { type: 'agreed', epoch: 0, slot: { view: 0, index: 0 }, value: bytes(1) });
+  late?.(checker);
   for (const bank of [0, 1, 2, 3]) {
     const right = requestOf(all, books, bank);
-    oracle.onOutput(bank, { type: 'reconcile', epoch: 0, request: request?.(right, bank) ?? right });
+    checker.onOutput(bank, { type: 'reconcile', epoch: 0, request: request?.(right, bank) ?? right });
     const outcome = { rows: rows(bank), breaks: [] };
     const sealed = { type: 'sealed', epoch: 0, seal: SEAL, outcome, inputs: [0, 1, 2, 3] };
-    oracle.onOutput(bank, sealed as unknown as Output);
+    checker.onOutput(bank, sealed as unknown as Output);
   }
-  oracle.endEpoch();
+  checker.endEpoch();
   // Rows are made up here without the breaks that belong to them: oracle-breaks.test.ts judges those.
-  return oracle.violations.filter((violation) => !violation.startsWith('breaks:'));
+  return checker.violations.filter((violation) => !violation.startsWith('breaks:'));
 }
 
 /** What a decided row differs in from a bank's own record. */

@@ -35,7 +35,7 @@ const AMPLE = { budget: 4, allowance: 40 };
 
 describe('tags ahead of an epoch', () => {
   it('leave agreement its delays, its messages and its result, and are asked again only for what changed', () => {
-    const books = (raised: bigint) =>
+    const datasets = (raised: bigint) =>
       booksOf(4, 4, (truth, i, bank) =>
         i < 2 ? truth.with(AMOUNT, i === 0 ? BigInt(100 * bank) : raised) : truth,
       );
@@ -46,12 +46,12 @@ describe('tags ahead of an epoch', () => {
       jitterMs: 0,
     };
     const [open, quorum] = [undefined, AMPLE].map((guessing) => {
-      const { simulation, record } = run(books(1n), {
+      const { simulation, record } = run(datasets(1n), {
         guessing,
         network,
         parameters: { statistics: 'aggregate' },
       });
-      const records = [record, simulation.runEpoch(books(2n))];
+      const records = [record, simulation.runEpoch(datasets(2n))];
       expect(simulation.checker.violations).toEqual([]);
       return records;
     });
@@ -86,10 +86,10 @@ describe('tags ahead of an epoch', () => {
   });
 
   it('keep one short bank out while the others seal; it follows their seals and joins later', () => {
-    const books = booksOf(4, 4, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
-    const { simulation, record } = run(books, { guessing: { budget: 3, allowance: 0, maySitOut: true } });
+    const datasets = booksOf(4, 4, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
+    const { simulation, record } = run(datasets, { guessing: { budget: 3, allowance: 0, maySitOut: true } });
     expect(simulation.chainOf(2).epoch).toBe(1);
-    const records = [record, simulation.runEpoch(books), simulation.runEpoch(books)];
+    const records = [record, simulation.runEpoch(datasets), simulation.runEpoch(datasets)];
     expect(records.map(({ oprf: tags }) => [tags!.periodsWaited, tags!.sittingOut, tags!.got[2]])).toEqual([
       [0, [2], 3],
       [0, [2], 3],
@@ -100,8 +100,8 @@ describe('tags ahead of an epoch', () => {
   });
 
   it('count a short bank towards f: beside a Byzantine one, the epoch waits for it', () => {
-    const books = booksOf(4, 2, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
-    const { simulation, record } = run(books, {
+    const datasets = booksOf(4, 2, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
+    const { simulation, record } = run(datasets, {
       guessing: { budget: 3, allowance: 0, maySitOut: true },
       liars: { 3: 'silent' },
     });
@@ -115,8 +115,8 @@ describe('tags ahead of an epoch', () => {
   ])(
     'under a successor (new key: %s) are asked again %i times, and a former share makes none',
     (newKey, asked) => {
-      const books = alike(4, 2);
-      const first = simulationOf(books, { guessing: AMPLE });
+      const datasets = alike(4, 2);
+      const first = simulationOf(datasets, { guessing: AMPLE });
       const { manifest, secrets } = first.consortium;
       const ids = manifest.banks.map(({ id }) => id);
       const same = { schema: manifest.schema, faults: 1, suite, guessing: AMPLE };
@@ -157,18 +157,24 @@ describe('tags ahead of an epoch', () => {
 
 describe('liars about tags', () => {
   /** Rounds without their epochs, in which the last banks lie. */
-  function rounds(banks: number, liars: number, adversary: Adversary, epochs = 1, epochsPerPeriod = 1) {
+  function rounds(
+    banks: number,
+    byzantineBanks: number,
+    adversary: Adversary,
+    epochs = 1,
+    epochsPerPeriod = 1,
+  ) {
     const [violations, sent]: [string[], OprfMessageBody[]] = [[], []];
-    const tagging = new OprfRounds({
+    const oprfRounds = new OprfRounds({
       consortium: consortiumOf(banks),
       oprf: { ...TIGHT, epochsPerPeriod, onSend: (_, __, bytes) => sent.push(oprfBodyOf(bytes)!) },
-      adversaries: new Map(Array.from({ length: liars }, (_, i) => [banks - 1 - i, adversary])),
+      adversaries: new Map(Array.from({ length: byzantineBanks }, (_, i) => [banks - 1 - i, adversary])),
       network: networkPreset('synchronous', { banks }),
       ...{ suite, violations, random: new Random(1), epoch: 0, previous: null, onTrace: () => {} },
     });
     const tags = Array.from(
       { length: epochs },
-      (_, epoch) => tagging.run(epoch, alike(banks, 1), () => false).record,
+      (_, epoch) => oprfRounds.run(epoch, alike(banks, 1), () => false).record,
     );
     return { ...tags.at(-1)!, violations, sent };
   }
@@ -215,11 +221,11 @@ describe('liars about tags', () => {
 
   it('ring the alarm when they are one more than f', () => {
     expect(rounds(4, 2, resolveAdversary('greedy-guesser')).violations).toEqual([
-      'guessing: epoch 0: liars can test 16 guesses, where 6 is the bound',
+      'guessing: epoch 0: Byzantine banks can test 16 guesses, where 6 is the bound',
     ]);
     expect(rounds(4, 2, resolveAdversary('silent'))).toMatchObject({
       got: [0, 0, 0, 0],
-      violations: ['termination: epoch 0: banks wait for tags that no renewal brings'],
+      violations: ['termination: epoch 0: banks wait for OPRF outputs that no budget renewal provides'],
     });
   });
 
@@ -234,7 +240,7 @@ describe('liars about tags', () => {
       batchSize: 1,
     };
     new OprfChecker(facts, (_, what) => alarms.push(what));
-    expect(alarms).toEqual(['the shares are not those of the key']);
+    expect(alarms).toEqual(['the shares do not match the OPRF key']);
   });
 
   it.each([
@@ -320,7 +326,7 @@ describe('liars about tags', () => {
 
 describe('a leader with a share and all the hashing it wants', () => {
   // Each bank alone holds three accounts, with one of four amounts.
-  const books = booksOf(4, 12, (truth, i, bank) =>
+  const datasets = booksOf(4, 12, (truth, i, bank) =>
     i % 4 === bank ? truth.with(AMOUNT, BigInt(i % 3)) : null,
   );
   const candidates = Array.from(
@@ -330,21 +336,21 @@ describe('a leader with a share and all the hashing it wants', () => {
   const search = new GuessSearch(candidates, suite.ristretto);
 
   function attack(limits?: typeof AMPLE) {
-    const leader = simulationOf(books).chainOf(0).schedule[0]!;
-    const bought = new Map<string, Uint8Array>();
+    const leader = simulationOf(datasets).chainOf(0).schedule[0]!;
+    const evaluated = new Map<string, Uint8Array>();
     const tags = guessingAttack({
       guesses: () =>
-        [...books[leader]!.entries, ...candidates].flatMap(({ keyDigest, digest }) => [keyDigest, digest]),
-      onEvaluated: (digest, witness) => bought.set(toHex(digest), witness),
+        [...datasets[leader]!.entries, ...candidates].flatMap(({ keyDigest, digest }) => [keyDigest, digest]),
+      onEvaluated: (digest, element) => evaluated.set(toHex(digest), element),
     });
     const sent: Overheard['sent'][number][] = [];
-    const { simulation, record } = run(books, {
+    const { simulation, record } = run(datasets, {
       guessing: limits,
       liars: { [leader]: { name: 'curious', oprf: tags } },
       onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
     });
     expect(simulation.checker.violations).toEqual([]);
-    const secrets = books
+    const secrets = datasets
       .toSpliced(leader, 1)
       .flatMap(({ entries }) => entries.map(({ digest }) => toHex(digest)));
     const recovered = (means: Partial<Guesser>) => {
@@ -354,7 +360,7 @@ describe('a leader with a share and all the hashing it wants', () => {
       );
       return secrets.filter((digest) => found.has(digest) || clear.has(digest));
     };
-    return { secrets, bought, recovered };
+    return { secrets, bought: evaluated, recovered };
   }
 
   it('recovers every private record under the shared profile', () => {
@@ -363,10 +369,10 @@ describe('a leader with a share and all the hashing it wants', () => {
   });
 
   it('recovers exactly what it bought under the private profile, and all only with 2f + 1 shares', () => {
-    const { secrets, bought, recovered } = attack({ budget: 9, allowance: 7 });
-    const paid = secrets.filter((digest) => bought.has(digest));
-    expect([bought.size, paid.length]).toEqual([guessBound(4, 1, 16), 3]);
-    expect(recovered({ bought })).toEqual(paid);
+    const { secrets, bought: evaluated, recovered } = attack({ budget: 9, allowance: 7 });
+    const paid = secrets.filter((digest) => evaluated.has(digest));
+    expect([evaluated.size, paid.length]).toEqual([guessBound(4, 1, 16), 3]);
+    expect(recovered({ bought: evaluated })).toEqual(paid);
     expect(recovered({ reads: [0, 1, 2, 3], shares: [0, 1] })).toEqual([]);
     expect(recovered({ shares: [0, 1, 2] })).toEqual(secrets);
   });
@@ -374,13 +380,13 @@ describe('a leader with a share and all the hashing it wants', () => {
 
 describe('the search for leaks under tags', () => {
   it('finds no plain digest and no witness beyond what is opened, and would', () => {
-    const books = booksOf(4, 6, (truth, i, bank) =>
+    const datasets = booksOf(4, 6, (truth, i, bank) =>
       i < 4 ? (i === bank ? truth : null) : truth.with(AMOUNT, BigInt(i === 4 ? 99 * bank : 1)),
     );
-    const transcript = transcriptOf(books, { guessing: AMPLE });
+    const transcript = transcriptOf(datasets, { guessing: AMPLE });
     const search = new CoalitionSearch(transcript);
     expect([0, 1, 2, 3].flatMap((bank) => search.leaksTo([bank]))).toEqual([]);
-    const plain = books[0]!.entries.find(({ keyDigest }) => !books[1]!.get(keyDigest))!;
+    const plain = datasets[0]!.entries.find(({ keyDigest }) => !datasets[1]!.get(keyDigest))!;
     const bytes = concatBytes(plain.digest, transcript.books[0]!.oprf!.find(plain.keyDigest)!.oprfElements!);
     const leaky = new CoalitionSearch({
       ...transcript,
