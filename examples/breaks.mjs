@@ -3,7 +3,7 @@
 //   node examples/breaks.mjs [FOLDER]
 //   npx concordat breaks verify --config FOLDER/north/node.json
 //
-// A rehearsal: one process has all keys. It leaves each bank's folder as `concordat node` and `concordat breaks` do.
+// This is a dry run: one process has all keys. It leaves each bank's folder as `concordat node` and `concordat breaks` do.
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -53,7 +53,7 @@ function person(folder, name, may) {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
   write(folder, [[`${name}.pem`, privateKey.export({ type: 'pkcs8', format: 'pem' })]]);
   const key = Buffer.from(publicKey.export({ format: 'jwk' }).x, 'base64url').toString('hex');
-  return { entry: { name, key, may }, pen: (message) => sign(null, message, privateKey) };
+  return { entry: { name, key, may }, signer: (message) => sign(null, message, privateKey) };
 }
 
 const NAMES = [['nora', 'nils'], ['sara', 'sven'], ['emma', 'erik'], []];
@@ -65,22 +65,22 @@ async function openBank(id, index) {
     keys: { keystore: 'keystore.json' },
     listen: '127.0.0.1:7400',
     peers: {},
-    data: { source: 'book.csv' },
+    data: { source: 'records.csv' },
   };
   write(home, [
     ['manifest.json', manifestDocument(manifest)],
     ['node.json', config],
   ]);
   // Each of three banks has 13 payments wrong. On the fortieth two stand against two.
-  const book = Array.from({ length: 60 }, (_, i) => right(i));
+  const records = Array.from({ length: 60 }, (_, i) => right(i));
   if (index < 3)
     for (let i = index; i < 39; i += 3)
-      Object.assign(book[i], i % 4 === 3 ? { payee: 'Customer X' } : { amount: '1.00' });
-  if (index < 2) book[39].amount = '931.00';
+      Object.assign(records[i], i % 4 === 3 ? { payee: 'Customer X' } : { amount: '1.00' });
+  if (index < 2) records[39].amount = '931.00';
   return {
     id,
     index,
-    book,
+    records,
     core: new Bank({ manifest, index, secrets: secrets[index], suite }),
     ledger: await openLedger({
       bank: id,
@@ -89,7 +89,7 @@ async function openBank(id, index) {
       suite,
       manifestAt: () => manifest,
     }),
-    pen: (message) => suite.identity.sign(secrets[index].identity, message),
+    signer: (message) => suite.identity.sign(secrets[index].identity, message),
     team: NAMES[index].map((name, i) => person(home, name, [i === 0 ? 'propose' : 'approve'])),
   };
 }
@@ -102,8 +102,8 @@ async function runEpoch() {
     bank,
     {
       type: 'start',
-      dataset: Dataset.fromObjects(schema, bank.book),
-      registers: bank.ledger.offered(console.error),
+      dataset: Dataset.fromObjects(schema, bank.records),
+      overrideSets: bank.ledger.offered(console.error),
     },
   ]);
   for (const [bank, input] of queue) {
@@ -129,27 +129,28 @@ const breakOf = ({ ledger }, i) => ledger.breaks().find(({ key }) => key === rig
 function workOff(bank, i, reason) {
   const [maker, checker] = bank.team;
   const { id } = breakOf(bank, i);
-  const act = ({ entry, pen }, body) => bank.ledger.act({ by: entry.name, break: id, ...body }, pen);
+  const act = ({ entry, signer }, body) => bank.ledger.act({ by: entry.name, break: id, ...body }, signer);
   act(checker, { type: 'assign', owner: maker.entry.name });
   act(maker, { type: 'propose', reason, comment: 'Checked against the payment order' });
   act(checker, { type: 'approve' });
-  bank.book[i] = right(i);
+  bank.records[i] = right(i);
 }
 
 function promise(bank, i, due) {
-  const file = bank.ledger.promise(breakOf(bank, i).id, due, bank.pen);
+  const file = bank.ledger.promise(breakOf(bank, i).id, due, bank.signer);
   for (const { ledger } of banks) ledger.adopt(readFileSync(file, 'utf8'));
 }
 
-function edition(signers, change) {
+function changeOverrides(signers, change) {
   const last = north.ledger.lastOverrideSet();
-  let register = nextOverrideSet(manifest, last, {
+  let overrideSet = nextOverrideSet(manifest, last, {
     ...change,
     until: north.ledger.epoch + 2,
     salt: randomBytes(32),
   });
-  for (const { index, pen } of signers) register = signOverrideSet(manifest, last, register, index, pen);
-  for (const { ledger } of signers) ledger.offer(register);
+  for (const { index, signer } of signers)
+    overrideSet = signOverrideSet(manifest, last, overrideSet, index, signer);
+  for (const { ledger } of signers) ledger.offer(overrideSet);
 }
 
 for (let epoch = 0; epoch < 10; epoch++) {
@@ -160,7 +161,7 @@ for (let epoch = 0; epoch < 10; epoch++) {
     if (epoch === 0) {
       bank.ledger.setPolicy(
         bank.team.map(({ entry }) => entry),
-        bank.pen,
+        bank.signer,
       );
       // East promises one that it will not come to in time.
       promise(bank, bank === east ? 38 : 6 + bank.index, 3);
@@ -169,10 +170,10 @@ for (let epoch = 0; epoch < 10; epoch++) {
       if (i < 39) workOff(bank, i, 'keying-error');
   }
   if (epoch === 1)
-    edition([north, south], {
+    changeOverrides([north, south], {
       add: [{ cells: ['P-139', '931.00', null], exists: true, reason: 'per-contract' }],
     });
-  if (epoch === 5) edition([south, east], { reverse: [1] });
+  if (epoch === 5) changeOverrides([south, east], { reverse: [1] });
   if (epoch === 8) for (const bank of [north, south]) workOff(bank, 39, 'per-contract');
 }
 

@@ -178,7 +178,7 @@ it.each(['keystores', 'signers'])(
     await said('a', `assign ${own} --to ann --key cy.pem`);
     await refusal(`resolve ${own} --approve --key bob.pem`, 'no proposal');
     await refusal(`resolve ${own} --reason timing --key bob.pem`, 'may not propose');
-    await refusal(`resolve ${own} --reason whim --key ann.pem`, 'the reason is none');
+    await refusal(`resolve ${own} --reason whim --key ann.pem`, 'the reason must be one of');
     await said('a', `resolve ${own} --reason timing --key ann.pem`);
     await refusal(`resolve ${own} --approve --key ann.pem`, 'cannot approve it');
     await refusal(`resolve ${own} --approve --key cy.pem`, 'may not approve');

@@ -202,7 +202,9 @@ describe('co-signatures', () => {
     world.write('forged.json', sealDocument(manifest, { ...seal, root: zeros, signature }));
     const line = 'verify --manifest manifest.json forged.json';
     await must(`${line} --classical-only`);
-    expect(refusal(await run(`${line} --cosignatures ${fileOf('a')}`), 1)).toMatch(/not an executor/);
+    expect(refusal(await run(`${line} --cosignatures ${fileOf('a')}`), 1)).toMatch(
+      /not a valid executor's signature/,
+    );
     for (const change of [
       { header: { ...seal.header, parent: zeros } },
       { totals: { ...seal.totals, settled: 9 } },

@@ -70,7 +70,7 @@ describe('nodes under the private profile', () => {
     world.write('a/manifest.json', manifestDocument(manifest));
     const { problems } = await inspectNode(world.at('a/node.json'), { log: 'new', thorough: true });
     expect(problems.map(({ reason }) => reason)).toEqual([
-      expect.stringContaining('share of the key of tags is not there'),
+      expect.stringContaining('share of the OPRF key is missing'),
     ]);
     const second = found(first, true);
     install(first, 'manifest.json');
@@ -105,7 +105,7 @@ describe('nodes under the private profile', () => {
     expect(await decided).toBe(false);
     await world.sealed(BANKS, 0);
     const lines = world.lines.filter(
-      ({ bank, msg }) => bank === 'a' && /^(tagged|epoch begun)$/.test(`${msg}`),
+      ({ bank, msg }) => bank === 'a' && /^(OPRF outputs complete|epoch begun)$/.test(`${msg}`),
     );
     expect(lines.slice(0, 3)).toMatchObject([{ end: 'done' }, { end: 'done' }, { records: 2 }]);
 
@@ -141,8 +141,8 @@ describe('nodes under the private profile', () => {
     await until(() =>
       metricsText(monitor, null).includes('concordat_oprf_evaluations_total{client="b"} 4\n'),
     );
-    expect(oprfSection(monitor).markup).toContain('keeps 2 tags');
-    expect(JSON.stringify(world.lines)).not.toMatch(/confidential|"evidence"|counts of tags|INTERNAL/);
+    expect(oprfSection(monitor).markup).toContain('has 2 OPRF outputs cached');
+    expect(JSON.stringify(world.lines)).not.toMatch(/confidential|"evidence"|OPRF counts lost|INTERNAL/);
   });
 
   describe('that exceed their budget', () => {
@@ -182,7 +182,7 @@ describe('nodes under the private profile', () => {
         renewsAt: midnight,
         completeAt: midnight,
       });
-      const sentence = `it lacks 2 tags; its budget is renewed at ${midnight}, and covers them`;
+      const sentence = `it lacks 2 OPRF outputs; its budget is renewed at ${midnight}, and covers them`;
       expect(monitorOf('a').status().notReadyReason).toBe(sentence);
       expect(oprfSection(monitorOf('a')).markup).toContain(sentence);
       expect(metricsText(monitorOf('a'), null)).toContain('concordat_oprf_waiting 1\n');
@@ -332,7 +332,7 @@ describe('entering an epoch under the private profile', () => {
       tags: { buy, standing },
       status: async () => ({}),
       linked: () => [1, 2, 3],
-      call() {},
+      announce() {},
     };
     const stageAt = async (now: number) => {
       at.now = now;
