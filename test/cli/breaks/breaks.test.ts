@@ -233,7 +233,7 @@ it.each(['keystores', 'signers'])(
     await refusal('adopt one.json', '2 banks must sign');
     await refusal(
       `cosign ${world.write('false.json', world.text('one.json').replace('"x"', '"y"'))}`,
-      'not what its bytes say',
+      'do not match "canonical"',
     );
     await said('d', 'cosign one.json');
     expect(await epoch(1)).toContain('1,x\n');

@@ -68,7 +68,7 @@ async function expectReceipt(bank: string, epoch: number): Promise<void> {
   );
   expect(JSON.parse(stdout)).toMatchObject({
     epoch,
-    rehearsal: false,
+    dryRun: false,
     claim: { row: { v: 'confidential' } },
   });
 }
@@ -200,7 +200,10 @@ describe('nodes in service', () => {
     await world.said('d', 'in service', lost);
     const { monitor } = world.nodes.get('d')!.service;
     await until(() => monitor.status().notReadyReason !== 'it is starting');
-    expect(monitor.status()).toMatchObject({ epoch: 1, hindrance: expect.stringMatching(/lost its log/) });
+    expect(monitor.status()).toMatchObject({
+      epoch: 1,
+      notReadyReason: expect.stringMatching(/lost its log/),
+    });
   });
 
   it('do not bring in an export that grew old or was replaced while there was no quorum', async () => {
