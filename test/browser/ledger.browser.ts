@@ -5,7 +5,7 @@ import { chromium } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
-import { ledgerAt, worked } from '../cli/breaks/worked.js';
+import { ledgerAt, worked } from '../cli/commands/breaks-fixture.js';
 
 it('two people resolve a break in the page, and their keys stay in the browser', async () => {
   const { folder } = worked();

@@ -109,7 +109,7 @@ describe('a consortium that takes the defaults', () => {
     expect(folder.json('a/manifest.json')).toMatchObject({
       profile: 'private',
       parameters: { statistics: 'none' },
-      oprf: { budget: 50, allowance: 2100 },
+      guessing: { budget: 50, allowance: 2100 },
     });
     expect(said.slice(0, said.indexOf('.pub.json'))).toContain(privacyNotice(created.body).join('\n  '));
 
@@ -134,7 +134,7 @@ describe('creation never falls back to shared', () => {
       'with a budget under shared',
       { profile: 'shared', oprfBudget: 9 },
       BANKS,
-      /go with "profile": "private"/,
+      /require "profile": "private"/,
     ],
     [
       'with proofs but no choice of totals',

@@ -8,7 +8,7 @@ import { concordat } from '../built.js';
 const cwd = mkdtempSync(`${tmpdir()}/concordat-attack-`);
 afterAll(() => rmSync(cwd, { recursive: true }));
 
-it('nobody spars without naming the consortium as one for tests, without keys, or by what is no strategy', async () => {
+it('refuses to attack without --staging, without a keystore, or with an unknown strategy or trigger', async () => {
   const manifest = manifestDocument((await consortium(4, 1)).manifest);
   const peers = Object.fromEntries([0, 1, 2, 3].map((i) => [`bank-${i}`, `127.0.0.1:${1 + i}`]));
   const node = {
@@ -16,11 +16,11 @@ it('nobody spars without naming the consortium as one for tests, without keys, o
     keys: { signer: 'socket' },
     listen: peers['bank-0'],
     peers,
-    data: { source: 'books.csv' },
+    data: { source: 'records.csv' },
   };
   for (const [name, json] of Object.entries({ manifest, node }))
     writeFileSync(`${cwd}/${name}.json`, JSON.stringify(json));
-  for (const [told, ...args] of [
+  for (const [message, ...args] of [
     ['consortium for tests', 'silent'],
     ['consortium for tests', 'silent', '--staging=00'],
     ['needs the keystore', 'silent', `--staging=${manifest.consortiumId}`],
@@ -30,6 +30,6 @@ it('nobody spars without naming the consortium as one for tests, without keys, o
   ])
     expect(await concordat(cwd, 'attack', ...args)).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining(told!),
+      stderr: expect.stringContaining(message!),
     });
 });

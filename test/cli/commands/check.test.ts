@@ -54,7 +54,7 @@ describe('check', () => {
     expect(stdout).toContain('bank-a.csv: 2 records');
     expect(stdout).toContain('16-dec-2024 → 2024-12-16');
     expect(stdout).toContain('-20.5 → -20.50');
-    expect(stdout.trimEnd().endsWith('1 file read without a fault')).toBe(true);
+    expect(stdout.trimEnd().endsWith('1 file read without errors')).toBe(true);
     expect(readdirSync(cwd)).toEqual(before);
   });
 
@@ -110,7 +110,7 @@ describe('check', () => {
     const { stdout } = await check('bank-a.csv');
     expect(stdout).toContain('bank-a.csv:6:day: "never" is not a date');
     expect(stdout).not.toContain('bank-a.csv:7:day');
-    expect(stdout).toContain('and 25 more of column "day", in --json');
+    expect(stdout).toContain('and 25 more in column "day"; --json lists all');
     expect(stdout).toContain('bank-a.csv:31:amount: "x" is not a decimal');
     expect(stdout).toMatch(/│ id +│ id +│ +30 │ +0 │ +0 │/);
   });
@@ -133,7 +133,7 @@ describe('check', () => {
     [
       'for no bank',
       { dialects: { 'bank-x': {} } },
-      /^schema\.json: "dialects" has one for "bank-x", which no file/,
+      /^schema\.json: "dialects" has an entry for "bank-x", which no file/,
     ],
     [
       'that is none',

@@ -32,7 +32,7 @@ describe('concordat compare', () => {
     expect(comparison.reconciliation).toHaveLength(6);
   });
 
-  it('has Raft fail under every lie, and nothing else fail at all', () => {
+  it('has Raft fail under every Byzantine fault, and nothing else fail at all', () => {
     const failed = comparison.operations.filter(({ violations }) => violations.length > 0);
     expect(
       failed.map((each) => [each.protocol, each.fault, each.agreement, each.violations[0]!.split(':')[0]]),
@@ -44,7 +44,7 @@ describe('concordat compare', () => {
     ]);
   });
 
-  it('does not let Raft pass for bearing a lie because one batch gave no occasion for it', async () => {
+  it('does not let Raft pass as tolerating a Byzantine fault that a single batch did not trigger', async () => {
     const { operations } = await compare({ banks: [4], operations: 1, records: 0 });
     expect(
       operations.filter(({ promised }) => !promised).map(({ violations }) => violations.length > 0),

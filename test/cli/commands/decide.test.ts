@@ -35,7 +35,7 @@ describe('concordat decide', () => {
     expect(refusal(await run(VERIFY), 1)).toContain('neither a certificate nor a proof');
   });
 
-  it('shows a majority losing agreement to one liar, and verify takes no such certificate unasked', async () => {
+  it('shows a majority losing agreement to one Byzantine bank, and verify refuses such a certificate by default', async () => {
     const { code, stdout } = await run(
       'decide --rule raft --votes approve=2,reject=3 --adversary bank-05=two-faced --out out',
     );
@@ -52,7 +52,7 @@ describe('concordat decide', () => {
     ['--faults 3', 'at most 2'],
     ['--votes yes', 'approve, reject'],
     ['--votes absent=4', 'Nobody votes'],
-    ['--banks 7 --votes approve=5', 'not for 7'],
+    ['--banks 7 --votes approve=5', 'but there are 7'],
     ['--percent 80', '--rule quorum'],
     ['--adversary bank-08=silent', 'bank-07'],
     ['--adversary bank-01=nice', 'two-faced'],

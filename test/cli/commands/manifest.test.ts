@@ -84,7 +84,7 @@ describe('four banks with the built command line', () => {
       faults: 1,
       quorum: 3,
       body: { name: 'Four' },
-      rehearsal: false,
+      dryRun: false,
     });
     for (const bank of manifest.banks)
       expect(toHex(bank.genesisShare)).toBe(folder.json(`${bank.id}.reveal.json`).genesisShare);
@@ -102,12 +102,12 @@ describe('four banks with the built command line', () => {
     expect(foreign.stderr).toMatch(/^concordat: out\/seal\.json: it does not verify: .*\n$/);
   });
 
-  it('keep their manifest when a rehearsal is told to write where it lies', async () => {
+  it('keep their manifest when a dry run is told to write into its folder', async () => {
     for (const bank of banks) folder.write(`${bank}.csv`, 'id,city\n1,Rome\n2,Oslo\n');
     const csv = banks.map((bank) => `${bank}.csv`);
     const before = folder.text('manifest.json');
     const ran = await concordat('reconcile', '--schema', 'schema.json', '--out', '.', ...csv);
-    expectRefusal(ran, 2, /manifest\.json: it is not the manifest of a rehearsal/);
+    expectRefusal(ran, 2, /manifest\.json: it is not the manifest of a dry run/);
     expect(folder.text('manifest.json')).toBe(before);
     expect(existsSync(folder.at('seal.json'))).toBe(false);
   });
@@ -155,7 +155,7 @@ describe('four banks with the built command line', () => {
 });
 
 describe('a manifest that is there', () => {
-  it('is written over itself, and never over that of another founding', async () => {
+  it('is written over itself, and never over that of another consortium', async () => {
     const [text, pieces] = [folder.text('manifest.json'), [...all('reveal'), ...all('signature')]];
     folder.write('new.json', text);
     expect(await joins(pieces)).toMatchObject({ code: 0 });
@@ -164,7 +164,7 @@ describe('a manifest that is there', () => {
     const { code, stderr } = await joins(pieces);
     expect([code, stderr]).toEqual([
       2,
-      expect.stringContaining('new.json: it is another file than this manifest, and is not overwritten'),
+      expect.stringContaining('new.json: it differs from this manifest, and is not overwritten'),
     ]);
     expect(folder.text('new.json')).toBe(other);
   });
@@ -181,7 +181,7 @@ describe('a proposal is refused', () => {
     );
   });
 
-  it('when more may lie than the banks bear', async () => {
+  it('when --faults is more than the banks can tolerate', async () => {
     expectRefusal(await proposes('--faults', '2', ...at(all('pub'))), 2, /4 banks bear at most 1/);
     expectRefusal(
       await proposes('--faults', '1', ...at(all('pub', banks.slice(1)))),
@@ -269,7 +269,7 @@ describe('a proposal is refused', () => {
 
   it('when the schema is missing or wrong', async () => {
     const out = ['--out', folder.at('new.json')];
-    expectRefusal(await concordat('manifest', ...out, ...at(all('pub'))), 2, /--schema is needed/);
+    expectRefusal(await concordat('manifest', ...out, ...at(all('pub'))), 2, /--schema is required/);
     folder.write('schema.json', { ...schema, key: ['none'] });
     expectRefusal(await proposes(...at(all('pub'))), 2, /schema\.json:1:59: schema at key\[0\]/);
   });

@@ -16,13 +16,13 @@ import { banks, password, schema } from './setup-fixture.js';
 
 const suite = defaultSuite(await loadBls());
 const guide = readFileSync(join(ROOT, 'docs/guides/tag-key.md'), 'utf8');
-const [FOUNDING = [], REFRESH = [], SUCCESSION = [], VERIFY = []] = guide
+const [SETUP = [], REFRESH = [], RECONFIGURATION = [], VERIFY = []] = guide
   .split('```sh')
   .slice(1)
   .map((part): string[] => part.replaceAll('../', '').match(/(?<=^concordat ).*/gm)!);
-const founded = new Folder();
-const folders = [founded];
-let folder = founded;
+const created = new Folder();
+const folders = [created];
+let folder = created;
 let revealed: Folder;
 let shown = '';
 
@@ -55,7 +55,7 @@ async function all(line: string | undefined, among = banks): Promise<string> {
 const secretsOf = (bank: string) => openKeystore(folder.at(`${bank}.keystore.json`), { password }, suite.bls);
 const manifestAt = (file = 'manifest.json') => readManifestFile(folder.at(file), suite);
 
-/** The version of the key under a successor that nodes would take; it is 1 only with the public key of the founding. */
+/** The version of the key under a successor that nodes would take; it is 1 only with the public key of the genesis manifest. */
 function versionOf(file: string): number {
   const [old, next] = [manifestAt(), manifestAt(file)];
   expectCompatibleSuccessor(old, next);
@@ -72,20 +72,20 @@ function moveAway(): void {
 beforeAll(async () => {
   vi.stubEnv('CONCORDAT_PASSWORD', password);
   folder.write('schema.json', schema);
-  for (const line of FOUNDING.slice(0, 3)) shown = await all(line);
+  for (const line of SETUP.slice(0, 3)) shown = await all(line);
   revealed = copyOf(folder);
-  for (const line of FOUNDING.slice(3)) await all(line);
+  for (const line of SETUP.slice(3)) await all(line);
 }, 240_000);
 beforeEach(() => {
-  folder = copyOf(founded);
+  folder = copyOf(created);
 });
 afterAll(() => {
   for (const each of folders) each.remove();
   vi.unstubAllEnvs();
 });
 
-describe('the founding of the guide', () => {
-  it('tells a bank what liars can buy before it signs', () =>
+describe('the setup in the guide', () => {
+  it('tells a bank how many guesses Byzantine banks can test before it signs', () =>
     expect(shown).toContain(/^1 Byzantine bank can test .*/m.exec(guide)![0]));
 
   it('leaves each bank its share alone, encrypted and guarded, and can be signed again', async () => {
@@ -93,12 +93,12 @@ describe('the founding of the guide', () => {
     const [shares, terms] = [folder.at('shares'), manifest.oprf!];
     const read = (secrets = own) => readShare(shares, manifest, 'bank-a', secrets);
     const file = shareFile(shares, terms, 'bank-a');
-    await all(FOUNDING[3], ['bank-a']);
+    await all(SETUP[3], ['bank-a']);
     expect(named('', 'shares')).toHaveLength(4);
     expect(readFileSync(file, 'utf8')).not.toContain(toHex(read()));
     expect(() => read(other)).toThrow('another keystore');
     if (process.platform !== 'win32') {
-      expect(statSync(shareFile(founded.at('shares'), terms, 'bank-a')).mode & 0o777).toBe(0o600);
+      expect(statSync(shareFile(created.at('shares'), terms, 'bank-a')).mode & 0o777).toBe(0o600);
       chmodSync(file, 0o644);
       expect(read).toThrow('others have access');
     }
@@ -113,17 +113,17 @@ describe('the founding of the guide', () => {
     ['manifest --schema schema.json --oprf-budget 5 *.pub.json', 'needs --records'],
     [
       'manifest --schema schema.json --profile shared --oprf-budget 5 *.pub.json',
-      'go with --profile private',
+      'require --profile private',
     ],
     [
       'manifest --schema schema.json --succeeds manifest.json --faults 0 *.pub.json',
       'a successor of a private',
     ],
-    ['manifest --schema schema.json --new-key *.pub.json', 'goes with --succeeds'],
+    ['manifest --schema schema.json --new-key *.pub.json', 'requires --succeeds'],
     ['manifest --oprf-budget 5 manifest.proposal.json', 'fixed in the proposal'],
     ['keygen --id x --profile shared --succeeds manifest.json', 'and so are its successors'],
-    ['keygen --id x --lost-share', 'goes with --succeeds'],
-    [FOUNDING[2], 'signed already'],
+    ['keygen --id x --lost-share', 'requires --succeeds'],
+    [SETUP[2], 'signed already'],
   ])('refuses %s', async (line, reason) => expect(refusal(await run(line), 2)).toContain(reason));
 
   it('opens no statistics unless asked, and then warns whoever reveals or signs', async () => {
@@ -131,11 +131,11 @@ describe('the founding of the guide', () => {
     moveAway();
     folder.write('schema.json', { ...schema, fields: { ...schema.fields, sum: { type: 'integer' } } });
     await all('keygen --keystore $BANK.keystore.json');
-    expect(await all(FOUNDING[1])).toContain('Totals no statistics are opened');
+    expect(await all(SETUP[1])).toContain('Totals no statistics are opened');
     const warning = 'A series of totals reveals a single changed balance exactly';
-    expect(await all(`${FOUNDING[1]} --statistics aggregate`)).toContain(warning);
-    expect(await all(`${FOUNDING[2]} --json`)).toContain(warning);
-    expect(await run(`${FOUNDING[3]} --json`)).toMatchObject({
+    expect(await all(`${SETUP[1]} --statistics aggregate`)).toContain(warning);
+    expect(await all(`${SETUP[2]} --json`)).toContain(warning);
+    expect(await run(`${SETUP[3]} --json`)).toMatchObject({
       code: 0,
       stderr: expect.stringContaining(warning),
     });
@@ -145,18 +145,18 @@ describe('the founding of the guide', () => {
     folder = copyOf(revealed);
     folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [] } });
     rmSync(folder.at('manifest.proposal.json'));
-    expect(await run(FOUNDING[1])).toMatchObject({
+    expect(await run(SETUP[1])).toMatchObject({
       code: 2,
       stderr: expect.stringContaining('the private profile cannot have hash partitions'),
     });
     expect(() => folder.json('manifest.proposal.json')).toThrow('ENOENT');
   });
 
-  it('tells what liars can buy in all partitions, which have one key', async () => {
+  it('tells how many guesses Byzantine banks can test in all partitions, which have one key', async () => {
     folder = copyOf(revealed);
     folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [...'1234567'] } });
     rmSync(folder.at('manifest.proposal.json'));
-    expect(await all(FOUNDING[1])).toContain(
+    expect(await all(SETUP[1])).toContain(
       'can test 60,000 guesses a day, and 2,520,000 more once for each OPRF key, in all 8 partitions together',
     );
   });
@@ -168,7 +168,7 @@ describe('the founding of the guide', () => {
     const body = dealing.subarray(0, -64);
     body[body.length - 4 * 32]! ^= 1;
     folder.alter(reveal, { dealing: toHex(dealing) });
-    expect(refusal(await run(FOUNDING[3]), 1)).toContain('no dealing that bank-d signed');
+    expect(refusal(await run(SETUP[3]), 1)).toContain('no dealing that bank-d signed');
     expect(named('complaint.json')).toEqual([]);
 
     const generation = dkgOf(readSetupFile(folder.at('manifest.proposal.json'), ['proposal']).proposal)!;
@@ -177,7 +177,7 @@ describe('the founding of the guide', () => {
       body.length,
     );
     folder.alter(reveal, { dealing: toHex(dealing) });
-    expect(refusal(await run(FOUNDING[3]), 1)).toContain(complaint);
+    expect(refusal(await run(SETUP[3]), 1)).toContain(complaint);
     expect([...named('signature.json'), ...named('share.json', 'shares')]).toEqual([]);
     expect(await all(VERIFY[0], ['auditor'])).toContain('bank-d dealt a share that does not fit');
     await all(`${VERIFY[0]} --manifest bank-d.pub.json`, ['auditor']);
@@ -229,13 +229,13 @@ describe('a successor', { timeout: 240_000 }, () => {
 
   it('keeps the key when a bank joins, and not when one leaves', async () => {
     moveAway();
-    await all(SUCCESSION[0]);
-    await all(SUCCESSION[1], ['bank-0']);
+    await all(RECONFIGURATION[0]);
+    await all(RECONFIGURATION[1], ['bank-0']);
     const without = named('.pub.json').filter((name) => !name.startsWith('bank-d'));
-    expect(await all(SUCCESSION[2]!.replace('*.pub.json', without.join(' ')))).toContain(
+    expect(await all(RECONFIGURATION[2]!.replace('*.pub.json', without.join(' ')))).toContain(
       'version 2, a new one (bank-d leaves)',
     );
-    for (const line of SUCCESSION.slice(2)) await all(line, [...banks, 'bank-0']);
+    for (const line of RECONFIGURATION.slice(2)) await all(line, [...banks, 'bank-0']);
     expect(versionOf('next.json')).toBe(1);
     expect(manifestAt('next.json').parameters.statistics).toBe('none');
   });

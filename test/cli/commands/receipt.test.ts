@@ -24,7 +24,7 @@ const receipt = (id: string, ...more: string[]) =>
 const verify = (...args: string[]) => run('verify', '--manifest', 'out/manifest.json', ...args);
 
 beforeAll(async () => {
-  const books = [0, 1, 2, 3].map((bank) => {
+  const files = [0, 1, 2, 3].map((bank) => {
     // B is disputed and left half open, C disputed and decided, U held by one bank.
     const rows = [
       'A,@,,12.50',
@@ -38,7 +38,7 @@ beforeAll(async () => {
     );
   });
   expect(
-    await run('reconcile', '--schema', folder.write('schema.json', SCHEMA), '--seed', '1', ...books),
+    await run('reconcile', '--schema', folder.write('schema.json', SCHEMA), '--seed', '1', ...files),
   ).toMatchObject({ code: 0, stderr: '' });
 });
 afterAll(() => folder.remove());
@@ -55,7 +55,7 @@ describe('receipt', () => {
     const { stdout } = await verify('--receipt', 'receipt.json', '--json');
     expect(JSON.parse(stdout)).toMatchObject({
       valid: true,
-      rehearsal: true,
+      dryRun: true,
       resultRoot: folder.json('out/seal.json').resultRoot,
       ...said,
     });
@@ -71,7 +71,7 @@ describe('receipt', () => {
   it('passes neither for a seal nor with another value', async () => {
     await receipt('A');
     expect((await verify('--receipt', 'receipt.json')).stdout).toMatch(
-      /its key is present.*Rehearsal.*amount: "\*\*\*"/s,
+      /its key is present.*Dry run.*amount: "\*\*\*"/s,
     );
     expect(refusal(await verify('receipt.json'), 2)).toContain('--receipt');
     refusal(

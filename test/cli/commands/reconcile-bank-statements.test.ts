@@ -42,7 +42,7 @@ const paged = (text: string, page: number, isLast: boolean) =>
   text.replace('</GrpHdr>', `<MsgPgntn><PgNb>${page}</PgNb><LastPgInd>${isLast}</LastPgInd></MsgPgntn>$&`);
 
 describe('account statements', () => {
-  it('are one book as MT940, camt.053 .02 and .08, and a table written by hand', async () => {
+  it('are the same dataset as MT940, camt.053 .02 and .08, and a table written by hand', async () => {
     await concordat(folder.path, 'schema', 'ready', 'statement', '--out', 's.json');
     const run = await concordat(
       folder.path,

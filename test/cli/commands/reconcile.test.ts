@@ -321,7 +321,7 @@ describe('old output', () => {
       put('bank-2.csv', '');
       const before = read('out/seal.json');
       expect(refusal(await run(), 2)).toBe(
-        'out/manifest.json: it is not the manifest of a rehearsal, and is not overwritten; choose another --out',
+        'out/manifest.json: it is not the manifest of a dry run, and is not overwritten; choose another --out',
       );
       expect(read('out/manifest.json')).toBe(text);
       expect(read('out/seal.json')).toBe(before);

@@ -69,7 +69,7 @@ describe('a share is not opened', () => {
       /no bank of the proposal is called bank-a/,
     );
     rmSync(folder.at('bank-a.pub.json'));
-    expectRefusal(await reveals('bank-a'), 2, /bank-a\.pub\.json is not there/);
+    expectRefusal(await reveals('bank-a'), 2, /bank-a\.pub\.json does not exist/);
   });
 
   it('from a file that is no keystore, which is named before those beside it', async () => {
@@ -132,8 +132,8 @@ describe('a signature is not given', () => {
   });
 
   it('without a proposal, or under two', async () => {
-    expectRefusal(await signs('bank-a', [], 'bank-b.reveal.json'), 2, /one proposal is needed/);
-    expectRefusal(await signs('bank-a', ['manifest.proposal.json']), 2, /one proposal is needed/);
+    expectRefusal(await signs('bank-a', [], 'bank-b.reveal.json'), 2, /give exactly one proposal/);
+    expectRefusal(await signs('bank-a', ['manifest.proposal.json']), 2, /give exactly one proposal/);
   });
 
   it('with the keystore of another bank', async () => {

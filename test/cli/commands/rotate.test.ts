@@ -123,7 +123,7 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     const file = 'rotation/request.json';
     const swapped = { endorsement: null, vrf: world.json(file).identity };
     expect(await refusedWith(file, swapped, `${APPROVE} --lost`, 2)).toMatch(/another fingerprint/);
-    expect(await refusedWith(file, { endorsement: null }, APPROVE, 2)).toMatch(/say --lost/);
+    expect(await refusedWith(file, { endorsement: null }, APPROVE, 2)).toMatch(/give --lost/);
     expect(refusal(await run('c', SIGN), 2)).toMatch(/no approval yet of b, c, d/);
   });
 
@@ -132,7 +132,11 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     for (const line of [SIGN, INSTALL]) for (const bank of BANKS) await must(bank, line);
     await sealUnderSuccessor('abcd', 1);
     const { next, consortiumId } = await must('c', verify(0));
-    expect(await must('a', VERIFY)).toMatchObject({ parent: next, founding: consortiumId, successions: [1] });
+    expect(await must('a', VERIFY)).toMatchObject({
+      parent: next,
+      genesis: consortiumId,
+      reconfigurations: [1],
+    });
     expect(world.text('c/successors/1.manifest.json')).toContain(world.json('a/new.pub.json').identity);
     expect(statSync(world.at('a/successors/1.keystore.json')).mode & 0o777).toBe(0o600);
     expect(metricsText(world.nodes.get('c')!.service.monitor, null)).toMatch(
@@ -140,7 +144,7 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     );
   });
 
-  it('verify through no forged succession, and let the epoch choose the manifest', async () => {
+  it('verify through no forged reconfiguration, and let the epoch choose the manifest', async () => {
     const file = 'c/successors/1.succession.json';
     const succession = `${world.json(file).succession!.slice(0, -16)}${'0'.repeat(16)}`;
     expect(await refusedWith(file, { succession }, VERIFY, 1)).toMatch(
@@ -165,6 +169,6 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     await world.halt('d');
     await world.start('b');
     await sealUnderSuccessor('abc', 2);
-    expect(await must('b', verify(2))).toMatchObject({ successions: [1, 2], signers: ['a', 'b', 'c'] });
+    expect(await must('b', verify(2))).toMatchObject({ reconfigurations: [1, 2], signers: ['a', 'b', 'c'] });
   });
 });

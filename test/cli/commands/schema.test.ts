@@ -73,8 +73,8 @@ describe('a proposed schema', () => {
   });
 
   it('leaves out columns of floats, and asks about them and about a key of digits', async () => {
-    const book = { types: { rate: 'float8', k: 'text' }, rows: [['0.1', '7']] };
-    const proposed = await infer(await writeTable(folder.at('a.parquet'), book));
+    const table = { types: { rate: 'float8', k: 'text' }, rows: [['0.1', '7']] };
+    const proposed = await infer(await writeTable(folder.at('a.parquet'), table));
     expect(Object.keys(proposed.fields)).toEqual(['k']);
     expect(asked(proposed, 'dialects.a')).toMatch(/^Column "rate" has no exact.*$/);
     expect(asked(proposed, 'key')).toContain('007 and 7');

@@ -79,7 +79,7 @@ describe('a seal', () => {
     const { code, stdout, stderr } = await verify('out/manifest.json', 'out/seal.json');
     expect([code, stderr]).toEqual([0, '']);
     expect(stdout).toContain('the seal is valid');
-    expect(stdout).toContain('Rehearsal   one process made the keys of all banks');
+    expect(stdout).toContain('Dry run     one process generated the keys of all banks');
     expect(stdout).toContain(seal.resultRoot);
     for (const { accused } of seal.evidence) expect(stdout).toContain(`${accused} signed two different`);
   });
@@ -89,7 +89,7 @@ describe('a seal', () => {
     expect([code, stderr]).toEqual([0, '']);
     expect(JSON.parse(stdout)).toMatchObject({
       valid: true,
-      rehearsal: true,
+      dryRun: true,
       profile: 'shared',
       resultRoot: seal.resultRoot,
       totals: seal.totals,
@@ -98,16 +98,16 @@ describe('a seal', () => {
     });
   });
 
-  it('is called no rehearsal where its banks have their own keys', async () => {
-    const founded = await consortium(4, 1);
-    const sealed = new Net(founded).start().run().output(0, 'sealed')[0]!.seal;
-    put('founded.json', manifestDocument(founded.manifest));
-    put('sealed.json', sealDocument(founded.manifest, sealed));
-    const { code, stdout } = await verify('founded.json', 'sealed.json');
+  it('is not called a dry run if its banks have their own keys', async () => {
+    const real = await consortium(4, 1);
+    const sealed = new Net(real).start().run().output(0, 'sealed')[0]!.seal;
+    put('real.json', manifestDocument(real.manifest));
+    put('sealed.json', sealDocument(real.manifest, sealed));
+    const { code, stdout } = await verify('real.json', 'sealed.json');
     expect(code).toBe(0);
-    expect(stdout).not.toMatch(/rehearsal/i);
-    const { stdout: json } = await verify('founded.json', 'sealed.json', '--json');
-    expect(JSON.parse(json)).toMatchObject({ valid: true, rehearsal: false });
+    expect(stdout).not.toMatch(/dry run/i);
+    const { stdout: json } = await verify('real.json', 'sealed.json', '--json');
+    expect(JSON.parse(json)).toMatchObject({ valid: true, dryRun: false });
   });
 
   it('verifies whatever the order and spacing of its JSON', async () => {

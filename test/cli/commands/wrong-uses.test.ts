@@ -78,7 +78,7 @@ const withSchema = (schema: string): string[] => [
 
 /** Arguments, and what the one line on stderr must say of them. */
 const WRONG: readonly (readonly [string[], string])[] = [
-  [[], 'no command is given; `concordat --help` lists them'],
+  [[], 'no command is given; `concordat --help` lists the commands'],
   [['recon'], "unknown command 'recon'; see `concordat --help`"],
   [['simulat'], 'Did you mean simulate?'],
   [['constructor'], "unknown command 'constructor'"],
@@ -145,9 +145,9 @@ const WRONG: readonly (readonly [string[], string])[] = [
   ],
   [reconcile('--for', 'z', 'a.csv', 'b.csv'), '--for: no bank is called "z"'],
   [reconcile('--for', 'a', '--adversary', 'a=silent', 'a.csv', 'b.csv'), 'is made to lie'],
-  [reconcile('--max-breaks', 'few', 'a.csv'), 'a whole number, or a share from 0% to 100%'],
-  [reconcile('--max-breaks', '101%', 'a.csv'), 'a whole number, or a share from 0% to 100%'],
-  [reconcile('--max-bad-rows', '-1', 'a.csv'), 'a whole number, or a share from 0% to 100%'],
+  [reconcile('--max-breaks', 'few', 'a.csv'), 'a whole number, or a percentage from 0% to 100%'],
+  [reconcile('--max-breaks', '101%', 'a.csv'), 'a whole number, or a percentage from 0% to 100%'],
+  [reconcile('--max-bad-rows', '-1', 'a.csv'), 'a whole number, or a percentage from 0% to 100%'],
   [reconcile('--fail-on', 'everything', 'a.csv'), 'unresolved, unvouched, divergent, skipped, empty'],
   [reconcile('--neutralise', 'some', 'a.csv'), 'none, breaks, all'],
   [reconcile('--statistics', 'some', 'a.csv'), 'none, aggregate, open'],
@@ -220,7 +220,7 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [['manifest', '--max-differences', '7', 's.json'], 'a whole number from 32'],
   [['manifest', '--out', 'folder', 's.json'], 'folder: it is a directory'],
   [['keygen', '--words', '13', '--id', 'a'], 'It must be one of 24'],
-  [['keygen', '--id', 'a/b'], 'the name of a bank has 1 to 64 bytes'],
+  [['keygen', '--id', 'a/b'], 'the name of a bank must have 1 to 64 bytes'],
   [['keygen', '--kdf-cost', '99', '--id', 'a'], 'a whole number from'],
   [['keygen', '--words', '24', '--mnemonic-file', 'a.csv', '--id', 'a'], 'a mnemonic is 24 English words'],
   [['reveal'], "required option '--keystore"],

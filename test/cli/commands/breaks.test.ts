@@ -10,7 +10,7 @@ import { serveSigner } from '../../../src/node/signer/serve.js';
 import { KEYS, MANIFEST, suite, until, World } from '../../node/service/world.js';
 import { build, concordat } from '../built.js';
 import { Folder } from '../folder.js';
-import { ledgerAt, worked } from './worked.js';
+import { ledgerAt, worked } from './breaks-fixture.js';
 
 describe('ten epochs, three teams, 40 breaks', () => {
   let [folder, printed] = [undefined as unknown as Folder, ''];
@@ -158,9 +158,9 @@ it.each(['keystores', 'signers'])(
       expect(new Set(await world.sealed('abcd', number))).toEqual(new Set(['complete']));
       return world.text(`c/results/00000${number}/reconciled.csv`);
     };
-    const book = (bank: string, second: string) =>
+    const writeDataset = (bank: string, second: string) =>
       world.write(`${bank}/data.csv`, `k,v\n1,${bank < 'c' ? 'x' : 'y'}\n2,${second}\n`);
-    for (const bank of 'abcd') book(bank, bank === 'a' ? '<i>' : 'z');
+    for (const bank of 'abcd') writeDataset(bank, bank === 'a' ? '<i>' : 'z');
     await world.start('abcd', hasSigners ? {} : { log: 'new' });
     expect(await epoch(0)).toContain('1,\n');
 
@@ -249,7 +249,7 @@ it.each(['keystores', 'signers'])(
     expect((await run('verify --receipt receipt.json')).stdout).toMatch(/Override +number 1 decided/);
     expect(
       (await run('verify d/results/000001/seal.json --result d/results/000001/reconciled.csv')).stdout,
-    ).toMatch(/Overrides +1 in edition 1/);
+    ).toMatch(/Overrides +1 in version 1/);
     const idle = { type: 'promise', ...ledger.statementHeader(), key: '00'.repeat(32), wrong: null, due: 1 };
     (await ledger.refresh()).adopt(
       signStatement(idle, (text) => suite.identity.sign(KEYS[0]!.secrets.identity, text)),
@@ -262,7 +262,7 @@ it.each(['keystores', 'signers'])(
 
     await world.halt();
     await world.start('abcd');
-    book('a', 'worse');
+    writeDataset('a', 'worse');
     expect(await epoch(2)).toContain('1,x\n');
     expect(await said('a', `show ${own}`)).toContain('divergent, open');
     await said('b', 'reverse 1 --out two.json');

@@ -1,0 +1,72 @@
+// Start-up time is tested by the modules that the built command line loads, which does not depend on the machine's speed.
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { build, concordat, ROOT } from './built.js';
+import { Folder } from './folder.js';
+import { writeConsortium } from './small-consortium.js';
+
+/** The commands that always run the simulator or one of its adversaries. */
+const SIMULATING = ['simulate', 'decide', 'compare', 'attack'];
+
+const folder = new Folder();
+beforeAll(build);
+afterAll(() => folder.remove());
+
+const asModule = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
+
+/** Runs the built command line, and returns the files of `dist` that any of its threads loaded. */
+function loadedBy(...args: string[]): string[] {
+  const list = folder.write('loaded.txt', '');
+  const hooks = `import { appendFileSync } from 'node:fs';
+    export function load(url, context, next) {
+      appendFileSync(${JSON.stringify(list)}, url + '\\n');
+      return next(url, context);
+    }`;
+  const register = `import { register } from 'node:module'; register(${JSON.stringify(asModule(hooks))});`;
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    ['--import', asModule(register), join(ROOT, 'dist/cli/main.js'), ...args],
+    { cwd: folder.path, encoding: 'utf8' },
+  );
+  expect(status, stderr).toBe(0);
+  const dist = new URL('../../dist/', import.meta.url).href;
+  const urls = readFileSync(list, 'utf8').split('\n');
+  return urls.filter((url) => url.startsWith(dist)).map((url) => url.slice(dist.length));
+}
+
+const simulatorIn = (files: readonly string[]): string[] => files.filter((file) => file.startsWith('sim/'));
+
+describe('the command line', () => {
+  it.each(['--version', '--help'])('loads no command and almost none of the library for %s', (option) => {
+    expect(loadedBy(option).sort()).toEqual([
+      'cli/main.js',
+      'cli/program.js',
+      'crypto/encoding/error.js',
+      'report/terminal/failure.js',
+      'report/terminal/printable.js',
+      'system/errors.js',
+    ]);
+  });
+
+  it('loads only the named command, and the simulator only if that command simulates', async () => {
+    const { stdout } = await concordat(ROOT, '--help');
+    const names = [...stdout.split('Commands:')[1]!.matchAll(/^ {2}(?!help)([a-z]+) /gm)].map(
+      ([, name]) => name!,
+    );
+    expect(names).toEqual(expect.arrayContaining([...SIMULATING, 'reconcile', 'node']));
+    for (const name of names) {
+      const loaded = loadedBy('help', name);
+      expect(loaded.filter((file) => file.startsWith('cli/commands/'))).toEqual([`cli/commands/${name}.js`]);
+      if (!SIMULATING.includes(name)) expect(simulatorIn(loaded), name).toEqual([]);
+    }
+  }, 300_000);
+
+  it('reconciles and verifies without the simulator, unless --baseline is given', () => {
+    const reconcile = ['reconcile', '--schema', 'schema.json', ...writeConsortium(folder.path)];
+    expect(simulatorIn(loadedBy(...reconcile))).toEqual([]);
+    expect(simulatorIn(loadedBy('verify', '--manifest', 'out/manifest.json', 'out/seal.json'))).toEqual([]);
+    expect(simulatorIn(loadedBy(...reconcile, '--baseline'))).not.toEqual([]);
+  }, 120_000);
+});
