@@ -18,7 +18,7 @@ interface CommandEntry {
  */
 const COMMANDS: Readonly<Record<string, CommandEntry>> = {
   reconcile: {
-    summary: 'Reconcile the banks’ copies of a table, one file for each bank.',
+    summary: 'Reconcile the banks’ copies of a table, one file each.',
     load: () => import('./commands/reconcile.js'),
   },
   check: {
@@ -62,11 +62,11 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/ceremony.js'),
   },
   manifest: {
-    summary: 'Propose the manifest of a consortium, or assemble the signed one.',
+    summary: 'Propose a consortium’s manifest, or assemble the signed one.',
     load: () => import('./commands/manifest.js'),
   },
   reveal: {
-    summary: 'Check a proposal and reveal this bank’s share of the genesis seed.',
+    summary: 'Reveal this bank’s share of the genesis seed for a proposal.',
     load: () => import('./commands/reveal.js'),
   },
   sign: {
@@ -75,11 +75,11 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
   },
   node: { summary: 'Set up, check and run the node of one bank.', load: () => import('./commands/node.js') },
   breaks: {
-    summary: 'List, assign, resolve and override a bank’s breaks across epochs.',
+    summary: 'List, assign, resolve and override a bank’s breaks.',
     load: () => import('./commands/breaks.js'),
   },
   rotate: {
-    summary: 'Replace a bank’s keys, or all OPRF key shares, while nodes run.',
+    summary: 'Replace a bank’s keys or the OPRF key shares while nodes run.',
     load: () => import('./commands/rotate.js'),
   },
   signer: {

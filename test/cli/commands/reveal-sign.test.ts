@@ -38,7 +38,7 @@ describe('a share is not opened', () => {
     expectRefusal(
       await reveals('bank-a', 'new.proposal.json'),
       2,
-      /bank-a\.reveal\.json: a share was opened for/,
+      /bank-a\.reveal\.json: the share was already revealed for/,
     );
     expect(folder.text('bank-a.reveal.json')).toBe(complete.text('bank-a.reveal.json'));
   });
