@@ -54,8 +54,9 @@ export const absence = [
     edits: [
       {
         file: 'protocol/sync/epoch-sync.ts',
-        find: '    const sealed = epoch === null ? this.#shownNext : this.#sealedAheadOf(epoch);\n',
-        replace: '    if (epoch === null) return;\n    const sealed = this.#sealedAheadOf(epoch);\n',
+        find: 'const sealed = this.#sealedAheadOf(this.host.runningEpoch() ?? this.host.nextChain().epoch);',
+        replace:
+          'if (this.host.runningEpoch() === null) return; const sealed = this.#sealedAheadOf(this.host.runningEpoch());',
       },
     ],
     rings: /^termination:/,

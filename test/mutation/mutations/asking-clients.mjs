@@ -52,7 +52,7 @@ export const askingClients = [
     [
       'budget-scattered',
       'sends batches together that the budget does not cover',
-      'protocol/oprf/server-view.ts',
+      'protocol/oprf/client.ts',
       ' && due <= this.#reported.left',
       '',
       /^covered inputs/,
@@ -60,7 +60,7 @@ export const askingClients = [
     [
       'corrections-endless',
       'asks again whenever a server says so',
-      'protocol/oprf/server-view.ts',
+      'protocol/oprf/client.ts',
       'this.#corrections++ < MAX_CORRECTIONS',
       'true',
       /^steps/,
@@ -105,7 +105,7 @@ export const askingClients = [
       'reply-unasked',
       'takes any number of replies',
       CLIENT,
-      '!view.awaited.delete(id)',
+      '!state.awaited.delete(id)',
       'false',
       /^two replies/,
     ],

@@ -43,8 +43,8 @@ export const bounds = [
     edits: [
       {
         file: 'protocol/finalize/finalizer.ts',
-        find: '    if (this.#seal && rations.take(',
-        replace: '    const all = (..._: unknown[]) => rations !== null;\n    if (this.#seal && all(',
+        find: '    if (this.#seal && rateLimiter.take(',
+        replace: '    const all = (..._: unknown[]) => rateLimiter !== null;\n    if (this.#seal && all(',
       },
     ],
     rings: /^bytes: .*seal/,

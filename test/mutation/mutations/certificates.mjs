@@ -42,7 +42,7 @@ export const certificates = [
         replace: '  const signing = signers.flatMap((signer) => keys[signer] ?? []);\n',
       },
       {
-        file: 'protocol/finalize/wanting.ts',
+        file: 'protocol/sync/draft-fetcher.ts',
         find: '.filter((bank) => bank !== self);',
         replace: '.filter((bank) => bank !== self && manifest.banks[bank]);',
       },

@@ -22,9 +22,9 @@ export const closing = [
     settings: { liars: ['forging-collector'] },
     edits: [
       {
-        file: 'protocol/finalize/seal-builder.ts',
-        find: '      checkSeal(manifest, seal, suite);\n',
-        replace: '      void [manifest, suite, checkSeal];\n',
+        file: 'protocol/finalize/finalizer.ts',
+        find: ' && unlessRefused(() => checkSeal(manifest, seal, suite)) !== null',
+        replace: '',
       },
     ],
     rings: /^agreement:/,
@@ -85,8 +85,8 @@ export const closing = [
     edits: [
       {
         file: 'protocol/finalize/record-exchange.ts',
-        find: 'served.filter(({ row, version }) => row.column[place] !== version)',
-        replace: 'served.filter(() => place >= 0)',
+        find: 'served.filter(({ row, version }) => row.column[column] !== version)',
+        replace: 'served.filter(() => column >= 0)',
       },
       {
         file: 'protocol/finalize/record-exchange.ts',
@@ -111,9 +111,9 @@ export const closing = [
     settings: { liars: ['early-records'] },
     edits: [
       {
-        file: 'protocol/finalize/early-records.ts',
-        find: 'if (weight > room) return;',
-        replace: 'void room;',
+        file: 'protocol/finalize/finalizer.ts',
+        find: 'if (size > this.context.bufferSpaceFor(from)) return;',
+        replace: '',
       },
     ],
     rings: /^(memory|bytes):/,

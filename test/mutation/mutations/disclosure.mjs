@@ -49,9 +49,9 @@ export const disclosure = [
     edits: [
       {
         file: 'protocol/dispersal/slice-store.ts',
-        find: 'for (const [receiver, parcel] of parcels.entries()) {',
+        find: 'for (const [receiver, fragment] of fragments.entries()) {',
         replace:
-          'for (const [receiver] of parcels.entries()) {\n      const parcel = parcels[(receiver + 1) % parcels.length]!;',
+          'for (const [receiver] of fragments.entries()) {\n      const fragment = fragments[(receiver + 1) % fragments.length]!;',
       },
     ],
   }),
@@ -102,7 +102,7 @@ export const disclosure = [
     edits: [
       {
         file: 'protocol/finalize/record-exchange.ts',
-        find: 'served && served.row.column[place] !== served.version ?',
+        find: 'served && served.row.column[column] !== served.version ?',
         replace: 'served ?',
       },
     ],
@@ -115,7 +115,7 @@ export const disclosure = [
     edits: [
       {
         file: 'protocol/finalize/record-exchange.ts',
-        find: 'return place < 0 ? this.#keyed.find(id)?.entry : undefined;',
+        find: 'return column < 0 ? this.#keyed.find(id)?.entry : undefined;',
         replace: 'return this.#keyed.find(id)?.entry;',
       },
       {

@@ -41,9 +41,8 @@ export const evidence = [
     edits: [
       {
         file: 'protocol/evidence/proof-evidence.ts',
-        find: '    suite.vrf.verify(vrf, seedVrfInput(manifest, open, slot.view), open.proof) === null ||\n',
-        replace:
-          '    suite.vrf.verify(vrf, seedVrfInput(manifest, { seed: new Uint8Array(32) }, slot.view), open.proof) === null ||\n',
+        find: 'seedVrfInput(manifest, stated, slot.view)',
+        replace: 'seedVrfInput(manifest, { seed: new Uint8Array(32) }, slot.view)',
       },
     ],
   }),
@@ -129,7 +128,7 @@ export const evidence = [
       },
       {
         file: 'protocol/evidence/evidence.ts',
-        find: "  if (!STATEMENT_TYPES.includes(evidence.first.statement.type)) refuse('not-unique');\n",
+        find: "if (!STATEMENT_TYPES.includes(first.statement.type)) return 'not-unique';",
         replace: '',
       },
     ],
@@ -155,8 +154,8 @@ export const evidence = [
     edits: [
       {
         file: 'protocol/evidence/evidence.ts',
-        find: '  for (const testimony of [evidence.first, evidence.second])\n',
-        replace: '  for (const testimony of [evidence.first])\n',
+        find: 'isSigned(first) && isSigned(second)',
+        replace: 'isSigned(first)',
       },
     ],
   }),

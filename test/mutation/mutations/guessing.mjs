@@ -1,6 +1,6 @@
 import { disclosure } from './disclosure.mjs';
 
-const [SERVER, CLIENT, COUNTS, MESSAGES] = ['server', 'client', 'counts', 'messages'].map(
+const [SERVER, CLIENT, COUNTS, MESSAGES] = ['server', 'client', 'budget-counts', 'messages'].map(
   (name) => `protocol/oprf/${name}.ts`,
 );
 const THRESHOLD = 'crypto/oprf/threshold.ts';
@@ -136,7 +136,7 @@ export const guessing = [
     'tag-of-witness',
     'makes a tag without its input',
     {},
-    ['protocol/oprf/effects.ts', 'tagOf(inputs[i]!, witness)', 'witness'],
+    ['protocol/oprf/effects.ts', 'tagOf(inputs[i]!, element)', 'element'],
     /^oprf: .*false OPRF output/,
   ),
   mistake(
@@ -150,14 +150,14 @@ export const guessing = [
     'evidence-unfit',
     'keeps evidence without the elements asked',
     BAD,
-    [CLIENT, 'order.request!.blinded, answer: message', 'new Uint8Array(32), answer: message'],
+    [CLIENT, 'pending.request!.blinded, answer: message', 'new Uint8Array(32), answer: message'],
     /^integrity: .*does not verify/,
   ),
   mistake(
     'refusal-believed',
     'gives up at one refusal',
     BAD,
-    [CLIENT, "if (reason === 'budget') this.#noteShort(order, server, periodEnd);", 'this.#batches = [];'],
+    [CLIENT, "if (reason === 'budget') this.#noteShort(pending, server, periodEnd);", 'this.#batches = [];'],
     /^termination: .*budget covers/,
   ),
   mistake(

@@ -52,7 +52,7 @@ export const slices = [
     edits: [
       {
         file: 'protocol/dispersal/slice-reconstructor.ts',
-        find: 'return mine && equalBytes(mine.accepted.root, root) ? [{ dealer, parcel: mine.fragment }] : [];',
+        find: 'return mine && equalBytes(mine.accepted.root, root) ? [{ dealer, fragment: mine.fragment }] : [];',
         replace: 'void root;\n      return mine ? [{ dealer, fragment: mine.fragment }] : [];',
       },
     ],

@@ -55,8 +55,8 @@ export const votes = [
     settings: { votes: 'all' },
     edits: [
       {
-        file: 'protocol/evidence/evidence.ts',
-        find: '    if (!inConflict(certified.statement, testimony.statement)) return null;\n',
+        file: 'protocol/evidence/equivocation-detector.ts',
+        find: 'if (!this.rules.conflict(aggregate, signed)) return null;',
         replace: '',
       },
     ],

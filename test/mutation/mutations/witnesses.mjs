@@ -64,7 +64,7 @@ export const witnesses = [
     does: 'bounds payloads without witnesses',
     attack: 'payloads with other witnesses, or none',
     file: 'protocol/dispersal/slice-payload.ts',
-    find: ' + oprfElementBytes({ guessing })',
+    find: ' + oprfElementBytes({ oprf })',
     replace: '',
   },
   {

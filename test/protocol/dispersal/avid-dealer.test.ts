@@ -19,7 +19,7 @@ import {
 import {
   accepted,
   bookOf,
-  checkParcel,
+  checkFragment,
   commitmentOf,
   DRAFT,
   dealers,
@@ -57,7 +57,7 @@ describe.each(STATISTICS_MODES)('slices of an honest dealer, statistics %s', (mo
       const dealing = honest(fixture, { records });
       const taken = accepted(fixture, dealing);
       dealing.envelopes.forEach((envelope, receiver) => {
-        expect(checkParcel(taken, receiver, envelope)).toBe('valid');
+        expect(checkFragment(taken, receiver, envelope)).toBe('valid');
       });
       expect(taken.header.claims).toEqual(claimsDigest(KEY, dealing.claims.items));
       const own = ownData(fixture, 1);
@@ -78,12 +78,12 @@ describe.each(STATISTICS_MODES)('slices of an honest dealer, statistics %s', (mo
 describe('a dealer', () => {
   it('deals nothing when there is nothing to open, and no slices to anybody', async () => {
     for (const mode of STATISTICS_MODES) {
-      const { header, fragments: parcels, claims } = dealt(await dealers(4, 1, mode), { records: [] });
+      const { header, fragments, claims } = dealt(await dealers(4, 1, mode), { records: [] });
       expect(claims.items).toEqual([]);
       expect(header.claims).toEqual(NO_CLAIMS);
       expect(header.dispersal === null).toBe(mode !== 'open');
       expect(header.statistics === null).toBe(mode !== 'aggregate');
-      for (const { slice, share } of parcels) {
+      for (const { slice, share } of fragments) {
         expect(slice === null).toBe(mode !== 'open');
         expect(share === null).toBe(mode !== 'aggregate');
       }
@@ -117,9 +117,9 @@ describe('a dealer', () => {
       expect(new Set(all.map((deal) => String(of(deal)))).size).toBe(places.length);
     different(({ root }) => root);
     different(({ header }) => header.dispersal!.keyCommitments[0]);
-    different(({ fragments: parcels }) => parcels[0]!.slice!.share);
+    different(({ fragments }) => fragments[0]!.slice!.share);
     different(({ header }) => header.statistics![1]);
-    different(({ fragments: parcels }) => parcels[0]!.share);
+    different(({ fragments }) => fragments[0]!.share);
   });
 
   it('shares its statistics apart from the key: the commitments have nothing in common', async () => {
@@ -128,7 +128,7 @@ describe('a dealer', () => {
     expect(new Set(points).size).toBe(6);
   });
 
-  it('shares statistics that f + 1 banks open to what its Commitment holds, negative sums too', async () => {
+  it('shares statistics that f + 1 banks open to what its commitment holds, negative sums too', async () => {
     const fixture = await dealers(7, 2, 'aggregate');
     const dealing = honest(fixture);
     const { statistics } = accepted(fixture, dealing);
@@ -172,7 +172,7 @@ describe('a dealer', () => {
     expect(codeOf(() => dealSlices({ ...deal, ids: [id!] }))).toBe('nothing thrown');
   });
 
-  it('does not deal beside a Commitment to other records or statistics, which would prove it faulty', async () => {
+  it('does not deal beside a commitment to other records or statistics, which would prove it faulty', async () => {
     const fixture = await dealers(4, 1, 'aggregate');
     const { manifest } = fixture;
     const deal = { manifest, draft: DRAFT, slot: SLOT, key: KEY, ids: idsOf(fixture, 1, [3]) };
@@ -181,7 +181,10 @@ describe('a dealer', () => {
     for (const other of [
       { own: new OwnData(bookOf(2), fixture.secrets[1]!.vault, placeOf(fixture, 1)), commitment },
       { own: new OwnData(bookOf(1), fixture.secrets[2]!.vault, placeOf(fixture, 1)), commitment },
-      { own: new OwnData(bookOf(1), fixture.secrets[1]!.vault, placeOf(fixture, 1, EPOCH + 1)), commitment },
+      {
+        own: new OwnData(bookOf(1), fixture.secrets[1]!.vault, placeOf(fixture, 1, EPOCH + 1)),
+        commitment,
+      },
       { own, commitment: { ...commitment, dataRoot: commitmentOf(fixture, 2).dataRoot } },
       { own, commitment: { ...commitment, statistics: commitmentOf(fixture, 2).statistics } },
     ])
@@ -221,7 +224,7 @@ describe('a dealer', () => {
       const codec = sliceCodecs(5).envelope;
       envelopes.forEach((envelope, receiver) => {
         const read = decode(codec, encode(codec, envelope));
-        expect(checkParcel(taken, receiver, read)).toBe('valid');
+        expect(checkFragment(taken, receiver, read)).toBe('valid');
       });
     }
   });

@@ -17,12 +17,12 @@ it('the winner of a settled row that the rate limit closed is neither asked for 
   for (const disclosureRateLimit of [0, 5]) {
     const parameters = { disclosureRateLimit, statistics: 'none' } as const;
     const fixture = await consortium(4, 1, { parameters, schema });
-    const book = (ids: readonly number[]): Dataset =>
+    const dataset = (ids: readonly number[]): Dataset =>
       Dataset.fromRecords(
         schema,
         ids.map((id) => [BigInt(id), 10n]),
       );
-    const datasets = [book([1, 2, 3]), book([1, 2, 3]), book([1, 2]), book([1, 2])];
+    const datasets = [dataset([1, 2, 3]), dataset([1, 2, 3]), dataset([1, 2]), dataset([1, 2])];
     const net = new Net(fixture, { datasets }).start().run();
     const { rows } = net.output(0, 'sealed')[0]!.table!;
     expect(rows.map(({ classification: standing }) => [standing.class, standing.support])).toEqual([

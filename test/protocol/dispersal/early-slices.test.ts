@@ -43,27 +43,27 @@ it('no fragment is longer than the longest payload makes it among so many banks,
   expect(codeOf(() => fixture.encode(forged(0, maxFragment(4) + 1)))).toBe('ENCODING_TOO_LARGE');
 });
 
-it('slices before their Open, before their draft and of the next epoch count together, and only against who sent them', async () => {
+it('slices before their new-view message, before their draft and of the next epoch count together, and only against who sent them', async () => {
   const fixture = await consortium(4, 1);
   const net = new Net(fixture);
   const leader = leaderOf(net.banks[0]!.chain, 0);
-  const [bank, liar, other] = others(fixture, leader) as [number, number, number];
+  const [bank, byzantine, other] = others(fixture, leader) as [number, number, number];
   net.input(bank, { type: 'start', dataset: net.dataset(bank) });
   const send = (from: number, message: MessageOf<'slices'>): void => {
     net.input(bank, { type: 'message', from, bytes: fixture.encode(message) });
   };
   const most = maxFragment(4);
-  for (let index = 0; index < 5; index++) send(liar, forged(index, most)); // before the Open
+  for (let index = 0; index < 5; index++) send(byzantine, forged(index, most)); // before the new-view message
   const subject = net.banks[bank]!;
-  expect(subject.unverifiedBytes(liar)).toBeLessThanOrEqual(MAX_EARLY_BYTES);
+  expect(subject.unverifiedBytes(byzantine)).toBeLessThanOrEqual(MAX_EARLY_BYTES);
   net.input(leader, { type: 'start', dataset: net.dataset(leader) });
   net.run(100, () => net.output(bank, 'view').length > 1);
-  net.run(150); // the Open is here, no draft is
-  for (let index = 0; index < 5; index++) send(liar, forged(index, most));
-  for (let index = 0; index < 5; index++) send(liar, forged(index, most, 1));
-  for (let index = 0; index < 5; index++) send(liar, forged(index, most, 0, 1));
-  expect(subject.unverifiedBytes(liar)).toBeLessThanOrEqual(MAX_EARLY_BYTES);
-  expect(subject.unverifiedBytes(liar)).toBeGreaterThan(MAX_EARLY_BYTES / 2);
+  net.run(150); // the new-view message is here, no draft is
+  for (let index = 0; index < 5; index++) send(byzantine, forged(index, most));
+  for (let index = 0; index < 5; index++) send(byzantine, forged(index, most, 1));
+  for (let index = 0; index < 5; index++) send(byzantine, forged(index, most, 0, 1));
+  expect(subject.unverifiedBytes(byzantine)).toBeLessThanOrEqual(MAX_EARLY_BYTES);
+  expect(subject.unverifiedBytes(byzantine)).toBeGreaterThan(MAX_EARLY_BYTES / 2);
   expect(subject.unverifiedBytes(other)).toBe(0);
   send(other, forged(0, 1000));
   expect(subject.unverifiedBytes(other)).toBeGreaterThan(1000);

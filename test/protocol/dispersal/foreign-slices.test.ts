@@ -19,21 +19,21 @@ const opened = (net: Net, bank: number): boolean => net.output(bank, 'reconcile'
 
 describe('a slice that is given back', () => {
   it('counts for its own holder only: nobody gives back that of another bank, however true', () => {
-    const liar = 0;
+    const byzantine = 0;
     const [silent, victim] = [1, 2] as const;
     let own: MessageOf<'release'> | null = null;
     const lost = ({ from, to, message }: Letter): boolean =>
-      message.type === 'release' && to === victim && from !== victim && from !== liar;
+      message.type === 'release' && to === victim && from !== victim && from !== byzantine;
     const net = new Net(fixture, {
       datasets,
       delay: (letter) => (lost(letter) ? null : 100),
       byzantine: {
-        [liar]: (letter) => {
+        [byzantine]: (letter) => {
           const { message, to } = letter;
           if (message.type !== 'release' || to !== victim) return [letter];
           return own ? [{ ...letter, message: { ...message, slices: own.slices } }] : [];
         },
-        // What the silent bank would give back, the liar knows and gives back as its own.
+        // What the silent bank would give back, the Byzantine bank knows and gives back as its own.
         [silent]: (letter) => {
           if (letter.message.type === 'release' && letter.message.slices.length > 0) own = letter.message;
           return [letter];
@@ -42,7 +42,7 @@ describe('a slice that is given back', () => {
     }).start();
     net.run(40 * DELTA);
     expect(own).not.toBeNull();
-    const given = net.letters('release').filter(({ from, to }) => from === liar && to === victim);
+    const given = net.letters('release').filter(({ from, to }) => from === byzantine && to === victim);
     expect(given.length).toBeGreaterThan(0);
     expect(given.every(({ message }) => message.slices.every(({ slice }) => slice.index === silent))).toBe(
       true,
@@ -78,7 +78,7 @@ describe('a header that is shown to a bank that lacks it', () => {
     return { net, bank, dealer, heard };
   }
 
-  it('opens its slices when it is the one whose root is in W', () => {
+  it('opens its slices when it is the one whose root is agreed', () => {
     const { net, bank, heard } = lacking(({ message }) => message);
     expect(heard.length).toBeGreaterThan(0);
     expect(net.sealed([bank])).toBe(true);
@@ -93,7 +93,7 @@ describe('a header that is shown to a bank that lacks it', () => {
     const changes: ((part: Part, dealer: number, draft: DraftProposal) => Part)[] = [
       longer,
       (part) => ({ ...part, signature: new Uint8Array(64) }),
-      // A second header of the dealer's own: signed, and not the one whose root is in W.
+      // A second header of the dealer's own: signed, and not the one whose root is agreed.
       (part, dealer, draft) => {
         const slices = { dispersal: longer(part) } as MessageOf<'slices'>;
         const header = headerUnder(fixture, draft, dealer, slices);

@@ -23,7 +23,7 @@ import {
 import { LEDGER } from '../fixtures/network.js';
 import {
   accepted,
-  checkParcel,
+  checkFragment,
   commitmentOf,
   DRAFT,
   dealers,
@@ -54,7 +54,7 @@ describe('a header', () => {
     return typeof result === 'string' ? result : 'accepted';
   };
 
-  it('has a dealing exactly when something is opened', async () => {
+  it('has a dispersal exactly when something is opened', async () => {
     expect(await verdictOf('none', () => ({ dispersal: null }))).toBe('dispersal-missing');
     expect(await verdictOf('aggregate', () => ({ dispersal: null }))).toBe('dispersal-missing');
     expect(await verdictOf('open', () => ({ dispersal: null }), [])).toBe('dispersal-missing');
@@ -69,7 +69,7 @@ describe('a header', () => {
     expect(await verdictOf('open', () => ({ statistics: points }))).toBe('statistics-needless');
   });
 
-  it('is of the shape that all dealings here have, no longer than any, over points of a sharing', async () => {
+  it('is of the shape that all dispersals here have, no longer than any, over points of a sharing', async () => {
     const { manifest } = await dealers(7, 2, 'none');
     const longest = payloadLimit(manifest, 2);
     const dealings: ((dealing: NonNullable<SlicesHeader['dispersal']>) => object)[] = [
@@ -99,7 +99,7 @@ describe('a header', () => {
     expect(longest).toBeLessThan(MAX_PAYLOAD / 100);
   });
 
-  it('shares what the Commitment commits to, with a polynomial of degree f', async () => {
+  it('shares what the commitment commits to, with a polynomial of degree f', async () => {
     const other = honest(await dealers(7, 2, 'aggregate'), { dealer: 2 }).signed.header.statistics!;
     const statistics = (change: (points: readonly Uint8Array[]) => readonly Uint8Array[]) =>
       verdictOf('aggregate', (header) => ({ statistics: change(header.statistics!) }));
@@ -140,25 +140,25 @@ describe('an envelope', () => {
       const dealing = honest(fixture);
       const taken = accepted(fixture, dealing);
       const [mine, theirs] = [dealing.envelopes[2]!, dealing.envelopes[3]!];
-      expect(checkParcel(taken, 2, mine)).toBe('valid');
-      expect(checkParcel(taken, 2, theirs)).toBe('wrong-slice');
-      expect(checkParcel(taken, 3, { ...theirs, slice: { ...mine.slice!, index: 3 } })).toBe('wrong-slice');
-      expect(checkParcel(taken, 2, { ...mine, slice: null })).toBe('wrong-slice');
-      expect(checkParcel(taken, 2, { ...mine, slice: { ...mine.slice!, share: 5n } })).toBe('wrong-slice');
+      expect(checkFragment(taken, 2, mine)).toBe('valid');
+      expect(checkFragment(taken, 2, theirs)).toBe('wrong-slice');
+      expect(checkFragment(taken, 3, { ...theirs, slice: { ...mine.slice!, index: 3 } })).toBe('wrong-slice');
+      expect(checkFragment(taken, 2, { ...mine, slice: null })).toBe('wrong-slice');
+      expect(checkFragment(taken, 2, { ...mine, slice: { ...mine.slice!, share: 5n } })).toBe('wrong-slice');
       const other = honest(fixture, { draft: zeros }).envelopes[2]!;
-      expect(checkParcel(taken, 2, { ...mine, slice: other.slice })).toBe('wrong-slice');
+      expect(checkFragment(taken, 2, { ...mine, slice: other.slice })).toBe('wrong-slice');
       const shares = mode === 'aggregate' ? [theirs.share, other.share, null, []] : [[1n], []];
-      for (const share of shares) expect(checkParcel(taken, 2, { ...mine, share })).toBe('wrong-share');
+      for (const share of shares) expect(checkFragment(taken, 2, { ...mine, share })).toBe('wrong-share');
     }
   });
 
   it('is empty where nothing is dealt', async () => {
     const fixture = await dealers(4, 1, 'none');
     const taken = accepted(fixture, honest(fixture, { records: [] }));
-    expect(checkParcel(taken, 0, { slice: null, share: null })).toBe('valid');
+    expect(checkFragment(taken, 0, { slice: null, share: null })).toBe('valid');
     const { slice } = honest(fixture).envelopes[0]!;
-    expect(checkParcel(taken, 0, { slice, share: null })).toBe('wrong-slice');
-    expect(checkParcel(taken, 0, { slice: null, share: [] })).toBe('wrong-share');
+    expect(checkFragment(taken, 0, { slice, share: null })).toBe('wrong-slice');
+    expect(checkFragment(taken, 0, { slice: null, share: [] })).toBe('wrong-share');
   });
 
   it('is of the slot, draft, claims and data root that the header is for', async () => {
@@ -175,7 +175,7 @@ describe('an envelope', () => {
       const header = { ...dealing.signed.header, ...change };
       const taken = acceptSlices(fixture.manifest, fixture.suite, header, commitment);
       if (typeof taken === 'string') throw new Error(taken);
-      return checkParcel(taken, 0, dealing.envelopes[0]!);
+      return checkFragment(taken, 0, dealing.envelopes[0]!);
     };
     expect(result({})).toBe('valid');
     for (const change of changes) expect(result(change)).toBe('wrong-slice');
@@ -183,14 +183,14 @@ describe('an envelope', () => {
   });
 });
 
-/** Every way in which a lying dealer's slices do not open. */
-describe('slices of a lying dealer', () => {
+/** Every way in which a Byzantine dealer's slices do not open. */
+describe('slices of a Byzantine dealer', () => {
   const verdictsOf = async (mode: 'none' | 'aggregate' | 'open', lie: Lie, records?: readonly number[]) => {
     const fixture = await dealers(4, 1, mode);
     const dealing = lying(fixture, lie, records);
     const taken = accepted(fixture, dealing);
     for (const [receiver, envelope] of dealing.envelopes.entries())
-      expect(checkParcel(taken, receiver, envelope)).toBe('valid');
+      expect(checkFragment(taken, receiver, envelope)).toBe('valid');
     const pairs = dealing.slices.flatMap((a, i) => dealing.slices.slice(i + 1).map((b) => [a, b]));
     return new Set(
       [dealing.slices, ...pairs].map((slices) => openSlices(taken, slices, dealing.claims).verdict),
@@ -266,7 +266,7 @@ describe('slices of a lying dealer', () => {
     }
   });
 
-  it('with statistics that its Commitment is not to are not taken', async () => {
+  it('with statistics that its commitment is not to are not taken', async () => {
     const lies: ((statistics: NonNullable<Payload['statistics']>) => Payload['statistics'])[] = [
       ({ values, blinding }) => ({ values: values.map((x, i) => (i === 0 ? x + 1n : x)), blinding }),
       ({ values, blinding }) => ({ values: [...values].reverse(), blinding }),
@@ -324,7 +324,7 @@ describe('slices of a lying dealer', () => {
   });
 });
 
-describe('slices that are not of a dealing', () => {
+describe('slices that are not of a dispersal', () => {
   it('open nothing and hinder nothing', async () => {
     const fixture = await dealers(7, 2, 'none');
     const { k } = dispersalShape(fixture.manifest);
@@ -377,7 +377,7 @@ describe('a payload', () => {
   });
 });
 
-describe('the shape of a dealing', () => {
+describe('the shape of a dispersal', () => {
   it.each([
     [4, 1, 2],
     [5, 1, 3],
@@ -385,13 +385,16 @@ describe('the shape of a dealing', () => {
     [7, 2, 3],
     [9, 2, 4],
     [10, 3, 4],
-  ])('of n = %i banks, f = %i, is rebuilt by k = %i of a quorum without its liars', async (n, f, k) => {
-    const { manifest } = await dealers(n, f, 'none');
-    expect(dispersalShape(manifest)).toEqual({ n, k, f });
-  });
+  ])(
+    'of n = %i banks, f = %i, is rebuilt by k = %i of a quorum without its Byzantine banks',
+    async (n, f, k) => {
+      const { manifest } = await dealers(n, f, 'none');
+      expect(dispersalShape(manifest)).toEqual({ n, k, f });
+    },
+  );
 });
 
-describe('what a dealing is tied to', () => {
+describe('what a dispersal is tied to', () => {
   it('is every part of its place', async () => {
     const { manifest } = await dealers(4, 1, 'none');
     const elsewhere = (await dealers(4, 1, 'open')).manifest;

@@ -86,8 +86,8 @@ describe('what a dealer signs', () => {
   });
 
   it('tells envelopes apart by header, receiver, slice and share', async () => {
-    const { header, root, fragments: parcels } = dealt(await dealers(4, 1, 'aggregate'));
-    const [mine, theirs] = [parcels[0]!, parcels[1]!];
+    const { header, root, fragments } = dealt(await dealers(4, 1, 'aggregate'));
+    const [mine, theirs] = [fragments[0]!, fragments[1]!];
     const name = { epoch: header.epoch, slot: header.slot, root };
     const bodies = [
       envelopeStatement(name, 0, digestAvidFragment(mine)),

@@ -106,7 +106,7 @@ describe('slices', () => {
   });
 
   it('of another place than their sender, of nobody, or made up, are passed over', () => {
-    const liars = others(fixture, leader).slice(0, 2);
+    const byzantineBanks = others(fixture, leader).slice(0, 2);
     const changes: Parameters<typeof tamper>[0][] = [
       (message) => ({
         ...message,
@@ -136,8 +136,10 @@ describe('slices', () => {
     for (let i = 0; i < changes.length; i += 2)
       expectSame(
         run({
-          byzantine: Object.fromEntries(liars.map((liar, which) => [liar, tamper(changes[i + which]!)])),
-          delay: ({ from }) => (liars.includes(from) ? 20 : 100),
+          byzantine: Object.fromEntries(
+            byzantineBanks.map((byzantine, which) => [byzantine, tamper(changes[i + which]!)]),
+          ),
+          delay: ({ from }) => (byzantineBanks.includes(from) ? 20 : 100),
         }),
       );
   });
@@ -181,12 +183,12 @@ describe('slices', () => {
   });
 
   it('of a dealer whose header is shown falsely are opened all the same, by the next who shows it', () => {
-    const [dealer, lacking, liar] = others(fixture, leader) as [number, number, number];
+    const [dealer, lacking, byzantine] = others(fixture, leader) as [number, number, number];
     const net = run({
       delay: ({ from, to, message }) =>
         from === dealer && to === lacking && message.type === 'slices' ? null : 100,
       byzantine: {
-        [liar]: (letter) => {
+        [byzantine]: (letter) => {
           const { message } = letter;
           if (message.type !== 'draft-copy') return [letter];
           const dealings = message.dispersals.map(({ part }) => ({
@@ -203,21 +205,21 @@ describe('slices', () => {
 
 describe('a false share of the totals', () => {
   it('changes no total, and whoever sent it is suspected by those whom it reached in time', () => {
-    const liar = others(fixture, leader)[0]!;
+    const byzantine = others(fixture, leader)[0]!;
     const net = run({
       byzantine: {
-        [liar]: tamper((message) => ({
+        [byzantine]: tamper((message) => ({
           ...message,
           share: message.share?.map((each, i) => each + (i === 0 ? 1n : 0n)) ?? null,
         })),
       },
-      delay: ({ from, message }) => (from === liar && message.type === 'release' ? 5 : 100),
+      delay: ({ from, message }) => (from === byzantine && message.type === 'release' ? 5 : 100),
     });
     expectSame(net);
-    const suspicions = others(fixture, liar).flatMap((bank) => net.output(bank, 'suspected'));
+    const suspicions = others(fixture, byzantine).flatMap((bank) => net.output(bank, 'suspected'));
     expect(suspicions.length).toBeGreaterThan(0);
     for (const { bank, reason } of suspicions)
-      expect([bank, reason]).toEqual([liar, 'false share of the totals']);
+      expect([bank, reason]).toEqual([byzantine, 'false share of the totals']);
     expect(net.outputs.flat().filter(({ type }) => type === 'evidence')).toEqual([]);
   });
 });

@@ -11,18 +11,21 @@ import { consortium, type Letter, Net, others } from '../fixtures/network.js';
 const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { manifest, suite } = fixture;
 const leader = new Net(fixture).leader(0);
-const [liar, confidant] = others(fixture, leader) as [number, number];
+const [byzantine, confidant] = others(fixture, leader) as [number, number];
 
 /** An epoch in which one bank attests something else to one other, which hears that after so many milliseconds. */
-function split(after: number, signer = liar): Net {
+function split(after: number, signer = byzantine): Net {
   const isLie = ({ from, to, message }: Letter) =>
-    from === liar && to === confidant && message.type === 'vote' && message.phase === 'prepare';
+    from === byzantine && to === confidant && message.type === 'vote' && message.phase === 'prepare';
   const lie = (letter: Letter): Letter[] => {
     if (!isLie(letter) || letter.message.type !== 'vote') return [letter];
     const vote = { ...letter.message, value: new Uint8Array(32) };
     return [{ ...letter, message: { ...vote, signature: fixture.sign(signer, ballotStatement(vote, 4)) } }];
   };
-  return new Net(fixture, { byzantine: { [liar]: lie }, delay: (letter) => (isLie(letter) ? after : 100) })
+  return new Net(fixture, {
+    byzantine: { [byzantine]: lie },
+    delay: (letter) => (isLie(letter) ? after : 100),
+  })
     .start()
     .run();
 }
@@ -30,8 +33,8 @@ function split(after: number, signer = liar): Net {
 describe('a vote against a certificate that names its bank', () => {
   it.each([100, 900])('proves it faulty to everybody, before or after the certificate: %i ms', (after) => {
     const net = split(after);
-    for (const bank of others(fixture, liar))
-      expect(net.banks[bank]!.evidence).toMatchObject([{ kind: 'contrary-vote', accused: liar }]);
+    for (const bank of others(fixture, byzantine))
+      expect(net.banks[bank]!.evidence).toMatchObject([{ kind: 'contrary-vote', accused: byzantine }]);
   });
 
   it('proves nothing without that bank’s signature', () => {
@@ -43,7 +46,7 @@ describe('a vote against a certificate that names its bank', () => {
     const { certificate } = proof;
     const voted = (change: Partial<Ballot>) => {
       const statement = ballotStatement({ ...certifiedBallot(certificate), ...change }, 4);
-      return { vote: { statement, signature: fixture.sign(liar, statement) } };
+      return { vote: { statement, signature: fixture.sign(byzantine, statement) } };
     };
     const value = new Uint8Array(32).fill(1);
     verifyEvidence(manifest, { ...proof, ...voted({ value }) }, suite);
@@ -51,7 +54,7 @@ describe('a vote against a certificate that names its bank', () => {
       [{ accused: leader }, 'signature'],
       [{ certificate: { ...certificate, value } }, 'signature'],
       [{ certificate: { ...certificate, signers: [0, 1, 2, 3, 200] } }, 'signature'],
-      [{ certificate: { ...certificate, signers: others(fixture, liar) } }, 'no-fault'],
+      [{ certificate: { ...certificate, signers: others(fixture, byzantine) } }, 'no-fault'],
       [voted({}), 'not-in-conflict'],
       [voted({ value, epoch: 1 }), 'not-in-conflict'],
       [voted({ value, phase: 'commit' }), 'not-in-conflict'],

@@ -17,12 +17,12 @@ beforeAll(async () => {
 
 /** Two votes of a bank in one place. */
 function equivocation(accused: number): Evidence {
-  const testimony = (fill: number) => {
+  const signed = (fill: number) => {
     const slot = { view: 0, index: 0 };
     const statement = { type: 'commit', epoch: 0, slot, body: new Uint8Array(32).fill(fill) } as const;
     return { statement, signature: fixture.sign(accused, statement) };
   };
-  return { kind: 'equivocation', accused, first: testimony(1), second: testimony(2) };
+  return { kind: 'equivocation', accused, first: signed(1), second: signed(2) };
 }
 
 it('a seal is to hold the proofs that no earlier seal has, and the bank keeps them all', () => {
@@ -67,11 +67,11 @@ it('a proof that every bank finds by itself is taken from nobody: its maker woul
   expect(context.outbox.take()).toMatchObject({ send: [], persist: [] });
 });
 
-it('a proof that a liar shows to one bank goes round to every honest bank, whoever is shown it', async () => {
+it('a proof that a Byzantine bank shows to one bank goes round to every honest bank, whoever is shown it', async () => {
   for (const n of [4, 7, 10]) {
     const f = (n - 1) / 3;
     const fixture = await consortium(n, f);
-    const testimony = (fill: number) => {
+    const signed = (fill: number) => {
       const slot = { view: 0, index: 0 };
       const statement = { type: 'commit', epoch: 0, slot, body: new Uint8Array(32).fill(fill) } as const;
       return { statement, signature: fixture.sign(n - 1, statement) };
@@ -79,24 +79,24 @@ it('a proof that a liar shows to one bank goes round to every honest bank, whoev
     const evidence: Evidence = {
       kind: 'equivocation',
       accused: n - 1,
-      first: testimony(1),
-      second: testimony(2),
+      first: signed(1),
+      second: signed(2),
     };
-    // The liars are the last f banks, in one row of the ring; and f banks with honest ones between them.
-    for (const liars of [
+    // The Byzantine banks are the last f banks, in one row of the ring; and f banks with honest ones between them.
+    for (const byzantineBanks of [
       Array.from({ length: f }, (_, i) => n - 1 - i),
       Array.from({ length: f }, (_, i) => n - 1 - 2 * i),
     ]) {
       const banks = Array.from({ length: n }, (_, self) => deskOf(fixture, self).context);
       const accusations = banks.map((context) => new EvidencePool(context));
-      const honest = [...banks.keys()].filter((bank) => !liars.includes(bank));
+      const honest = [...banks.keys()].filter((bank) => !byzantineBanks.includes(bank));
       const first = honest[honest.length - 1]!;
       const told = new Map<number, number>();
       const queue = [{ from: n - 1, to: first }];
       for (let next = queue.shift(); next; next = queue.shift()) {
         const { from, to } = next;
         told.set(to, (told.get(to) ?? 0) + 1);
-        if (liars.includes(to)) continue;
+        if (byzantineBanks.includes(to)) continue;
         accusations[to]!.onEvidence(from, evidence);
         for (const sent of banks[to]!.outbox.take().send) queue.push({ from: to, to: sent.to });
       }

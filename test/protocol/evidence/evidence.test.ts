@@ -36,15 +36,15 @@ const statement = (type: StatementType, change: Partial<Statement> = {}): Statem
   ...change,
 });
 const other = { body: Uint8Array.of(1, 3) };
-const testimony = (bank: number, said: Statement, by = fixture) => ({
+const signedBy = (bank: number, said: Statement, by = fixture) => ({
   statement: said,
   signature: by.sign(bank, said),
 });
 const proof = (type: StatementType, accused = 2): Equivocation => ({
   kind: 'equivocation',
   accused,
-  first: testimony(accused, statement(type)),
-  second: testimony(accused, statement(type, other)),
+  first: signedBy(accused, statement(type)),
+  second: signedBy(accused, statement(type, other)),
 });
 const reasonOf = (evidence: Evidence, by = fixture): string => {
   try {
@@ -64,8 +64,8 @@ describe('a detector that sees votes unverified', () => {
     for (const verified of [false, true]) {
       const detector = statementDetector(fixture.manifest, fixture.suite);
       expect(detector.observe(2, unsigned(Uint8Array.of(1)), false)).toBeNull();
-      expect(detector.observe(2, testimony(2, said(Uint8Array.of(1))), verified)).toBeNull();
-      const evidence = detector.observe(2, testimony(2, said(Uint8Array.of(9))), false)!;
+      expect(detector.observe(2, signedBy(2, said(Uint8Array.of(1))), verified)).toBeNull();
+      const evidence = detector.observe(2, signedBy(2, said(Uint8Array.of(9))), false)!;
       expect(evidence.accused).toBe(2);
       expect(reasonOf(evidence)).toBe('holds');
     }
@@ -73,9 +73,9 @@ describe('a detector that sees votes unverified', () => {
 
   it('keeps a first signature that holds, whatever comes after it', () => {
     const detector = statementDetector(fixture.manifest, fixture.suite);
-    detector.observe(2, testimony(2, said(Uint8Array.of(1))), false);
+    detector.observe(2, signedBy(2, said(Uint8Array.of(1))), false);
     detector.observe(2, unsigned(Uint8Array.of(1)), false);
-    const evidence = detector.observe(2, testimony(2, said(Uint8Array.of(9))), false)!;
+    const evidence = detector.observe(2, signedBy(2, said(Uint8Array.of(9))), false)!;
     expect(reasonOf(evidence)).toBe('holds');
   });
 
@@ -83,7 +83,7 @@ describe('a detector that sees votes unverified', () => {
     const detector = statementDetector(fixture.manifest, fixture.suite);
     detector.observe(2, unsigned(Uint8Array.of(1)), false);
     detector.observe(2, { ...unsigned(Uint8Array.of(1)), signature: new Uint8Array(96) }, false);
-    expect(detector.observe(2, testimony(2, said(Uint8Array.of(9))), false)).toBeNull();
+    expect(detector.observe(2, signedBy(2, said(Uint8Array.of(9))), false)).toBeNull();
     expect(detector.isProven(2)).toBe(false);
   });
 });
@@ -108,7 +108,7 @@ describe('evidence', () => {
         { ...other, slot: null },
         { ...other, type: type === 'prepare' ? ('commit' as const) : ('prepare' as const) },
       ]) {
-        const second = testimony(2, statement(type, change));
+        const second = signedBy(2, statement(type, change));
         expect(reasonOf({ ...good, second })).toBe('not-in-conflict');
         expect(reasonOf({ ...good, first: second, second: good.first })).toBe('not-in-conflict');
       }
@@ -120,7 +120,7 @@ describe('evidence', () => {
       const good = proof(type);
       for (const accused of [0, 1, 3]) expect(reasonOf({ ...good, accused })).toBe('signature');
       for (const accused of [4, 65535]) expect(reasonOf({ ...good, accused })).toBe('unknown-bank');
-      const second = testimony(3, statement(type, other));
+      const second = signedBy(3, statement(type, other));
       expect(reasonOf({ ...good, second })).toBe('signature');
     }
   });
@@ -145,7 +145,7 @@ describe('evidence', () => {
   it('does not carry over to another consortium with the same keys', () => {
     for (const type of UNIQUE) {
       expect(reasonOf(proof(type), foreign)).toBe('signature');
-      const mixed = { ...proof(type), second: testimony(2, statement(type, other), foreign) };
+      const mixed = { ...proof(type), second: signedBy(2, statement(type, other), foreign) };
       expect(reasonOf(mixed)).toBe('signature');
       expect(reasonOf(mixed, foreign)).toBe('signature');
     }
@@ -232,8 +232,8 @@ describe('a detector', () => {
       for (const [i, change] of [{}, { epoch: 5 }, { slot: { view: 2, index: 0 } }, { slot: null }].entries())
         for (const bank of [0, 1, 2, 3]) {
           const said = statement(type, { ...change, body: Uint8Array.of(bank, i) });
-          expect(detector.observe(bank, testimony(bank, said), true)).toBeNull();
-          expect(detector.observe(bank, testimony(bank, said), false)).toBeNull();
+          expect(detector.observe(bank, signedBy(bank, said), true)).toBeNull();
+          expect(detector.observe(bank, signedBy(bank, said), false)).toBeNull();
         }
   });
 });

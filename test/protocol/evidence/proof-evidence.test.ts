@@ -40,29 +40,29 @@ function honest() {
 
 describe('a VRF proof that does not hold for the seed beside it', () => {
   it.each(['proof', 'saltProof'] as const)(
-    'proves a leader faulty by the %s of its Open to whoever is shown it',
+    'proves a leader faulty by the %s of its new-view message to whoever is shown it',
     (which) => {
-      const liar = new Net(fixture).leader(0);
+      const byzantine = new Net(fixture).leader(0);
       const net = new Net(fixture, {
         byzantine: {
-          [liar]: (letter) => {
+          [byzantine]: (letter) => {
             const { message } = letter;
             if (message.type !== 'new-view') return [letter];
             const open = { ...message, [which]: bent(message[which]) };
             return [
-              { ...letter, message: { ...open, signature: fixture.sign(liar, newViewStatement(open)) } },
+              { ...letter, message: { ...open, signature: fixture.sign(byzantine, newViewStatement(open)) } },
             ];
           },
         },
       }).start();
       net.run(100_000);
-      for (const bank of others(fixture, liar)) {
+      for (const bank of others(fixture, byzantine)) {
         const found = net.output(bank, 'evidence').map(({ evidence }) => evidence);
-        expect(found.map(({ kind, accused }) => [kind, accused])).toEqual([['bad-proof', liar]]);
+        expect(found.map(({ kind, accused }) => [kind, accused])).toEqual([['bad-proof', byzantine]]);
         expect(reasonOf(found[0]!)).toBe('holds');
         expect(decode(evidenceCodec, encode(evidenceCodec, found[0]!))).toEqual(found[0]);
         expect(reasonOf(found[0]!, foreign)).toBe('signature');
-        for (const other of others(fixture, liar))
+        for (const other of others(fixture, byzantine))
           expect(reasonOf({ ...found[0]!, accused: other } as Evidence)).toBe('signature');
       }
     },
@@ -85,7 +85,7 @@ describe('a VRF proof that does not hold for the seed beside it', () => {
       expect(reasonOf(badProof(leader, { statement, signature }))).toBe('signature');
   });
 
-  it('is looked for in an Open only, of its signer, in the form that it has', () => {
+  it('is looked for in a new-view message only, of its signer, in the form that it has', () => {
     const { leader, open, from, commitment } = honest();
     const opening = newViewStatement(open);
     for (const statement of [

@@ -100,7 +100,7 @@ describe('an honest dealer', () => {
     }
   });
 
-  it('cannot be accused with what liars sign in its name', async () => {
+  it('cannot be accused with what Byzantine banks sign in its name', async () => {
     const fixture = await dealers(4, 1, 'none');
     const { signed, commitment, envelopes } = honest(fixture);
     const lie = { ...signed.header, dealing: null };
@@ -112,8 +112,8 @@ describe('an honest dealer', () => {
     expect(reasonOf({ ...badShares(own, commitmentOf(fixture, 2)), accused: 1 }, fixture)).toBe(
       'not-its-own',
     );
-    const parcel = { ...envelopes[0]!, slice: null };
-    const envelope = { ...parcel, signature: signEnvelope(fixture, theirs, 0, parcel).signature };
+    const fragment = { ...envelopes[0]!, slice: null };
+    const envelope = { ...fragment, signature: signEnvelope(fixture, theirs, 0, fragment).signature };
     expect(reasonOf(badShares(signed, commitment, { receiver: 0, envelope }), fixture)).toBe('signature');
   });
 

@@ -114,7 +114,7 @@ describe.each(LIES)('a dealer whose slices are %s', (_, mode, kind, lie) => {
     expect(reasonOf(proof, elsewhere)).toBe('signature');
   });
 
-  it('cannot be proven faulty with a Commitment, header or claims but those it signed', async () => {
+  it('cannot be proven faulty with a commitment, header or claims but those it signed', async () => {
     const fixture = await dealers(4, 1, mode);
     const proof = proofOf(fixture, lying(fixture, lie(fixture)))!;
     const { claims, slices, commitment } = proof;
@@ -157,7 +157,7 @@ describe.each(LIES)('a dealer whose slices are %s', (_, mode, kind, lie) => {
 });
 
 describe('a proof by slices', () => {
-  it('is made of true shares where liars released others before', async () => {
+  it('is made of true shares where Byzantine banks released others before', async () => {
     const fixture = await dealers(5, 1, 'none');
     const { k } = dispersalShape(fixture.manifest);
     const dealing = lying(fixture, { payload: () => new Uint8Array(50) });
@@ -220,7 +220,7 @@ describe('a dealer that signs a header which nobody accepts', () => {
     }
   });
 
-  it('is judged by its own Commitment of that epoch', async () => {
+  it('is judged by its own commitment of that epoch', async () => {
     const fixture = await dealers(7, 2, 'aggregate');
     const { signed } = honest(fixture);
     const reason = (commitment: BadShares['commitment']) => reasonOf(badShares(signed, commitment), fixture);
@@ -249,8 +249,8 @@ describe('a dealer that sends a wrong slice or share under its signature', () =>
       { ...mine, share: mine.share!.slice(1) },
       { ...mine, share: null },
     ];
-    for (const parcel of wrong) {
-      const envelope = signEnvelope(fixture, header, 2, parcel);
+    for (const fragment of wrong) {
+      const envelope = signEnvelope(fixture, header, 2, fragment);
       const proof = badShares(signed, commitment, { receiver: 2, envelope });
       const read = decode(evidenceCodec, encode(evidenceCodec, proof));
       expect(reasonOf(read, fixture)).toBe('holds');
@@ -289,13 +289,13 @@ describe('evidence about slices', () => {
   it('of two headers in one slot is plain equivocation', async () => {
     const fixture = await dealers(4, 1, 'none');
     const detector = statementDetector(fixture.manifest, fixture.suite);
-    const testimony = ({ signed }: SignedDealing) => ({
+    const signed = ({ signed }: SignedDealing) => ({
       statement: slicesStatement(signed.header),
       signature: signed.signature,
     });
-    expect(detector.observe(1, testimony(honest(fixture)), true)).toBeNull();
-    expect(detector.observe(1, testimony(honest(fixture, { slot: { ...SLOT, index: 0 } })), true)).toBeNull();
-    const evidence = detector.observe(1, testimony(honest(fixture, { draft: zeros })), true)!;
+    expect(detector.observe(1, signed(honest(fixture)), true)).toBeNull();
+    expect(detector.observe(1, signed(honest(fixture, { slot: { ...SLOT, index: 0 } })), true)).toBeNull();
+    const evidence = detector.observe(1, signed(honest(fixture, { draft: zeros })), true)!;
     expect(evidenceName(evidence)).toBe('two-slices');
     expect(reasonOf(evidence, fixture)).toBe('holds');
     expect(detector.isProven(1)).toBe(true);

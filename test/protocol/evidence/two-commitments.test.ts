@@ -3,8 +3,8 @@ import { commitmentStatement } from '../../../src/protocol/proposal/commitment.j
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { consortium, DELTA, ledger, Net, others } from '../fixtures/network.js';
 
-// The first leader is honest, gets one Commitment of the second leader, and loses its view to the network. The second leader
-// drafts with another Commitment and withholds that draft from the first, which is the only bank that can hold both.
+// The first leader is honest, gets one commitment of the second leader, and loses its view to the network. The second leader
+// drafts with another commitment and withholds that draft from the first, which is the only bank that can hold both.
 it.each([
   ['aggregate', 'forward'],
   ['none', 'draft-copy'],

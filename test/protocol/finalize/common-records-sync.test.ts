@@ -193,7 +193,7 @@ describe('a bank that was left out', () => {
   });
 
   it('asks nobody for symbols where those of the draft list what it lacks', () => {
-    const close = datasets.map((book, bank) => (bank === behind ? ledger({ 7: 1 }, 101) : book));
+    const close = datasets.map((dataset, bank) => (bank === behind ? ledger({ 7: 1 }, 101) : dataset));
     const net = run({ datasets: close });
     expectCaughtUp(net);
     expect(net.letters('common-sketch-request')).toEqual([]);
@@ -206,10 +206,10 @@ describe('a bank that was left out', () => {
   });
 
   it('believes no symbols of a bank that it did not ask', () => {
-    const liar = inputs.find((bank) => bank !== holder)!;
+    const byzantine = inputs.find((bank) => bank !== holder)!;
     const net = run({
       byzantine: {
-        [liar]: (letter) => {
+        [byzantine]: (letter) => {
           if (letter.message.type !== 'release' || letter.to !== behind) return [letter];
           const { value, epoch } = letter.message.certificate;
           const symbols = new Uint8Array(512);

@@ -159,11 +159,11 @@ describe('a record that leaves its bank', () => {
 
 describe('the rate limit on what a bank can be made to disclose', () => {
   // Two banks against three: records 20, 21 and 22 are disputed, and a majority decides them.
-  const books = (): Dataset[] =>
+  const ownDatasets = (): Dataset[] =>
     [0, 1, 2, 3, 4].map((i) => ledger({ [i]: 7, 20: i < 2 ? 1 : 2, 21: i < 2 ? 1 : 2, 22: i < 2 ? 1 : 2 }));
   async function epoch(disclosureRateLimit: number): Promise<Net> {
     const bounded = await consortium(5, 1, { parameters: { disclosureRateLimit } });
-    return new Net(bounded, { datasets: books() }).start().run();
+    return new Net(bounded, { datasets: ownDatasets() }).start().run();
   }
 
   it('closes disputed keys beyond it, the same for everybody, and leaves them unresolved', async () => {
@@ -242,8 +242,8 @@ describe('a bank that lacks settled records', () => {
     const net = new Net(fixture, {
       datasets,
       byzantine: Object.fromEntries(
-        [1, 2].map((liar) => [
-          liar,
+        [1, 2].map((byzantine) => [
+          byzantine,
           (letter) => {
             if (letter.message.type !== 'records') return [letter];
             const records = letter.message.records.map(({ id }) => ({

@@ -20,24 +20,29 @@ beforeAll(async () => {
   leader = new Net(fixture).leader(0);
 });
 
-/** Another result under the liar's own signature. */
-const lie = (letter: Letter, liar: number): Letter => {
+/** Another result under the Byzantine bank's own signature. */
+const lie = (letter: Letter, byzantine: number): Letter => {
   const { message } = letter;
   if (message.type !== 'result') return letter;
   const result = { ...message, root: new Uint8Array(32).fill(1) };
-  return { ...letter, message: { ...result, signature: fixture.sign(liar, resultStatement(0, result)) } };
+  return {
+    ...letter,
+    message: { ...result, signature: fixture.sign(byzantine, resultStatement(0, result)) },
+  };
 };
 const roots = (net: Net, banks: readonly number[]): Set<string> =>
   new Set(banks.map((bank) => toHex(net.output(bank, 'sealed')[0]!.seal.root)));
 
 describe('a seal', () => {
   it('is of the honest result, whatever f executors vote for', () => {
-    const liars = others(fixture, leader).slice(0, 2);
+    const byzantineBanks = others(fixture, leader).slice(0, 2);
     const net = new Net(fixture, {
-      byzantine: Object.fromEntries(liars.map((liar) => [liar, (letter) => [lie(letter, liar)]])),
+      byzantine: Object.fromEntries(
+        byzantineBanks.map((byzantine) => [byzantine, (letter) => [lie(letter, byzantine)]]),
+      ),
     });
     net.start().run();
-    const honest = others(fixture, ...liars);
+    const honest = others(fixture, ...byzantineBanks);
     expect(net.sealed(honest)).toBe(true);
     const [outcome] = honest.map((bank) => net.output(bank, 'sealed')[0]!.outcome!.root);
     expect([...roots(net, honest)]).toEqual([toHex(outcome!)]);
@@ -116,12 +121,14 @@ describe('an executor that was left out and lacks the data', () => {
   });
 
   it('does not sign what f executors made up', () => {
-    const liars = inputs()
+    const byzantineBanks = inputs()
       .filter((bank) => bank !== leader)
       .slice(0, 2);
-    const honest = inputs().filter((bank) => !liars.includes(bank));
+    const honest = inputs().filter((bank) => !byzantineBanks.includes(bank));
     const net = leftOut({
-      byzantine: Object.fromEntries(liars.map((liar) => [liar, (letter) => [lie(letter, liar)]])),
+      byzantine: Object.fromEntries(
+        byzantineBanks.map((byzantine) => [byzantine, (letter) => [lie(letter, byzantine)]]),
+      ),
     }).start();
     net.run(1_300_000);
     expect(net.sealed([...honest, ...out()])).toBe(true);

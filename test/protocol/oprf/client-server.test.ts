@@ -5,7 +5,7 @@ const attacks: Record<string, (seed: number) => string[]> = askingAttacks();
 /** Schedules of each attack. */
 const SEEDS = Number(process.env.ASKING_SEEDS ?? 1);
 
-describe('asking for tags', () => {
+describe('the OPRF client and server', () => {
   it.each(Object.entries(attacks))('%s', (_, attack) => {
     for (let seed = 1; seed <= SEEDS; seed++) expect(attack(seed), `seed ${seed}`).toEqual([]);
   });

@@ -48,7 +48,7 @@ const manifest = protocol.assembleManifest(
   suite,
 );
 
-/** Whether the shares at these places give the key of the founding, by noble's arithmetic. */
+/** Whether the shares at these places give the key of the setup, by noble's arithmetic. */
 function giveKey(from: readonly Uint8Array[], ...places: number[]): boolean {
   const { BASE, Fn } = ristretto255.Point;
   const key = lagrange(places).reduce((sum, weight, i) => sum + weight * Fn.fromBytes(from[places[i]!]!), 0n);
@@ -60,7 +60,7 @@ const next = (more: Partial<protocol.OprfKeyOptions>) =>
     suite,
   );
 
-describe('the key of tags', () => {
+describe('the OPRF key', () => {
   it.each(Object.keys(attacks))('withstands %s', (name) => expect(attacks[name]!()).toEqual([]));
 
   it('is given by 2f + 1 shares, not by 2f, nor by shares from both sides of a refresh', () => {

@@ -47,13 +47,13 @@ const signed = (
 });
 const assemble = (signatures: readonly ReconfigurationSignature[], epoch = CHANGE): Reconfiguration =>
   assembleReconfiguration(old.manifest, next.manifest, epoch, signatures, old.suite);
-const lineage = (epochs = CHANGE): ConfigurationHistory => {
+const history = (epochs = CHANGE): ConfigurationHistory => {
   const made = new ConfigurationHistory(old.manifest, old.suite);
   for (const epoch of before.slice(0, epochs)) made.addEpoch(epoch);
   return made;
 };
 
-describe('a succession', () => {
+describe('a reconfiguration', () => {
   it('takes a quorum of the old banks, whoever of them leaves', () => {
     expect(codeOf(() => assemble([0, 1, 2].map((bank) => signed(bank))))).toBe('none');
     expect(codeOf(() => assemble([1, 2, 3].map((bank) => signed(bank))))).toBe('none');
@@ -75,19 +75,19 @@ describe('a succession', () => {
     ];
     for (const each of forged)
       expect(codeOf(() => assemble([...two, each]))).toBe('RECONFIGURATION_SIGNATURE_INVALID');
-    const succession = assemble([...two, signed(2)]);
+    const reconfiguration = assemble([...two, signed(2)]);
     const elsewhere = new ConfigurationHistory(other.manifest, other.suite);
-    expect(codeOf(() => elsewhere.reconfigure({ ...succession, epoch: 0 }))).toBe(
+    expect(codeOf(() => elsewhere.reconfigure({ ...reconfiguration, epoch: 0 }))).toBe(
       'RECONFIGURATION_OTHER_PREDECESSOR',
     );
   });
 
   it('comes back from its bytes, and not from others', () => {
-    const succession = assemble([0, 1, 2].map((bank) => signed(bank)));
-    const encoded = encodeReconfiguration(succession);
+    const reconfiguration = assemble([0, 1, 2].map((bank) => signed(bank)));
+    const encoded = encodeReconfiguration(reconfiguration);
     const decoded = decodeReconfiguration(encoded, old.suite);
     expect(decoded.successor.consortiumId).toEqual(next.manifest.consortiumId);
-    expect({ ...decoded, successor: null }).toEqual({ ...succession, successor: null });
+    expect({ ...decoded, successor: null }).toEqual({ ...reconfiguration, successor: null });
     for (let cut = 1; cut < encoded.length; cut += 37)
       expect(codeOf(() => decodeReconfiguration(encoded.slice(0, encoded.length - cut), old.suite))).not.toBe(
         'none',
@@ -99,29 +99,31 @@ describe('a succession', () => {
 
   it('is signed by a bank once, and only where it has signed nothing yet; two of one epoch prove it faulty', () => {
     const { manifest, secrets, suite } = old;
-    const bank = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain: lineage(1).chain });
+    const bank = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain: history(1).chain });
     const succeed = (successor: Manifest, epoch = CHANGE) =>
       bank.step({ type: 'reconfigure', epoch, successor });
     const effects = succeed(next.manifest);
     expect(effects.persist).toHaveLength(1);
-    expect(effects.output).toEqual([{ type: 'reconfiguration-signed', epoch: CHANGE, signed: signed(1) }]);
+    expect(effects.output).toEqual([
+      { type: 'reconfiguration-statements', epoch: CHANGE, statements: signed(1) },
+    ]);
     expect(succeed(next.manifest).persist).toEqual([]);
     for (const epoch of [CHANGE, CHANGE - 1])
       expect(codeOf(() => succeed(other.manifest, epoch))).toBe('WAL_CONFLICT');
     expect(codeOf(() => succeed(other.manifest, CHANGE + 1))).toBe('WAL_TOO_FAR_AHEAD');
-    // Goes on in a later epoch, with a log that has dropped the earlier ones: what it signed in them it cannot know.
-    const { chain } = lineage(1);
+    // Goes on in a later epoch, with a log that has dropped the earlier ones: what it statements in them it cannot know.
+    const { chain } = history(1);
     const later = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain });
     const input = { type: 'reconfigure', successor: other.manifest } as const;
     expect(codeOf(() => later.step({ ...input, epoch: 0 }))).toBe('WAL_CONFLICT');
     expect(codeOf(() => later.step({ ...input, epoch: 1 }))).toBe('none');
     const detector = statementDetector(manifest, suite);
-    const testimony = (successor: Manifest) => {
+    const signed = (successor: Manifest) => {
       const statement = reconfigurationStatement(CHANGE, successor);
       return { statement, signature: old.sign(3, statement) };
     };
-    expect(detector.observe(3, testimony(next.manifest), false)).toBeNull();
-    const evidence = detector.observe(3, testimony(other.manifest), false)!;
+    expect(detector.observe(3, signed(next.manifest), false)).toBeNull();
+    const evidence = detector.observe(3, signed(other.manifest), false)!;
     expect(codeOf(() => verifyEvidence(manifest, evidence, suite))).toBe('none');
   });
 });
@@ -160,7 +162,7 @@ describe('a bank that lost its log', () => {
   it('has no part in a seal of the epoch in which a successor begins that it had signed', () => {
     const begins = 1;
     const net = new Net(old);
-    // Two honest banks and the liar, bank 3, have signed; one of the two then lost its log. The liar goes on regardless.
+    // Two honest banks and the Byzantine bank, bank 3, have signed; one of the two then lost its log. The Byzantine bank goes on regardless.
     expect(
       codeOf(() =>
         assemble(
@@ -178,10 +180,10 @@ describe('a bank that lost its log', () => {
 
 describe('a consortium that changes', () => {
   it('goes on under its successor, and each seal holds under the manifest of its own epoch', () => {
-    const succession = assemble([0, 1, 2].map((bank) => signed(bank)));
-    const made = lineage();
+    const reconfiguration = assemble([0, 1, 2].map((bank) => signed(bank)));
+    const made = history();
     const parent = made.chain.parent;
-    made.reconfigure(succession);
+    made.reconfigure(reconfiguration);
     expect(made.chain.parent).toEqual(parent);
     expect(made.chain.epoch).toBe(CHANGE);
     const { chain } = made;
@@ -205,14 +207,14 @@ describe('a consortium that changes', () => {
   });
 
   it('is not followed past the change by an old seal, nor changed before or after its epoch, nor twice', () => {
-    const succession = assemble([0, 1, 2].map((bank) => signed(bank)));
+    const reconfiguration = assemble([0, 1, 2].map((bank) => signed(bank)));
     for (const epochs of [CHANGE - 1, CHANGE + 1])
-      expect(codeOf(() => lineage(epochs).reconfigure(succession))).toBe('RECONFIGURATION_WRONG_EPOCH');
-    const made = lineage();
-    made.reconfigure(succession);
+      expect(codeOf(() => history(epochs).reconfigure(reconfiguration))).toBe('RECONFIGURATION_WRONG_EPOCH');
+    const made = history();
+    made.reconfigure(reconfiguration);
     const { chain, manifest } = made;
     expect(codeOf(() => made.addEpoch(before[CHANGE]!))).not.toBe('none');
-    expect(codeOf(() => made.reconfigure(succession))).toBe('RECONFIGURATION_OTHER_PREDECESSOR');
+    expect(codeOf(() => made.reconfigure(reconfiguration))).toBe('RECONFIGURATION_OTHER_PREDECESSOR');
     expect(made.chain).toBe(chain);
     expect(made.manifest).toBe(manifest);
   });

@@ -25,55 +25,55 @@ import { codeOf } from '../../code-of.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 
 const options = { parameters: { statistics: 'none' as const } };
-let founded: Fixture;
-let rehearsed: Fixture;
+let real: Fixture;
+let dry: Fixture;
 beforeAll(async () => {
-  founded = await consortium(4, 1, options);
-  rehearsed = await consortium(4, 1, { ...options, rehearsal: true });
+  real = await consortium(4, 1, options);
+  dry = await consortium(4, 1, { ...options, rehearsal: true });
 });
 const both = (): readonly (readonly [Fixture, boolean])[] => [
-  [founded, false],
-  [rehearsed, true],
+  [real, false],
+  [dry, true],
 ];
 
-describe('the mark of a rehearsal', () => {
+describe('the mark of a dry run', () => {
   it('stands under every signature, comes back from the bytes, and is absent unless it is made', () => {
-    for (const [{ manifest, suite }, rehearsal] of both()) {
-      expect(manifest.dryRun).toBe(rehearsal);
-      expect(Manifest.decode(manifest.encode(), suite).dryRun).toBe(rehearsal);
+    for (const [{ manifest, suite }, dryRun] of both()) {
+      expect(manifest.dryRun).toBe(dryRun);
+      expect(Manifest.decode(manifest.encode(), suite).dryRun).toBe(dryRun);
       const { body, signatures } = manifest;
-      const turned: ManifestBody = { ...body, dryRun: !rehearsal };
+      const turned: ManifestBody = { ...body, dryRun: !dryRun };
       expect(toHex(manifestDigest(turned))).not.toBe(toHex(manifest.consortiumId));
       expect(codeOf(() => Manifest.assemble(turned, signatures, suite))).toBe('MANIFEST_SIGNATURE_INVALID');
     }
     // Left out and false are the same manifest.
-    const { body, consortiumId } = founded.manifest;
+    const { body, consortiumId } = real.manifest;
     expect(manifestDigest({ ...body, dryRun: false })).toEqual(consortiumId);
     // All else being equal, the two are two consortia: no signature of one is one of the other.
-    expect(toHex(consortiumId)).not.toBe(toHex(rehearsed.manifest.consortiumId));
+    expect(toHex(consortiumId)).not.toBe(toHex(dry.manifest.consortiumId));
   });
 
   it('is one of two bytes where it lies in the manifest, and no other', () => {
-    const [one, other] = [founded.manifest.encode(), rehearsed.manifest.encode()];
+    const [one, other] = [real.manifest.encode(), dry.manifest.encode()];
     const place = one.findIndex((byte, i) => byte !== other[i]);
     expect([one[place], other[place]]).toEqual([0, 1]);
     for (const byte of [2, 3, 0x80, 0xff]) {
       const bad = one.slice();
       bad[place] = byte;
-      expect(codeOf(() => Manifest.decode(bad, founded.suite))).toBe('ENCODING_NOT_CANONICAL');
+      expect(codeOf(() => Manifest.decode(bad, real.suite))).toBe('ENCODING_NOT_CANONICAL');
     }
     const unmarked = other.slice();
     unmarked[place] = 0;
-    expect(codeOf(() => Manifest.decode(unmarked, rehearsed.suite))).toBe('MANIFEST_SIGNATURE_INVALID');
+    expect(codeOf(() => Manifest.decode(unmarked, dry.suite))).toBe('MANIFEST_SIGNATURE_INVALID');
   });
 
   it('is in the document, which can neither deny nor leave it out', () => {
-    for (const [{ manifest, suite }, rehearsal] of both()) {
+    for (const [{ manifest, suite }, dryRun] of both()) {
       const document = manifestDocument(manifest);
-      expect(document.rehearsal).toBe(rehearsal);
-      expect(readManifest({ ...document }, suite).dryRun).toBe(rehearsal);
+      expect(document.rehearsal).toBe(dryRun);
+      expect(readManifest({ ...document }, suite).dryRun).toBe(dryRun);
       const { rehearsal: _, ...without } = document;
-      for (const said of [!rehearsal, String(rehearsal), Number(rehearsal), null])
+      for (const said of [!dryRun, String(dryRun), Number(dryRun), null])
         expect(codeOf(() => readManifest({ ...document, rehearsal: said }, suite))).toBe(
           'DOCUMENT_SUMMARY_MISMATCH',
         );
@@ -83,20 +83,20 @@ describe('the mark of a rehearsal', () => {
 
   it('is told by whoever verifies a seal, and makes a seal of one no seal of the other', async () => {
     const seals = both().map(([fixture]) => new Net(fixture).start().run().output(0, 'sealed')[0]!.seal);
-    for (const [i, [{ manifest, suite }, rehearsal]] of both().entries()) {
-      expect(checkSeal(manifest, seals[i]!, suite).dryRun).toBe(rehearsal);
+    for (const [i, [{ manifest, suite }, dryRun]] of both().entries()) {
+      expect(checkSeal(manifest, seals[i]!, suite).dryRun).toBe(dryRun);
       const documents = [manifestDocument(manifest), sealDocument(manifest, seals[i]!)] as const;
-      expect((await verifySeal(...documents)).dryRun).toBe(rehearsal);
+      expect((await verifySeal(...documents)).dryRun).toBe(dryRun);
       expect(codeOf(() => checkSeal(manifest, seals[1 - i]!, suite))).toBe('SEAL_WRONG_CONSORTIUM');
     }
   });
 
-  it('is not made by a founding, whatever its proposal says besides', () => {
-    const { suite, secrets } = founded;
+  it('is not made by a setup, whatever its proposal says besides', () => {
+    const { suite, secrets } = real;
     const banks = secrets.map((each, i) =>
       setupKeys(suite.bls, each, `bank-${i}`, new Uint8Array(32).fill(i + 1)),
     );
-    const { name, faults, schema, parameters } = founded.manifest.body;
+    const { name, faults, schema, parameters } = real.manifest.body;
     const plain = proposeManifest({ name, profile: 'shared', faults, schema, parameters, banks }, suite.bls);
     const marked = { ...plain, dryRun: true } as ManifestProposal;
     for (const proposal of [plain, marked]) {
@@ -106,16 +106,16 @@ describe('the mark of a rehearsal', () => {
   });
 });
 
-describe('a succession', () => {
+describe('a reconfiguration', () => {
   const signedBy = (old: Fixture, successor: Manifest): ReconfigurationSignature[] =>
     [0, 1, 2].map((bank) => ({ bank, signature: old.sign(bank, reconfigurationStatement(0, successor)) }));
   const succeed = (old: Fixture, successor: Manifest) =>
     assembleReconfiguration(old.manifest, successor, 0, signedBy(old, successor), old.suite);
 
-  it('goes on within rehearsals and within foundings, and never from one to the other', async () => {
+  it('goes on within dry runs and within setups, and never from one to the other', async () => {
     const named = { ...options, name: 'next' };
     const next = [await consortium(5, 1, named), await consortium(5, 1, { ...named, rehearsal: true })];
-    for (const [i, [old, rehearsal]] of both().entries()) {
+    for (const [i, [old, dryRun]] of both().entries()) {
       const [same, across] = [next[i]!.manifest, next[1 - i]!.manifest];
       expect(codeOf(() => succeed(old, same))).toBe('none');
       expect(codeOf(() => succeed(old, across))).toBe('RECONFIGURATION_DRY_RUN');
@@ -123,15 +123,15 @@ describe('a succession', () => {
       const { consortiumId } = old.manifest;
       const signed = signedBy(old, across);
       const forced = { predecessor: consortiumId, epoch: 0, successor: across, signatures: signed };
-      const lineage = new ConfigurationHistory(old.manifest, old.suite);
-      const before = lineage.chain;
+      const history = new ConfigurationHistory(old.manifest, old.suite);
+      const before = history.chain;
       const read = decodeReconfiguration(encodeReconfiguration(forced), old.suite);
-      expect(codeOf(() => lineage.reconfigure(read))).toBe('RECONFIGURATION_DRY_RUN');
-      expect([lineage.chain, lineage.manifest]).toEqual([before, old.manifest]);
+      expect(codeOf(() => history.reconfigure(read))).toBe('RECONFIGURATION_DRY_RUN');
+      expect([history.chain, history.manifest]).toEqual([before, old.manifest]);
       try {
-        lineage.reconfigure(read);
+        history.reconfigure(read);
       } catch (error) {
-        expect(error).toMatchObject({ detail: { rehearsal: rehearsal ? 'predecessor' : 'successor' } });
+        expect(error).toMatchObject({ detail: { dryRun: dryRun ? 'predecessor' : 'successor' } });
       }
     }
   });

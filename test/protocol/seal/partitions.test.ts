@@ -23,7 +23,7 @@ const suite = defaultSuite(await loadBls());
 
 describe('partitions of a schema', () => {
   it.each([[[]], [['-10', '10']]])(
-    'take every key once, from a book or from a peer (bounds %j)',
+    'take every key once, from a dataset or from a peer (bounds %j)',
     (bounds) => {
       const parts = partition(whole, 3, bounds);
       const sizes = [0, 0, 0];
@@ -120,7 +120,7 @@ describe('the seal over seals', () => {
       concordat(folder.path, 'verify', '--manifest', 'manifest', ...words);
     expect(JSON.parse((await verify('--partitions', '--json', 'document')).stdout)).toMatchObject({
       valid: true,
-      rehearsal: true,
+      dryRun: true,
       root: document.root,
       totals: { unanimous: 2 },
       partitions: [a, b].map(({ part }) => ({ consortiumId: part.manifest.consortiumId })),

@@ -32,13 +32,13 @@ const range = (from: number, count: number) => Array.from({ length: count }, (_,
 
 /** Keys from 0 are held by all, those from 5000 by one bank; of a seal only what receipts rest on. */
 function resultOf(present: number, undecided: number, epoch = 3) {
-  const books = range(0, 4).map((bank) =>
+  const datasets = range(0, 4).map((bank) =>
     [...range(0, present), ...range(5000, bank === 0 ? undecided : 0)].map((id) => [
       BigInt(id),
       BigInt(7 * id),
     ]),
   );
-  const { root, rows, tree } = reconcileOutcome(requestOf(schema, 1, books));
+  const { root, rows, tree } = reconcileOutcome(requestOf(schema, 1, datasets));
   const seal = { root, header: { epoch, schedule: range(0, 4), inputs: range(0, 4) } } as unknown as Seal;
   const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite)!);
   const result = { manifest, seal, rows, tree: tree! };

@@ -48,7 +48,7 @@ const codeOf = (changed: Seal, by = fixture): string => {
 };
 const flip = (bytes: Uint8Array, at = 5): Uint8Array => bytes.map((byte, i) => (i === at ? byte ^ 4 : byte));
 
-/** A seal for another header, certified and signed by banks that would do so: what f liars alone cannot make. */
+/** A seal for another header, certified and signed by banks that would do so: what f Byzantine banks alone cannot make. */
 function resealed(header: DraftHeader, signers: readonly number[], executors: readonly number[]): Seal {
   const value = agreedValue(draftDigest(header), seal.agreed);
   const { epoch } = header;

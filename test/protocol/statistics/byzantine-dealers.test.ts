@@ -23,13 +23,13 @@ it.each([
   ['withhold-proof', [], []],
 ])('%s is named and not summed, and all others are', async (adversary, evidence, reasons) => {
   const report = await run(adversary);
-  const liar = report.perBank.find(({ honest }) => !honest)!;
+  const byzantine = report.perBank.find(({ honest }) => !honest)!;
   expect(report.violations).toEqual([]);
   expect(report.proofs!.filter(({ summed }) => !summed)).toMatchObject([
-    { bank: liar.id, state: 'unproven' },
+    { bank: byzantine.id, state: 'unproven' },
   ]);
-  expect([liar.evidence, report.suspicions.map(({ reason }) => reason)]).toEqual([evidence, reasons]);
-  expect(proofFacts(report).join()).toContain(`${liar.id}: no true proof, not summed`);
+  expect([byzantine.evidence, report.suspicions.map(({ reason }) => reason)]).toEqual([evidence, reasons]);
+  expect(proofFacts(report).join()).toContain(`${byzantine.id}: no true proof, not summed`);
   expect(proofsTable(report).markup).toContain('no true proof, not summed');
 });
 
@@ -64,12 +64,12 @@ it('what rests on rows that nobody can check is their number times the bounds', 
     units: { type: 'integer' },
   };
   const schema = defineSchema({ name: 't', version: 1, absence: 'vote', key: ['id'], fields });
-  const book = (length: number) =>
+  const dataset = (length: number) =>
     Dataset.fromRecords(
       schema,
       Array.from({ length }, (_, i) => [BigInt(i), -150n, null, 1n]),
     );
-  const datasets = { a: book(41), b: book(1), c: book(1), d: book(1) };
+  const datasets = { a: dataset(41), b: dataset(1), c: dataset(1), d: dataset(1) };
   const { report } = await simulateDatasets({
     schema,
     datasets,

@@ -213,7 +213,7 @@ it('a table too long to prove costs the totals, and no dealer its place', async 
   expect(net.letters('release').filter(({ message }) => message.share)).toEqual([]);
 });
 
-it('equal books are proven without any work of the host', () => {
+it('equal datasets are proven without any work of the host', () => {
   const net = new Net(fixture, { datasets: Array(4).fill(ledger()) }).start().run();
   expect(net.output(0, 'sealed')[0]!.outcome!.statistics?.banks).toHaveLength(4);
 });

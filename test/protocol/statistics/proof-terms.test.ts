@@ -8,7 +8,7 @@ import { simulate } from '../../../src/sim/run/simulate.js';
 import { LEDGER } from '../fixtures/network.js';
 import { otherKey, proving } from './proving-fixture.js';
 
-const founded = {
+const real = {
   key: otherKey(),
   transcript: new Uint8Array(32),
   contributors: [
@@ -18,7 +18,7 @@ const founded = {
 };
 
 it('terms of proofs are signed with the manifest, and read back', async () => {
-  const { manifest, suite } = await proving(founded, { rehearsal: false });
+  const { manifest, suite } = await proving(real, { rehearsal: false });
   expect(readManifest(manifestDocument(manifest), suite).proofs).toEqual(manifest.proofs);
   for (const proofs of [undefined, { ...manifest.proofs!, maxRows: 7 }])
     expect(() => Manifest.assemble({ ...manifest.body, proofs }, manifest.signatures, suite)).toThrow(
@@ -50,12 +50,12 @@ it.each<[RegExp, Partial<ProofTerms>]>([
     },
   ],
   [/another circuit/, { circuit: new Uint8Array(32) }],
-  [/verification key/, { key: founded.key.subarray(0, 256) }],
+  [/verification key/, { key: real.key.subarray(0, 256) }],
   [/verification key/, { key: new Uint8Array(1600) }],
   [/maxRows/, { maxRows: 0 }],
   [/provingTime/, { provingTime: 0 }],
 ])('a manifest in earnest is refused: %s (%#)', (reason, terms) =>
-  expect(proving({ ...founded, ...terms }, { rehearsal: false })).rejects.toThrow(reason),
+  expect(proving({ ...real, ...terms }, { rehearsal: false })).rejects.toThrow(reason),
 );
 
 it.each([{ statistics: 'open' }, { statistics: 'none' }] as const)(
@@ -71,7 +71,7 @@ it.each([{ statistics: 'open' }, { statistics: 'none' }] as const)(
 it('a simulation never takes the stand-in unasked', () =>
   expect(simulate({ records: 1, proofs: 'required' })).rejects.toThrow(/prover is needed/));
 
-it('the default time grows with the proofs that a liar can make an honest bank owe', () => {
+it('the default time grows with the proofs that a Byzantine bank can make an honest bank owe', () => {
   expect([1, 1024, 1025, 4096].map((rows) => defaultProvingTime(LEDGER, rows))).toEqual([
     180_000, 180_000, 185_625, 720_000,
   ]);
@@ -86,6 +86,6 @@ it('lost totals are laid to who lied, and not to the holder of a version that st
         seal: { agreed: { summed: [0, 1] } },
       } as never,
     );
-  expect(told('unopened-rows', 'false-rows')).toMatch(/rows of liar/);
+  expect(told('unopened-rows', 'false-rows')).toMatch(/rows of byzantine/);
   expect(told('unopened-rows', 'proven')).not.toMatch(/honest/);
 });

@@ -81,7 +81,7 @@ describe('no proving time is spent on', () => {
     expect(run(others(fixture, leader), silentFrom(leader, 'draft')).now).toBeLessThan(25 * DELTA);
   });
 
-  it('a missing Commitment and the unanswered forward of a thin draft', () => {
+  it('a missing commitment and the unanswered forward of a partial draft', () => {
     expect(run(others(fixture, last), { absent: [last] }).now).toBeLessThan(10 * DELTA);
   });
 
@@ -117,7 +117,7 @@ describe('honest banks that use all of the proving time', () => {
     expect(net.output(third, 'sealed')[0]!.outcome!.statistics).not.toBeNull();
   });
 
-  it('are all listed by a bank that the second draft takes in, and W has its list', () => {
+  it('are all listed by a bank that the second draft takes in, and the proposal has its list', () => {
     const net = run(ALL, {
       work,
       delay: ({ from, message }) => (from === last && message.type === 'commitment' ? null : DELTA - 1),
@@ -126,7 +126,7 @@ describe('honest banks that use all of the proving time', () => {
     expect(listed(net.letters('acknowledgement')[0]!.message.holdings)).toEqual(ALL);
   });
 
-  it('keep their say when the leader proposes W without waiting for them', () => {
+  it('keep their say when the leader proposes the attestations without waiting for them', () => {
     const net = run(ALL, {
       work: (bank, { type }) => (bank === last && type === 'verify' ? PROVING_TIME - DELTA : 0),
       // The leader lets its own deadlines pass early.

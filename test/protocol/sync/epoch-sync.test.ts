@@ -8,29 +8,32 @@ import { ahead, Hosts } from '../fixtures/hosts.js';
 import { consortium, DELTA, type Letter, ledger, Net, others } from '../fixtures/network.js';
 
 for (const lies of [false, true])
-  it(`an honest bank has its result, with a liar that ${lies ? 'says early that it is one epoch ahead' : 'says nothing'}`, async () => {
+  it(`an honest bank has its result, with a Byzantine bank that ${lies ? 'says early that it is one epoch ahead' : 'says nothing'}`, async () => {
     const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
     const leader = new Net(fixture).leader(0);
-    const [liar, victim] = others(fixture, leader) as [number, number];
+    const [byzantine, victim] = others(fixture, leader) as [number, number];
     const late = 45 * DELTA; // longer than a bank waits for an epoch that others have sealed
     const net: Hosts = new Hosts(
       fixture,
       {
         // Slow up to a point, then every message takes less than Δ; those to one bank nearly Δ.
         delay: ({ from, to }, now) =>
-          from === liar && to === victim ? 1 : Math.max(late - now, 0) + (to === victim ? 900 : 100),
+          from === byzantine && to === victim ? 1 : Math.max(late - now, 0) + (to === victim ? 900 : 100),
       },
       (bank, input) =>
-        lies && bank === liar && input.type === 'history-response' && net.output(liar, 'sealed').length === 0,
+        lies &&
+        bank === byzantine &&
+        input.type === 'history-response' &&
+        net.output(byzantine, 'sealed').length === 0,
     );
     net.start();
-    if (lies) net.post({ from: liar, to: victim, message: ahead(1) });
+    if (lies) net.post({ from: byzantine, to: victim, message: ahead(1) });
     let told = false;
     for (let tick = 0; tick < 900 && !net.sealed(others(fixture)); tick++) {
-      if (lies && tick % 10 === 0 && !told) net.post({ from: liar, to: victim, message: ahead(2) });
-      if (lies && !told && net.output(liar, 'sealed').length > 0) {
+      if (lies && tick % 10 === 0 && !told) net.post({ from: byzantine, to: victim, message: ahead(2) });
+      if (lies && !told && net.output(byzantine, 'sealed').length > 0) {
         told = true;
-        net.answer(liar, { to: victim, epoch: 0, incarnation: new Uint8Array(16) });
+        net.answer(byzantine, { to: victim, epoch: 0, incarnation: new Uint8Array(16) });
       }
       net.run(100);
     }
@@ -61,16 +64,16 @@ it('a bank whose host takes long over the result has it, however far others are'
 });
 
 for (const lies of [false, true])
-  it(`a grace that ran out in one epoch is not held to have run out in the next, ${lies ? 'with' : 'without'} a liar`, async () => {
+  it(`a grace that ran out in one epoch is not held to have run out in the next, ${lies ? 'with' : 'without'} a Byzantine bank`, async () => {
     const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
     const leader = new Net(fixture).leader(0);
-    const [liar, victim] = others(fixture, leader) as [number, number];
+    const [byzantine, victim] = others(fixture, leader) as [number, number];
     const net: Hosts = new Hosts(fixture, {
       delay: ({ from, to }, now) =>
-        from === liar && to === victim ? 1 : Math.max(45 * DELTA - now, 0) + 100,
+        from === byzantine && to === victim ? 1 : Math.max(45 * DELTA - now, 0) + 100,
     });
     net.start();
-    if (lies) net.post({ from: liar, to: victim, message: ahead(1) });
+    if (lies) net.post({ from: byzantine, to: victim, message: ahead(1) });
     net.run(100 * DELTA, () => net.sealed(others(fixture)));
     net.run(2 * DELTA);
     expect(net.output(victim, 'sealed')[0]!.outcome).not.toBeNull();

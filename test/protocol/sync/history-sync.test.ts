@@ -292,7 +292,7 @@ describe('a bank that lost its log', () => {
     expect(alone.bank.chain).toEqual(chains[1]);
     alone.answer(2, 1, []);
     expect(alone.bank.hasAmnesia).toBe(true);
-    // The same bank twice is one, and a liar is none.
+    // The same bank twice is one, and a Byzantine bank is none.
     alone.answer(1, 1, []);
     alone.answer(3, 0, [pages[1]!]);
     expect(alone.bank.hasAmnesia).toBe(true);
@@ -359,7 +359,7 @@ describe('a bank that lost its log', () => {
       if (message.type === 'new-view') continue; // so that it commits to nothing itself
       effects.push(amnesiac.step({ type: 'message', from, bytes: fixture.encode(message) }));
     }
-    // With the Open it makes the same Commitment again: nothing is foreign then. With other records it is.
+    // With the new-view message it makes the same commitment again: nothing is foreign then. With other records it is.
     const other = new Bank({ manifest, index: self, secrets: secrets[self]!, suite, incarnation: LIFE });
     const seen: Effects[] = [other.step({ type: 'start', dataset: fixture.datasets[(self + 1) % 4]! })];
     for (const { from, message } of net.sent.filter(({ to }) => to === self))
@@ -374,13 +374,13 @@ describe('a bank that lost its log', () => {
   it('cannot be silenced by a commitment that it did not sign', () => {
     const net = new Net(fixture);
     net.start().run();
-    const liar = net.leader(0);
-    const victim = (liar + 1) % 4;
+    const byzantine = net.leader(0);
+    const victim = (byzantine + 1) % 4;
     const draft = net.letters('draft')[0]!.message as MessageOf<'draft'>;
     const commitments = draft.draft.commitments.map((each) => {
       const forged = { ...each, records: 1 };
       return each.bank === victim
-        ? { ...forged, signature: fixture.sign(liar, commitmentStatement(forged)) }
+        ? { ...forged, signature: fixture.sign(byzantine, commitmentStatement(forged)) }
         : each;
     });
     const { manifest, secrets, suite } = fixture;
@@ -396,14 +396,14 @@ describe('a bank that lost its log', () => {
 });
 
 describe('the banks that must be heard after a loss', () => {
-  it('have an honest one in every quorum that sealed, for every n and f, and are enough without f − 1 liars', () => {
+  it('have an honest one in every quorum that sealed, for every n and f, and are enough without f − 1 Byzantine banks', () => {
     let cases = 0;
     for (let n = 2; n <= 100; n++)
       for (let f = 0; 3 * f + 1 <= n; f++) {
         expectTolerance(n, f);
         const quorum = Math.ceil((n + f + 1) / 2);
         const needed = recoveryQuorum({ size: n, quorum, faults: f } as Fixture['manifest']);
-        // Least overlap of the others of a quorum with those heard, less the liars; all others are as many as there are.
+        // Least overlap of the others of a quorum with those heard, less the Byzantine banks; all others are as many as there are.
         const overlap = quorum - 1 + needed - (n - 1);
         if (needed < n - 1) expect(overlap, `${n}, ${f}`).toBeGreaterThanOrEqual(f + 1);
         else expect(overlap).toBe(quorum - 1);

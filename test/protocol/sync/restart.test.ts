@@ -83,14 +83,14 @@ describe('a bank that restarts from its log', () => {
     }
   });
 
-  it('in the middle of dealing, amending, attesting or releasing signs nothing twice, whoever crashed', () => {
+  it('in the middle of dealing, requesting inclusion, attesting or releasing signs nothing twice, whoever crashed', () => {
     const leader = new Net(fixture).leader(0);
     const left = others(fixture, leader)[0]!;
     const types = new Set<string>();
     for (const bank of others(fixture))
       for (const at of [250, 2350 + 200 * (bank % 2)]) {
         const net = new Net(fixture, {
-          // The draft without it is thin: it amends and is taken in.
+          // The draft without it is partial: it requests inclusion and is included.
           delay: ({ from, message }, now) =>
             from === left && message.type === 'commitment' && now < 2000 ? null : 100,
         }).start();
@@ -122,7 +122,7 @@ describe('a bank that restarts from its log', () => {
     expect(types(deliver({ type: 'forward', newView: open, draft, wantsAcknowledgement: false }))).toContain(
       'inclusion-request',
     );
-    // Other symbols ask for another amendment in the same slot.
+    // Other symbols ask for another inclusion request in the same slot.
     const symbols = new Uint8Array(0);
     const header = {
       ...draft.draft.header,
@@ -156,21 +156,21 @@ describe('a bank that restarts from its log', () => {
   });
 
   it('keeps the evidence it had', () => {
-    const liar = others(fixture, new Net(fixture).leader(0))[0]!;
+    const byzantine = others(fixture, new Net(fixture).leader(0))[0]!;
     const net = new Net(fixture, {
       byzantine: {
-        [liar]: (letter) => {
+        [byzantine]: (letter) => {
           const { message } = letter;
           if (message.type !== 'vote') return [letter];
           const other = { ...message, value: new Uint8Array(32) };
-          const signature = fixture.sign(liar, ballotStatement(other, 4));
+          const signature = fixture.sign(byzantine, ballotStatement(other, 4));
           return [letter, { ...letter, message: { ...other, signature } }];
         },
       },
     });
     net.start().run();
-    for (const bank of others(fixture, liar)) {
-      expect(net.banks[bank]!.evidence.map((e) => e.accused)).toEqual([liar]);
+    for (const bank of others(fixture, byzantine)) {
+      expect(net.banks[bank]!.evidence.map((e) => e.accused)).toEqual([byzantine]);
       const { manifest, secrets, suite } = fixture;
       const log = net.logs[bank]!;
       const again = new Bank({ manifest, index: bank, secrets: secrets[bank]!, suite, log });
