@@ -1,36 +1,31 @@
-import type { Outcome } from '../data/outcome/outcome.js';
+import { type Outcome } from '../data/outcome/outcome.js';
 import { type ChainState, leaderOf } from './config/chain.js';
-import {
-  ballotStatement,
-  type QuorumCertificate,
-  type TimeoutCertificate,
-  timeoutStatement,
-  verifyTimeoutCertificate,
-} from './consensus/certificate.js';
+import { ballotStatement, type QuorumCertificate, type TimeoutCertificate, timeoutStatement, verifyTimeoutCertificate } from './consensus/certificate.js';
 import { Consensus } from './consensus/consensus.js';
-import type { ConsensusApplication } from './consensus/host.js';
-import type { Safety } from './consensus/safety.js';
-import type { EpochContext } from './context.js';
+import { type ConsensusApplication } from './consensus/host.js';
+import { type Safety } from './consensus/safety.js';
+import { type EpochContext } from './context.js';
 import { observeDealerStatement, SliceStore } from './dispersal/slice-store.js';
-import type { Evidence } from './evidence/evidence.js';
+import { type Evidence } from './evidence/evidence.js';
 import { Finalizer } from './finalize/finalizer.js';
-import type { EpochConsensus } from './proposal/attestations.js';
+import { type EpochConsensus } from './proposal/attestations.js';
 import { commitmentStatement, type SignedCommitment } from './proposal/commitment.js';
-import type { DraftProposal } from './proposal/draft.js';
+import { type DraftProposal } from './proposal/draft.js';
 import { DraftStore } from './proposal/draft-store.js';
 import { ProposalTracker } from './proposal/proposal-tracker.js';
 import { LeaderSketchAudit } from './proposal/sketch-exchange.js';
 import { View } from './proposal/view.js';
-import type { Seal } from './seal/seal.js';
+import { type Seal } from './seal/seal.js';
 import { invariant } from './signing/invariant.js';
 import { lastSlotIndex } from './signing/slot.js';
 import { DraftFetcher, WANT_TIMER } from './sync/draft-fetcher.js';
-import { restoreKept } from './sync/restoring.js';
 import { consensusSender } from './wire/message-sender.js';
-import type { EpochMessage, Message, MessageOf, NewViewMessage } from './wire/messages.js';
-import type { ProofAnswer } from './wire/proofs.js';
-import type { EpochPhase } from './wire/routing.js';
-import type { LogEntry } from './wire/write-ahead-log.js';
+import { type EpochMessage, type Message, type MessageOf, type NewViewMessage } from './wire/messages.js';
+import { type ProofAnswer } from './wire/proofs.js';
+import { type EpochPhase } from './wire/routing.js';
+import { type LogEntry } from './wire/write-ahead-log.js';
+import { verifyDraftProofs } from './proposal/opening.js';
+import { decodeDraft } from './proposal/reading.js';
 
 /**
  * The state that exists only in some phases of an epoch. The view divides `agreeing` into the phases
@@ -144,8 +139,23 @@ export class Epoch implements ConsensusApplication {
 
   /** Restores this epoch's drafts and slices from the log of an earlier run, and starts consensus. */
   start(log: readonly LogEntry[] = []): void {
-    for (const entry of log) restoreKept(this.context, this.#drafts, this.#slices, entry);
+    for (const entry of log) this.#restore(entry);
     this.#consensus.start();
+  }
+
+  /**
+   * Restores a draft that this bank voted for, or slices that it attested to hold. Other banks rely on both:
+   * a dispersal needs q − f honest holders, and there may be no more than that.
+   */
+  #restore(entry: LogEntry): void {
+    const { epoch } = this.context.chain;
+    if (entry.type === 'draft-stored' && entry.contents.draft.header.epoch === epoch)
+      this.#drafts.restore(entry.contents);
+    if (entry.type !== 'slices-stored' || entry.epoch !== epoch) return;
+    const draft = this.#drafts.draft(entry.draft);
+    const newView = draft && verifyDraftProofs(this.context, draft);
+    const decoded = newView && decodeDraft(this.context, draft, newView);
+    if (decoded) this.#slices.restore(decoded, entry.slices);
   }
 
   /** Records that a bank takes part in this epoch, so that a leader waits for its commitment. */

@@ -4,7 +4,7 @@
  */
 
 import { compareBytes, equalBytes } from '../../crypto/encoding/bytes.js';
-import { encode } from '../../crypto/encoding/encoding.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
@@ -18,7 +18,8 @@ import {
   overrideSetVersionCodec,
 } from '../config/override-set.js';
 import type { Suite } from '../signing/suite.js';
-import type { Commitment, SignedCommitment } from './commitment.js';
+import type { LogEntry } from '../wire/write-ahead-log.js';
+import { commitmentCodec, type SignedCommitment } from './commitment.js';
 import type { DraftProposal } from './draft.js';
 
 interface ChainPosition {
@@ -56,17 +57,24 @@ export function isValidOffer(
 }
 
 /**
- * Selects the override set that this bank offers among those that it knows.
- * @param signed the commitment that it signed for this epoch before a restart. Versions that arrived since
- * wait for the next epoch.
+ * Selects the override set that this bank offers, from those that its host has and the one agreed last.
+ * @param log the write-ahead log of an earlier run. If the bank signed this epoch's commitment before a
+ * restart, it makes the same offer again, and versions that arrived since wait for the next epoch.
  */
-export function selectOverrideOffer(
-  place: ChainPosition,
-  known: readonly OverrideSet[],
-  signed: Commitment | undefined,
+export function selectOverrides(
+  place: ChainPosition & { readonly lastAgreed?: { readonly draft: DraftProposal } | undefined },
+  offered: readonly OverrideSet[],
+  log: readonly LogEntry[],
 ): OverrideOffer {
+  const last = place.lastAgreed && overrideSetIn(place.lastAgreed.draft);
+  const known = last ? [last, ...offered] : offered;
+  if (known.length === 0) return {};
+  const statement = log
+    .flatMap((entry) => (entry.type === 'signed' ? [entry.statement] : []))
+    .find(({ type, epoch }) => type === 'commitment' && epoch === place.chain.epoch);
+  const signed = statement && decode(commitmentCodec, statement.body);
   const offers = known.map((overrideSet) => ({
-    overrideSet: overrideSet,
+    overrideSet,
     overrides: overrideSetId(place.manifest.consortiumId, overrideSet.version),
   }));
   const isFree = (mark: OverrideSetId) =>

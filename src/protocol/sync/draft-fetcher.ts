@@ -1,13 +1,14 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import type { QuorumCertificate } from '../consensus/certificate.js';
+import { type QuorumCertificate } from '../consensus/certificate.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
-import type { SliceStore } from '../dispersal/slice-store.js';
-import type { Finalizer } from '../finalize/finalizer.js';
+import { type SliceStore } from '../dispersal/slice-store.js';
 import { agreedValue, draftDigest } from '../proposal/draft.js';
-import type { DraftStore } from '../proposal/draft-store.js';
+import { type DraftStore } from '../proposal/draft-store.js';
 import { compareSlots } from '../signing/slot.js';
-import type { MessageOf } from '../wire/messages.js';
+import { type MessageOf } from '../wire/messages.js';
 import { wantStatement } from '../wire/statements.js';
+import { type Seal } from '../seal/seal.js';
+import { type SignedDispersal } from '../wire/settling-messages.js';
 
 /** The timer that fires when a requested draft is overdue. */
 export const WANT_TIMER = 'want';
@@ -19,7 +20,14 @@ const FAN_OUT_GROWTH = 4;
 export interface DraftFetcherHost {
   readonly drafts: DraftStore;
   readonly slices: SliceStore;
-  readonly finalizer: Finalizer;
+  /** The epoch's `Finalizer`, which has the seal and the headers of the decided value's dispersals. */
+  readonly finalizer: {
+    readonly seal: Seal | null;
+    readonly headers: readonly SignedDispersal[];
+    readonly headersKnown: boolean;
+    sendSeal(to: number): void;
+    onHeaders(headers: readonly SignedDispersal[]): void;
+  };
   /** Returns the commit certificate, or null before the decision. */
   readonly decision: () => QuorumCertificate | null;
   /** Called after a fetched draft has been stored. */

@@ -104,26 +104,24 @@ describe('a reconfiguration', () => {
       bank.step({ type: 'reconfigure', epoch, successor });
     const effects = succeed(next.manifest);
     expect(effects.persist).toHaveLength(1);
-    expect(effects.output).toEqual([
-      { type: 'reconfiguration-statements', epoch: CHANGE, statements: signed(1) },
-    ]);
+    expect(effects.output).toEqual([{ type: 'reconfiguration-signed', epoch: CHANGE, signed: signed(1) }]);
     expect(succeed(next.manifest).persist).toEqual([]);
     for (const epoch of [CHANGE, CHANGE - 1])
       expect(codeOf(() => succeed(other.manifest, epoch))).toBe('WAL_CONFLICT');
     expect(codeOf(() => succeed(other.manifest, CHANGE + 1))).toBe('WAL_TOO_FAR_AHEAD');
-    // Goes on in a later epoch, with a log that has dropped the earlier ones: what it statements in them it cannot know.
+    // Goes on in a later epoch, with a log that has dropped the earlier ones: what it signed in them it cannot know.
     const { chain } = history(1);
     const later = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain });
     const input = { type: 'reconfigure', successor: other.manifest } as const;
     expect(codeOf(() => later.step({ ...input, epoch: 0 }))).toBe('WAL_CONFLICT');
     expect(codeOf(() => later.step({ ...input, epoch: 1 }))).toBe('none');
     const detector = statementDetector(manifest, suite);
-    const signed = (successor: Manifest) => {
+    const signedBy = (successor: Manifest) => {
       const statement = reconfigurationStatement(CHANGE, successor);
       return { statement, signature: old.sign(3, statement) };
     };
-    expect(detector.observe(3, signed(next.manifest), false)).toBeNull();
-    const evidence = detector.observe(3, signed(other.manifest), false)!;
+    expect(detector.observe(3, signedBy(next.manifest), false)).toBeNull();
+    const evidence = detector.observe(3, signedBy(other.manifest), false)!;
     expect(codeOf(() => verifyEvidence(manifest, evidence, suite))).toBe('none');
   });
 });
@@ -162,7 +160,7 @@ describe('a bank that lost its log', () => {
   it('has no part in a seal of the epoch in which a successor begins that it had signed', () => {
     const begins = 1;
     const net = new Net(old);
-    // Two honest banks and the Byzantine bank, bank 3, have signed; one of the two then lost its log. The Byzantine bank goes on regardless.
+    // Two honest banks and the liar, bank 3, have signed; one of the two then lost its log. The liar goes on regardless.
     expect(
       codeOf(() =>
         assemble(
