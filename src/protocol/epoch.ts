@@ -1,31 +1,37 @@
-import { type Outcome } from '../data/outcome/outcome.js';
+import type { Outcome } from '../data/outcome/outcome.js';
 import { type ChainState, leaderOf } from './config/chain.js';
-import { ballotStatement, type QuorumCertificate, type TimeoutCertificate, timeoutStatement, verifyTimeoutCertificate } from './consensus/certificate.js';
+import {
+  ballotStatement,
+  type QuorumCertificate,
+  type TimeoutCertificate,
+  timeoutStatement,
+  verifyTimeoutCertificate,
+} from './consensus/certificate.js';
 import { Consensus } from './consensus/consensus.js';
-import { type ConsensusApplication } from './consensus/host.js';
-import { type Safety } from './consensus/safety.js';
-import { type EpochContext } from './context.js';
+import type { ConsensusApplication } from './consensus/host.js';
+import type { Safety } from './consensus/safety.js';
+import type { EpochContext } from './context.js';
 import { observeDealerStatement, SliceStore } from './dispersal/slice-store.js';
-import { type Evidence } from './evidence/evidence.js';
+import type { Evidence } from './evidence/evidence.js';
 import { Finalizer } from './finalize/finalizer.js';
-import { type EpochConsensus } from './proposal/attestations.js';
+import type { EpochConsensus } from './proposal/attestations.js';
 import { commitmentStatement, type SignedCommitment } from './proposal/commitment.js';
-import { type DraftProposal } from './proposal/draft.js';
+import { decodeDraft } from './proposal/decoded-draft.js';
+import type { DraftProposal } from './proposal/draft.js';
 import { DraftStore } from './proposal/draft-store.js';
+import { verifyDraftProofs } from './proposal/new-view.js';
 import { ProposalTracker } from './proposal/proposal-tracker.js';
 import { LeaderSketchAudit } from './proposal/sketch-exchange.js';
 import { View } from './proposal/view.js';
-import { type Seal } from './seal/seal.js';
+import type { Seal } from './seal/seal.js';
 import { invariant } from './signing/invariant.js';
 import { lastSlotIndex } from './signing/slot.js';
 import { DraftFetcher, WANT_TIMER } from './sync/draft-fetcher.js';
 import { consensusSender } from './wire/message-sender.js';
-import { type EpochMessage, type Message, type MessageOf, type NewViewMessage } from './wire/messages.js';
-import { type ProofAnswer } from './wire/proofs.js';
-import { type EpochPhase } from './wire/routing.js';
-import { type LogEntry } from './wire/write-ahead-log.js';
-import { verifyDraftProofs } from './proposal/opening.js';
-import { decodeDraft } from './proposal/reading.js';
+import type { EpochMessage, Message, MessageOf, NewViewMessage } from './wire/messages.js';
+import type { ProofAnswer } from './wire/proofs.js';
+import type { EpochPhase } from './wire/routing.js';
+import type { LogEntry } from './wire/write-ahead-log.js';
 
 /**
  * The state that exists only in some phases of an epoch. The view divides `agreeing` into the phases

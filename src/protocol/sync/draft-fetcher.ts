@@ -1,14 +1,13 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { type QuorumCertificate } from '../consensus/certificate.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
-import { type SliceStore } from '../dispersal/slice-store.js';
+import type { SliceStore } from '../dispersal/slice-store.js';
 import { agreedValue, draftDigest } from '../proposal/draft.js';
-import { type DraftStore } from '../proposal/draft-store.js';
+import type { DraftStore } from '../proposal/draft-store.js';
+import type { Seal } from '../seal/seal.js';
 import { compareSlots } from '../signing/slot.js';
-import { type MessageOf } from '../wire/messages.js';
+import type { MessageOf, SignedDispersal } from '../wire/messages.js';
 import { wantStatement } from '../wire/statements.js';
-import { type Seal } from '../seal/seal.js';
-import { type SignedDispersal } from '../wire/settling-messages.js';
 
 /** The timer that fires when a requested draft is overdue. */
 export const WANT_TIMER = 'want';
