@@ -245,7 +245,7 @@ describe('a DuckDB file', () => {
     [undefined, /main.a, main.b/],
     ['FROM a', /"n" is DOUBLE/],
     ['SELECT [1.5]', /no exact reading/],
-    ['DELETE FROM b', /no SELECT|read-only/],
+    ['DELETE FROM b', /not a SELECT|read-only/],
     ["FROM read_text('package.json')", /disabled/],
     ["SELECT if(range = 150000, 'x', '1')::int FROM range(160000)", /stopped after \d+ of 160000/],
   ])('refuses %s', async (query, reason) => {

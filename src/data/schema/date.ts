@@ -37,8 +37,8 @@ export function dayNumber(year: number, month: number, day: number): number | nu
 }
 
 /**
- * Converts a day between {@link MIN_DAY} and {@link MAX_DAY} to a calendar date, as the inverse of {@link
- * daysFromCivil}.
+ * Converts a day between {@link MIN_DAY} and {@link MAX_DAY} to a calendar date, as the inverse of
+ * {@link daysFromCivil}.
  */
 export function civilFromDays(days: bigint): { year: number; month: number; day: number } {
   const shifted = Number(days) + 719_468;

@@ -98,24 +98,24 @@ export class SketchDecoder {
   }
 
   /**
-   * The items found so far that only the remote side holds, 24 bytes each. The list is final once {@link
-   * complete} is true.
+   * The items found so far that only the remote side holds, 24 bytes each. The list is final once
+   * {@link complete} is true.
    */
   get remoteOnly(): readonly Uint8Array[] {
     return this.#remoteOnly;
   }
 
   /**
-   * The items found so far that only the local side holds, 24 bytes each. The list is final once {@link
-   * complete} is true.
+   * The items found so far that only the local side holds, 24 bytes each. The list is final once
+   * {@link complete} is true.
    */
   get localOnly(): readonly Uint8Array[] {
     return this.#localOnly;
   }
 
   /**
-   * Estimates the number of differences, not counting assumed items. The result is exact once {@link
-   * complete} is true. Until then its relative standard error is about √(2 / received). `symbolsFor` turns it
+   * Estimates the number of differences, not counting assumed items. The result is exact once
+   * {@link complete} is true. Until then its relative standard error is about √(2 / received). `symbolsFor` turns it
    * into a number of symbols to request.
    */
   estimate(): number {

@@ -36,8 +36,8 @@ export class Sketch {
 
   /**
    * Returns the encoding of `count` symbols, starting at index `from`.
-   * @throws `SKETCH_RANGE` if an argument is not a non-negative integer or the range exceeds {@link
-   * MAX_SKETCH_SYMBOLS}
+   * @throws `SKETCH_RANGE` if an argument is not a non-negative integer or the range exceeds
+   * {@link MAX_SKETCH_SYMBOLS}
    */
   symbols(from: number, count: number): Uint8Array {
     const limit = MAX_SKETCH_SYMBOLS;

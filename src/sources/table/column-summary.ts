@@ -90,8 +90,8 @@ export class ColumnSummariser {
   /**
    * Counts an unparsed cell, whose value must be null exactly if the text is empty, and must not be a word
    * such as `NULL`.
-   * @returns false, without counting, if the cell may be needed as a sample; the caller must then use {@link
-   * add}
+   * @returns false, without counting, if the cell may be needed as a sample; the caller must then use
+   * {@link add}
    */
   count(text: string, isTyped: boolean): boolean {
     if (this.#samples.length < SAMPLES && this.#samples.every((known) => known.text !== text)) return false;

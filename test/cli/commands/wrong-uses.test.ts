@@ -176,7 +176,7 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [withSchema('dialect-of-nobody.json'), '"dialects" has an entry for "z", but no file has that name'],
   [withSchema('dialect-member.json'), 'dialects.a: "delimeter" is unknown'],
   [withSchema('dialect-value.json'), 'dialects.a: "decimal" is none of ".", ","'],
-  [withSchema('dialect-field.json'), 'dialects.a: "normalise" names "amount", which is no field'],
+  [withSchema('dialect-field.json'), 'dialects.a: "normalise" names "amount", which is not a field'],
   [withFile('absent.csv'), 'absent.csv: no such file or directory'],
   [withFile('folder.csv'), 'folder.csv: it is a directory'],
   [withFile('/dev/null'), '/dev/null: it is not a regular file'],
