@@ -49,7 +49,7 @@ export {
   type NormaliseStep,
   type ResolveRule,
 } from './schema/field.js';
-export type { Partition } from './schema/key-range.js';
+export type { SchemaPartition } from './schema/key-range.js';
 export { partition, partitionOf } from './schema/partition.js';
 export type { BreakPolicy } from './schema/schema.js';
 export {

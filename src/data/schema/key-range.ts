@@ -9,7 +9,7 @@ import { formatValue, parseValue, type Value, valueError } from './value.js';
 const MAX_PARTITIONS = 1024;
 
 /** One of the key ranges into which a table is divided. Each partition describes the whole division. */
-export interface Partition {
+export interface SchemaPartition {
   /** The index of this partition, from 0. */
   readonly index: number;
   /** The number of partitions, from 1 to 1,024. */
@@ -25,7 +25,7 @@ export interface Partition {
 /**
  * The codec for a partition. It enforces only size limits; {@link partitionProblem} validates the content.
  */
-export const partitionCodec: Codec<Partition> = struct<Partition>({
+export const partitionCodec: Codec<SchemaPartition> = struct<SchemaPartition>({
   index: u16,
   count: u16,
   bounds: list(text(MAX_LABEL_BYTES, 'bound'), MAX_PARTITIONS, 'bounds') as Codec<readonly string[]>,
@@ -35,7 +35,7 @@ const isBelow = (a: Value, b: Value): boolean =>
   typeof a === 'string' && typeof b === 'string' ? compareBytes(utf8(a), utf8(b)) < 0 : a! < b!;
 
 /** Returns the problem with a partition whose first key field is `field`, or null. */
-export function partitionProblem({ index, count, bounds }: Partition, field: Field): string | null {
+export function partitionProblem({ index, count, bounds }: SchemaPartition, field: Field): string | null {
   if (!Number.isInteger(count) || count < 1 || count > MAX_PARTITIONS)
     return `the count is not from 1 to ${MAX_PARTITIONS}`;
   if (!Number.isInteger(index) || index < 0 || index >= count)
@@ -63,10 +63,10 @@ export function partitionProblem({ index, count, bounds }: Partition, field: Fie
 interface PartitionedSchema {
   readonly fields: readonly Field[];
   readonly keyIndexes: readonly number[];
-  readonly partition?: Partition;
+  readonly partition?: SchemaPartition;
 }
 
-const parsedBounds = new WeakMap<Partition, readonly Value[]>();
+const parsedBounds = new WeakMap<SchemaPartition, readonly Value[]>();
 
 /** Returns the index of a record's partition. The key must already be validated. */
 export function rangeOf(

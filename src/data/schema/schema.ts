@@ -11,7 +11,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { FIELD_NAME, type Field, MAX_FIELDS, MAX_KEY_FIELDS, MAX_NAME_BYTES } from './field.js';
 import { type FieldIssue, fieldIssue, labelProblem } from './field-check.js';
 import { fieldCodec } from './field-codec.js';
-import { type Partition, partitionCodec, partitionProblem } from './key-range.js';
+import { partitionCodec, partitionProblem, type SchemaPartition } from './key-range.js';
 import { columnKey } from './normalise.js';
 
 /** The reason why a schema is invalid. `path` locates the problem, for example `fields.balance.scale`. */
@@ -63,7 +63,7 @@ export interface SchemaBody {
   /** The fields, in the order of the reconciled table. */
   readonly fields: readonly Field[];
   /** The key range that the schema is restricted to. It is omitted for an undivided table. */
-  readonly partition?: Partition;
+  readonly partition?: SchemaPartition;
   /** The settings for breaks. They are omitted if the defaults apply. */
   readonly breaks?: BreakPolicy;
 }

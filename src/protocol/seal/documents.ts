@@ -7,7 +7,7 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Partition } from '../../data/schema/key-range.js';
+import type { SchemaPartition } from '../../data/schema/key-range.js';
 import { Manifest } from '../config/manifest.js';
 import type { Profile } from '../config/parameters.js';
 import { schemeOf } from '../config/post-quantum-keys.js';
@@ -58,7 +58,7 @@ export interface ManifestDocument {
   /** The name, version and digest (64 hexadecimal digits) of the schema. */
   readonly schema: { readonly name: string; readonly version: number; readonly digest: string };
   /** The range of keys that the seals cover. Omitted for a whole table. */
-  readonly partition?: Partition;
+  readonly partition?: SchemaPartition;
   /** The protocol parameters, under the names that `ProtocolParameters` uses. */
   readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
   /** True for a dry run, in which one process made all keys. Its seals prove nothing to others. */

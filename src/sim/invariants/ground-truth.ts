@@ -5,7 +5,7 @@ import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { type CheckerFacts, nameKey } from './facts.js';
 
 /** The classification of a key. It uses the protocol's classes, but is computed independently. */
-export interface KeyClassification {
+export interface ExpectedClassification {
   readonly class: 'unanimous' | 'settled' | 'unvouched' | 'disputed';
   /** The winning version of a unanimous or settled key. It is null if there is no winner or absence won. */
   readonly winner: string | null;
@@ -19,7 +19,7 @@ export interface KeyClassification {
 }
 
 /** The ground truth about one key that an honest input holds. */
-export interface TrueKey extends KeyClassification {
+export interface TrueKey extends ExpectedClassification {
   /**
    * The record digest (hex) that each input holds, in input order. Null means that the input lacks the key.
    */
@@ -115,7 +115,7 @@ export class GroundTruth {
 export function classifyKey(
   held: readonly (string | null)[],
   { faults, schema }: Pick<CheckerFacts, 'faults' | 'schema'>,
-): KeyClassification {
+): ExpectedClassification {
   const { absence, fields } = schema;
   const abstains = fields.some(({ empty }) => empty === 'abstain');
   const support = new Map<string | null, number>();
@@ -151,7 +151,7 @@ function existenceOf(
 }
 
 /** Returns whether the versions of a key are to be opened, which requires that it is disputed and exists. */
-export const isOpenable = ({ class: keyClass, exists }: KeyClassification): boolean =>
+export const isOpenable = ({ class: keyClass, exists }: ExpectedClassification): boolean =>
   keyClass === 'disputed' && exists === true;
 
 /**
