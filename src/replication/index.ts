@@ -84,8 +84,13 @@ export {
   type ReplicaOutput,
   type ReplicaStatus,
 } from './log/replica.js';
-export { type Health, type HealthFactor, healthOf } from './monitor/health.js';
-export { type HostMeasurements, ReplicationMetrics } from './monitor/metrics.js';
+export {
+  type Health,
+  type HealthFactor,
+  type HostMeasurements,
+  healthOf,
+  ReplicationMetrics,
+} from './monitor/metrics.js';
 export type { AdmissionOptions } from './operations/admission.js';
 export {
   type AuditError,

@@ -7,7 +7,7 @@ import type { ReconfigurationSignature } from '../../protocol/reconfiguration/re
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import type { DecisionResult } from '../../replication/decisions/types.js';
 import type { ReplicaStatus } from '../../replication/log/replica.js';
-import type { Health } from '../../replication/monitor/health.js';
+import type { Health } from '../../replication/monitor/metrics.js';
 import type { AuditDocument } from '../../replication/operations/audit-export.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';

@@ -1,7 +1,7 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { evidenceName } from '../../protocol/evidence/evidence.js';
 import type { Evidence, Output } from '../../protocol/index.js';
-import { Histogram } from '../../replication/monitor/histogram.js';
+import { Histogram } from '../../replication/monitor/prometheus.js';
 import { clipped } from '../../report/terminal/printable.js';
 import { evidenceInWords } from '../../report/text/verdict.js';
 import type { OprfStatusTracker } from './oprf-status.js';

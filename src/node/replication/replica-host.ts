@@ -9,8 +9,7 @@ import {
   type ReplicaOutput,
   type ReplicaStatus,
 } from '../../replication/log/replica.js';
-import { type Health, healthOf } from '../../replication/monitor/health.js';
-import { ReplicationMetrics } from '../../replication/monitor/metrics.js';
+import { type Health, healthOf, ReplicationMetrics } from '../../replication/monitor/metrics.js';
 import { type AuditDocument, exportAudit } from '../../replication/operations/audit-export.js';
 import { Executor } from '../../replication/operations/executor.js';
 import type { Operation } from '../../replication/operations/operation.js';

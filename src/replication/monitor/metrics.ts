@@ -1,9 +1,8 @@
 /** Monitoring of a replica: Prometheus metrics derived from its outputs, and a health score. */
 
-import type { ReplicaOutput, ReplicaStatus } from '../log/replica.js';
+import { MAX_UNEXECUTED, type ReplicaOutput, type ReplicaStatus } from '../log/replica.js';
 import type { BatchResult } from '../operations/task.js';
-import { Histogram, type Sample } from './histogram.js';
-import { type Metric, prometheusText } from './prometheus.js';
+import { Histogram, type Metric, prometheusText, type Sample } from './prometheus.js';
 
 /** Measurements that only the host can take. A metric is omitted if its value is not given. */
 export interface HostMeasurements {
@@ -87,7 +86,7 @@ export class ReplicationMetrics {
       case 'executed':
         this.#enterPhase(event.index, EXECUTED, now);
         this.#entries.delete(event.index);
-        for (const fate of event.results) this.#count(fate);
+        for (const result of event.results) this.#count(result);
         if (event.checkpoint) this.#checkpoints.add(event.index);
         return;
       case 'stable':
@@ -127,9 +126,9 @@ export class ReplicationMetrics {
     if (this.#entries.size > MAX_ENTRIES) this.#entries.delete(this.#entries.keys().next().value!);
   }
 
-  #count({ status: fate, outcomes }: BatchResult): void {
-    if (fate !== 'executed') {
-      this.#outcomes.add(fate, outcomes?.length ?? 1);
+  #count({ status, outcomes }: BatchResult): void {
+    if (status !== 'executed') {
+      this.#outcomes.add(status, outcomes?.length ?? 1);
       return;
     }
     for (const outcome of outcomes!) {
@@ -140,93 +139,103 @@ export class ReplicationMetrics {
 
   /** Renders all metrics in the Prometheus text format. */
   text(status: ReplicaStatus, host: HostMeasurements = {}): string {
-    const counter = (name: string, help: string, label: string, counts: Counts): Metric => ({
-      name: `${PREFIX}_${name}`,
-      type: 'counter',
-      help,
-      samples: counts.samples(`${PREFIX}_${name}`, label),
-    });
-    const one = (
-      type: 'counter' | 'gauge',
-      name: string,
-      help: string,
-      value: number | undefined,
-    ): Metric[] => {
-      const full = `${PREFIX}_${name}`;
-      return value === undefined
-        ? []
-        : [{ name: full, type, help, samples: [{ name: full, labels: {}, value }] }];
+    const metrics: Metric[] = [];
+    const labelled = (suffix: string, label: string, counts: Counts, help: string): void => {
+      const name = `${PREFIX}_${suffix}`;
+      metrics.push({ name, type: 'counter', help, samples: counts.samples(name, label) });
     };
+    const scalar = (type: Metric['type']) => (suffix: string, value: number | undefined, help: string) => {
+      const name = `${PREFIX}_${suffix}`;
+      if (value !== undefined) metrics.push({ name, type, help, samples: [{ name, labels: {}, value }] });
+    };
+    const counter = scalar('counter');
+    const gauge = scalar('gauge');
     const phases = `${PREFIX}_phase_seconds`;
-    return prometheusText([
-      {
-        name: phases,
-        type: 'histogram',
-        help: 'How long entries stay in each phase.',
-        samples: [...this.#phases].flatMap(([phase, histogram]) => [...histogram.samples(phases, { phase })]),
-      },
-      counter(
-        'operations_total',
-        'Operations that were taken from the order, by what became of them; of those that have expired, batches.',
-        'outcome',
-        this.#outcomes,
-      ),
-      counter(
-        'denied_total',
-        'Requests and ordered operations that their bank has no role for: access and kind, or classification and compliance.',
-        'demand',
-        this.#denied,
-      ),
-      counter(
-        'suspicions_total',
-        'What no honest replica does, and nobody can prove.',
-        'reason',
-        this.#suspected,
-      ),
-      counter('faults_total', 'Faults of replicas that were proven.', 'fault', this.#proven),
-      counter('refused_total', 'Messages and requests that were refused.', 'code', this.#refused),
-      ...one('counter', 'view_changes_total', 'Views or terms that began after the first.', this.#views),
-      ...one('gauge', 'view', 'The view or term.', status.view),
-      ...one('gauge', 'leader', 'Whether this replica leads.', status.role === 'leader' ? 1 : 0),
-      ...one('gauge', 'committed_index', 'Index of the last committed entry.', status.committed),
-      ...one('gauge', 'applied_index', 'Index of the last executed entry.', status.applied),
-      ...one('gauge', 'stable_index', 'Index of the last stable checkpoint.', status.stable),
-      ...one('gauge', 'pending_checkpoints', 'Checkpoints that are not stable yet.', this.pendingCheckpoints),
-      ...one('gauge', 'pending_batches', 'Batches that wait to be executed.', status.pending.batches),
-      ...one(
-        'gauge',
-        'pending_entries',
-        'Entries that are committed and not executed.',
-        status.pending.entries,
-      ),
-      ...one(
-        'counter',
-        'state_parts_checked_total',
-        'Parts of the stored state found as they were written.',
-        status.inspected.nodes,
-      ),
-      ...one(
-        'counter',
-        'audit_records_checked_total',
-        'Records of the audit log found in their places.',
-        status.inspected.records,
-      ),
-      ...one(
-        'gauge',
-        'uncommitted_entries',
-        'Entries that are held and not committed.',
-        Math.max(0, status.last - status.committed),
-      ),
-      ...one(
-        'gauge',
-        'store_intact',
-        '0 once state or audit log were found altered.',
-        host.intact === undefined ? undefined : Number(host.intact),
-      ),
-      ...one('gauge', 'health_percent', 'The lowest factor of its health.', host.health),
-      ...one('gauge', 'storage_bytes', 'What store and log take.', host.storageBytes),
-      ...one('counter', 'signatures_total', 'Signatures made.', host.signatures),
-      ...one('counter', 'verifications_total', 'Signatures checked.', host.verifications),
-    ]);
+    metrics.push({
+      name: phases,
+      type: 'histogram',
+      help: 'Time that entries spend in each phase.',
+      samples: [...this.#phases].flatMap(([phase, histogram]) => [...histogram.samples(phases, { phase })]),
+    });
+    labelled(
+      'operations_total',
+      'outcome',
+      this.#outcomes,
+      'Ordered operations by outcome. An expired batch counts as one.',
+    );
+    labelled(
+      'denied_total',
+      'demand',
+      this.#denied,
+      'Requests and ordered operations that their bank may not submit, by missing permission.',
+    );
+    labelled('suspicions_total', 'reason', this.#suspected, 'Misbehavior of replicas that cannot be proven.');
+    labelled('faults_total', 'fault', this.#proven, 'Proven faults of replicas.');
+    labelled('refused_total', 'code', this.#refused, 'Refused messages and requests.');
+    counter('view_changes_total', this.#views, 'Views or terms that began after the first.');
+    gauge('view', status.view, 'The current view or term.');
+    gauge('leader', status.role === 'leader' ? 1 : 0, 'Whether this replica leads.');
+    gauge('committed_index', status.committed, 'Index of the last committed entry.');
+    gauge('applied_index', status.applied, 'Index of the last executed entry.');
+    gauge('stable_index', status.stable, 'Index of the last stable checkpoint.');
+    gauge('pending_checkpoints', this.pendingCheckpoints, 'Checkpoints that are not stable yet.');
+    gauge('pending_batches', status.pending.batches, 'Batches that wait to be executed.');
+    gauge('pending_entries', status.pending.entries, 'Entries that are committed but not executed.');
+    counter('state_parts_checked_total', status.inspected.nodes, 'Stored state nodes found intact.');
+    counter('audit_records_checked_total', status.inspected.records, 'Stored audit records found intact.');
+    gauge('uncommitted_entries', Math.max(0, status.last - status.committed), 'Entries not committed yet.');
+    const intact = host.intact === undefined ? undefined : Number(host.intact);
+    gauge('store_intact', intact, '0 once the state or the audit log was found corrupt.');
+    gauge('health_percent', host.health, 'The lowest health factor of this replica.');
+    gauge('storage_bytes', host.storageBytes, 'Size of the store and the log.');
+    counter('signatures_total', host.signatures, 'Signatures made.');
+    counter('verifications_total', host.verifications, 'Signatures verified.');
+    return prometheusText(metrics);
   }
+}
+
+/** An aspect of a replica's health. See {@link healthOf}. */
+export type HealthFactor = 'leader' | 'state' | 'execution' | 'checkpoints' | 'faults';
+
+/** A replica's health score and its factors. */
+export interface Health {
+  /** The lowest factor's score, 0 to 100. No factor compensates for another. */
+  readonly score: number;
+  /** The lowest factor, or the first of several that tie. */
+  readonly lowest: HealthFactor;
+  /** The score of each factor, 0 to 100. */
+  readonly factors: Readonly<Record<HealthFactor, number>>;
+}
+
+/** The number of unstable checkpoints that is normal. */
+const USUAL_CHECKPOINTS = 2;
+/** The number of further unstable checkpoints at which the score reaches 0. */
+const WORST_CHECKPOINTS = 10;
+
+/**
+ * Scores a replica's health from its status.
+ *
+ * - `leader` is 0 while no leader is known.
+ * - `state` is 0 during a state transfer and after the replica has stopped.
+ * - `execution` falls with the number of entries that wait for the store.
+ * - `checkpoints` falls with the number of unstable checkpoints, which grows when states diverge.
+ * - `faults` is 50 once a replica has been proven faulty, since one more may be too many.
+ */
+export function healthOf(
+  status: ReplicaStatus,
+  metrics: Pick<ReplicationMetrics, 'pendingCheckpoints' | 'proven'>,
+  isStopped = false,
+): Health {
+  const share = (value: number, worst: number): number =>
+    Math.round(100 * Math.max(0, 1 - Math.max(0, value) / worst));
+  const factors: Record<HealthFactor, number> = {
+    leader: status.leader === null ? 0 : 100,
+    state: status.fetching === null && !isStopped ? 100 : 0,
+    execution: share(status.pending.entries, MAX_UNEXECUTED),
+    checkpoints: share(metrics.pendingCheckpoints - USUAL_CHECKPOINTS, WORST_CHECKPOINTS),
+    faults: metrics.proven > 0 ? 50 : 100,
+  };
+  const names = Object.keys(factors) as HealthFactor[];
+  const lowest = names.reduce((low, name) => (factors[name] < factors[low] ? name : low));
+  return { score: factors[lowest], lowest, factors };
 }

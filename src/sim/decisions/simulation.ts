@@ -13,18 +13,22 @@ import { NO_EFFECTS, type NodeEffects, World } from '../network/world.js';
 import { ByzantineVoters, type DecisionAdversary } from './adversaries.js';
 import { DecisionChecker } from './checker.js';
 
-/** What a {@link DecisionSimulation} is made of. */
+/** The options of a {@link DecisionSimulation}. */
 export interface DecisionSimulationOptions {
   readonly voters: readonly DecisionVoter[];
   readonly question: DecisionOptions;
   readonly byzantine: ReadonlyMap<number, DecisionAdversary>;
   readonly network: NetworkModel;
   readonly random: Random;
-  /** Chance of a crash in a step that writes or sends, until a moment. */
+  /**
+   * The probability that a step which persists or sends ends in a crash, and the time at which crashes stop.
+   */
   readonly crashes?: { readonly chance: number; readonly untilMs: number };
 }
 
-/** The banks of one decision with their hosts, on a network, before an oracle. */
+/**
+ * One simulated decision: honest hosts and Byzantine voters on a network, observed by an invariant checker.
+ */
 export class DecisionSimulation {
   readonly world: World;
   readonly checker: DecisionChecker;
@@ -44,6 +48,7 @@ export class DecisionSimulation {
     const coalition = new ByzantineVoters(
       new DecisionContext(voters[0]!, terms),
       voters.filter(({ bank }) => byzantine.has(bank)),
+      // The label seeds this random stream, so changing it would change every seeded run.
       random.fork('liars'),
       (vote) => other.sign(voters[vote.bank]!, vote, ''),
     );
@@ -54,7 +59,7 @@ export class DecisionSimulation {
       this.hosts.set(voter.bank, host);
       return host;
     });
-    this.world = new World({ nodes, network, random: random.fork('network'), label: () => 'bulletin' });
+    this.world = new World({ nodes, network, random: random.fork('network'), label: () => 'message' });
   }
 
   /** Whether every honest bank has a certificate. */
@@ -62,22 +67,24 @@ export class DecisionSimulation {
     return [...this.decisions].every(([bank, { result }]) => !this.world.isDown(bank) && result.certificate);
   }
 
-  /** The host gives its bank an opinion, unless it is down or the bank says that it has voted. */
+  /**
+   * Gives an honest bank its host's opinion, unless the bank is down or has already voted in this attempt.
+   */
   vote(bank: number, attempt: number, choice: DecisionChoice, reason = ''): void {
     if (this.world.isDown(bank) || this.decisions.get(bank)!.result.attempt >= attempt) return;
     this.checker.onOpinion(bank, attempt, choice);
     this.world.inject(bank, this.hosts.get(bank)!.step({ type: 'vote', attempt, choice, reason }));
   }
 
-  /** Lets so many milliseconds pass. */
+  /** Advances the simulation by this many milliseconds. */
   wait(ms: number): void {
-    // The clock of a world stops with its last event.
+    // A world's clock stops at its last event, so an empty one moves it to the end.
     this.world.after(ms, () => {});
     const end = this.world.run({
       maxTimeMs: this.world.now + ms,
       maxEvents: 200 * this.options.voters.length ** 3,
     });
-    if (end === 'events') this.checker.violations.add('termination: the banks do not stop talking');
+    if (end === 'events') this.checker.violations.add('termination: the banks never stop sending');
   }
 }
 

@@ -13,29 +13,32 @@ import type { ReplicationChecker } from './checker.js';
 import type { EngineChecker } from './engine-checker.js';
 import { PAYMENT_MACHINE } from './payments.js';
 
-/** What a simulated replica is made of. */
+/** The options of a {@link ReplicaNode}. */
 export interface ReplicaNodeOptions
   extends Pick<
     ReplicaOptions,
     'engine' | 'index' | 'replicas' | 'random' | 'authenticator' | 'delay' | 'slowLeaderMs'
   > {
-  /** Null inside a faulty replica. */
+  /** The invariant checker of the operations log. Null for the core of a Byzantine replica. */
   readonly checker: ReplicationChecker | null;
-  /** Operations between checkpoints. */
+  /** The number of operations between checkpoints. */
   readonly interval: number;
-  /** Milliseconds that a task takes; 0 for none, within the step that asks for it. */
+  /** The milliseconds that a task takes. With 0 it is performed within the step that requests it. */
   readonly taskMs: number;
-  /** Moments at which its host crashes. One whose disk is `lost` keeps its log, and loses its state. */
+  /** The points at which the host crashes. A crash with a `lost` disk loses the state but keeps the log. */
   readonly crashes: readonly CrashPoint[];
-  /** Whether it still may crash. */
+  /** Returns whether crashes are still allowed. */
   readonly mayCrash: () => boolean;
-  /** Is told what it sends and says. */
+  /** The checker that sees the replica's messages and outputs. */
   readonly engineChecker?: EngineChecker;
 }
 
 const CONSORTIUM = new Uint8Array(32);
 
-/** A replica with its host: a log that may be torn, a store that commits whole transactions, crashes and restarts. */
+/**
+ * The simulated host of a replica, with a write-ahead log that can be torn, a transactional store, crashes
+ * and restarts.
+ */
 export class ReplicaNode extends Host {
   #store = new MemoryStore();
   #executor!: Executor;
@@ -43,19 +46,17 @@ export class ReplicaNode extends Host {
   #tasks: ExecutorTask[] = [];
   /** Whether the timer for the next task runs. */
   #isWorking = false;
-  /** Times that it took over a state from others. */
+  /** The number of completed state transfers. */
   restored = 0;
 
   constructor(private readonly options: ReplicaNodeOptions) {
     super(options.crashes, options.mayCrash);
   }
 
-  /** The state after the last entry that it has executed. */
   get executor(): Executor {
     return this.#executor;
   }
 
-  /** Its core. */
   get replica(): Replica {
     return this.#replica;
   }
@@ -88,7 +89,7 @@ export class ReplicaNode extends Host {
     return this.#step({ type: 'timer', id });
   }
 
-  /** Performs the first task; the answer is an input. */
+  /** Performs the oldest task and returns its answer as an input for the replica. */
   #perform(): ReplicaInput {
     const task = this.#tasks.shift()!;
     const answer = this.#executor.perform(task);
