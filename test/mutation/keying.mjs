@@ -50,8 +50,7 @@ export async function keyAttacks() {
     return { id, identity: identity.publicKey(key), secrets, oneTime: filled(i + 11), share: null };
   });
   const four = all.slice(0, 4);
-  const withDigest = (bank, predecessor) =>
-    createDkgOffer(bank.id, bank, predecessor, bank.secrets, identity);
+  const offerOf = (bank, predecessor) => createDkgOffer(bank.id, bank, predecessor, bank.secrets, identity);
   const planned = (banks, predecessor = null, more = {}) =>
     new Dkg(
       {
@@ -60,7 +59,7 @@ export async function keyAttacks() {
         faults: 1,
         banks,
         predecessor,
-        offers: banks.map((bank) => withDigest(bank, predecessor)),
+        offers: banks.map((bank) => offerOf(bank, predecessor)),
         ...more,
       },
       identity,
@@ -154,7 +153,7 @@ export async function keyAttacks() {
   });
   const published = once(() => ({
     ...setupKeys(bls, four[0].secrets, 'a', filled(0)),
-    createDkgOffer: withDigest(four[0], null),
+    createDkgOffer: offerOf(four[0], null),
     genesisShare: filled(0),
   }));
   const proposed = (bank) => ({
@@ -286,7 +285,7 @@ export async function keyAttacks() {
       ),
     'a second plan': onDisk(({ generation, offers, deal }) => {
       deal(generation);
-      const late = offers.with(3, withDigest({ ...four[3], oneTime: filled(99) }, null));
+      const late = offers.with(3, offerOf({ ...four[3], oneTime: filled(99) }, null));
       return refused('OUTPUT_FAILED', () => deal(planned(four, null, { offers: late })));
     }),
     'a thief of the keystore': onDisk(({ own, offers }) =>

@@ -31,7 +31,7 @@ export interface SubmissionSpan {
 }
 
 /** A batch that is still being filled, or waits to be signed. */
-export interface UnsignedBatch {
+interface UnsignedBatch {
   readonly submissions: SubmissionSpan[];
   readonly operations: Operation[];
   readonly atomic: boolean;

@@ -7,7 +7,6 @@
 
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import {
-  type Codec,
   type Decoded,
   decode,
   encode,
@@ -36,7 +35,7 @@ import { decodeOutcomes, type OperationOutcome } from '../operations/outcome.js'
 import { Batcher, expectSubmission, type Submission, type SubmissionSpan } from './batcher.js';
 
 /** A batch that a client has sent, with the submissions that it contains. */
-export interface SentBatch {
+interface SentBatch {
   readonly signed: SignedBatch;
   readonly submissions: readonly SubmissionSpan[];
   /** The refusal code, if this is the empty batch that replaces a refused one. Otherwise null. */
@@ -53,11 +52,7 @@ const entryCodec = union<{
 }>({
   sent: struct<SentBatch>({
     signed: signedBatchCodec,
-    submissions: list(
-      struct<SubmissionSpan>({ ticket: u53, operations: u8 }),
-      BATCH_SIZE,
-      'submissions',
-    ) as Codec<readonly SubmissionSpan[]>,
+    submissions: list(struct<SubmissionSpan>({ ticket: u53, operations: u8 }), BATCH_SIZE, 'submissions'),
     withdrawn: nullable(labelCodec),
   }),
   settled: struct({ number: u53 }),
@@ -65,20 +60,20 @@ const entryCodec = union<{
 });
 
 /** Encodes an entry of the client's write-ahead log. */
-export const clientEntry = (entry: Decoded<typeof entryCodec>): Uint8Array => encode(entryCodec, entry);
+const clientEntry = (entry: Decoded<typeof entryCodec>): Uint8Array => encode(entryCodec, entry);
 
 /**
  * Encodes the entry that must be durable before a batch is sent, so that its number is not reused after a
  * restart.
  */
-export const sentEntry = ({ signed, submissions, withdrawn }: SentBatch): Uint8Array =>
+const sentEntry = ({ signed, submissions, withdrawn }: SentBatch): Uint8Array =>
   clientEntry({ type: 'sent', signed, submissions, withdrawn });
 
 /**
  * Replays a client's write-ahead log. Returns the highest used number and the unsettled batches, in order.
  * @throws an encoding error
  */
-export function readClientLog(log: readonly Uint8Array[]): {
+function readClientLog(log: readonly Uint8Array[]): {
   readonly used: number;
   readonly open: readonly SentBatch[];
 } {

@@ -2,7 +2,6 @@
 
 import { equalBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import {
-  type Codec,
   decode,
   encode,
   fixed,
@@ -78,14 +77,12 @@ const signedFields = {
 };
 const unsignedCodec = struct<Unsigned>(signedFields);
 const voteCodec = struct<DecisionVote>({ ...signedFields, signature: fixed(64, 'signature') });
-export const decisionVotesCodec = list(voteCodec, MAX_BANKS + MAX_ROUNDS, 'votes') as Codec<
-  readonly DecisionVote[]
->;
+export const decisionVotesCodec = list(voteCodec, MAX_BANKS + MAX_ROUNDS, 'votes');
 export const changesCodec = list(
   struct<ChangedVote>({ first: voteCodec, second: voteCodec }),
   MAX_BANKS,
   'proofs',
-) as Codec<readonly ChangedVote[]>;
+);
 const messageCodec = struct<DecisionMessage>({
   decision: fixed(32, 'decision'),
   votes: decisionVotesCodec,

@@ -1,5 +1,5 @@
 import { equalBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
-import { bytes, type Codec, list, struct, varint } from '../../crypto/encoding/encoding.js';
+import { bytes, list, struct, varint } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { QuorumCertificate } from '../../protocol/consensus/certificate.js';
 import { MAX_PAYLOAD } from '../engine/engine.js';
@@ -33,7 +33,7 @@ export interface CertifiedBlock {
 export const blockCodec = struct<Block>({
   view: varint,
   first: varint,
-  payloads: list(bytes(MAX_PAYLOAD, 'payload'), MAX_PAYLOADS, 'payloads') as Codec<readonly Uint8Array[]>,
+  payloads: list(bytes(MAX_PAYLOAD, 'payload'), MAX_PAYLOADS, 'payloads'),
 });
 
 const BLOCK_DOMAIN = utf8('linear/1/block');

@@ -15,13 +15,13 @@ import type { LinearContext } from './context.js';
 import type { LinearMessage } from './messages.js';
 
 /**
- * With this many unstable checkpoints, votes go to all replicas, because the leader is evidently not
+ * The number of unstable checkpoints from which votes go to all replicas, because the leader is evidently not
  * aggregating them.
  */
 const BROADCAST_AFTER = 8;
 /**
- * With this many unstable checkpoints, a replica stops voting on blocks. It also bounds the checkpoint votes
- * kept per peer.
+ * The number of unstable checkpoints at which a replica stops voting on blocks. It also bounds the checkpoint
+ * votes kept per peer.
  */
 export const MAX_UNSTABLE = 32;
 

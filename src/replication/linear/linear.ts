@@ -113,7 +113,7 @@ export const HEARTBEAT_TIMER = 'linear/beat';
  * One replica's linear engine. It decides one height after another, and connects consensus with views,
  * checkpoints and block sync.
  */
-export class LinearEngine implements Engine {
+class LinearEngine implements Engine {
   readonly maxByzantine: number;
   readonly #chain = new Chain();
   readonly #future = new FutureMessageBuffer();
@@ -452,7 +452,7 @@ export class LinearEngine implements Engine {
 export const MAX_BUFFERED = 16;
 
 /** A decoded message with its sender and its encoded length in bytes. */
-export interface ReceivedMessage {
+interface ReceivedMessage {
   readonly from: number;
   readonly message: HeightMessage;
   readonly size: number;
@@ -462,7 +462,7 @@ export interface ReceivedMessage {
  * Buffers messages for a later height or round. It keeps each sender's latest; dropped ones will be
  * retransmitted.
  */
-export class FutureMessageBuffer {
+class FutureMessageBuffer {
   readonly #held = new Map<number, ReceivedMessage[]>();
 
   /** Adds a message. Returns false if an older one had to be dropped. */
@@ -492,7 +492,7 @@ const GATHER_STEPS = 5;
  * proposing the first of them alone would cost an extra block. So the leader briefly waits for as many
  * payloads as were in flight at the last decision. It never waits when payloads arrive one at a time.
  */
-export class BlockBatcher {
+class BlockBatcher {
   #expected = 0;
   /** The number of timer steps left, or null while no timer runs. */
   #left: number | null = null;

@@ -1,7 +1,6 @@
 import { concatBytes } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
-  type Codec,
   type Decoded,
   decode,
   encode,
@@ -18,6 +17,7 @@ import {
 import { labelCodec } from '../../protocol/config/roles.js';
 import { MAX_MESSAGE } from '../engine/engine.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
+import type { ExecutorTask } from '../operations/task.js';
 import { MAX_POSITIONS } from '../state/snapshot.js';
 
 /**
@@ -40,16 +40,16 @@ const logMessageCodec = union<{
   relay: { readonly batch: SignedBatch };
 }>({
   forward: struct({
-    batches: list(signedBatchCodec, BATCH_SIZE, 'batches') as Codec<readonly SignedBatch[]>,
+    batches: list(signedBatchCodec, BATCH_SIZE, 'batches'),
   }),
   ask: struct({
     requestId: u53,
     index: u53,
-    positions: list(text(64, 'position'), MAX_POSITIONS, 'positions') as Codec<readonly string[]>,
+    positions: list(text(64, 'position'), MAX_POSITIONS, 'positions'),
   }),
   parts: struct({
     requestId: u53,
-    parts: nullable(list(bytes(MAX_MESSAGE, 'part'), MAX_POSITIONS, 'parts') as Codec<readonly Uint8Array[]>),
+    parts: nullable(list(bytes(MAX_MESSAGE, 'part'), MAX_POSITIONS, 'parts')),
   }),
   relay: struct({ batch: signedBatchCodec }),
 });
@@ -123,7 +123,7 @@ const answerCodec = union<{
   refused: struct({ code: labelCodec }),
 });
 
-const replyCodec: Codec<ClientReply> = struct<ClientReply>({
+const replyCodec = struct<ClientReply>({
   bank: u16,
   number: u53,
   leader: nullable(u16),
@@ -144,3 +144,16 @@ export function relayOf(bytes: Uint8Array): Uint8Array | null {
 export const encodeReply = (reply: ClientReply): Uint8Array => encode(replyCodec, reply);
 /** @throws an encoding error */
 export const decodeReply = (reply: Uint8Array): ClientReply => decode(replyCodec, reply);
+
+/** The effects that request admission and state transfer can add to the replica's current step. */
+export interface LogEffects {
+  task(task: ExecutorTask): void;
+  send(to: number, message: LogMessage): void;
+  timer(id: string, after: number | null): void;
+  reply(client: string, bytes: Uint8Array): void;
+  /** Reports a refused message of a peer (by index) or request of a client (by name). */
+  refused(from: number | string, code: string): void;
+  suspected(replica: number, reason: string): void;
+  /** Reports that no peer has the state of the requested checkpoint any more. */
+  unavailable(): void;
+}

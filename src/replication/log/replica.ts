@@ -21,7 +21,13 @@ import { type AdmissionOptions, isAdmissible } from '../operations/admission.js'
 import type { Executor } from '../operations/executor.js';
 import { BATCH_SIZE, batchDigest } from '../operations/operation.js';
 import type { BatchResult, ExecutorTask, TaskAnswer } from '../operations/task.js';
-import { decodePeerFrame, frameEngineMessage, frameLogMessage, type LogMessage } from './messages.js';
+import {
+  decodePeerFrame,
+  frameEngineMessage,
+  frameLogMessage,
+  type LogEffects,
+  type LogMessage,
+} from './messages.js';
 import { RequestAdmission } from './request-admission.js';
 import { SnapshotPins, StateTransfer, TRANSFER_TIMER } from './state-transfer.js';
 
@@ -132,6 +138,20 @@ const PIN_EXPIRY_MS = 30_000;
  */
 export class Replica {
   readonly #outbox = new Outbox<ReplicaOutput>();
+  readonly #effects: LogEffects = {
+    task: (task) => this.#outbox.output({ type: 'task', task }),
+    send: (to, message) => this.#outbox.send(to, frameLogMessage(message)),
+    timer: (id, after) => this.#outbox.timer(id, after),
+    reply: (client, bytes) => this.#outbox.output({ type: 'reply', client, bytes }),
+    refused: (from, code) =>
+      this.#outbox.output(
+        typeof from === 'number'
+          ? { type: 'refused', from, code }
+          : { type: 'refused-request', client: from, code },
+      ),
+    suspected: (replica, reason) => this.#outbox.output({ type: 'suspected', replica, reason }),
+    unavailable: () => this.#stepEngine({ type: 'unavailable' }),
+  };
   readonly #engine: Engine;
   readonly #admission: RequestAdmission;
   readonly #transfer: StateTransfer;
@@ -148,18 +168,9 @@ export class Replica {
   /** @throws `EngineError` */
   constructor(private readonly options: ReplicaOptions) {
     const { index, replicas, log, random, executor } = options;
-    const effects = {
-      task: (task: ExecutorTask) => this.#outbox.output({ type: 'task', task }),
-      send: (to: number, message: LogMessage) => this.#outbox.send(to, frameLogMessage(message)),
-      timer: (id: string, after: number | null) => this.#outbox.timer(id, after),
-      reply: (client: string, bytes: Uint8Array) => this.#outbox.output({ type: 'reply', client, bytes }),
-      refused: (from: number | string, code: string) => this.#reportRefusal(from, code),
-      unavailable: () => this.#stepEngine({ type: 'unavailable' }),
-      suspected: (replica: number, reason: string) =>
-        this.#outbox.output({ type: 'suspected', replica, reason }),
-    };
-    this.#admission = new RequestAdmission(options, effects, () => this.#engine.status);
-    this.#transfer = new StateTransfer(index, replicas, effects, random);
+
+    this.#admission = new RequestAdmission(options, this.#effects, () => this.#engine.status);
+    this.#transfer = new StateTransfer(index, replicas, this.#effects, random);
     this.#applied = executor.applied;
     this.#committed = executor.applied;
     const accept = (payload: Uint8Array): boolean =>
@@ -242,7 +253,7 @@ export class Replica {
       message = decodePeerFrame(bytes);
     } catch (error) {
       if (!isConcordatError(error)) throw error;
-      this.#reportRefusal(from, error.code);
+      this.#effects.refused(from, error.code);
       return;
     }
     if (message instanceof Uint8Array) this.#stepEngine({ type: 'message', from, bytes: message });
@@ -252,9 +263,8 @@ export class Replica {
     else {
       const { requestId, index, positions } = message;
       if (!this.#pins.hasReaders) this.#outbox.timer(PIN_TIMER, PIN_EXPIRY_MS);
-      if (!this.#pins.admit(from, index)) this.#reportRefusal(from, 'asks-too-much');
-      else
-        this.#outbox.output({ type: 'task', task: { type: 'read', to: from, requestId, index, positions } });
+      if (!this.#pins.admit(from, index)) this.#effects.refused(from, 'asks-too-much');
+      else this.#effects.task({ type: 'read', to: from, requestId, index, positions });
     }
   }
 
@@ -263,8 +273,7 @@ export class Replica {
     else if (id === TRANSFER_TIMER) this.#transfer.tryNextSource();
     else if (id === SLOW_LEADER_TIMER) {
       const { leader } = this.#engine.status;
-      if (leader !== null && leader !== this.options.index)
-        this.#outbox.output({ type: 'suspected', replica: leader, reason: 'late' });
+      if (leader !== null && leader !== this.options.index) this.#effects.suspected(leader, 'late');
     } else if (id === PIN_TIMER) {
       this.#pins.expire();
       if (this.#pins.hasReaders) this.#outbox.timer(PIN_TIMER, PIN_EXPIRY_MS);
@@ -286,10 +295,7 @@ export class Replica {
         return;
       case 'read':
         this.#pins.onAnswered(answer.to);
-        this.#outbox.send(
-          answer.to,
-          frameLogMessage({ type: 'parts', requestId: answer.requestId, parts: answer.parts }),
-        );
+        this.#effects.send(answer.to, { type: 'parts', requestId: answer.requestId, parts: answer.parts });
         return;
       case 'wanted':
         this.#transfer.onWanted(answer.index, answer.positions);
@@ -334,7 +340,7 @@ export class Replica {
     if (event.type === 'committed') {
       const { index, payload } = event;
       this.#committed = index;
-      this.#outbox.output({ type: 'task', task: { type: 'execute', index, payload } });
+      this.#effects.task({ type: 'execute', index, payload });
       return;
     }
     if (event.type === 'behind') {
@@ -345,10 +351,10 @@ export class Replica {
     if (event.type === 'leader') this.#admission.onLeaderChanged();
     if (event.type === 'stable') {
       const index = this.#pins.oldestNeeded(event.checkpoint.index);
-      this.#outbox.output({ type: 'task', task: { type: 'release', index, stable: event.checkpoint } });
+      this.#effects.task({ type: 'release', index, stable: event.checkpoint });
       if (event.checkpoint.index < this.#nextInspection) return;
       this.#nextInspection = event.checkpoint.index + INSPECTION_INTERVAL;
-      this.#outbox.output({ type: 'task', task: { type: 'inspect' } });
+      this.#effects.task({ type: 'inspect' });
     }
   }
 
@@ -378,10 +384,5 @@ export class Replica {
     this.#oldestBatch = id;
     this.#outbox.timer(SLOW_LEADER_TIMER, id === null ? null : (this.options.slowLeaderMs ?? 2000));
     this.#stepEngine({ type: 'waiting', operation: oldest ? batchDigest(oldest.signed) : null });
-  }
-
-  #reportRefusal(from: number | string, code: string): void {
-    if (typeof from === 'number') this.#outbox.output({ type: 'refused', from, code });
-    else this.#outbox.output({ type: 'refused-request', client: from, code });
   }
 }

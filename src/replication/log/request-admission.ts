@@ -2,20 +2,17 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { EngineStatus } from '../engine/engine.js';
 import { type AdmissionOptions, refusalOf } from '../operations/admission.js';
 import { encodeEntry } from '../operations/entry.js';
-import { BATCH_SIZE, BATCH_WINDOW, batchId, type SignedBatch } from '../operations/operation.js';
+import {
+  BATCH_SIZE,
+  BATCH_WINDOW,
+  type BatchIdentity,
+  batchId,
+  type SignedBatch,
+} from '../operations/operation.js';
 import { encodeOutcomes } from '../operations/outcome.js';
-import type { BatchResult, ExecutorTask, TaskAnswer } from '../operations/task.js';
+import type { BatchResult, TaskAnswer } from '../operations/task.js';
 import { BatchPool, type PendingBatch } from './batch-pool.js';
-import { decodeRequest, encodeReply, type LogMessage, type ReplyAnswer } from './messages.js';
-
-/** The effects that request admission can add to the replica's current step. */
-export interface AdmissionEffects {
-  task(task: ExecutorTask): void;
-  send(to: number, message: LogMessage): void;
-  reply(client: string, bytes: Uint8Array): void;
-  refused(from: number | string, code: string): void;
-  suspected(replica: number, reason: string): void;
-}
+import { decodeRequest, encodeReply, type LogEffects, type ReplyAnswer } from './messages.js';
 
 /** A batch is forwarded to the leader again once this many later batches of its bank have been executed. */
 const RESEND_AFTER = 4;
@@ -30,11 +27,11 @@ const SUSPECT_AFTER = 12;
  */
 export class RequestAdmission {
   readonly #pool = new BatchPool();
-  readonly #watchers = new WaitingClients();
+  readonly #clients = new WaitingClients();
 
   constructor(
     private readonly options: AdmissionOptions,
-    private readonly effects: AdmissionEffects,
+    private readonly effects: LogEffects,
     private readonly status: () => EngineStatus,
   ) {}
 
@@ -66,9 +63,8 @@ export class RequestAdmission {
         this.#submit(request.batch, client);
         return;
       }
-      const { bank, number } = request;
-      this.#watchers.add(batchId(request), client);
-      this.effects.task({ type: 'find', bank, number });
+      this.#clients.add(batchId(request), client);
+      this.#lookUp(request);
     } catch (error) {
       if (!isConcordatError(error)) throw error;
       this.effects.refused(client, error.code);
@@ -110,18 +106,22 @@ export class RequestAdmission {
       this.#reply([client], signed.batch, { type: 'refused', code: refusal });
       return;
     }
-    this.#watchers.add(id, client);
+    this.#clients.add(id, client);
     // The client is retrying, so the earlier forward to the leader may have been lost.
     if (pending) this.#forward([pending]);
     else if (!this.#admit(signed))
-      this.#reply(this.#watchers.take(id), signed.batch, { type: 'refused', code: 'busy' });
+      this.#reply(this.#clients.take(id), signed.batch, { type: 'refused', code: 'busy' });
   }
 
   #admit(signed: SignedBatch): boolean {
     if (!this.#pool.add(signed)) return false;
-    const { bank, number } = signed.batch;
-    this.effects.task({ type: 'find', bank, number });
+    this.#lookUp(signed.batch);
     return true;
+  }
+
+  /** Asks the store whether a batch was already executed. */
+  #lookUp({ bank, number }: BatchIdentity): void {
+    this.effects.task({ type: 'find', bank, number });
   }
 
   /** Handles the store's answer to whether a batch was already executed. */
@@ -135,7 +135,7 @@ export class RequestAdmission {
     // The batch pool's `MAX_WAITING` describes the attack that this check stops.
     if (number > last + BATCH_WINDOW) {
       this.#pool.delete(pending.id);
-      this.#reply(this.#watchers.take(pending.id), pending.signed.batch, { type: 'refused', code: 'busy' });
+      this.#reply(this.#clients.take(pending.id), pending.signed.batch, { type: 'refused', code: 'busy' });
       return;
     }
     this.#pool.makeReady(pending);
@@ -177,10 +177,7 @@ export class RequestAdmission {
    * Looks up all pending batches again after a state transfer, since the new state may include any of them.
    */
   onRestored(): void {
-    for (const { signed } of this.#pool.values()) {
-      const { bank, number } = signed.batch;
-      this.effects.task({ type: 'find', bank, number });
-    }
+    for (const { signed } of this.#pool.values()) this.#lookUp(signed.batch);
   }
 
   /** Takes ready batches from the pool and encodes them as the next entry. At least one must be ready. */
@@ -194,7 +191,7 @@ export class RequestAdmission {
     const answer: ReplyAnswer = result.outcomes
       ? { type: 'executed', digest: result.digest!, outcomes: encodeOutcomes(result.outcomes) }
       : { type: 'expired' };
-    this.#reply(this.#watchers.take(id), result, answer);
+    this.#reply(this.#clients.take(id), result, answer);
   }
 
   /** Forwards batches to the leader, if that is another replica, and tells their clients who leads. */
@@ -202,14 +199,10 @@ export class RequestAdmission {
     const { leader, role } = this.status();
     if (role === 'leader' || leader === null) return;
     for (const part of splitIntoMessages(all)) this.effects.send(leader, { type: 'forward', batches: part });
-    for (const { id, signed } of all) this.#reply(this.#watchers.of(id), signed.batch, { type: 'forwarded' });
+    for (const { id, signed } of all) this.#reply(this.#clients.of(id), signed.batch, { type: 'forwarded' });
   }
 
-  #reply(
-    clients: readonly string[],
-    { bank, number }: Pick<BatchResult, 'bank' | 'number'>,
-    answer: ReplyAnswer,
-  ): void {
+  #reply(clients: readonly string[], { bank, number }: BatchIdentity, answer: ReplyAnswer): void {
     if (clients.length === 0) return;
     const bytes = encodeReply({ bank, number, leader: this.status().leader, answer });
     for (const client of clients) this.effects.reply(client, bytes);
@@ -241,7 +234,7 @@ const MAX_WATCHED = 1 << 14;
 const MAX_CLIENTS = 16;
 
 /** The clients that wait for the result of each batch, by batch id. */
-export class WaitingClients {
+class WaitingClients {
   readonly #clients = new Map<string, Set<string>>();
 
   add(id: string, client: string): void {

@@ -1,21 +1,10 @@
 import type { Checkpoint } from '../engine/engine.js';
-import type { ExecutorTask } from '../operations/task.js';
 import { isFullAnswer } from '../state/snapshot.js';
-import type { LogMessage } from './messages.js';
+import type { LogEffects } from './messages.js';
 
 /** The time that a source has to answer before the next replica is asked. */
 const SOURCE_TIMEOUT_MS = 5000;
 export const TRANSFER_TIMER = 'log/transfer';
-
-/** The effects that a state transfer can add to the replica's current step. */
-export interface StateTransferEffects {
-  task(task: ExecutorTask): void;
-  send(to: number, message: LogMessage): void;
-  timer(id: string, after: number | null): void;
-  suspected(replica: number, reason: string): void;
-  /** Reports that no peer has the checkpoint's state any more. */
-  unavailable(): void;
-}
 
 /**
  * Downloads the state of a checkpoint from one peer at a time: first those that the engine names, then the
@@ -39,7 +28,7 @@ export class StateTransfer {
   constructor(
     private readonly index: number,
     private readonly replicas: number,
-    private readonly effects: StateTransferEffects,
+    private readonly effects: Omit<LogEffects, 'reply' | 'refused'>,
     random: () => number,
   ) {
     // Start at a random id, because responses to requests from before a restart may still arrive.

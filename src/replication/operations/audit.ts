@@ -1,6 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
-  type Codec,
   decode,
   encode,
   fixed,
@@ -63,7 +62,7 @@ export interface AuditRecord {
 const POSITION_FIELDS = { previous: fixed(32, 'previous'), index: u53 };
 const positionCodec = struct(POSITION_FIELDS);
 
-const recordCodec: Codec<AuditRecord> = struct<AuditRecord>({
+const recordCodec = struct<AuditRecord>({
   ...POSITION_FIELDS,
   batches: list(
     struct<AuditRecord['batches'][number]>({
@@ -83,11 +82,11 @@ const recordCodec: Codec<AuditRecord> = struct<AuditRecord>({
         }),
         BATCH_SIZE,
         'operations',
-      ) as Codec<readonly AuditedOperation[]>,
+      ),
     }),
     BATCH_SIZE,
     'batches',
-  ) as Codec<AuditRecord['batches']>,
+  ),
 });
 
 /** The reason why an audit log's hash chain is invalid. */

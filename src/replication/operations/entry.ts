@@ -1,14 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import {
-  type Codec,
-  decode,
-  encode,
-  encodingError,
-  fixed,
-  list,
-  struct,
-  u8,
-} from '../../crypto/encoding/encoding.js';
+import { decode, encode, encodingError, fixed, list, struct, u8 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from './operation.js';
 
@@ -23,7 +14,7 @@ const partsCodec = struct<{
 }>({
   format: u8,
   checksum: fixed(CHECKSUM_LENGTH, 'checksum'),
-  batches: list(signedBatchCodec, BATCH_SIZE, 'batches') as Codec<readonly SignedBatch[]>,
+  batches: list(signedBatchCodec, BATCH_SIZE, 'batches'),
 });
 
 /**

@@ -20,6 +20,7 @@ import {
   garbageName,
   headerRoot,
   nodeName,
+  readHeader,
   type StoredHeader,
   storeAnchor,
   storedHeaderCodec,
@@ -136,7 +137,7 @@ export class Executor implements StateReader {
   /** The stored checkpoints, oldest first. They are reported to the engine again after a restart. */
   get checkpoints(): readonly Omit<Checkpoint, 'proof'>[] {
     return this.#store.names('checkpoint/', `checkpoint/${END}`, 1 << 20).map((name) => {
-      const { header } = decodeFromStore(storedHeaderCodec, name, this.#store.get(name)!);
+      const { header } = readHeader(this.#store, name)!;
       return { index: header.index, root: headerRoot(header) };
     });
   }
@@ -210,14 +211,8 @@ export class Executor implements StateReader {
       case 'release':
         return this.#release(task.index, task.stable);
       case 'read': {
-        const stored = this.#store.get(checkpointName(task.index));
-        const parts =
-          stored &&
-          readSnapshotParts(
-            this.#store,
-            decodeFromStore(storedHeaderCodec, checkpointName(task.index), stored),
-            task.positions,
-          );
+        const stored = readHeader(this.#store, checkpointName(task.index));
+        const parts = stored && readSnapshotParts(this.#store, stored, task.positions);
         return { type: 'read', to: task.to, requestId: task.requestId, parts };
       }
       case 'fetch':
@@ -324,17 +319,17 @@ export class Executor implements StateReader {
   }
 
   #installParts(from: number, parts: readonly Uint8Array[]): TaskAnswer {
-    const installation = this.#installer;
+    const installer = this.#installer;
     // The transfer has ended, so this is a late response.
-    if (!installation) return { type: 'wanted', index: this.applied, positions: [] };
-    if (installation.install(parts) === null) return this.#continueInstallation(installation);
-    return { type: 'refuted', from, positions: installation.positions };
+    if (!installer) return { type: 'wanted', index: this.applied, positions: [] };
+    if (installer.install(parts) === null) return this.#continueInstallation(installer);
+    return { type: 'refuted', from, positions: installer.positions };
   }
 
-  #continueInstallation(installation: SnapshotInstaller): TaskAnswer {
-    const { checkpoint, positions } = installation;
+  #continueInstallation(installer: SnapshotInstaller): TaskAnswer {
+    const { checkpoint, positions } = installer;
     if (positions.length > 0) return { type: 'wanted', index: checkpoint.index, positions };
-    installation.finish();
+    installer.finish();
     this.#installer = null;
     this.#load();
     return { type: 'restored', checkpoint };
@@ -350,10 +345,8 @@ export class Executor implements StateReader {
    */
   #load(): void {
     this.#installer = null;
-    const stored = this.#store.get(APPLIED);
-    const applied = stored
-      ? decodeFromStore(storedHeaderCodec, APPLIED, stored)
-      : emptyHeader(this.options.consortium);
+    const stored = readHeader(this.#store, APPLIED);
+    const applied = stored ?? emptyHeader(this.options.consortium);
     for (;;) {
       const orphans = this.#store.names(nodeName(applied.header.index + 1, ''), `node/${END}`, 1000);
       if (orphans.length === 0) break;

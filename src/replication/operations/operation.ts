@@ -48,6 +48,9 @@ export interface OperationBatch {
   readonly operations: readonly Operation[];
 }
 
+/** The fields that identify a batch. */
+export type BatchIdentity = Pick<OperationBatch, 'bank' | 'number'>;
+
 /** A batch with its encoding and its bank's signature. */
 export interface SignedBatch {
   /** The decoded `body`. */
@@ -98,11 +101,11 @@ export const operationCodec: Codec<Operation> = {
   }),
 };
 
-const batchCodec: Codec<OperationBatch> = struct<OperationBatch>({
+const batchCodec = struct<OperationBatch>({
   bank: u16,
   number: u53,
   atomic: bool,
-  operations: list(operationCodec, BATCH_SIZE, 'operations') as Codec<readonly Operation[]>,
+  operations: list(operationCodec, BATCH_SIZE, 'operations'),
 });
 
 const wireCodec = struct<{ readonly body: Uint8Array; readonly signature: Uint8Array }>({
@@ -142,5 +145,4 @@ export function signBatch(batch: OperationBatch, authenticator: Pick<Authenticat
 export const batchDigest = ({ body }: SignedBatch): Uint8Array => hash('operations', body);
 
 /** Returns a batch's identity as text: its bank and number. */
-export const batchId = ({ bank, number }: Pick<OperationBatch, 'bank' | 'number'>): string =>
-  `${bank}/${number}`;
+export const batchId = ({ bank, number }: BatchIdentity): string => `${bank}/${number}`;

@@ -1,5 +1,5 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
-import { bytes, type Codec, decode, encode, list, struct, union } from '../../crypto/encoding/encoding.js';
+import { bytes, decode, encode, list, struct, union } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { denialOf, labelCodec, MAX_LABEL, type Role } from '../../protocol/config/roles.js';
 import { BATCH_SIZE, type Operation, type OperationBatch } from './operation.js';
@@ -43,7 +43,7 @@ const outcomesCodec = list(
   }),
   BATCH_SIZE,
   'outcomes',
-) as Codec<readonly OperationOutcome[]>;
+);
 
 /** Encodes a batch's outcomes canonically, so that clients can compare replies byte for byte. */
 export const encodeOutcomes = (outcomes: readonly OperationOutcome[]): Uint8Array =>
@@ -61,7 +61,7 @@ export interface ExecutionRules {
 }
 
 /** The effects of executing a batch. */
-export interface BatchExecution {
+interface BatchExecution {
   /** The outcome of each operation, in order. */
   readonly outcomes: readonly OperationOutcome[];
   /** The changes to apply to the state. */

@@ -58,7 +58,7 @@ export const newViewStatement = (newView: PbftNewView): PbftStatement => ({
 });
 
 /** Returns whether the claims ascend, lie between their watermarks, and are from views before `view`. */
-export const areInOrder = ({ stable, prepared }: ViewChangeClaims, view: number, window: number): boolean =>
+const areInOrder = ({ stable, prepared }: ViewChangeClaims, view: number, window: number): boolean =>
   prepared.every(
     (claim, i) =>
       claim.index > (prepared[i - 1]?.index ?? stable) && claim.index <= stable + window && claim.view < view,
@@ -66,15 +66,15 @@ export const areInOrder = ({ stable, prepared }: ViewChangeClaims, view: number,
 
 /** Returns whether the claims are well formed and their replica signed them for this view. */
 export function verifyClaims(
-  report: SignedClaims,
+  claims: SignedClaims,
   view: number,
   committee: PbftCommittee,
   window: number,
 ): boolean {
-  const { replica, signature } = report;
+  const { replica, signature } = claims;
   return (
-    areInOrder(report, view, window) &&
-    committee.isSigned({ ...viewChangeStatement(view, report), replica, signature })
+    areInOrder(claims, view, window) &&
+    committee.isSigned({ ...viewChangeStatement(view, claims), replica, signature })
   );
 }
 
@@ -106,11 +106,11 @@ export function checkNewView(
   if (!areInOrder(claimsOf(newView), view, window)) return 'out-of-order';
   if (viewChanges.some(({ stable }) => stable > start)) return 'checkpoint-left-out';
   const views = new Map(prepared.map((each) => [each.index, each.view]));
-  for (const claim of viewChanges.flatMap((report) => report.prepared))
+  for (const claim of viewChanges.flatMap((claims) => claims.prepared))
     if (claim.index > start && claim.view > (views.get(claim.index) ?? -1)) return 'prepared-left-out';
   if (!committee.isSigned({ ...newViewStatement(newView), replica: committee.primary(view), signature }))
     return 'not-signed';
-  if (!viewChanges.every((report) => verifyClaims(report, view, committee, window))) return 'false-report';
+  if (!viewChanges.every((claims) => verifyClaims(claims, view, committee, window))) return 'false-report';
   if (checkpoint && !committee.verifyCertificate(checkpoint, 'checkpoint')) return 'false-checkpoint';
   return prepared.every((each) => committee.verifyCertificate(each, 'prepare')) ? null : 'false-certificate';
 }

@@ -95,7 +95,7 @@ export class Ordering {
    * Handles a prepare or commit of any view. A prepare may be early, and commits decide an index whatever
    * view this replica is in.
    */
-  onVote(from: number, vote: PbftVote, offer?: DigestedPayload): void {
+  onVote(from: number, vote: PbftVote, received?: DigestedPayload): void {
     const { context } = this;
     if (vote.index <= context.wal.stable) return;
     if (!context.expect(context.inWindow(vote.index), from, 'above-watermark')) return;
@@ -107,8 +107,8 @@ export class Ordering {
     if (context.collectVote(isCommit ? tally.commit : tally.prepare, from, vote)) {
       if (isCommit) tally.decision ??= context.committee.certify(vote, tally.commit);
       else this.#exposeEquivocation(tally, vote);
-    } else if (!offer) return;
-    this.advance(vote.index, offer, from);
+    } else if (!received) return;
+    this.advance(vote.index, received, from);
   }
 
   /** Verifies and applies a commit certificate from a peer. */
@@ -160,17 +160,17 @@ export class Ordering {
    * Advances an index as far as possible and delivers what is committed. `source` is a peer that probably has
    * the committed payload.
    */
-  advance(index: number, offer: DigestedPayload = this.#nullRequest, source?: number): void {
+  advance(index: number, received: DigestedPayload = this.#nullRequest, source?: number): void {
     const { context } = this;
     const { wal } = context;
     if (!context.inWindow(index)) return;
     const tally = this.#tally(index);
     if (wal.active) {
-      this.#prepare(index, tally, offer);
+      this.#prepare(index, tally, received);
       this.#commit(index, tally);
     }
     if (tally.decision && !wal.slots.get(index)?.decided) {
-      const payload = this.#payload(index, tally.decision.digest, offer);
+      const payload = this.#payload(index, tally.decision.digest, received);
       if (payload) wal.write({ type: 'decided', statement: tally.decision, payload });
       else this.#requestPayload(source ?? context.randomPeer(), index, tally.decision.digest);
     }
@@ -185,7 +185,7 @@ export class Ordering {
    * Prepares at most once per view, and never without the payload: the digest in the view's plan, or beyond
    * the plan the primary's proposal.
    */
-  #prepare(index: number, tally: IndexVotes, offer: DigestedPayload): void {
+  #prepare(index: number, tally: IndexVotes, received: DigestedPayload): void {
     const { wal, primary, options, outbox } = this.context;
     if (wal.slots.get(index)?.accepted?.statement.view === wal.view || tally.rejectedView === wal.view)
       return;
@@ -193,7 +193,7 @@ export class Ordering {
     const isFree = index > this.#plan.end;
     const digest = isFree ? proposal?.view === wal.view && proposal.digest : this.#plan.digests.get(index);
     if (!digest) return;
-    const payload = this.#payload(index, digest, offer);
+    const payload = this.#payload(index, digest, received);
     if (!payload) {
       if (!tally.decision) this.#requestPayload(primary, index, digest);
     } else if (isFree && payload.length > 0 && !options.accept(payload)) {
@@ -242,8 +242,8 @@ export class Ordering {
       this.context.send(vote.replica, { type: 'vote', vote: proposal });
   }
 
-  #payload(index: number, digest: Uint8Array, offer: DigestedPayload): Uint8Array | undefined {
-    if (equalBytes(offer.digest, digest)) return offer.payload;
+  #payload(index: number, digest: Uint8Array, received: DigestedPayload): Uint8Array | undefined {
+    if (equalBytes(received.digest, digest)) return received.payload;
     return equalBytes(this.#nullRequest.digest, digest)
       ? NULL_REQUEST
       : this.context.wal.payload({ index, digest });

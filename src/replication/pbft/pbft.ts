@@ -89,7 +89,7 @@ const PHASE_TIMER = 'pbft/phase';
  * One PBFT replica. It dispatches each input to the responsible part, and then checks whether the primary is
  * still making progress.
  */
-export class PbftEngine implements Engine {
+class PbftEngine implements Engine {
   readonly maxByzantine: number;
   readonly #ordering: Ordering;
   readonly #checkpoints: PbftCheckpoints;

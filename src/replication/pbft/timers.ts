@@ -10,7 +10,7 @@ const REASONS = {
 } as const;
 
 /** A phase with its own timeout setting. */
-export type TimedPhase = keyof typeof REASONS;
+type TimedPhase = keyof typeof REASONS;
 
 /** Timeouts grow to at most 1,024 times their setting. */
 const MAX_DOUBLINGS = 10;

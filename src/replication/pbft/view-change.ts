@@ -103,15 +103,15 @@ export class ViewChanger {
   onNewView(from: number, newView: SignedNewView): void {
     const { context } = this;
     if (!this.#isAhead(newView.view) || !context.spendAllowance(from, 'new-views')) return;
-    const flaw = checkNewView(newView, context.committee, context.settings.window);
-    if (context.expect(flaw === null, from, `new-view-${flaw}`)) this.#enter(newView);
+    const refusal = checkNewView(newView, context.committee, context.settings.window);
+    if (context.expect(refusal === null, from, `new-view-${refusal}`)) this.#enter(newView);
   }
 
   /** Keeps a payload that was requested for the new view. */
-  onPayload(offer: DigestedPayload): void {
-    const name = toHex(offer.digest);
+  onPayload(received: DigestedPayload): void {
+    const name = toHex(received.digest);
     if (!this.#requested.delete(name)) return;
-    this.#fetched.set(name, offer);
+    this.#fetched.set(name, received);
     this.#tryNewView();
   }
 
@@ -141,8 +141,8 @@ export class ViewChanger {
     const { committee, settings } = context;
     if (!proofs) return context.expect(false, from, 'false-report');
     if (from !== committee.self && !context.spendAllowance(from, 'view-changes')) return false;
-    const report = { ...claimsOf(proofs), replica: from, signature };
-    if (!context.expect(verifyClaims(report, view, committee, settings.window), from, 'false-report'))
+    const claims = { ...claimsOf(proofs), replica: from, signature };
+    if (!context.expect(verifyClaims(claims, view, committee, settings.window), from, 'false-report'))
       return false;
     if (proofs.checkpoint && !this.checkpoints.onCertificate(from, proofs.checkpoint)) return false;
     const prepared = new Map<number, PbftCertificate>();
@@ -151,7 +151,7 @@ export class ViewChanger {
       if (!certificate) return context.expect(false, from, 'false-certificate');
       prepared.set(certificate.index, certificate);
     }
-    this.#viewChanges.set(from, { view, claims: report, prepared });
+    this.#viewChanges.set(from, { view, claims, prepared });
     return true;
   }
 
@@ -185,7 +185,7 @@ export class ViewChanger {
       this.#fetchPayloads(each, start),
     );
     if (complete.length < committee.quorum) return;
-    const viewChanges = committee.firstQuorum(complete.map(({ claims: report }) => report));
+    const viewChanges = committee.firstQuorum(complete.map(({ claims }) => claims));
     const prepared = highestCertificates(
       complete.flatMap((each) => [...each.prepared.values()]),
       start,
@@ -201,13 +201,13 @@ export class ViewChanger {
   /**
    * Requests the missing payloads after `start` that a view change names. Returns whether none is missing.
    */
-  #fetchPayloads({ claims: report, prepared }: VerifiedViewChange, start: number): boolean {
+  #fetchPayloads({ claims, prepared }: VerifiedViewChange, start: number): boolean {
     let isComplete = true;
     for (const { index, digest } of prepared.values()) {
       if (index <= start || this.context.wal.payload({ index, digest })) continue;
       const name = toHex(digest);
       if (this.#fetched.has(name)) continue;
-      if (!this.#requested.has(name)) this.context.send(report.replica, { type: 'want', index, digest });
+      if (!this.#requested.has(name)) this.context.send(claims.replica, { type: 'want', index, digest });
       this.#requested.add(name);
       isComplete = false;
     }

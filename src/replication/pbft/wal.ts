@@ -28,7 +28,7 @@ export interface WithPayload<S extends PbftStatement> {
 }
 
 /** The durable state of one index. It holds at most three payloads, however many views pass. */
-export interface PbftSlot {
+interface PbftSlot {
   /** This replica's latest prepare. */
   accepted?: WithPayload<PbftVote>;
   /** The prepare certificate on which this replica last sent a commit. */

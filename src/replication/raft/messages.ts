@@ -1,7 +1,6 @@
 import {
   bool,
   bytes,
-  type Codec,
   type Decoded,
   fixed,
   list,
@@ -12,7 +11,7 @@ import {
 import { MAX_PAYLOAD } from '../engine/engine.js';
 import type { RaftEntry, RaftPosition } from './log.js';
 
-export const positionCodec: Codec<RaftPosition> = struct<RaftPosition>({ index: u53, term: u53 });
+export const positionCodec = struct<RaftPosition>({ index: u53, term: u53 });
 
 /**
  * The most entries in one message or log record. Entries may be empty, so a byte limit alone would not bound
@@ -24,7 +23,7 @@ export const entriesCodec = list(
   struct<RaftEntry>({ term: u53, payload: bytes(MAX_PAYLOAD, 'payload') }),
   MAX_ENTRIES,
   'entries',
-) as Codec<readonly RaftEntry[]>;
+);
 
 /**
  * A message between Raft replicas. `term` is the sender's term, except in a pre-vote and a granted answer to

@@ -441,14 +441,14 @@ export class RaftEngine implements Engine {
 }
 
 /** A message from the leader of a term to its followers. */
-export type LeaderMessage = Extract<RaftMessage, { readonly type: 'append' | 'heartbeat' | 'snapshot' }>;
+type LeaderMessage = Extract<RaftMessage, { readonly type: 'append' | 'heartbeat' | 'snapshot' }>;
 
 /**
  * Handles a message from the current term's leader, as a follower.
  * @param from the leader
  * @returns the response, or null if there is none yet
  */
-export function handleLeaderMessage(
+function handleLeaderMessage(
   from: number,
   message: LeaderMessage,
   wal: RaftWal,

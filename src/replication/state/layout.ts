@@ -4,7 +4,7 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { bytes, type Codec, encode, fixed, list, struct, text, u53 } from '../../crypto/encoding/encoding.js';
+import { bytes, encode, fixed, list, struct, text, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type Checkpoint, MAX_MESSAGE } from '../engine/engine.js';
 import { decodeFromStore, type OperationStore } from './store.js';
@@ -36,7 +36,7 @@ export const gapName = (index: number): string => `gap/${sortable(index)}`;
 export const garbageName = (index: number): string => `garbage/${sortable(index)}`;
 
 /** Encodes the list that is stored under a {@link garbageName}. */
-export const garbageCodec = list(text(200, 'name'), 1 << 24, 'names') as Codec<readonly string[]>;
+export const garbageCodec = list(text(200, 'name'), 1 << 24, 'names');
 
 /**
  * A summary of a replica's state after an entry. It is equal at all replicas that have executed the same
@@ -55,7 +55,7 @@ export interface StateHeader {
   readonly audit: Uint8Array;
 }
 
-export const headerCodec: Codec<StateHeader> = struct<StateHeader>({
+export const headerCodec = struct<StateHeader>({
   index: u53,
   operations: u53,
   sinceCheckpoint: u53,
@@ -73,10 +73,16 @@ export interface StoredHeader {
   readonly rootIndex: number;
 }
 
-export const storedHeaderCodec: Codec<StoredHeader> = struct<StoredHeader>({
+export const storedHeaderCodec = struct<StoredHeader>({
   header: headerCodec,
   rootIndex: u53,
 });
+
+/** Reads the header that is stored under a name, or returns null. */
+export function readHeader(store: OperationStore, name: string): StoredHeader | null {
+  const stored = store.get(name);
+  return stored && decodeFromStore(storedHeaderCodec, name, stored);
+}
 
 /** A stable checkpoint's header and proof. It authenticates the head of an exported audit log. */
 export interface AuditAnchor {
@@ -84,7 +90,7 @@ export interface AuditAnchor {
   readonly proof: Uint8Array;
 }
 
-export const anchorCodec: Codec<AuditAnchor> = struct<AuditAnchor>({
+export const anchorCodec = struct<AuditAnchor>({
   header: headerCodec,
   proof: bytes(MAX_MESSAGE, 'proof'),
 });
@@ -111,8 +117,7 @@ export function storeAnchor(
   { index, root, proof }: Checkpoint,
   changes: Map<string, Uint8Array | null>,
 ): void {
-  const stored = store.get(checkpointName(index));
-  const header = stored && decodeFromStore(storedHeaderCodec, checkpointName(index), stored).header;
+  const header = readHeader(store, checkpointName(index))?.header;
   if (header && equalBytes(headerRoot(header), root))
     changes.set(ANCHOR, encode(anchorCodec, { header, proof }));
 }

@@ -1,7 +1,6 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
-  type Codec,
   decode,
   encode,
   encodingError,
@@ -70,18 +69,18 @@ const nodeCodec = union<{
       struct<StateItem>({ key: text(MAX_KEY + 8, 'key'), value: bytes(MAX_VALUE, 'value') }),
       LEAF_ITEMS,
       'items',
-    ) as Codec<readonly StateItem[]>,
+    ),
   }),
   inner: struct({
     count: varint,
     present: u16,
-    digests: list(fixed(32, 'digest'), FANOUT, 'digests') as Codec<readonly Uint8Array[]>,
+    digests: list(fixed(32, 'digest'), FANOUT, 'digests'),
   }),
 });
 
 const storedCodec = struct<{ readonly node: Uint8Array; readonly indexes: readonly number[] }>({
   node: bytes(LEAF_ITEMS * (MAX_KEY + MAX_VALUE + 32), 'node'),
-  indexes: list(u53, FANOUT, 'indexes') as Codec<readonly number[]>,
+  indexes: list(u53, FANOUT, 'indexes'),
 });
 
 /** The prefix of the state keys that hold batch results. */

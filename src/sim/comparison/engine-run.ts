@@ -25,13 +25,13 @@ export const UPLINK_BYTES_PER_MS = 12_500;
  */
 export const BEGIN_MS = 15_000;
 /** A run is abandoned when no client has had a result for this long. */
-export const GIVE_UP_MS = 120_000;
+const GIVE_UP_MS = 120_000;
 /** The time after the last result for the remaining replicas to execute and for the last checkpoint. */
 const TAIL_MS = 8 * LATENCY_MS;
 const MAX_EVENTS = Number.MAX_SAFE_INTEGER;
 
 /** Callbacks that observe a run. Nodes after the replicas are clients. */
-export interface EngineRunObserver {
+interface EngineRunObserver {
   readonly onTrace: (event: TraceEvent) => void;
   /** Called when an honest replica commits an entry, during the most recently traced event. */
   readonly onCommit: (replica: number, index: number, payload: Uint8Array) => void;

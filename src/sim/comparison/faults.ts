@@ -8,7 +8,7 @@ import {
 } from '../replication/adversary.js';
 
 /** A fault that begins when the first batch is submitted. */
-export interface ComparisonFault {
+interface ComparisonFault {
   /** The description that reports show. */
   readonly description: string;
   /** Picks the replicas that crash and stay down. */

@@ -14,7 +14,7 @@ import { ByzantineVoters, type DecisionAdversary } from './adversaries.js';
 import { DecisionChecker } from './checker.js';
 
 /** The options of a {@link DecisionSimulation}. */
-export interface DecisionSimulationOptions {
+interface DecisionSimulationOptions {
   readonly voters: readonly DecisionVoter[];
   readonly question: DecisionOptions;
   readonly byzantine: ReadonlyMap<number, DecisionAdversary>;
@@ -89,7 +89,7 @@ export class DecisionSimulation {
 }
 
 /** The simulated host of an honest voter. It crashes at random, and shows the votes that it signs to the checker. */
-export class VoterHost extends Host {
+class VoterHost extends Host {
   #decision!: Decision;
 
   constructor(

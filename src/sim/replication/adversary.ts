@@ -5,7 +5,7 @@
 
 import type { Random } from '../../protocol/local/random.js';
 import type { Authenticator } from '../../replication/engine/authenticator.js';
-import { decodeReply, encodeReply, frameEngineMessage } from '../../replication/log/messages.js';
+import { decodeReply, encodeReply } from '../../replication/log/messages.js';
 import { decodeEntry, encodeEntry } from '../../replication/operations/entry.js';
 import { signBatch } from '../../replication/operations/operation.js';
 import { encodeOutcomes } from '../../replication/operations/outcome.js';
@@ -68,21 +68,6 @@ export type ReplicaAdversary<S = ReplicaCluster> = (context: ReplicaAdversaryCon
 
 /** Returns the engine message in a frame between replicas, or null if the frame holds a log message. */
 export const engineBytes = (bytes: Uint8Array): Uint8Array | null => (bytes[0] === 0 ? bytes.slice(1) : null);
-
-/**
- * Builds a {@link ReplicaBehavior.send} hook that rewrites engine messages and passes all others. `change`
- * returns null to keep a message.
- */
-export function rewriteEngineMessages(
-  { scenario }: ReplicaAdversaryContext,
-  change: (message: Uint8Array, to: number) => readonly Uint8Array[] | null,
-): (outbound: OutboundMessage) => readonly OutboundMessage[] {
-  return (outbound) => {
-    const message = outbound.to < scenario.replicas ? engineBytes(outbound.bytes) : null;
-    const changed = message && change(message, outbound.to);
-    return changed ? changed.map((bytes) => ({ ...outbound, bytes: frameEngineMessage(bytes) })) : [outbound];
-  };
-}
 
 /** Leaves one bank's batches out of its proposals. */
 export const censor: ReplicaAdversary = ({ scenario, random }) => {

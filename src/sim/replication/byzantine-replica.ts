@@ -3,7 +3,7 @@ import type { NodeEffects, SimNode } from '../network/world.js';
 import type { OutboundMessage, ReplicaBehavior } from './adversary.js';
 
 /** The options of a {@link ByzantineReplica}. */
-export interface ByzantineReplicaOptions {
+interface ByzantineReplicaOptions {
   readonly index: number;
   /** The behaviors by adversary name, in the order in which they apply. */
   readonly behaviors: ReadonlyMap<string, ReplicaBehavior>;

@@ -115,7 +115,7 @@ export class ReplicationChecker {
  * A reference model of the payment state machine. It shares no code with the executor and remembers every
  * batch forever.
  */
-export class PaymentModel {
+class PaymentModel {
   #accounts = new Map<string, number>();
   #tallies = new Map<string, number>();
   /** The outcomes of each batch as text, by batch id. */
@@ -196,5 +196,5 @@ export class PaymentModel {
 }
 
 /** Formats outcomes as the model does. */
-export const outcomesText = (outcomes: readonly OperationOutcome[]): string =>
+const outcomesText = (outcomes: readonly OperationOutcome[]): string =>
   outcomes.map(({ type }) => type).join();

@@ -1,6 +1,6 @@
 /** A small payment system: the state machine that simulations and benchmarks replicate. */
 
-import { type Codec, decode, encode, struct, text, u53 } from '../../crypto/encoding/encoding.js';
+import { decode, encode, struct, text, u53 } from '../../crypto/encoding/encoding.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import {
   type Change,
@@ -16,7 +16,7 @@ export interface Payment {
   readonly amount: number;
 }
 
-const paymentCodec: Codec<Payment> = struct<Payment>({
+const paymentCodec = struct<Payment>({
   from: text(32, 'from'),
   to: text(32, 'to'),
   amount: u53,

@@ -30,11 +30,7 @@ import {
   statementBytes,
   verifyPbftProof,
 } from '../../../src/replication/pbft/statements.js';
-import {
-  engineBytes,
-  type ReplicaBehavior,
-  rewriteEngineMessages,
-} from '../../../src/sim/replication/adversary.js';
+import { engineBytes, type ReplicaBehavior } from '../../../src/sim/replication/adversary.js';
 import type { CampaignAdversary, CampaignContext, CampaignEngine, ReplicationScenario } from './scenario.js';
 
 /** Forges PBFT messages with the keys of all Byzantine replicas. */
@@ -51,11 +47,18 @@ class PbftForger {
 
   /** Returns a behavior that rewrites engine messages. `change` returns null to keep a message. */
   rewrite(change: (message: PbftMessage, to: number) => readonly PbftMessage[] | null): ReplicaBehavior {
-    const send = rewriteEngineMessages(
-      this.context,
-      (sent, to) => change(decode(messageCodec, sent), to)?.map((each) => encode(messageCodec, each)) ?? null,
-    );
-    return { send };
+    return {
+      send: (outbound) => {
+        const sent = outbound.to < this.context.scenario.replicas ? engineBytes(outbound.bytes) : null;
+        const changed = sent && change(decode(messageCodec, sent), outbound.to);
+        return (
+          changed?.map((each) => ({
+            ...outbound,
+            bytes: frameEngineMessage(encode(messageCodec, each)),
+          })) ?? [outbound]
+        );
+      },
+    };
   }
 
   /** Signs in any replica's name. The signature is valid only if that replica is Byzantine. */
@@ -128,7 +131,7 @@ const halfCommit = pbftAdversary((forger, { scenario, random }) => {
   });
 });
 
-/** As primary, leaves gaps and assigns indexes at the high watermark and far beyond. */
+/** Leaves gaps as primary, and assigns indexes at the high watermark and far beyond. */
 const exhauster = pbftAdversary((forger, { scenario, random }) => {
   const leap = random.pick([1, 3, Math.min(windowOf(scenario) - 1, 20), windowOf(scenario), 2 ** 40]);
   return forger.rewrite((message) => {

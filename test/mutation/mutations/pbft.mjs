@@ -163,7 +163,7 @@ export const pbft = [
       interval: 100,
     },
     edits: [
-      { file: 'new-view.ts', find: 'verifyClaims(report, view, committee, window))', replace: 'true)' },
+      { file: 'new-view.ts', find: 'verifyClaims(claims, view, committee, window))', replace: 'true)' },
     ],
     rings: /^order:/,
   },

@@ -63,7 +63,7 @@ const secretDecision = linearAdversary((forger, { random, index, keys }) => {
 });
 
 /**
- * As a new leader, proposes its own block instead of the locked one, with the real justification or one
+ * Proposes its own block as a new leader, instead of the locked one, with the real justification or one
  * stripped of the lock.
  */
 const usurper = linearAdversary((forger, { random }) => {
