@@ -186,7 +186,7 @@ export class ReplicaHost {
   }
 
   /**
-   * Takes the request of a `Client` that runs elsewhere, and believes `liars + 1` replicas. Answers come to `onOutput`, as `reply` with
+   * Takes the request of a `Client` that runs elsewhere, and believes `maxByzantine + 1` replicas. Answers come to `onOutput`, as `reply` with
    * this name. A bank has one client: whose runs elsewhere does not {@link ReplicaHost.submit}.
    * @param client any name but the empty one
    */
@@ -195,7 +195,7 @@ export class ReplicaHost {
   }
 
   /** How many replicas may lie on its engine. */
-  get liars(): number {
+  get maxByzantine(): number {
     return this.#replica.maxByzantine;
   }
 

@@ -65,7 +65,7 @@ describe.each(ENGINE_NAMES)('hosts on %s', (engine) => {
     const { stdout } = await verify(audit, '--json', ...(engine === 'raft' ? ['--trust-exporter'] : []));
     expect(JSON.parse(stdout)).toMatchObject({
       valid: true,
-      complete: true,
+      whole: true,
       certified: engine !== 'raft',
       operations: { done: 3 },
     });
