@@ -2,9 +2,9 @@
 import type { Command } from 'commander';
 import type { DryRunOptions } from '../protocol/local/options.js';
 import type { Report } from '../report/model/report.js';
-import { counted } from '../report/text/amount.js';
+import { excessInWords } from '../report/text/bank-words.js';
 import { isSound } from '../report/text/findings.js';
-import { excessInWords } from '../report/text/verdict.js';
+import { counted } from '../report/text/numbers.js';
 import {
   compressOption,
   dryRunProofs,

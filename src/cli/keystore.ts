@@ -7,7 +7,7 @@ import { createBankKeystore } from '../crypto/keys/bank-keystore.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
 import { type UnlockOptions, unlockKeystore } from '../node/keys/keystore.js';
-import { jsonText } from '../report/artifacts.js';
+import { jsonText } from '../report/files/formats.js';
 import { inputError, usageError } from '../system/errors.js';
 import { expectNew } from '../system/output.js';
 import { wholeNumber } from './options.js';

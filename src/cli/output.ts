@@ -1,6 +1,6 @@
 // Printing for all commands. With `--json`, standard output carries exactly one JSON document and nothing else.
 import { isConcordatError } from '../crypto/encoding/error.js';
-import { jsonText } from '../report/artifacts.js';
+import { jsonText } from '../report/files/formats.js';
 import { exitCodeOf } from '../report/terminal/failure.js';
 import { type Paint, paintFor } from '../report/terminal/paint.js';
 import { printable } from '../report/terminal/printable.js';

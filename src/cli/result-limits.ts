@@ -1,21 +1,21 @@
+import type { Differences } from '../report/model/differences.js';
 import type { Report } from '../report/model/report.js';
-import { counted, grouped } from '../report/text/amount.js';
-import type { Differences } from '../report/text/differences.js';
+import { counted, grouped } from '../report/text/numbers.js';
 import type { ShareLimit } from './options.js';
 
-/** What a run can be asked to fail on. The first three are states of breaks. */
+/** The choices of `--fail-on`. The first three are states of breaks. */
 export const FAILURES = ['unresolved', 'unvouched', 'divergent', 'skipped', 'empty'] as const;
 /** One of {@link FAILURES}. */
 export type Failure = (typeof FAILURES)[number];
 
-/** What whoever runs it accepts of a result that is sound. */
+/** The limits that a user sets on a sound result. */
 export interface Limits {
-  /** Most keys that may have a break: a count, or a share of all keys. */
+  /** The most keys that may have a break, as a count or a share of all keys. */
   readonly maxBreaks?: ShareLimit | undefined;
   readonly failOn?: readonly Failure[] | undefined;
 }
 
-/** What of a sound result is beyond the limits, a sentence each; empty when nothing is. */
+/** Returns a sentence for each limit that a result exceeds. */
 export function exceededLimits(
   { maxBreaks, failOn = [] }: Limits,
   report: Pick<Report, 'keys'>,

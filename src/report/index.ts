@@ -1,5 +1,6 @@
 /**
- * Files for people of what a bank's node sealed: the agreed table, breaks, explanations, the seal, and a page. On Node only.
+ * Writes the files of a result that a bank's node sealed: the agreed table, the breaks, the explanations, the seal and an HTML
+ * page. This entry point needs Node.js.
  *
  * @packageDocumentation
  */
@@ -10,4 +11,4 @@ export {
   outcomeFiles,
   type ResultStyle,
   writeOutcome,
-} from './outcome-files.js';
+} from './files/outcome-files.js';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type ReportPage, reportPage } from '../../src/report/html/report-html.js';
+import { type ReportPage, reportPage } from '../../src/report/html/report-page.js';
 import { sampleBank, sampleReport, sampleTimeline } from '../report/html/sample-report.js';
 
 const HOSTILE = `</script><img src=x onerror="window.hacked = true"><script>window.hacked = true</script>`;

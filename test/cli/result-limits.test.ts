@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shareLimit } from '../../src/cli/options.js';
 import { exceededLimits, FAILURES, type Limits } from '../../src/cli/result-limits.js';
-import { differencesOf } from '../../src/report/text/differences.js';
+import { differencesOf } from '../../src/report/model/differences.js';
 import { sampleReport } from '../report/html/sample-report.js';
 import { concordat, refusal } from './built.js';
 import { writeConsortium } from './small-consortium.js';

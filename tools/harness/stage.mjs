@@ -21,7 +21,7 @@ import { Random } from '../../dist/protocol/local/random.js';
 import { manifestDocument, readSeal } from '../../dist/protocol/seal/documents.js';
 import { checkSeal } from '../../dist/protocol/seal/seal.js';
 import { defaultSuite } from '../../dist/protocol/signing/suite.js';
-import { csvLine } from '../../dist/report/csv-text.js';
+import { csvLine } from '../../dist/report/files/formats.js';
 import { EquivocationChecker, signaturesIn } from '../../dist/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../dist/sim/network/message-reader.js';
 import { booksOf, idsOf, parametersOf } from '../../test/campaign/epochs/change.js';

@@ -6,7 +6,7 @@ import { loadTransport } from '../../node/service/connected-bank.js';
 import { inspectNode } from '../../node/service/inspect.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { MessageType } from '../../protocol/wire/messages.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { createTrackedAdversary } from '../../sim/adversaries/tracking.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, replaceFile } from '../../system/output.js';

@@ -29,9 +29,9 @@ import {
   signOverrideSet,
 } from '../../protocol/config/override-set.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import { drawTable } from '../../report/terminal/table.js';
+import { drawTable } from '../../report/terminal/layout.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
 import { replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { readTableFiles, type TableReadResult } from '../../node/datasets/tables.js';
 import { failureLine } from '../../report/terminal/failure.js';
+import { drawTable } from '../../report/terminal/layout.js';
 import type { Paint } from '../../report/terminal/paint.js';
 import { clipped, printable } from '../../report/terminal/printable.js';
-import { drawTable } from '../../report/terminal/table.js';
-import { counted, grouped } from '../../report/text/amount.js';
+import { counted, grouped } from '../../report/text/numbers.js';
 import { applySelection, bankNames, type RowSelection, tableFiles } from '../../sources/bank-tables.js';
 import { type Dialect, PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
 import { readSchemaFile } from '../../sources/schema-file.js';

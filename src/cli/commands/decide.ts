@@ -11,11 +11,11 @@ import {
 } from '../../replication/decisions/terms.js';
 import type { DecisionOutcome } from '../../replication/decisions/types.js';
 import { DECISION_CHOICES } from '../../replication/decisions/votes.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import type { Paint } from '../../report/terminal/paint.js';
-import { counted } from '../../report/text/amount.js';
 import { decisionFacts, decisionHeadline } from '../../report/text/decision.js';
 import { DRY_RUN_FACT, headlinePage } from '../../report/text/facts.js';
+import { counted } from '../../report/text/numbers.js';
 import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../sim/decisions/adversaries.js';
 import type { SimulatedDecision, SimulatedVoter } from '../../sim/decisions/simulate-decision.js';
 import { simulateDecision } from '../../sim/decisions/simulate-decision.js';

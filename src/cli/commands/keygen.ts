@@ -22,7 +22,7 @@ import { type SetupKeys, setupKeys } from '../../protocol/config/setup.js';
 import { keysDocument, readSetupDocument } from '../../protocol/config/setup-documents.js';
 import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { usageError } from '../../system/errors.js';
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';

@@ -13,7 +13,7 @@ import {
   readReceipt,
 } from '../../protocol/seal/receipts/receipt.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import {
   readResult,
   readSignatures,

@@ -6,22 +6,22 @@ import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datas
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import type { ReconcileOptions } from '../../protocol/local/options.js';
 import { reconcile } from '../../reconcile.js';
-import { explainJsonl, jsonText, reconciledCsv, rejectsCsv } from '../../report/artifacts.js';
-import { breaksCsv } from '../../report/breaks-csv.js';
+import { breaksCsv } from '../../report/files/breaks-csv.js';
+import { jsonText } from '../../report/files/formats.js';
+import { explainJsonl, reconciledCsv, rejectsCsv } from '../../report/files/result-texts.js';
 import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../../report/files/tree-file.js';
-import { pageDetails, reportPage } from '../../report/html/report-html.js';
+import { pageDetails, reportPage } from '../../report/html/report-page.js';
+import { detailsJson, differencesOf } from '../../report/model/differences.js';
 import type { ReconcileOutcome } from '../../report/model/dry-run-report.js';
+import { breakLines } from '../../report/terminal/break-lines.js';
+import { label } from '../../report/terminal/layout.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { printable } from '../../report/terminal/printable.js';
-import { label } from '../../report/terminal/table.js';
-import { counted } from '../../report/text/amount.js';
-import { breakLines } from '../../report/text/break-lines.js';
-import { detailsJson, differencesOf } from '../../report/text/differences.js';
-import { noticeLines, parseWarningsFor, parseWarningsOf } from '../../report/text/doubts.js';
+import { summarise } from '../../report/terminal/summary.js';
 import type { Findings } from '../../report/text/findings.js';
 import { isSound } from '../../report/text/findings.js';
-import { expectKnownBanks } from '../../report/text/known-banks.js';
-import { summarise } from '../../report/text/summary.js';
+import { counted } from '../../report/text/numbers.js';
+import { noticeLines, parseWarningsFor, parseWarningsOf } from '../../report/text/parse-warnings.js';
 import {
   applySelection,
   type BankTables,
@@ -30,7 +30,7 @@ import {
   tableFiles,
   tryLocate,
 } from '../../sources/bank-tables.js';
-import { readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
+import { expectKnownBanks, readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
 import { outputError, usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';

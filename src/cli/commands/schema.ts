@@ -1,6 +1,6 @@
 import { Argument, type Command } from 'commander';
-import { jsonText } from '../../report/artifacts.js';
-import { counted } from '../../report/text/amount.js';
+import { jsonText } from '../../report/files/formats.js';
+import { counted } from '../../report/text/numbers.js';
 import { bankNames } from '../../sources/bank-tables.js';
 import { inferSchema } from '../../sources/inference/infer.js';
 import { readSample } from '../../sources/inference/read-sample.js';

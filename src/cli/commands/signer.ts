@@ -16,7 +16,7 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { readManifest } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';

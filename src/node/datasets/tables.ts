@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import { counted } from '../../report/text/amount.js';
+import { counted } from '../../report/text/numbers.js';
 import { type BankTables, type TableFile, tryLocate } from '../../sources/bank-tables.js';
 import { isUrl, splitName } from '../../sources/locate.js';
 import { openSource } from '../../sources/open.js';

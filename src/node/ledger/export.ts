@@ -1,7 +1,6 @@
 /** Exports the break ledger as CSV, XLSX or JSON. */
 
-import { jsonText } from '../../report/artifacts.js';
-import { csvLine, joinedNames, neutralise } from '../../report/csv-text.js';
+import { csvLine, joinedNames, jsonText, neutralise } from '../../report/files/formats.js';
 import { printable } from '../../report/terminal/printable.js';
 import { usageError } from '../../system/errors.js';
 import type { BreakRow } from './ledger.js';

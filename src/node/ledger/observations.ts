@@ -11,7 +11,7 @@ import type { DraftHeader } from '../../protocol/proposal/draft.js';
 import { draftCodec } from '../../protocol/proposal/draft.js';
 import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { nameBreak } from '../../report/model/named-break.js';
 import { Redactor } from '../../report/model/redaction.js';
 import { overrideSetDocument } from './override-sets.js';

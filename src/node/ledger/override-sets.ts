@@ -15,7 +15,7 @@ import {
 } from '../../protocol/config/override-set.js';
 import { matchesJson, readSeal } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { replaceFile } from '../../system/output.js';
 import type { LedgerOptions } from './contract.js';

@@ -3,7 +3,7 @@ import { evidenceName } from '../../protocol/evidence/evidence.js';
 import type { Evidence, Output } from '../../protocol/index.js';
 import { Histogram } from '../../replication/monitor/prometheus.js';
 import { clipped } from '../../report/terminal/printable.js';
-import { evidenceInWords } from '../../report/text/verdict.js';
+import { evidenceInWords } from '../../report/text/bank-words.js';
 import type { OprfStatusTracker } from './oprf-status.js';
 
 /** A snapshot of a node's state, for its metrics, probes and page. */

@@ -6,7 +6,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { OPRF_BATCH_SIZE } from '../../protocol/oprf/messages.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import { counted } from '../../report/text/amount.js';
+import { counted } from '../../report/text/numbers.js';
 import { readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import type { NodeTags, TagEvent, TagStanding, TagWait } from '../oprf/contract.js';

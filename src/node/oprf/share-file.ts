@@ -17,7 +17,7 @@ import { isShareOf } from '../../protocol/oprf/dkg/dkg.js';
 import { dkgHash } from '../../protocol/oprf/dkg/dleq.js';
 import type { Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import type { OprfTerms } from '../../protocol/oprf/terms.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
 import { SECRET_FILE, writeNewFiles } from '../../system/output.js';

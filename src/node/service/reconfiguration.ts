@@ -24,7 +24,7 @@ import { checkSeal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { statementDigest } from '../../protocol/signing/statement.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';

@@ -10,7 +10,7 @@ import {
 } from '../../protocol/seal/cosignatures.js';
 import { isRootSigned } from '../../protocol/seal/receipts/cose.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { readSignatures, signaturesJson, signersBeside } from '../../report/files/tree-file.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';

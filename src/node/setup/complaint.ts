@@ -11,7 +11,7 @@ import { type DkgError, dkgError } from '../../protocol/oprf/dkg/messages.js';
 import type { Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { readManifest } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { writeFile } from '../../system/output.js';
 import { fileOfBank } from '../oprf/share-file.js';
 

@@ -14,7 +14,7 @@ import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
 import { KeyRotation, ROTATION_SHAPES } from '../../protocol/reconfiguration/key-rotation.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/artifacts.js';
+import { jsonText } from '../../report/files/formats.js';
 import { clipped } from '../../report/terminal/printable.js';
 import { asOutput, inputError, outputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';

@@ -12,50 +12,53 @@ import type { Suite } from '../signing/suite.js';
 import { dryRunSecrets } from './dry-run-secrets.js';
 import type { Random } from './random.js';
 
-/** A consortium with everybody's secrets: only a simulator has such a thing. */
+/** A consortium together with the secrets of all its banks. Only a dry run has one. */
 export interface Consortium {
-  /** Signed by all, and verified. */
+  /** The manifest, signed by all banks and verified. */
   readonly manifest: Manifest;
-  /** Each bank's, by its index in the manifest. */
+  /** The secrets of each bank, in the order of the manifest. */
   readonly secrets: readonly BankSecrets[];
-  /** Each bank's share of the key of tags, under the private profile. */
+  /** Each bank's share of the OPRF key. Present under the `private` profile. */
   readonly shares?: readonly Uint8Array[];
 }
 
-/** One bank's keys, secret and public. */
+/** The secret and public keys of one bank. */
 export interface BankKeys {
-  /** Held in the memory of the simulation. */
+  /** The secret keys, held in memory. */
   readonly secrets: BankSecrets;
-  /** Their public halves, as a manifest states them. */
+  /** The public keys, as a manifest states them. */
   readonly publicKeys: ReturnType<typeof publicKeys>;
 }
 
-/** Keys from a mnemonic that `random` decides: whoever knows its seed has them. */
+/** Derives a bank's keys from a seeded generator. Anyone who knows the seed has these keys. */
 export function drawKeys(bls: Bls, random: Random): BankKeys {
   return keysFrom(bls, dryRunSecrets(random.bytes(32)));
 }
 
-/** Keys from a mnemonic that nobody can guess, made of the platform's cryptographic randomness. */
+/** Generates a bank's keys from the platform's cryptographic randomness. */
 export function freshKeys(bls: Bls): BankKeys {
   return keysFrom(bls, deriveSecrets(generateMnemonic(freshBytes())));
 }
 
-/** 32 bytes of the platform's cryptographic randomness. Nothing below the host of a run may call it. */
+/**
+ * Returns 32 bytes of the platform's cryptographic randomness. Only the host of a run may call this, never
+ * the core.
+ */
 export function freshBytes(): Uint8Array {
   return globalThis.crypto.getRandomValues(new Uint8Array(32));
 }
 
-/** The BLS keys of those that were made here, of their secrets. */
+/** The BLS keys that were derived in this process, and whose possession is therefore certain. */
 const ownProvenKeys = new WeakMap<BankKeys, ProvenKey>();
 
-/** The keys that belong to these secrets. */
+/** Derives the public keys that belong to `secrets`. */
 export function keysFrom(bls: Bls, secrets: BankSecrets): BankKeys {
   const keys = { secrets, publicKeys: publicKeys(bls, secrets) };
   ownProvenKeys.set(keys, secrets.use('bls', ProvenKey.ofSecret));
   return keys;
 }
 
-/** A suite that spends no pairing on whether somebody has a secret that this process has. */
+/** Returns a suite that skips the pairing check of possession for keys that were derived in this process. */
 function trustingOwnKeys(suite: Suite, keys: readonly BankKeys[]): Suite {
   const own = keys.flatMap((each) => ownProvenKeys.get(each) ?? []);
   const proveKey: Bls['proveKey'] = (key, possession) =>
@@ -64,11 +67,11 @@ function trustingOwnKeys(suite: Suite, keys: readonly BankKeys[]): Suite {
 }
 
 /**
- * Sets up a consortium the way real banks do it: a mnemonic for each, keys and proofs of possession from it, shares of
- * the genesis seed committed and then opened, and a manifest signed by all and verified. It is marked as a rehearsal,
- * whatever the keys: all of them were in one process. Proofs of possession that were made here are not checked again.
+ * Creates a consortium by the same steps as real banks: a mnemonic for each bank, keys and proofs of possession derived from it,
+ * committed and opened shares of the genesis seed, and a manifest that all sign. The manifest is always marked as a dry run, because
+ * all keys were in one process. Proofs of possession that were made here are not verified again.
  *
- * @throws `TOO_MANY_FAULTS` when the banks cannot bear the faults
+ * @throws `TOO_MANY_FAULTS` if there are too few banks to tolerate `faults`
  * @example
  * ```ts
  * import { bls } from 'concordat/crypto';
@@ -97,15 +100,18 @@ export function createConsortium(options: {
   readonly suite: Suite;
   readonly random: Random;
   readonly parameters?: Partial<ProtocolParameters>;
-  /** Where statistics are to be proven; the parameters that go with that are then the defaults. */
+  /** Requires proofs of statistics. `statistics` then defaults to `aggregate`. */
   readonly proofs?: ProofTerms | undefined;
-  /** Of each bank, when they were made before: making them takes longer than an epoch. */
+  /** Existing keys of each bank. Passing them saves time: deriving keys takes longer than a small epoch. */
   readonly keys?: readonly BankKeys[] | undefined;
-  /** For the private profile: the banks then generate a key of tags, and `statistics` is `none` by default. */
+  /**
+   * Selects the `private` profile with these limits. The banks generate an OPRF key, and `statistics`
+   * defaults to `none`.
+   */
   readonly guessing?: OprfLimits | undefined;
-  /** The consortium that this one succeeds. Its key of tags is shared anew where the rules allow that. */
+  /** The previous configuration, for a reconfiguration. Its OPRF key is reshared if the rules allow that. */
   readonly before?: Consortium | undefined;
-  /** A new key of tags all the same. */
+  /** Generates a new OPRF key even if the previous one could be reshared. */
   readonly newKey?: boolean | undefined;
 }): Consortium {
   const { ids, faults, schema, suite, random, guessing, before, newKey } = options;
@@ -120,6 +126,7 @@ export function createConsortium(options: {
         faults,
         entropy: hash(
           'simulation',
+          // The label is part of the derivation: changing it would change the keys of every seed.
           random.fork('tag key').bytes(32),
           ...keys.map(({ secrets }) => secrets.vault),
         ),

@@ -6,14 +6,14 @@ import { type NodeCrypto, nodeCrypto } from '../../crypto/hashes/node-crypto.js'
 import { sha256 } from '../../crypto/hashes/sha256.js';
 import { BankSecrets, deriveSecrets, generateMnemonic, KEY_PATHS } from '../../crypto/keys/keys.js';
 
-/** The indices of a path, 4 bytes each. */
+/** Returns the indices of a derivation path, as 4 big-endian bytes each. */
 const pathIndices = (path: string): Uint8Array[] =>
   path
     .split('/')
     .slice(1)
     .map((step) => uint64(Number.parseInt(step, 10) + (step.endsWith("'") ? 2 ** 31 : 0)).subarray(4));
 
-/** EIP-2333, derive_child_SK. */
+/** Derives a child key, as `derive_child_SK` of EIP-2333. */
 function blsChild(host: NodeCrypto, parent: Uint8Array, index: Uint8Array): Uint8Array {
   const half = (key: Uint8Array) => new Uint8Array(host.hkdfSync('sha256', key, index, '', 32 * 255));
   const lamport = concatBytes(half(parent), half(parent.map((byte) => ~byte)));
@@ -21,7 +21,7 @@ function blsChild(host: NodeCrypto, parent: Uint8Array, index: Uint8Array): Uint
   return hkdfModR(sha256(lamport));
 }
 
-/** SLIP-0010 on ed25519. */
+/** Derives the ed25519 key at a path, as in SLIP-0010. */
 const edwardsKey = (seed: Uint8Array, path: string): Uint8Array =>
   pathIndices(path)
     .reduce(
@@ -32,8 +32,9 @@ const edwardsKey = (seed: Uint8Array, path: string): Uint8Array =>
     .subarray(0, 32);
 
 /**
- * What `deriveSecrets` gives for the mnemonic of these 32 bytes, by the host's PBKDF2 and HKDF where it has them: a simulation
- * makes the keys of all banks. Not for keys that are to be secret, since nothing is overwritten on the way.
+ * Returns the same secrets as `deriveSecrets` for the mnemonic of these 32 bytes, but faster: a dry run
+ * derives the keys of all banks. It uses Node's PBKDF2 and HKDF if they are available. Do not use it for real
+ * keys, because intermediate values are not erased.
  */
 export function dryRunSecrets(entropy: Uint8Array): BankSecrets {
   const mnemonic = generateMnemonic(entropy);

@@ -5,8 +5,8 @@ interface Queued<T> {
 }
 
 /**
- * Events in order of time, and those of one time in the order they were added: a binary heap. Nothing about the order
- * is left to the engine, since the trace of a run must be the same everywhere.
+ * A priority queue of events in virtual time, as a binary heap. Events with equal times leave in the order in
+ * which they were added, so that a run is the same on every platform.
  */
 export class EventQueue<T> {
   readonly #heap: Queued<T>[] = [];
@@ -16,7 +16,7 @@ export class EventQueue<T> {
     return this.#heap.length;
   }
 
-  /** The time of the event that comes next, undefined when there is none. */
+  /** The time of the next event, or undefined if the queue is empty. */
   get nextAt(): number | undefined {
     return this.#heap[0]?.at;
   }
@@ -35,7 +35,7 @@ export class EventQueue<T> {
     heap[hole] = item;
   }
 
-  /** Removes the event that comes next and returns it, undefined when there is none. */
+  /** Removes and returns the next event, or undefined if the queue is empty. */
   take(): T | undefined {
     const heap = this.#heap;
     const first = heap[0];
@@ -44,7 +44,7 @@ export class EventQueue<T> {
     return first?.event;
   }
 
-  /** Puts `item` in the place of the root, and then as far down as it belongs. */
+  /** Replaces the root by `item` and sifts it down. */
   #sink(item: Queued<T>): void {
     const heap = this.#heap;
     let hole = 0;

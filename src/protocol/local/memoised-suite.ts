@@ -9,9 +9,10 @@ import { methodsOf } from '../signing/counting-suite.js';
 import type { DispersalScheme, Suite } from '../signing/suite.js';
 
 /**
- * A suite whose pure verifications are computed once for all simulated banks: each is a function of its arguments, so
- * the tenth bank to check a certificate would compute what the first did. Every bank's count still goes up.
- * It forgets nothing, so it is for rehearsals and not for a node.
+ * Returns a suite that computes each verification once for all banks of a dry run. A verification depends
+ * only on its arguments, so the tenth bank to check a certificate would repeat the work of the first.
+ *
+ * The cache is never evicted, so this suite is unsuitable for a node.
  */
 export function memoisedSuite(suite: Suite): Suite {
   const known = new Map<string, unknown>();
@@ -59,7 +60,10 @@ export function memoisedSuite(suite: Suite): Suite {
   };
 }
 
-/** Decodes each header once, the refused ones too: refusing one is as dear as taking it. */
+/**
+ * Decodes each dealing header once. Refusals are cached too, because refusing a header costs as much as
+ * accepting it.
+ */
 function memoisedDispersal(
   dispersal: DispersalScheme,
   once: <T>(operation: string, parts: readonly Uint8Array[], compute: () => T) => T,
@@ -84,7 +88,7 @@ function memoisedDispersal(
       decoded('statistics', [uint64(threshold), uint64(width), ...commitments], () =>
         dispersal.statistics(threshold, width, commitments),
       ),
-    // Each was decoded once, so that equal ones are one object.
+    // Decoding is cached, so equal sharings are the same object and can be compared by identity.
     sum: (sharings) => {
       const [first] = sharings;
       const known = first && sums.get(first);
@@ -97,7 +101,7 @@ function memoisedDispersal(
   };
 }
 
-/** What `compute` returned, or the typed error that it threw. */
+/** Returns the value of `compute`, or the typed error that it threw. */
 function settled<T>(compute: () => T): { readonly value: T } | { readonly refusal: Error } {
   try {
     return { value: compute() };

@@ -17,37 +17,48 @@ import { optionError } from './option-error.js';
 import type { Random } from './random.js';
 
 /**
- * What makes a simulation's proofs, under the development keys: `await openProver({ keys: 'development' })` of `concordat/zk` for
- * real ones. `'stand-in'` checks the circuit's relation in plain arithmetic and makes a proof by the keys' trapdoor, which it
- * verifies by making it again: that tests the protocol, and says nothing of the circuit or of what proofs cost.
+ * The prover of a dry run, which uses the development keys. For real proofs pass `await openProver({ keys:
+ * 'development' })` of `concordat/zk`.
+ *
+ * `'stand-in'` checks the circuit's relation in plain arithmetic, makes a proof with the keys' trapdoor, and
+ * verifies it by making it again. That tests the protocol, but neither the circuit nor the cost of proofs.
  */
 export type DryRunProver =
   | 'stand-in'
   | {
-      /** One proof for each witness. */
+      /** Returns one proof for each witness. */
       proveSync(witnesses: readonly ChunkWitness[]): Uint8Array[];
     };
 
-/** How a simulation that requires proofs comes by them. */
+/** The settings of a dry run that requires proofs. */
 export interface DryRunProofs {
-  /** What proves. */
+  /** The prover that all banks use. */
   readonly prover: DryRunProver;
-  /** As in the manifest's terms; by default as many as can be. */
+  /**
+   * The most rows that a bank may have to prove, for the manifest. The default is the largest possible
+   * number.
+   */
   readonly maxRows?: number;
-  /** Milliseconds by which the work is measured; nothing is without it. */
+  /** A clock in milliseconds for timing the work. Without it, all times are reported as 0. */
   readonly clock?: () => number;
-  /** Told, in words, when a bank begins to prove. */
+  /** Called with a short description when a bank starts to prove. */
   readonly onProgress?: ((text: string) => void) | undefined;
 }
 
-/** Development keys, and ten Δ for proofs: long enough that a wait which forgot them would show. */
+/**
+ * Returns proof terms with the development keys. The proving time of 10Δ is long enough to expose a timeout
+ * that ignores it.
+ */
 export const dryRunProofTerms = ({ maxRows }: DryRunProofs, schema: Schema, deltaMs: number): ProofTerms => ({
   ...developmentTerms(),
   maxRows: maxRows ?? maxProvenRows(schema),
   provingTime: Math.ceil(10 * deltaMs),
 });
 
-/** Does the `prove` and `verify` outputs of all banks of a simulation. A dealer's claims are verified once, for all that ask. */
+/**
+ * Answers the `prove` and `verify` outputs of all banks of a dry run. Each dealer's claims are verified once
+ * for all banks.
+ */
 export class ProofHost {
   readonly #verdicts = new Map<string, { readonly falseClaim: number | null; readonly ms: number }>();
 
@@ -59,7 +70,10 @@ export class ProofHost {
     if (manifest.proofs && !options) optionError('proofs', 'is missing, and the manifest requires them');
   }
 
-  /** The answer, and the simulated milliseconds until it comes: a proving and a verification take less than `provingTime`. */
+  /**
+   * Does the requested work and adds it to `cost`. Returns the answer and its virtual delay in milliseconds,
+   * which is below half of `provingTime`, so that proving and verifying together fit into it.
+   */
   answer(bank: number, request: ProofRequest, cost: ProofCost): { answer: ProofAnswer; after: number } {
     const { prover, clock = () => 0, onProgress } = this.options!;
     const terms = this.manifest.proofs!;

@@ -2,22 +2,22 @@ import { utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 
-/** What {@link Random} throws. */
+/** The errors of {@link Random}. */
 export type RandomError =
-  /** The seed is no whole number from 0. */
+  /** A numeric seed is not a safe integer. */
   | { readonly code: 'RANDOM_SEED_INVALID'; readonly seed: number }
-  /** An argument is no whole number in range. */
+  /** An argument is not a whole number in the allowed range. */
   | { readonly code: 'RANDOM_BOUND_INVALID'; readonly argument: string; readonly got: number }
-  /** An empty list. */
+  /** The list to pick from is empty. */
   | { readonly code: 'RANDOM_NOTHING_TO_PICK' };
 
 const rotate = (x: number, by: number): number => (x << by) | (x >>> (32 - by));
 
 /**
- * The generator xoshiro128** 1.1 of Blackman and Vigna, over the given state, which it changes.
+ * Creates the generator xoshiro128** 1.1 of Blackman and Vigna. It updates `state` in place.
  *
- * @param state four 32-bit words, not all zero: from zero it yields only zeros
- * @returns a function that gives the next unsigned 32-bit number
+ * @param state four 32-bit words, not all zero
+ * @returns a function that returns the next unsigned 32-bit number
  */
 export function xoshiro128(state: Uint32Array): () => number {
   return () => {
@@ -34,20 +34,21 @@ export function xoshiro128(state: Uint32Array): () => number {
 }
 
 /**
- * The only source of chance in a simulation: a stream of numbers that its seed decides, the same on every platform.
+ * A seeded pseudo-random generator that gives the same stream on every platform. All chance in a dry run
+ * comes from it.
  *
- * Seeds and labels go through SHA-256, so neighbouring seeds give unrelated streams. The output is *not*
- * cryptographically secure (xoshiro128** can be predicted from a few outputs): keys made from it are for simulated
- * banks only.
+ * Seeds and labels are hashed with SHA-256, so neighbouring seeds give unrelated streams. The output is *not*
+ * cryptographically secure: xoshiro128** can be predicted from a few outputs. Use keys derived from it only
+ * in dry runs.
  */
 export class Random {
   readonly #key: Uint8Array;
   readonly #uint32: () => number;
 
   /**
+   * Creates a generator.
    * @param seed a safe integer, a text or bytes; the number 1 and the text "1" are different seeds
-   * @throws {@link RandomError} `RANDOM_SEED_INVALID` for a number that is not a safe integer, of which two could look
-   * alike
+   * @throws {@link RandomError} `RANDOM_SEED_INVALID` for a number that is not a safe integer
    */
   constructor(seed: number | string | Uint8Array) {
     this.#key = seedKey(seed);
@@ -56,28 +57,28 @@ export class Random {
   }
 
   /**
-   * A stream of its own for one purpose. It depends on this one's seed and on `label`, not on what was drawn so far:
-   * a draw that is added in one place changes nothing anywhere else. The same label gives the same stream again.
+   * Returns an independent stream for one purpose. It depends only on this generator's seed and on `label`,
+   * so adding a draw in one place changes nothing elsewhere. The same label gives the same stream again.
    */
   fork(label: string): Random {
     return new Random(hash('simulation', utf8('fork'), this.#key, utf8(label)));
   }
 
-  /** A number of 53 random bits in [0, 1). */
+  /** Returns a number in [0, 1) with 53 random bits. */
   next(): number {
     return this.#uint53() / 2 ** 53;
   }
 
   /**
-   * Whether something of this probability happens; it takes one draw whatever the probability is.
-   * @param probability 0 is never, 1 always
+   * Returns true with the given probability. It consumes one draw whatever the probability is.
+   * @param probability from 0 (never) to 1 (always)
    */
   chance(probability: number): boolean {
     return this.next() < probability;
   }
 
   /**
-   * An integer from 0 to `bound` − 1, each as likely as the others: draws that would favour some are drawn again.
+   * Returns a uniform integer from 0 to `bound` − 1, by rejection sampling.
    * @param bound 1 to 2^53 − 1
    * @throws {@link RandomError} `RANDOM_BOUND_INVALID`
    */
@@ -93,6 +94,7 @@ export class Random {
   }
 
   /**
+   * Returns random bytes.
    * @param length 0 to 2^32 − 1
    * @throws {@link RandomError} `RANDOM_BOUND_INVALID`
    */
@@ -106,7 +108,7 @@ export class Random {
     return out;
   }
 
-  /** The items in a random order, each order as likely as the others (Fisher-Yates); `items` stays as it is. */
+  /** Returns a uniformly shuffled copy of `items` (Fisher-Yates). */
   shuffle<T>(items: readonly T[]): T[] {
     const out = [...items];
     for (let i = out.length - 1; i > 0; i--) {
@@ -117,8 +119,8 @@ export class Random {
   }
 
   /**
-   * One of the items.
-   * @throws {@link RandomError} `RANDOM_NOTHING_TO_PICK` when there is none
+   * Returns one of the items, uniformly.
+   * @throws {@link RandomError} `RANDOM_NOTHING_TO_PICK` if there are none
    */
   pick<T>(items: readonly T[]): T {
     if (items.length === 0)
@@ -135,7 +137,10 @@ export class Random {
   }
 }
 
-/** 32 bytes of a seed; its type is among them, so that no text is mistaken for a number or for bytes. */
+/**
+ * Hashes a seed to 32 bytes. The seed's type is hashed too, so that a text never collides with a number or
+ * with bytes.
+ */
 function seedKey(seed: number | string | Uint8Array): Uint8Array {
   if (seed instanceof Uint8Array) return hash('simulation', utf8('bytes'), seed);
   if (typeof seed === 'string') return hash('simulation', utf8('text'), utf8(seed));
@@ -150,6 +155,6 @@ function seedKey(seed: number | string | Uint8Array): Uint8Array {
 function boundError(argument: string, got: number): never {
   throw new ConcordatError<RandomError>(
     { code: 'RANDOM_BOUND_INVALID', argument, got },
-    `"${argument}" is ${got}, which is no size to draw from`,
+    `"${argument}" is ${got}, which is not a valid size`,
   );
 }

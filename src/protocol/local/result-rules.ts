@@ -9,31 +9,38 @@ import { optionError } from './option-error.js';
 export type Reconcile = (request: ReconcileRequest) => Outcome;
 
 /**
- * How the result is computed from the agreed inputs; without any of these, by the rules of the schema alone.
+ * Functions that change how the result is computed from the agreed inputs. Without any, the schema's rules
+ * decide.
  *
- * All of it runs as the host's effect, outside the protocol core, once for each bank and epoch. It must be deterministic
- * and the same at every bank. A function that is not costs termination, never agreement: executors come to different
- * results, and where fewer than 2f + 1 of them agree nothing is sealed.
+ * The host runs them outside the protocol core, once for each bank and epoch. They must be deterministic and
+ * the same at every bank. Otherwise termination is lost, but never agreement: executors compute different
+ * results, and nothing is sealed unless 2f + 1 of them agree.
  */
 export interface ResultRules {
   /**
-   * Rules for the fields whose schema says `{ "function": NAME }`, by that name. What one throws, or returns that is no
-   * resolution, leaves its field unresolved.
+   * The rule for each field whose schema says `{ "function": NAME }`, by that name. If a rule throws or
+   * returns an invalid resolution, its field stays unresolved.
    */
   readonly functions?: Readonly<Record<string, Resolver>>;
-  /** Asked first, about every disputed key: see {@link DecideKey}. Unanimous, settled and unvouched keys stay as they are. */
+  /**
+   * A function that is consulted first for every disputed key. It cannot change unanimous, settled or
+   * unvouched keys.
+   */
   readonly decide?: DecideKey;
   /**
-   * Computes the whole result, instead of the built-in rules and of `functions` and `decide`, which may not be given
-   * beside it. Every bound that the built-in rules keep against f liars is then its author's duty, as is a `root` that
-   * commits to all that is decided: banks sign that root and nothing else. What it throws comes out of the run.
+   * A function that computes the whole result. It replaces the built-in rules, and cannot be combined with
+   * `functions` or `decide`.
+   *
+   * Its author must then limit the influence of f Byzantine banks as the built-in rules do, and return a
+   * `root` that commits to everything decided, because banks sign only that root. An exception from it ends
+   * the run.
    */
   readonly reconcile?: Reconcile;
 }
 
 /**
- * The function that these rules make.
- * @throws `OPTION_INVALID` for rules beside a `reconcile` that would ignore them
+ * Returns the function that computes a result under these rules.
+ * @throws `OPTION_INVALID` if `reconcile` is combined with rules that it would ignore
  */
 export function reconcileFunctionOf({ functions, decide, reconcile }: ResultRules): Reconcile {
   if (reconcile) {
@@ -48,12 +55,12 @@ export function reconcileFunctionOf({ functions, decide, reconcile }: ResultRule
   return (request) => reconcileOutcome(request, rules);
 }
 
-/** The rules among these options, and nothing else. */
+/** Picks the result rules out of a larger options object. */
 export function resultRulesOf({ functions, decide, reconcile }: ResultRules): ResultRules {
   return { ...(functions && { functions }), ...(decide && { decide }), ...(reconcile && { reconcile }) };
 }
 
-/** The host's rules as parameters of a report: which there are, since code cannot be shown. None for none. */
+/** Returns the names of the given rules as a report parameter, or no parameter if there are none. */
 export function describeRules(rules: ResultRules): Readonly<Record<string, string>> {
   const { functions = {}, decide, reconcile } = rules;
   const given = [
@@ -65,7 +72,8 @@ export function describeRules(rules: ResultRules): Readonly<Record<string, strin
 }
 
 /**
- * Refuses a function that no field of the schema names: it would have no effect, and its name is misspelt.
+ * Refuses a function that no field of the schema names. It would have no effect, so its name is probably
+ * misspelt.
  * @throws `OPTION_INVALID`
  */
 export function expectFunctions(schema: Schema, functions: ResultRules['functions'] = {}): void {

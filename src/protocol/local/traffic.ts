@@ -1,30 +1,30 @@
-/** A number of messages and their bytes. */
+/** A number of messages and their total size. */
 export interface Volume {
-  /** How many. */
+  /** The number of messages. */
   readonly messages: number;
-  /** Their bytes. */
+  /** Their total size in bytes. */
   readonly bytes: number;
 }
 
 /**
- * What went over the wire: the messages' own bytes, without headers of the transport. Every transmission counts,
- * retransmissions and duplicates too; it is `sent` when it leaves and `received` when it arrives, so that what was
- * lost or is under way shows in `sent` alone.
+ * The traffic of a run, in message bytes without transport headers. Every transmission counts, including
+ * retransmissions and duplicates. A message that was lost or is still in flight appears in `sent` but not in
+ * `received`.
  */
 export interface Traffic {
-  /** All of it, as it is sent. */
+  /** All transmissions. */
   readonly total: Volume;
-  /** By the label of the message, in the order in which labels first appeared. */
+  /** The transmissions by message label, in the order in which the labels first appeared. */
   readonly byLabel: Readonly<Record<string, Volume>>;
-  /** By bank. */
+  /** The transmissions of each bank, by index. */
   readonly sent: readonly Volume[];
-  /** By bank. */
+  /** The arrivals at each bank, by index. */
   readonly received: readonly Volume[];
 }
 
 const NONE: Volume = { messages: 0, bytes: 0 };
 
-/** Counts traffic. */
+/** Counts the messages and bytes that banks send and receive. */
 export class TrafficMeter {
   readonly #byLabel = new Map<string, Volume>();
   readonly #sent: Volume[];
@@ -46,7 +46,7 @@ export class TrafficMeter {
     this.#received[to] = plus(this.#received[to]!, bytes);
   }
 
-  /** What was counted so far; it does not change afterwards. */
+  /** Returns an immutable copy of the counts so far. */
   snapshot(): Traffic {
     return {
       total: this.#total,
@@ -57,7 +57,7 @@ export class TrafficMeter {
   }
 }
 
-/** The traffic between two snapshots of one meter. Labels that did not appear in between are left out. */
+/** Returns the traffic between two snapshots of one meter. Labels without traffic in between are left out. */
 export function trafficBetween(earlier: Traffic, later: Traffic): Traffic {
   const byLabel = Object.entries(later.byLabel)
     .map(([label, volume]) => [label, minus(volume, earlier.byLabel[label])] as const)
@@ -70,7 +70,7 @@ export function trafficBetween(earlier: Traffic, later: Traffic): Traffic {
   };
 }
 
-/** The most bytes that one bank sent and received together. */
+/** Returns the most bytes that any one bank sent and received together. */
 export function maxBytesPerBank({ sent, received }: Traffic): number {
   return Math.max(0, ...sent.map((volume, bank) => volume.bytes + received[bank]!.bytes));
 }

@@ -1,18 +1,21 @@
-import { loadBls } from '../../crypto/bls/bls-load.js';
-import { defaultSuite } from '../signing/suite.js';
-import { readManifest, readSeal } from './documents.js';
-import {
-  checkPartitionSeals,
-  checkPartitions,
-  type PartitionsDocument,
-  partitionsSummary,
-  type VerifiedPartitions,
-} from './partitions.js';
-import { checkSeal, type VerifiedSeal } from './seal.js';
+import type { PartitionsDocument, VerifiedPartitions } from './partitions.js';
+import type { VerifiedSeal } from './seal.js';
+
+/** Loads the checks and their cryptography on first use, which keeps `import 'concordat'` fast. */
+async function loadVerifier() {
+  const [{ loadBls }, { defaultSuite }, documents, seals, partitions] = await Promise.all([
+    import('../../crypto/bls/bls-load.js'),
+    import('../signing/suite.js'),
+    import('./documents.js'),
+    import('./seal.js'),
+    import('./partitions.js'),
+  ]);
+  return { suite: defaultSuite(await loadBls()), ...documents, ...seals, ...partitions };
+}
 
 /**
  * Verifies a seal document against a manifest document, offline: the manifest's keys and signatures, the
- * certificates in the seal, and all its evidence. {@link checkSeal} lists what a valid seal guarantees. Only
+ * certificates in the seal, and all its evidence. `checkSeal` of `concordat/protocol` lists what a valid seal guarantees. Only
  * classical signatures are verified; for post-quantum ones use `checkCosignatures` of `concordat/protocol`.
  *
  * @param manifest parsed JSON of any shape, such as that of `manifest.json`
@@ -39,7 +42,7 @@ import { checkSeal, type VerifiedSeal } from './seal.js';
  * ```
  */
 export async function verifySeal(manifest: unknown, seal: unknown): Promise<VerifiedSeal> {
-  const suite = defaultSuite(await loadBls());
+  const { suite, readManifest, readSeal, checkSeal } = await loadVerifier();
   const verified = readManifest(manifest, suite);
   return checkSeal(verified, readSeal(seal, verified), suite);
 }
@@ -54,7 +57,7 @@ export async function verifySeal(manifest: unknown, seal: unknown): Promise<Veri
 export async function sealOverSeals(
   parts: readonly Readonly<Record<'manifest' | 'seal', unknown>>[],
 ): Promise<PartitionsDocument> {
-  const suite = defaultSuite(await loadBls());
+  const { suite, readManifest, checkPartitionSeals, partitionsSummary } = await loadVerifier();
   const partitions = parts.map((part) => ({ manifest: part?.manifest, seal: part?.seal }));
   const verified = checkPartitionSeals(readManifest(parts[0]?.manifest, suite), partitions, suite);
   return { ...partitionsSummary(verified), partitions: partitions as PartitionsDocument['partitions'] };
@@ -69,6 +72,6 @@ export async function sealOverSeals(
  * @throws `PARTITIONS_…`, `PARTITION_…`, or the errors of {@link verifySeal}
  */
 export async function verifyPartitions(manifest: unknown, document: unknown): Promise<VerifiedPartitions> {
-  const suite = defaultSuite(await loadBls());
+  const { suite, readManifest, checkPartitions } = await loadVerifier();
   return checkPartitions(readManifest(manifest, suite), document, suite);
 }

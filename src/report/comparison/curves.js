@@ -1,11 +1,11 @@
-// Runs in the page of a comparison: draws each figure over the number of banks, from the JSON beside it.
+// Runs in a comparison page. Plots each measure against the number of banks, from the page's JSON data.
 const data = JSON.parse(document.getElementById('figures').textContent);
 const root = document.documentElement;
 const { Chart } = window;
 const colour = (name) => getComputedStyle(root).getPropertyValue(`--${name}`).trim();
 Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
 
-/** The powers of ten around some values. */
+/** Returns the powers of ten that span the values. */
 function decades(values) {
   const low = Math.floor(Math.log10(Math.min(...values)));
   const high = Math.max(low + 1, Math.ceil(Math.log10(Math.max(...values))));

@@ -1,6 +1,6 @@
 import type { Comparison } from '../model/comparison.js';
+import { type Cell, type Column, drawTable, wrapped } from '../terminal/layout.js';
 import type { Paint } from '../terminal/paint.js';
-import { type Cell, type Column, drawTable, wrapped } from '../terminal/table.js';
 import { isSound } from '../text/findings.js';
 import {
   type AnyRow,
@@ -18,7 +18,7 @@ const WIDTH = 78;
 const left = (title: string): Column => ({ title, align: 'left' });
 const right = (title: string): Column => ({ title, align: 'right' });
 
-/** A comparison for a terminal of 80 columns. */
+/** Returns a comparison of protocols as lines for a terminal of 80 columns. */
 export function comparisonLines(comparison: Comparison, faults: FaultDescriptions, paint: Paint): string[] {
   return partsOf(comparison)
     .flatMap((part) => [

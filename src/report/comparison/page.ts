@@ -3,8 +3,8 @@ import { type Html, html } from '../html/html.js';
 import { pageShell, type Section } from '../html/page-shell.js';
 import { dataTable, numberCell } from '../html/table.js';
 import type { Comparison } from '../model/comparison.js';
-import { byteSize, counted } from '../text/amount.js';
 import { isSound } from '../text/findings.js';
+import { byteSize, counted } from '../text/numbers.js';
 import {
   type AnyRow,
   behaviour,
@@ -17,14 +17,14 @@ import {
   textbookValue,
 } from './words.js';
 
-/** Told apart by shape as well as by colour. */
+/** The style of each protocol's series. They differ in shape as well as in colour. */
 const LOOKS = [
   { colour: 'blue', mark: '●', point: 'circle' },
   { colour: 'amber', mark: '■', point: 'rect' },
   { colour: 'green', mark: '▲', point: 'triangle' },
 ] as const;
 
-/** A comparison as one page that needs nothing else. */
+/** Renders a comparison of protocols as one self-contained HTML page. */
 export function comparisonPage(comparison: Comparison, faults: FaultDescriptions, command: string): string {
   const parts = partsOf(comparison);
   const figures = parts.map((part) => part.measures.map((measure) => figureOf(part, measure)));
@@ -46,13 +46,13 @@ export function comparisonPage(comparison: Comparison, faults: FaultDescriptions
     .slice(-parts[0]!.protocols.length)
     .map(
       (row) =>
-        html`<div class="tile"><dt>${row.protocol} among ${row.banks} banks: ${byteSize(row.bytes)}, ${row.delays} delays; bears ${row.faults} that ${row.protocol === 'raft' ? 'crash, and no liar' : 'lie'}</dt><dd>${counted(row.messages, 'message')}</dd></div>`,
+        html`<div class="tile"><dt>${row.protocol} among ${row.banks} banks: ${byteSize(row.bytes)}, ${row.delays} delays; tolerates ${row.faults} ${row.protocol === 'raft' ? 'crashed, but no Byzantine bank' : 'Byzantine'}</dt><dd>${counted(row.messages, 'message')}</dd></div>`,
     );
   return pageShell({
     title: 'Protocols side by side',
     first: html`<h1>Protocols side by side</h1><p class="soft">${counted(rows.length, 'run')} in one simulator, with real signatures.</p>
 <p class="verdict ${broken === 0 ? 'good' : 'bad'}">${broken === 0 ? '✔ each kept what it promises' : `✘ a promise was broken in ${counted(broken, 'run')}`}</p><dl class="tiles">${tiles}</dl>`,
-    sections: [...sections, { id: 'again', title: 'The same again', content: html`<pre>${command}</pre>` }],
+    sections: [...sections, { id: 'again', title: 'Run it again', content: html`<pre>${command}</pre>` }],
     figures: figures.flat(),
     drawing: new URL('./curves.js', import.meta.url),
   });
@@ -92,7 +92,7 @@ function underFaults({ faulty, protocols, title }: ComparisonPart, faults: Fault
     const facts = [
       counted(row.messages, 'message'),
       row.viewChanges && counted(row.viewChanges, 'view change'),
-      row.proven && 'liar proven',
+      row.proven && 'fault proven',
     ];
     return html`<td data-title="${row.protocol}"><div><b class="${isSound(row) ? 'good' : 'bad'}">${behaviour(row)}</b><br><span class="soft">${row.violations[0] ?? facts.filter(Boolean).join(', ')}</span></div></td>`;
   };
@@ -104,5 +104,5 @@ function underFaults({ faulty, protocols, title }: ComparisonPart, faults: Fault
     faulty.flat().filter(({ promised }) => !promised),
     'protocol',
   );
-  return html`${dataTable(['Fault', ...protocols], rows, `${title}, under faults`, { stacks: true })}<p class="soft">One run each, with how long it took; that follows from default timeouts more than from the protocol. Under liars ${modest.join(', ')} promises nothing.</p>`;
+  return html`${dataTable(['Fault', ...protocols], rows, `${title}, under faults`, { stacks: true })}<p class="soft">Each cell is one run. Its duration depends more on the default timeouts than on the protocol. Under Byzantine faults ${modest.join(', ')} promises nothing.</p>`;
 }

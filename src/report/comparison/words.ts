@@ -1,10 +1,11 @@
+// Groups the rows of a comparison of protocols and words them, for both the terminal and the page.
 import type { Comparison, ComparisonRow, OperationsRow } from '../model/comparison.js';
-import { byteSize, counted, duration, grouped } from '../text/amount.js';
+import { byteSize, counted, duration, grouped } from '../text/numbers.js';
 
-/** A row of either kind. */
+/** A row of either part of a comparison. */
 export type AnyRow = ComparisonRow & Partial<OperationsRow>;
 
-/** A figure that protocols are compared by. */
+/** A quantity by which protocols are compared. */
 export interface Measure {
   readonly key: 'messages' | 'bytes' | 'delays' | 'certificateBytes' | 'throughput';
   readonly title: string;
@@ -22,23 +23,23 @@ const COMMON: readonly Measure[] = [
   },
 ];
 
-/** One half of a comparison, as both terminal and page tell it. */
+/** One part of a comparison: the replication engines, or reconciliation. */
 export interface ComparisonPart {
   readonly id: string;
   readonly title: string;
-  /** What was run. */
+  /** A description of the workload. */
   readonly setting: string;
-  /** How to read the figures. */
+  /** An explanation of the figures. */
   readonly note: string;
   readonly measures: readonly Measure[];
   readonly protocols: readonly string[];
-  /** Runs without a fault. */
+  /** The runs without a fault. */
   readonly faultFree: readonly AnyRow[];
-  /** The others: of each fault and size one for each protocol. */
+  /** The runs with a fault: for each fault and number of banks, one run of each protocol. */
   readonly faulty: readonly (readonly AnyRow[])[];
 }
 
-/** Those that have rows. */
+/** Returns the parts of a comparison that have rows. */
 export function partsOf({
   parameters: p,
   operations,
@@ -64,7 +65,7 @@ export function partsOf({
   ].filter(({ faultFree }) => faultFree.length > 0);
 }
 
-/** The values of a member, each once, in their order. */
+/** Returns the distinct values of a member, in order of first appearance. */
 export const distinct = <K extends keyof AnyRow>(rows: readonly AnyRow[], key: K): AnyRow[K][] => [
   ...new Set(rows.map((row) => row[key])),
 ];
@@ -100,7 +101,7 @@ const BROKEN: Readonly<Record<string, string>> = {
   acknowledged: 'client misled',
 };
 
-/** What came of a run, in two words or three. */
+/** Describes the outcome of a run in two or three words. */
 export function behaviour({ agreement, violations, durationMs, delays }: AnyRow): string {
   const kind = violations[0]?.split(':')[0];
   if (!agreement) return '✘ disagreement';
@@ -108,7 +109,7 @@ export function behaviour({ agreement, violations, durationMs, delays }: AnyRow)
   return `✔ ${durationMs === undefined ? counted(delays, 'delay') : duration(durationMs)}`;
 }
 
-/** The textbook's value of a figure; empty where it has none. */
+/** Formats the textbook's value of a measure; empty if it has none. */
 export function textbookValue(row: AnyRow, { key, format: shown }: Measure): string {
   const value = row.textbook[key]?.value ?? null;
   return value === null ? '' : shown(value);

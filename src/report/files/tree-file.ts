@@ -13,8 +13,8 @@ import { parseCanonicalValue, receiptError } from '../../protocol/seal/receipts/
 import { parseCsv } from '../../sources/readers/csv/parser.js';
 import { inputError } from '../../system/errors.js';
 import { readInput, readJsonText } from '../../system/input.js';
-import { type CellStyle, compareKeys, jsonText, reconciledCsv } from '../artifacts.js';
-import { neutralise } from '../csv-text.js';
+import { jsonText, neutralise } from './formats.js';
+import { type CellStyle, compareKeys, reconciledCsv } from './result-texts.js';
 
 /** Beside reconciled.csv: what its tree is built from, and who signed its root. */
 export const TREE_FILE = 'tree.json';

@@ -1,14 +1,14 @@
 import { quotedName } from '../../data/resolve/bank-names.js';
-import type { ContestedField } from '../artifacts.js';
-import { isAgreedAbsent, ownSide, URGENCY } from '../breaks-csv.js';
+import { isAgreedAbsent, ownSide, URGENCY } from '../files/breaks-csv.js';
+import type { ContestedField } from '../files/result-texts.js';
 import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-details.js';
 import { clipped as shortened } from '../terminal/printable.js';
 import { type BreakAnalysis, patternInWords } from '../text/advice.js';
-import { counted, distance, grouped } from '../text/amount.js';
+import { counted, distance, grouped } from '../text/numbers.js';
 import { type Html, html } from './html.js';
 import { type ColumnHead, dataTable, numberCell, rowsWithin } from './table.js';
 
-/** A break as the page shows it. */
+/** A break as a page shows it. */
 export type ShownBreak = Pick<
   NamedBreak,
   | 'field'
@@ -24,32 +24,35 @@ export type ShownBreak = Pick<
 > & {
   /** The key's text, or its id. */
   readonly key: string;
-  /** Whether it is its id: hexadecimal, which is no number. */
+  /** True if `key` is the id. An id is hexadecimal and must not be sorted as a number. */
   readonly isId: boolean;
 };
 
-/** Markup that decided breaks may take, and decisions; the rest is in breaks.csv and explain.jsonl. */
+/**
+ * The most characters of markup for decided breaks. The tables of decisions, patterns and advice get a
+ * fraction of it.
+ */
 const MAX_MARKUP = 600_000;
-/** Markup that open breaks may take: what needs a person is cut last. */
+/** The most characters of markup for open breaks. It is larger, because these need a person's attention. */
 const MAX_OPEN_MARKUP = 4_000_000;
-/** Names that are listed one by one. */
+/** The most bank names that are listed in one cell. */
 const MAX_NAMES = 6;
-/** Characters of a key or a value that are shown. */
+/** The most characters of a key or a value that are shown. */
 const MAX_TEXT = 200;
 
 const STATES: Readonly<Record<NamedBreak['state'], string>> = {
-  divergent: 'decided, and somebody holds something else, or nothing',
+  divergent: 'decided, but some bank holds another version or none',
   unresolved: 'no rule could decide it',
-  unvouched: 'so few hold it that all of them may be lying',
+  unvouched: 'so few banks hold it that all of them may be Byzantine',
 };
 
-/** What is said of a side beside its value. */
+/** The note that follows a side's value. */
 const NOTE: Readonly<Partial<Record<NamedSide['holds'], string>>> = {
   agreed: ', as agreed',
   near: ', within tolerance',
 };
 
-/** What the banks of a side hold. */
+/** Describes what the banks of a side hold. */
 function holdingOf(side: NamedSide, sides: readonly NamedSide[]): Html | string {
   const { holds, value, record } = side;
   if (holds === 'empty') return 'empty, which is no claim';
@@ -62,7 +65,7 @@ function holdingOf(side: NamedSide, sides: readonly NamedSide[]): Html | string 
 const recordText = (record: NamedRecord): string =>
   record.map(([field, value]) => `${field} ${value === '' ? '(empty)' : value}`).join(', ');
 
-/** What the banks of a side hold, where its text is not shown. */
+/** Describes a side whose value is not shown. */
 function unshown(side: NamedSide, sides: readonly NamedSide[]): string {
   if (!side.hasRecord) return side.holds === 'agreed' ? 'no record, as agreed' : 'no record';
   if (side.holds === 'hidden') return 'hidden';
@@ -72,21 +75,24 @@ function unshown(side: NamedSide, sides: readonly NamedSide[]): string {
   return isOther ? 'another record, hidden' : 'a record, hidden';
 }
 
-/** What the table of breaks depends on beyond the breaks. */
+/** The facts beyond the breaks that their table depends on. */
 export interface BreaksContext {
-  /** How many banks there are; those that are no inputs are in no side. */
+  /** The number of banks, including those that were not inputs and so are in no side. */
   readonly banks: number;
-  /** Where the breaks are that the page has no room for, e.g. ` in breaks.csv`. */
+  /** The end of the note on breaks that did not fit, such as ` in breaks.csv`. */
   readonly rest: string;
-  /** Whether every key is held alike by all inputs. */
+  /** True if every key is unanimous. */
   readonly isHeldByAll: boolean;
-  /** Whether there is no key at all. */
+  /** True if there are no keys. */
   readonly isEmpty: boolean;
-  /** Name of the bank to which the breaks are told; null where the books of all are shown. */
+  /** The bank for which the page is made, or null if it shows the datasets of all banks. */
   readonly reportOf: string | null;
 }
 
-/** The breaks with every side of each, those that need a person first, searchable by text and state. */
+/**
+ * Renders the breaks and their sides as a table that can be searched and filtered by state. Open breaks come
+ * first.
+ */
 export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContext): Html {
   const { rest, isHeldByAll, isEmpty, reportOf } = context;
   const whose = html`<p class="soft">${whoseReport(reportOf)}</p>`;
@@ -96,16 +102,22 @@ export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContex
       ? html`<p>None: every key has one agreed record, and everybody holds it.</p>`
       : html`<p>None: no bank holds another record of a key than the agreed one. Some do not hold all keys.</p>`;
   const isOpen = ({ state }: ShownBreak): boolean => state !== 'divergent';
-  const [open, decided] = [breaks.filter(isOpen), breaks.filter((each) => !isOpen(each))];
+  const open = breaks.filter(isOpen);
+  const decided = breaks.filter((each) => !isOpen(each));
   const openRows = rowsWithin(MAX_OPEN_MARKUP, breakRows(open, context));
   const decidedRows = rowsWithin(MAX_MARKUP, breakRows(decided, context));
   const states = URGENCY.filter((state) => breaks.some((each) => each.state === state));
   const meanings = states.map((state) => html`<li><b>${state}</b>: ${STATES[state]}</li>`);
   const cut = [...open.slice(openRows.length), ...decided.slice(decidedRows.length)];
   const heads: readonly ColumnHead[] = [
-    ...['Key', 'Field', 'State'],
+    'Key',
+    'Field',
+    'State',
     ...(reportOf === null ? [] : ['Mine']),
-    ...(['Agreed', 'Who holds what', ['Difference'], 'Reason'] as const),
+    'Agreed',
+    'Who holds what',
+    ['Difference'],
+    'Reason',
   ];
   return html`${whose}<ul class="soft plain">${meanings}</ul>
 <form class="search" role="search" data-searches="breaks" hidden>
@@ -118,7 +130,7 @@ ${dataTable(heads, [...openRows, ...decidedRows], 'Breaks', { id: 'breaks', isLo
 
 const whoseReport = (reportOf: string | null): string =>
   reportOf === null
-    ? 'Every value is shown, and every key: this run has the books of all banks. A bank among others sees its own records, the agreed ones, and what was opened to all.'
+    ? 'Every value and key is shown, because this run has the datasets of all banks. In a real consortium a bank sees only its own records, the agreed ones, and what was opened to all.'
     : `The report of ${reportOf}: its own records, the agreed ones, and what was opened to all. What it may not know is hidden.`;
 
 const countsByState = (breaks: readonly ShownBreak[]): string =>
@@ -140,11 +152,14 @@ function* breakRows(breaks: readonly ShownBreak[], context: BreaksContext): Gene
   }
 }
 
-/** One's own value needs no note that it is the agreed one: that stands beside it. */
+/** Drops the note "as agreed" from the reader's own value, because the agreed value is in the next column. */
 const plainOf = ({ holds, value }: NamedSide): NamedSide['holds'] =>
   value !== null && holds !== 'empty' ? 'other' : holds;
 
-/** A key sorts as a number where it is one. An unvouched one has its id, by which other banks know it, below. */
+/**
+ * Renders a key. A numeric key sorts as a number. An unvouched key is followed by its id, by which other
+ * banks know it.
+ */
 function keyCell({ key, isId, keyText = null }: ShownBreak): Html {
   if (isId && keyText !== null && keyText !== key)
     return html`<td data-id><code>${clipped(keyText)}</code> <span class="soft word">id <code>${key}</code></span></td>`;
@@ -177,10 +192,10 @@ function sidesList(sides: readonly NamedSide[], all: number): Html {
 }
 
 /**
- * Names, or who is not among them, or how many there are: a long list would hide the rest of the row. "All but" is said
- * only where it is true of every bank.
- * @param banks how many banks there are
- * @param scope whether names and others together are all inputs, or only some of them
+ * Renders a list of banks briefly: by name, as "all but" a few, or as a count. "All but" is used only if it
+ * is true of the whole consortium.
+ * @param banks the number of banks in the consortium
+ * @param scope whether `names` and `others` together are all inputs, or only some
  */
 export function namesInShort(
   names: readonly string[],
@@ -199,14 +214,14 @@ export function namesInShort(
   return html`${listed(names.slice(0, MAX_NAMES - 1))} and ${grouped(names.length - MAX_NAMES + 1)} more`;
 }
 
-/** A name is not broken at its hyphens, nor parted from its comma. */
+/** Renders names so that a line never breaks at a hyphen in a name or before its comma. */
 const listed = (names: readonly string[]): Html =>
   html`${names.map((name, i) => {
     const isLast = i === names.length - 1;
     return html`<span class="word">${quotedName(name)}${isLast ? '' : ','}</span>${isLast ? '' : ' '}`;
   })}`;
 
-/** How contested fields of disputed keys were decided. */
+/** Renders the decisions on the contested fields of disputed keys. */
 export function decisionsTable(decided: readonly ContestedField[], banks: number, rest: string): Html {
   const rows = rowsWithin(MAX_MARKUP / 2, decisionRows(decided, banks));
   return html`${dataTable(['Key', 'Field', 'Value', 'Rule', 'Supported by', 'Otherwise', ['Margin']], rows, 'Decisions on disputed fields', { id: 'decisions', isLong: true, stacks: true })}${omitted(decided.length - rows.length, rest)}`;
@@ -218,7 +233,7 @@ function* decisionRows(decided: readonly ContestedField[], banks: number): Gener
   }
 }
 
-/** Transformations that make a bank's values of the agreed ones. */
+/** Renders the patterns: systematic transformations from the agreed values to a bank's values. */
 export function patternsList({ patterns }: BreakAnalysis): Html {
   const items = rowsWithin(
     MAX_MARKUP / 4,
@@ -227,13 +242,13 @@ export function patternsList({ patterns }: BreakAnalysis): Html {
   return html`<p class="soft">Each row was tested against the agreed value. Records that are hidden here are not counted.</p><ul>${items}</ul>${omitted(patterns.length - items.length, '')}`;
 }
 
-/** What truth discovery would believe. */
+/** Renders the values that truth discovery would choose for open cells. */
 export function adviceTable({ advice: { note, cells } }: BreakAnalysis, all: number): Html {
   const rows = rowsWithin(
     MAX_MARKUP / 4,
     cells.map(
       ({ key, field, value, banks, vouched }) =>
-        html`<tr><td><code>${clipped(key ?? '')}</code></td><td class="word">${field ?? ''}</td><td class="value">${value === '' ? 'empty' : html`<q>${clipped(value ?? '')}</q>`}</td><td>${namesInShort(banks, [], all, 'some')}</td><td>${vouched ? 'yes' : 'no: all of them may be lying'}</td></tr>`,
+        html`<tr><td><code>${clipped(key ?? '')}</code></td><td class="word">${field ?? ''}</td><td class="value">${value === '' ? 'empty' : html`<q>${clipped(value ?? '')}</q>`}</td><td>${namesInShort(banks, [], all, 'some')}</td><td>${vouched ? 'yes' : 'no: all of them may be Byzantine'}</td></tr>`,
     ),
   );
   const heads = ['Key', 'Field', 'Advised', 'Held by', 'Vouched for'];

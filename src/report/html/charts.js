@@ -1,4 +1,4 @@
-// Runs in the report's page: draws its figures with Chart.js from the JSON beside it, in the colours of the style sheet.
+// Runs in a report page. Draws the charts with Chart.js from the page's JSON data, in the style sheet's colours.
 const data = JSON.parse(document.getElementById('figures').textContent);
 const root = document.documentElement;
 const { Chart } = window;
@@ -7,7 +7,7 @@ Object.assign(Chart.defaults, { animation: false, maintainAspectRatio: false, no
 Object.assign(Chart.defaults.font, { family: 'system-ui, -apple-system, "Segoe UI", sans-serif', size: 12 });
 
 const colour = (name) => getComputedStyle(root).getPropertyValue(`--${name}`).trim();
-/** A colour of the style sheet, which are all of the form #rrggbb, with this opacity. */
+/** Returns a colour of the style sheet with the given opacity. All colours have the form #rrggbb. */
 const faded = (name, opacity) =>
   colour(name) +
   Math.round(opacity * 255)
@@ -15,20 +15,20 @@ const faded = (name, opacity) =>
     .padStart(2, '0');
 const decimal = (value, digits = 2) => value.toLocaleString('en', { maximumFractionDigits: digits });
 
-/** Names get a fifth of the plot at most, so that the figure stays one on a telephone. */
+/** Shortens a name to a fifth of the chart's width, so that the chart stays legible on a phone. */
 function shortened(name, width) {
   const most = Math.max(8, Math.floor(width / 5 / 7));
   const points = [...name];
   return points.length > most ? `${points.slice(0, most - 1).join('')}…` : name;
 }
 
-/** Height of one bank's row, so that a hundred of them are still one figure. */
+/** Returns the height of one bank's row. It shrinks so that a hundred banks still fit one chart. */
 const rowHeight = (rows) => (rows <= 6 ? 46 : rows <= 16 ? 34 : rows <= 40 ? 16 : rows <= 128 ? 8 : 5);
 
-/** Pixels between two names, so that they do not touch. */
+/** The pixels that two names need between them so as not to touch. */
 const NAME_HEIGHT = 14;
 
-/** The rows that get their names, as many as there is room for: first those with a mark, then from the top. */
+/** Chooses as many rows to label as fit: first those with a mark, then others from the top. */
 function namedRows(marks, row) {
   const apart = Math.ceil(NAME_HEIGHT / row);
   const named = [];
@@ -40,7 +40,7 @@ function namedRows(marks, row) {
   return named.sort((a, b) => a - b);
 }
 
-/** An axis with a row for each name, `row` pixels high. `marks` has a character for each row, or none. */
+/** Returns an axis with a row for each name, `row` pixels high. `marks` has a character for each row, or none. */
 function rowAxis(names, row, marks = names.map(() => ''), strong = () => false) {
   return {
     type: 'linear',
@@ -63,9 +63,9 @@ function rowAxis(names, row, marks = names.map(() => ''), strong = () => false) 
   };
 }
 
-/** Pixels between the names and the plot, in which every row has its mark, whether there is room for its name or not. */
+/** The pixels between the names and the plot. Every row shows its mark there, even without a name. */
 const MARK_WIDTH = 22;
-/** The colours of the terminal. */
+/** The colours of the marks, as in the terminal. */
 const MARK_COLOURS = { '✘': 'red', '≠': 'amber', '…': 'amber', '·': 'soft' };
 
 const rowMarks = (marks, row) => ({
@@ -94,7 +94,7 @@ function powerOfTen(value) {
   return `${10 ** (power - 3 * unit)} ${UNITS[unit]}`;
 }
 
-/** Pixels of a size on an axis, with what keeps it apart from the next; names of rows take a third of the figure. */
+/** The pixels that a size label needs on an axis, allowing for spacing and for the row names. */
 const SIZE_WIDTH = 80;
 
 function byteAxis(sizes) {
@@ -112,7 +112,7 @@ function byteAxis(sizes) {
         value: 10 ** (low + i),
       }));
     },
-    // Every line is kept, so that each is ten times the one before; only names are left out where they would touch.
+    // Every grid line is kept, so that each is ten times the previous one. Only crowded labels are skipped.
     ticks: {
       color: colour('soft'),
       padding: 8,
@@ -126,7 +126,7 @@ function byteAxis(sizes) {
   };
 }
 
-/** A tooltip whose lines are kept beside the points. */
+/** Returns tooltip options whose text comes from `linesOf`. */
 const tooltip = (linesOf) => ({
   displayColors: false,
   backgroundColor: colour('ink'),
@@ -136,7 +136,7 @@ const tooltip = (linesOf) => ({
   callbacks: { title: () => '', label: ({ dataset, dataIndex }) => linesOf(dataset, dataIndex) },
 });
 
-/** Vertical lines at sizes that the whole run is compared with. */
+/** Returns a plugin that draws a vertical line for each baseline. */
 const references = (lines) => ({
   id: 'references',
   beforeDatasetsDraw({ ctx, chartArea, scales }) {
@@ -155,7 +155,7 @@ const references = (lines) => ({
   },
 });
 
-/** The text of every point, right of it; left where it would leave the figure. */
+/** A plugin that labels each point on its right, or on its left near the edge. */
 const labels = {
   id: 'labels',
   afterDatasetsDraw(chart) {
@@ -178,7 +178,7 @@ const labels = {
   },
 };
 
-/** Bank by time: what was sent when, and, where the links are told apart, when it arrived where. */
+/** Configures the chart of messages by bank and time. If `linked`, lines lead from sender to receiver. */
 function timeline({ names, marks, deltaMs, endMs, linked, steps, flows }, shown) {
   const row = rowHeight(names.length);
   const largest = Math.max(1, ...flows.map(([, , , , , , bytes]) => Math.log10(1 + bytes)));
@@ -203,14 +203,14 @@ function timeline({ names, marks, deltaMs, endMs, linked, steps, flows }, shown)
         borderWidth: linked ? 1.25 : Math.max(2, row * 0.35),
         backgroundColor: faded(phase, linked ? 1 : 0.75),
         pointBorderWidth: 0,
-        // The dot is where the bytes are: at the receiver, or at the sender of what goes to many.
+        // The dot is at the receiver, or at the sender if receivers are merged.
         pointRadius: ({ dataIndex: i }) => (i % 3 === (linked ? 1 : 0) ? dot(own[Math.floor(i / 3)][6]) : 0),
         pointHitRadius: 4,
         pointHoverRadius: ({ dataIndex: i }) =>
           i % 3 === (linked ? 1 : 0) ? dot(own[Math.floor(i / 3)][6]) + 2 : 0,
       };
     });
-  const told = ({ own }, i) => {
+  const linesOf = ({ own }, i) => {
     const [step, from, to, sent, arrived, messages, bytes] = own[Math.floor(i / 3)];
     const receiver = to < 0 ? 'several banks' : names[to];
     return [
@@ -242,12 +242,12 @@ function timeline({ names, marks, deltaMs, endMs, linked, steps, flows }, shown)
         },
         y: rowAxis(names, row, marks),
       },
-      plugins: { tooltip: { ...tooltip(told), filter: (_, index) => index === 0 } },
+      plugins: { tooltip: { ...tooltip(linesOf), filter: (_, index) => index === 0 } },
     },
   };
 }
 
-/** All keys as one bar, and those that are not unanimous, enlarged, as another. */
+/** Configures one bar for all keys, and an enlarged one for those that are not unanimous. */
 function keys({ bars, parts }) {
   return {
     height: 46 + 46 * bars.length,
@@ -289,7 +289,7 @@ function keys({ bars, parts }) {
 
 const STEP_HEIGHT = 26;
 
-/** Bytes of every step on a logarithmic axis, beside what the whole run is compared with. */
+/** Configures the chart of bytes by message type, on a logarithmic axis with the baselines. */
 function steps({ rows, lines }) {
   return {
     height: 40 + STEP_HEIGHT * rows.length,
@@ -299,7 +299,7 @@ function steps({ rows, lines }) {
         {
           data: rows.map(({ bytes }, y) => ({ x: bytes, y })),
           texts: rows.map(({ text }) => text),
-          told: rows.map(({ told }) => told),
+          tooltips: rows.map((row) => row.tooltip),
           backgroundColor: rows.map(({ colour: name }) => colour(name)),
           pointRadius: 6,
           pointHoverRadius: 7,
@@ -319,12 +319,12 @@ function steps({ rows, lines }) {
           (i) => i === 0,
         ),
       },
-      plugins: { tooltip: tooltip(({ told }, i) => told[i]) },
+      plugins: { tooltip: tooltip(({ tooltips }, i) => tooltips[i]) },
     },
   };
 }
 
-/** What every bank sent and received, beside naive broadcast and the lower bound. */
+/** Configures the chart of bytes by bank, with naive broadcast and the lower bound. */
 function banks({ names, marks, series }) {
   const row = Math.min(28, rowHeight(names.length));
   return {
@@ -332,9 +332,9 @@ function banks({ names, marks, series }) {
     type: 'scatter',
     plugins: [rowMarks(marks, row)],
     data: {
-      datasets: series.map(({ sizes, told, colour: name, point }) => ({
+      datasets: series.map(({ sizes, tooltips, colour: name, point }) => ({
         data: sizes.flatMap((x, y) => (x > 0 ? [{ x, y }] : [])),
-        told: told.filter((_, i) => sizes[i] > 0),
+        tooltips: tooltips.filter((_, i) => sizes[i] > 0),
         backgroundColor: colour(name),
         pointStyle: point,
         pointRadius: Math.min(6, Math.max(2.5, row * 0.4)),
@@ -345,7 +345,7 @@ function banks({ names, marks, series }) {
     options: {
       layout: { padding: { right: 16 } },
       scales: { x: byteAxis(series.flatMap(({ sizes }) => sizes)), y: rowAxis(names, row, marks) },
-      plugins: { tooltip: tooltip(({ told }, i) => told[i]) },
+      plugins: { tooltip: tooltip(({ tooltips }, i) => tooltips[i]) },
     },
   };
 }
@@ -370,7 +370,7 @@ function draw() {
   });
 }
 
-// Without this script they would do nothing, and are not shown.
+// The legend's buttons are hidden in the markup, because they do nothing without this script.
 for (const legend of document.querySelectorAll('.legend[hidden]')) legend.hidden = false;
 for (const button of phaseButtons)
   button.addEventListener('click', () => {
@@ -378,7 +378,7 @@ for (const button of phaseButtons)
     draw();
   });
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', draw);
-// Paper is light whatever the screen is.
+// Print always uses the light colours.
 addEventListener('beforeprint', () => {
   root.dataset.print = '';
   draw();

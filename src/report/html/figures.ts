@@ -1,34 +1,34 @@
 import type { BankReport, KeyCounts, Report } from '../model/report.js';
-import { byteSize, comparedWith, counted, grouped, percent, ratio } from '../text/amount.js';
-import { STATE_MARK } from '../text/verdict.js';
+import { STATE_MARK } from '../text/bank-words.js';
+import { byteSize, comparedWith, counted, grouped, percent, ratio } from '../text/numbers.js';
 import { type Html, html } from './html.js';
 import { stepOf } from './phases.js';
 import { bytesCell, dataTable, numberCell } from './table.js';
 
-/** A drawing of the page, what it shows in words, and the same figures as a table. */
+/** A chart of a page, with a text alternative and the same data as a table. */
 export interface Figure {
-  /** By which name the page's script draws it. */
+  /** The name under which the page's script finds the chart's data and drawing function. */
   readonly name: 'timeline' | 'keys' | 'steps' | 'banks' | `curves-${string}`;
-  /** What it shows, as a sentence for whoever does not see it. */
+  /** A sentence that summarises the chart for readers who cannot see it. */
   readonly finding: string;
-  /** What the script draws it from. */
+  /** The data that the page's script draws. */
   readonly data: unknown;
   readonly legend: Html;
   readonly table: Html;
 }
 
-/** The figure as markup: the canvas, its legend above and its table below. */
+/** Renders a figure: its legend, its canvas and its table. */
 export function figureMarkup({ name, finding, legend, table }: Figure): Html {
   return html`${legend}<div class="chart"><canvas data-figure="${name}" role="img" aria-label="${finding}"></canvas></div>
 <noscript><p class="soft">${finding}</p></noscript>
 <details><summary>The figures as a table</summary>${table}</details>`;
 }
 
-/** An entry of a legend: a mark in its colour, then text. */
+/** Renders one entry of a legend: a coloured mark and a text. */
 export const legendItem = (mark: string, colour: string, text: string | Html): Html =>
   html`<li><span class="mark ${colour}" aria-hidden="true">${mark}</span>${text}</li>`;
 
-/** The banks for an axis: names, and the marks beside those that did not simply agree. */
+/** Returns the labels of an axis of banks: their names, and a mark for each whose state is not `agreed`. */
 export const bankAxis = (
   banks: readonly BankReport[],
 ): { readonly names: readonly string[]; readonly marks: readonly string[] } => ({
@@ -36,7 +36,7 @@ export const bankAxis = (
   marks: banks.map(({ state }) => (state === 'agreed' ? '' : STATE_MARK[state])),
 });
 
-/** How the keys of the union were classed, and what became of the disputed ones; null where nothing was classed. */
+/** Returns the chart of keys by class, or null if no key was classified. */
 export function keysFigure(keys: KeyCounts): Figure | null {
   const parts = [
     { name: 'unanimous', count: keys.unanimous, colour: 'green' },
@@ -82,7 +82,7 @@ export function keysFigure(keys: KeyCounts): Figure | null {
   };
 }
 
-/** Bytes of each step, the largest first, beside naive broadcast and the lower bound; null when nothing was sent. */
+/** Returns the chart of bytes by message type, with any baselines, or null if nothing was sent. */
 export function stepsFigure(report: Report): Figure | null {
   const { bytes, messages, naive, lowerBoundBytes, protocol, agreement } = report;
   if (bytes.total <= 0) return null;
@@ -93,7 +93,7 @@ export function stepsFigure(report: Report): Figure | null {
     { bytes: naive?.bytes ?? 0, colour: 'amber', name: 'naive broadcast' },
     { bytes: lowerBoundBytes ?? 0, colour: 'green', name: 'lower bound' },
   ].filter(({ bytes, name }) => bytes > 0 && (protocol !== 'naive' || name !== 'naive broadcast'));
-  const told = (name: string, size: number, count: number): string =>
+  const tooltipOf = (name: string, size: number, count: number): string =>
     `${name}: ${byteSize(size)} in ${counted(count, 'message')}`;
   const largest = steps[0];
   const compared = [
@@ -114,11 +114,11 @@ export function stepsFigure(report: Report): Figure | null {
         bytes,
         colour,
         text: byteSize(bytes),
-        told: told(name, bytes, count),
+        tooltip: tooltipOf(name, bytes, count),
       })),
       lines: lines.map(({ bytes, colour }) => ({ bytes, colour })),
     },
-    legend: html`<ul class="legend">${legendItem('●', 'ink', html`all steps <b>${byteSize(bytes.total)}</b>`)}${lines.map(({ bytes, colour, name }) => legendItem('┆', colour, html`${name} <b>${byteSize(bytes)}</b>`))}${protocol === 'naive' ? html`` : html`<li class="soft">steps in the colours of the timeline</li>`}</ul>`,
+    legend: html`<ul class="legend">${legendItem('●', 'ink', html`all steps <b>${byteSize(bytes.total)}</b>`)}${lines.map(({ bytes, colour, name }) => legendItem('┆', colour, html`${name} <b>${byteSize(bytes)}</b>`))}${protocol === 'naive' ? html`` : html`<li class="soft">steps are coloured by phase</li>`}</ul>`,
     table: dataTable(
       ['Step', 'What it carries', ['Messages'], ['Bytes']],
       steps.map(
@@ -130,7 +130,7 @@ export function stepsFigure(report: Report): Figure | null {
   };
 }
 
-/** Bytes that each bank sent and received together, beside what it would have by naive broadcast and had to at least. */
+/** Returns the chart of bytes by bank, with any baselines, or null if nothing was sent. */
 export function banksFigure({ perBank, protocol, naive }: Report): Figure | null {
   const totals = perBank.map(({ bytesSent, bytesReceived }) => bytesSent + bytesReceived);
   if (!totals.some((bytes) => bytes > 0)) return null;
@@ -142,7 +142,7 @@ export function banksFigure({ perBank, protocol, naive }: Report): Figure | null
       point: 'circle',
       colour: 'blue',
       sizes: totals,
-      told: perBank.map(
+      tooltips: perBank.map(
         ({ id, bytesSent, bytesReceived }) =>
           `${id}: ${byteSize(bytesSent)} sent, ${byteSize(bytesReceived)} received`,
       ),
@@ -153,7 +153,7 @@ export function banksFigure({ perBank, protocol, naive }: Report): Figure | null
       point: 'rectRot',
       colour: 'amber',
       sizes: protocol === 'naive' ? [] : perBank.map(({ naiveBytes }) => naiveBytes ?? 0),
-      told: perBank.map(({ id, naiveBytes }) => `${id}: ${byteSize(naiveBytes ?? 0)} by naive broadcast`),
+      tooltips: perBank.map(({ id, naiveBytes }) => `${id}: ${byteSize(naiveBytes ?? 0)} by naive broadcast`),
     },
     {
       name: 'lower bound',
@@ -161,7 +161,7 @@ export function banksFigure({ perBank, protocol, naive }: Report): Figure | null
       point: 'triangle',
       colour: 'green',
       sizes: perBank.map(({ lowerBoundBytes }) => lowerBoundBytes ?? 0),
-      told: perBank.map(
+      tooltips: perBank.map(
         ({ id, lowerBoundBytes }) => `${id}: had to receive ${byteSize(lowerBoundBytes ?? 0)} at least`,
       ),
     },
@@ -171,7 +171,7 @@ export function banksFigure({ perBank, protocol, naive }: Report): Figure | null
     finding: `${perBank[most]!.id} sent and received the most, ${byteSize(totals[most]!)}; the average bank ${byteSize(Math.round(totals.reduce((sum, bytes) => sum + bytes, 0) / totals.length))}.`,
     data: {
       ...bankAxis(perBank),
-      series: series.map(({ colour, point, sizes, told }) => ({ colour, point, sizes, told })),
+      series: series.map(({ colour, point, sizes, tooltips }) => ({ colour, point, sizes, tooltips })),
     },
     legend: html`<ul class="legend">${series.map(({ mark, colour, name }) => legendItem(mark, colour, name))}</ul>`,
     table: dataTable(

@@ -1,33 +1,34 @@
 import { printable } from '../terminal/printable.js';
 
 /**
- * Markup that is safe to put into a page. Only {@link html} makes it, so text cannot become markup by oversight; and
- * {@link trusted}, for what has an escaping of its own.
+ * Markup that is safe to insert into a page. Only {@link html} and {@link trusted} create it, so text cannot
+ * become markup by accident.
  */
 export class Html {
   private constructor(readonly markup: string) {}
 
   /**
-   * Markup from a template; what is put into it is escaped unless it is markup itself, also within quoted attributes.
-   * This is what keeps a record or a bank's name from running a script in the page of whoever opens the report.
+   * Creates markup from a template literal. Every interpolated value that is not itself markup is escaped,
+   * for text and for quoted attributes. This stops a record or a bank's name from running a script in the
+   * reader's browser.
    */
   static template(strings: TemplateStringsArray, ...values: readonly HtmlValue[]): Html {
     return new Html(strings.reduce((page, part, i) => page + render(values[i - 1]!) + part));
   }
 
-  /** Text that is put into the page as it is: the caller vouches for it. */
+  /** Marks a text as markup without escaping it. The caller must guarantee that it is safe. */
   static trusted(text: string): Html {
     return new Html(text);
   }
 }
 
-/** What may be put into an {@link html} template. */
+/** A value that can be interpolated into an {@link html} template. */
 export type HtmlValue = string | number | Html | readonly Html[];
 
-/** {@link Html.template} */
+/** The template tag for markup; see {@link Html.template}. */
 export const html = Html.template;
 
-/** {@link Html.trusted} */
+/** Marks a text as safe markup; see {@link Html.trusted}. */
 export const trusted = Html.trusted;
 
 const ENTITIES: Readonly<Record<string, string>> = {
@@ -41,7 +42,8 @@ const ENTITIES: Readonly<Record<string, string>> = {
 function render(value: HtmlValue): string {
   if (value instanceof Html) return value.markup;
   if (typeof value === 'object') return value.map(({ markup }) => markup).join('');
-  // Controls are not allowed in HTML, escaped or not; what cannot be seen would make two texts look like one.
+  // HTML allows no control characters, even escaped, and invisible characters would make different texts look
+  // alike.
   return printable(String(value))
     .replace(/\p{Cs}/gu, '\ufffd')
     .replace(/[&<>"']/g, (character) => ENTITIES[character]!);

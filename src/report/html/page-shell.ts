@@ -4,31 +4,31 @@ import { type Html, html, trusted } from './html.js';
 import { hashSource, type PageScript, pageScripts, scriptJson } from './scripts.js';
 import { STYLE } from './style.js';
 
-/** A part of the page that its navigation leads to. */
+/** A section of a page, with an entry in its navigation. */
 export interface Section {
   readonly id: string;
   readonly title: string;
   readonly content: Html;
 }
 
-/** What a page has. */
+/** The contents of a page. */
 export interface PageParts {
   readonly title: string;
-  /** What stands above the navigation. */
+  /** The markup above the navigation. */
   readonly first: Html;
   readonly sections: readonly Section[];
-  /** Drawings in the sections; null for one that there is not. */
+  /** The charts in the sections. Null entries are skipped. */
   readonly figures: readonly (Figure | null)[];
-  /** The file of the script that draws them; that of reports by default. */
+  /** The script that draws the charts; charts.js by default. */
   readonly drawing?: URL;
 }
 
 /**
- * One HTML page that needs nothing else: no network, no font, no file beside it. Every text in it is escaped; its policy
- * forbids all requests, and all scripts and styles but its own, which it names by their hashes, so that data from a hostile
- * bank stays text.
+ * Renders a self-contained HTML page that needs no network, font or other file. Every text is escaped. The
+ * content security policy forbids all requests, and allows only the page's own scripts and styles, by their
+ * hashes. So data from a hostile bank stays text.
  *
- * @throws a system error when a file of this package or of Chart.js is not there
+ * @throws a system error if a script file of this package is missing
  */
 export function pageShell({ title, first, sections, figures, drawing }: PageParts): string {
   const scripts = pageScripts(drawing);
@@ -58,7 +58,7 @@ ${scripts.map(scriptElement)}
   return body.markup;
 }
 
-/** What the script draws from, with texts as they may be shown: the canvas escapes nothing. */
+/** Collects the data of the charts. Strings are made printable here, because a canvas escapes nothing. */
 function dataOf(figures: PageParts['figures']): unknown {
   const data = figures.flatMap((figure) => (figure ? [[figure.name, figure.data]] : []));
   return JSON.parse(JSON.stringify(Object.fromEntries(data)), (_, value) =>

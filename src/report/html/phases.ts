@@ -1,4 +1,4 @@
-/** What the steps of an epoch are for; the timeline has a colour for each. */
+/** The phases of an epoch with their titles. The timeline has a colour for each. */
 export const PHASES = {
   inputs: 'Opening and commitments',
   draft: 'Drafts',
@@ -13,13 +13,13 @@ export const PHASES = {
 /** The name of a phase in code and in the style sheet. */
 export type Phase = keyof typeof PHASES;
 
-/** A step's phase, and in a few words what its messages are. */
+/** The phase of a message type, and a short description of it. */
 export interface StepInfo {
   readonly phase: Phase;
   readonly meaning: string;
 }
 
-/** Every message type of the protocol; a test sees to it that none is missing. */
+/** The description of every message type of the protocol. A test checks that none is missing. */
 const STEPS: Readonly<Record<string, StepInfo>> = {
   'new-view': { phase: 'inputs', meaning: 'the leader’s fresh key for this view’s sketches' },
   commitment: { phase: 'inputs', meaning: 'a bank’s commitment to its records, with its sketch' },
@@ -29,7 +29,7 @@ const STEPS: Readonly<Record<string, StepInfo>> = {
   forward: { phase: 'draft', meaning: 'a draft passed on to a bank that may not have it' },
   'inclusion-request': { phase: 'draft', meaning: 'a bank that was left out asks to be an input' },
   refusal: { phase: 'draft', meaning: 'why a draft is not attested' },
-  acknowledgement: { phase: 'draft', meaning: 'what a bank taken in by its amendment holds under a draft' },
+  acknowledgement: { phase: 'draft', meaning: 'what a bank that asked for inclusion holds under a draft' },
   want: { phase: 'draft', meaning: 'asks for a draft or a seal' },
   'draft-copy': { phase: 'draft', meaning: 'the agreed draft, for a bank that lacks it' },
   slices: { phase: 'slices', meaning: 'fragments of disputed records and key shares; they open nothing yet' },
@@ -62,16 +62,16 @@ const STEPS: Readonly<Record<string, StepInfo>> = {
   evidence: { phase: 'proof', meaning: 'a proof that a bank broke the protocol' },
 };
 
-/** Naive broadcast has two steps of its own. */
+/** The message types of naive broadcast. */
 const NAIVE: Readonly<Record<string, StepInfo>> = {
   digest: { phase: 'result', meaning: 'the digest of the union that a bank computed' },
-  records: { phase: 'records', meaning: 'a bank’s whole data set' },
+  records: { phase: 'records', meaning: 'a bank’s whole dataset' },
 };
 
-/** What is known of a step of this protocol; of bytes that are no message, that they are none. */
+/** Returns the description of a message type. Unknown types are bytes that an adversary made up. */
 export function stepOf(name: string, protocol = 'concordat'): StepInfo {
   const known = protocol === 'naive' ? NAIVE : STEPS;
   return Object.hasOwn(known, name)
     ? known[name]!
-    : { phase: 'proof', meaning: 'bytes that are no message of the protocol' };
+    : { phase: 'proof', meaning: 'bytes that are not a message of the protocol' };
 }

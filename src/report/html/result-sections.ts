@@ -1,17 +1,17 @@
-import type { ContestedField } from '../artifacts.js';
-import { contestedFields } from '../artifacts.js';
-import { shownKey, sortedBreaks } from '../breaks-csv.js';
+import { shownKey, sortedBreaks } from '../files/breaks-csv.js';
+import type { ContestedField } from '../files/result-texts.js';
+import { contestedFields } from '../files/result-texts.js';
+import type { Differences } from '../model/differences.js';
+import { differencesOf } from '../model/differences.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import type { BreakAnalysis } from '../text/advice.js';
 import { analysisOf } from '../text/advice.js';
-import { grouped } from '../text/amount.js';
-import type { Differences } from '../text/differences.js';
-import { differencesOf } from '../text/differences.js';
 import type { ResultSummary } from '../text/findings.js';
+import { grouped } from '../text/numbers.js';
 import { adviceTable, breaksTable, decisionsTable, patternsList, type ShownBreak } from './breaks.js';
 import { html } from './html.js';
 import type { Section } from './page-shell.js';
-import { statisticsTable } from './tables.js';
+import { statisticsTable } from './run-tables.js';
 import { totalsTables } from './totals.js';
 
 /** The parts of a result that every result page shows, whether a dry run or a node computed it. */
@@ -72,7 +72,7 @@ export function resultSections({ agreement, banks, keys }: ResultSummary, result
       ? [{ id: 'totals', title: 'Who differs, and in what', content: totalsTables(differences) }]
       : []),
     ...(analysis?.patterns.length
-      ? [{ id: 'patterns', title: 'The rules behind breaks', content: patternsList(analysis) }]
+      ? [{ id: 'patterns', title: 'Patterns in the breaks', content: patternsList(analysis) }]
       : []),
     ...(breaks
       ? [

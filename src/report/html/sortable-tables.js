@@ -1,10 +1,10 @@
-// Runs in the report's page: makes its tables sortable by their headers, and searchable where they have a search box.
+// Runs in a report page. Makes tables sortable by their headers, and searchable if they have a search box.
 const collator = new Intl.Collator('en', { numeric: true });
 
-/** A number as it is shown, perhaps in quotation marks. */
+/** Matches a displayed number, possibly in quotation marks. */
 const NUMBER = /^“?(-?[0-9][0-9,]*(?:\.[0-9]+)?)”?$/;
 
-/** What a cell sorts by: figures come before texts, and ids, which are hexadecimal and no numbers, after them. */
+/** Returns a cell's sort key. Numbers come first, then texts, then hexadecimal ids. */
 function sortValue(row, column) {
   const { dataset, textContent } = row.cells[column];
   if (dataset.value !== undefined) return { rank: 0, value: Number(dataset.value) };
@@ -19,7 +19,7 @@ function compare(a, b) {
   return a.value < b.value ? -1 : Number(a.value > b.value);
 }
 
-/** Cells of a table whose rows become cards on a narrow screen: each says what it is, and what it is to screen readers. */
+/** Gives titles and ARIA roles to the cells of tables whose rows become cards on a narrow screen. */
 function makeStackable(table) {
   const titles = [...table.tHead.rows[0].cells].map(({ textContent }) => textContent);
   table.setAttribute('role', 'table');
@@ -29,7 +29,7 @@ function makeStackable(table) {
     for (const [i, cell] of [...row.cells].entries()) {
       if (cell.tagName === 'TD') {
         cell.dataset.title = titles[i];
-        // Beside its title stands all that the cell has, as one.
+        // Wrap the cell's content, so that it stands beside the title as one block.
         const content = document.createElement('div');
         content.append(...cell.childNodes);
         if (content.hasChildNodes()) cell.append(content);
@@ -88,7 +88,7 @@ for (const button of document.querySelectorAll('button[data-copies]')) {
   button.hidden = false;
   button.addEventListener('click', async () => {
     const code = document.getElementById(button.dataset.copies);
-    // A page from a file may have no clipboard, or no right to write to it: then the text is selected.
+    // A page opened from a file may not be allowed to use the clipboard. The text is then selected instead.
     try {
       await navigator.clipboard.writeText(code.textContent);
       button.textContent = 'Copied';

@@ -1,23 +1,23 @@
 import { html } from './html.js';
 
-/** Colours on paper and on a light screen. Texts have a contrast of 4.5 at least, marks of 3. */
+/** The colours for paper and light screens. Text has a contrast ratio of at least 4.5, and marks of 3. */
 export const LIGHT = html`--page: #f6f6f4; --card: #ffffff; --line: #dedcd4; --ink: #191914; --soft: #5b5a53;
   --blue: #2563b8; --green: #19794b; --teal: #0b7480; --amber: #965b00; --red: #bd2f2f;
   --inputs: #2563b8; --draft: #8a5a2b; --slices: #7a49bd; --votes: #19794b; --records: #0b7480;
   --result: #b8417f; --view: #965b00; --proof: #bd2f2f; --shade: rgb(0 0 0 / .2);`;
 
-/** The same on a dark screen. */
+/** The colours for dark screens, with the same contrast. */
 export const DARK = html`--page: #121211; --card: #1b1b19; --line: #383731; --ink: #f2f1ea; --soft: #aeada3;
   --blue: #6ea8f5; --green: #4fc08a; --teal: #45bccb; --amber: #e3a743; --red: #f07c7c;
   --inputs: #6ea8f5; --draft: #cf9d6c; --slices: #b190ee; --votes: #4fc08a; --records: #45bccb;
   --result: #ee86b8; --view: #e3a743; --proof: #f07c7c; --shade: rgb(255 255 255 / .28);`;
 
-/** The style of the report's page, light or dark as the reader's system is, and light on paper. */
+/** The style sheet of report pages. It follows the reader's light or dark mode, and is light in print. */
 export const STYLE = html`
 :root { color-scheme: light dark; ${LIGHT} }
 @media screen and (prefers-color-scheme: dark) { :root { ${DARK} } }
 :root[data-print] { color-scheme: light; ${LIGHT} }
-/* Figures are drawn before the page is laid out for paper: in a width that A4 has. */
+/* Charts are drawn before the print layout exists, so they get a width that fits A4. */
 :root[data-print] .chart { width: 40rem; }
 * { box-sizing: border-box; }
 body {
@@ -66,7 +66,7 @@ details .scroll { margin-top: .6rem; }
 .search label { display: flex; gap: .5rem; align-items: center; } .search input { width: 14rem; max-width: 100%; min-width: 0; }
 .search output { color: var(--soft); }
 table { border-collapse: collapse; }
-/* A shadow on each side to which the table goes on: the first two grounds scroll with it and cover the other two. */
+/* Shows a shadow on each side where the table continues. The first two backgrounds scroll and cover the other two. */
 .scroll {
   overflow-x: auto;
   background: linear-gradient(to right, var(--card) 1rem, transparent) 0 / 2rem 100% local,
@@ -76,7 +76,7 @@ table { border-collapse: collapse; }
   background-repeat: no-repeat;
 }
 .scroll + .scroll { margin-top: 1.4rem; }
-/* The same below, where a table goes on within its own height. */
+/* Shows the same shadow at the bottom of a table that scrolls vertically. */
 .long {
   max-height: 34rem; overflow-y: auto;
   background: linear-gradient(to top, var(--card) 1rem, transparent) 0 100% / 100% 2rem local,
@@ -132,11 +132,11 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; background: var(--page); b
   body { background: none; font-size: 12px; } header, main { padding: 0 1px; } nav, .skip, .search, [data-copies] { display: none; }
   section, .tile { break-inside: avoid; border-color: #ccc; } section:has(.long) { break-inside: auto; }
   .scroll, .long { max-height: none; overflow: visible; background: none; } canvas { max-width: 100%; }
-  /* Every column has to fit on the paper: nothing scrolls there. */
+  /* Paper does not scroll, so every column must fit. */
   table { font-size: 8.5px; } .long table { border-collapse: collapse; } thead { display: table-header-group; }
   th, td { padding: .2rem .5rem .2rem 0; } .long thead th { position: static; } tr { break-inside: avoid; }
   td, .wide, .value, .sides { min-width: 0; } th, td b, .word { white-space: normal; } td:first-child { min-width: 5.5rem; } td[data-id] { min-width: 7rem; }
-  /* Names go to the next line as a whole, and break only where a line has no room for one. */
+  /* A name wraps as a whole, and breaks only if it is longer than a line. */
   span.word { display: inline-block; max-width: 100%; }
   code, pre { font-size: 8px; } section { padding: .8rem; } details:not([open]) { display: none; }
   th button::after { content: none; }

@@ -1,18 +1,18 @@
-import { byteSize, grouped, groupedText } from '../text/amount.js';
+import { byteSize, grouped, groupedText } from '../text/numbers.js';
 import { type Html, html } from './html.js';
 
-/** A column's head: its title, alone in an array when the column is of numbers. */
+/** The title of a column. A numeric column's title is wrapped in an array. */
 export type ColumnHead = string | readonly [string];
 
-/** A cell of a count. It sorts by the count, not by its text. */
+/** Renders a cell with a count. It sorts by value. */
 export const numberCell = (value: number): Html =>
   html`<td class="number" data-value="${value}">${grouped(value)}</td>`;
 
-/** A cell of a size in bytes. */
+/** Renders a cell with a size in bytes. */
 export const bytesCell = (bytes: number): Html =>
   html`<td class="number" data-value="${bytes}">${byteSize(bytes)}</td>`;
 
-/** A cell of a decimal number in text; empty without one. */
+/** Renders a cell with a decimal number given as text, or an empty cell for null. */
 export const decimalCell = (text: string | null): Html => {
   if (text === null) return html`<td class="number"></td>`;
   const value = Number(text);
@@ -20,22 +20,22 @@ export const decimalCell = (text: string | null): Html => {
   return html`<td class="number"${sorted}>${groupedText(text)}</td>`;
 };
 
-/** What a {@link dataTable} can be beyond a table. */
+/** The options of {@link dataTable}. */
 export interface TableOptions {
-  /** The id of the table, by which a search box finds it. */
+  /** The table's id, by which a search form refers to it. */
   readonly id?: string;
-  /** Whether it gets a height of its own, within which it scrolls. */
+  /** True if the table has a limited height and scrolls within it. */
   readonly isLong?: boolean;
-  /** Whether each row becomes a card where the screen is narrow. */
+  /** True if each row becomes a card on a narrow screen. */
   readonly stacks?: boolean;
-  /** The head by which the rows are sorted already, ascending. */
+  /** The title of the column by which the rows are already sorted, ascending. */
   readonly sortedBy?: string;
 }
 
 /**
- * A table in a box that scrolls by itself, so that the page never does sideways; the script of the page makes its heads
- * into buttons that sort.
- * @param caption what the table holds, for who does not see it
+ * Renders a table in its own scrolling box, so that the page never scrolls sideways. The page's script makes
+ * its columns sortable.
+ * @param caption a description of the table for screen readers
  */
 export function dataTable(
   heads: readonly ColumnHead[],
@@ -53,8 +53,8 @@ export function dataTable(
 }
 
 /**
- * As many of the rows as fit into `characters` of markup, at least one: what a hostile bank puts into its records must
- * not make a page that no browser opens.
+ * Returns as many rows as fit into `characters` of markup, and at least one. This stops a hostile bank's
+ * records from making a page too large to open.
  */
 export function rowsWithin(characters: number, rows: Iterable<Html>): Html[] {
   const kept: Html[] = [];

@@ -1,11 +1,11 @@
 import type { Report, Timeline } from '../model/report.js';
-import { counted, grouped } from '../text/amount.js';
+import { counted, grouped } from '../text/numbers.js';
 import { bankAxis, type Figure } from './figures.js';
 import { type Html, html } from './html.js';
 import { PHASES, type Phase, stepOf } from './phases.js';
 import { bytesCell, dataTable, decimalCell, numberCell } from './table.js';
 
-/** When and between whom what went; null when nothing did. */
+/** Returns the chart of messages over time, or null if no message arrived. */
 export function timelineFigure(timeline: Timeline, report: Report): Figure | null {
   const { flows, deltaMs, endMs } = timeline;
   if (flows.length === 0) return null;
@@ -48,7 +48,7 @@ function stepTable(steps: readonly StepTimes[], deltaMs: number): Html {
   );
 }
 
-/** What every bank sent and when: the rows of the figure. A bank that sent nothing has no times. */
+/** Renders what each bank sent and when. A bank that sent nothing has no times. */
 function senderTable({ flows, deltaMs }: Timeline, { perBank }: Report): Html {
   const rows = perBank.map(({ id }, bank) => {
     const own = flows.filter(({ from }) => from === bank);
@@ -81,7 +81,7 @@ interface StepTimes {
   readonly senders: Set<number>;
 }
 
-/** The steps in the order in which they were first sent. */
+/** Sums the flows by message type, in the order in which the types were first sent. */
 function stepsOf({ flows }: Timeline): StepTimes[] {
   const steps = new Map<string, StepTimes>();
   for (const { step, from, sentMs, arrivedMs, messages, bytes } of flows) {
@@ -106,7 +106,7 @@ function stepRow(step: StepTimes, deltaMs: number): Html {
   return html`<tr><td><b>${name}</b></td><td>${meaning}</td><td class="number">${inDelta(sentMs, deltaMs)}</td><td class="number">${inDelta(arrivedMs, deltaMs)}</td>${numberCell(senders.size)}${numberCell(messages)}${bytesCell(bytes)}</tr>`;
 }
 
-/** How to read the figure: with the links of few banks, or the senders of many. */
+/** Explains how to read the timeline, which shows links among few banks and only senders among many. */
 export function timelineNote({ flows, deltaMs, resolutionMs }: Timeline): Html {
   const linked = flows.every(({ to }) => to !== null);
   const how = linked

@@ -1,12 +1,12 @@
-import { distance, grouped } from '../text/amount.js';
-import type { Differences, FieldTotal, Tally } from '../text/differences.js';
+import type { Differences, FieldTotal, Tally } from '../model/differences.js';
+import { distance, grouped } from '../text/numbers.js';
 import { type Html, html } from './html.js';
 import { dataTable, numberCell } from './table.js';
 
-/** Names that are listed with their counts. */
+/** The most names that are listed with their counts in one cell. */
 const MAX_LISTED = 4;
 
-/** Who differs from what was agreed, and in what: by bank, then by field. */
+/** Renders the totals of the breaks: one table by bank and one by field. */
 export function totalsTables({ byBank, byField, tolerated }: Differences): Html {
   const banks = byBank.map(
     ({ bank, keys, fields }) =>

@@ -5,10 +5,9 @@ import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import type { BankState } from './report.js';
 
 /**
- * The state of every bank after an epoch. A bank that runs the protocol unaltered speaks for itself; of the others it
- * is what the honest banks can see. Only `faulty` accuses, and it needs proof.
- *
- * @param faulty banks proven faulty
+ * Returns the state of every bank after an epoch. A Byzantine bank's state is the one that the honest banks
+ * can observe.
+ * @param faulty the banks against which there is evidence
  */
 export function bankStates(
   record: EpochRecord,
@@ -34,9 +33,11 @@ export function bankStates(
 }
 
 /**
- * Inputs whose records lost on unusually many settled keys: more than the median of all inputs plus five times their
- * median absolute deviation (at least 2). Fewer than half of the inputs can move neither figure far.
- * @param isPartial whether records may make no claim for a field: another version may then only claim less, and has not lost
+ * Returns the inputs whose version lost on unusually many settled keys: more than the median of all inputs
+ * plus five times the median absolute deviation, which counts as at least 2. Fewer than half of the inputs
+ * cannot move either figure far.
+ * @param isPartial true if a record may leave a field empty without a claim; a differing version has then not
+ * necessarily lost
  */
 export function divergentInputs(
   table: ConflictTable,

@@ -7,63 +7,70 @@ import type { Field } from '../../data/schema/field.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue } from '../../data/schema/value.js';
 
-/** Banks that hold the same of a key, or of a field where the break is about one. */
+/** A group of banks that hold the same version of a key, or the same value of a field. */
 export interface NamedSide {
-  /** Names of inputs, in the order of the inputs. */
+  /** The names of the banks, in the order of the inputs. */
   readonly banks: readonly string[];
-  /** See {@link BreakSide}. */
+  /** The relation of this side's version to the agreed one. */
   readonly holds: BreakSide['holds'];
-  /** Whether these banks hold a record of the key: where it was agreed not to exist, those who agree hold none. */
+  /**
+   * True if these banks hold a record of the key. If the key was agreed not to exist, the agreeing side holds
+   * none.
+   */
   readonly hasRecord: boolean;
-  /** The field's text as reconciled.csv would have it; null where the version was not opened, or no field is meant. */
+  /**
+   * The field's value as in reconciled.csv. Null if the version was not opened, or the break is about a whole
+   * record.
+   */
   readonly value: string | null;
-  /** Where the break is about a whole record, and this one is known here; else left out. */
+  /** The side's record, if the break is about a whole record and the reader may know it. */
   readonly record?: NamedRecord;
 }
 
-/** The fields of a record outside its key that have a value or are decided to have none, in the schema's order. */
+/** The decided non-key fields of a record as pairs of name and text, in the schema's order. */
 export type NamedRecord = readonly (readonly [field: string, value: string])[];
 
-/** How far numbers, days or moments of one field lie apart. */
+/** The distance between two numbers, dates or timestamps of one field. */
 export interface Distance {
-  /** In units of the field's `Value`: a decimal's last digit, days, milliseconds; at least 0. */
+  /** The distance in the field's units: a decimal's last digit, days or milliseconds. Never negative. */
   readonly units: bigint;
-  /** The same for people: `0.05`, `3 days`, `1.5 s`. */
+  /** The distance as text, such as `0.05`, `3 days` or `1.5 s`. */
   readonly text: string;
 }
 
-/** A break as people read it. */
+/** A break with texts in place of digests and values. */
 export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agreed'> {
-  /** The key's text; null for one that its holders did not have to disclose. */
+  /** The key's text, or null if its holders did not have to disclose it. */
   readonly key: string | null;
   /**
-   * The key's text wherever it is known here, also of an unvouched key: to a bank that holds it, and in a rehearsal, which
-   * has the books of all. Null where it is not.
+   * The key's text if the reader knows it, or null. Unlike `key`, it is set for an unvouched key that the
+   * reader holds, and in a dry run that shows all datasets.
    */
   readonly keyText?: string | null;
-  /** The key's id in this epoch, hex. */
+  /** The key's id in this epoch, in hex. */
   readonly id: string;
-  /** The agreed value's text, as reconciled.csv has it; null where none was agreed, or no field is meant. */
+  /** The agreed value as in reconciled.csv. Null if none was agreed, or the break is about a whole record. */
   readonly agreed?: string | null;
   /**
-   * Where the break is about a whole record: the one that was agreed for its key. Left out where none was, or the key is not
-   * known here.
+   * The agreed record, if the break is about a whole record, one was agreed, and the reader knows the key.
    */
   readonly agreedRecord?: NamedRecord;
-  /** Every input is in one of them. */
+  /** The sides of the break. Every input is in exactly one. */
   readonly sides: readonly NamedSide[];
   /**
-   * How far the known values of the field go: from the agreed one to the furthest, or, where none was agreed, from the
-   * smallest to the largest. Null where no two numbers are known.
+   * The spread of the field's known values: from the agreed value to the furthest or, if none was agreed,
+   * from the smallest to the largest. Null unless two numbers are known.
    */
   readonly difference?: Distance | null;
-  /** Of an unresolved field: which side truth discovery would believe. The field stays open all the same. */
+  /**
+   * The side that truth discovery would believe, for an unresolved field. The field stays open regardless.
+   */
   readonly advice?: Advice;
 }
 
 /**
- * A break of an outcome with texts instead of values. What the outcome does not know stays unknown.
- * @param agreedOf the agreed row of a key, by its digest
+ * Converts a break into readable form. It reveals nothing that the break does not contain.
+ * @param agreedOf returns the agreed row for a key digest
  */
 export function nameBreak(
   schema: Schema,
@@ -86,7 +93,7 @@ export function nameBreak(
   };
 }
 
-/** Versions that say the same of the field in question are one side of it. */
+/** Converts the sides of a break. Versions with the same value in field `f` are merged into one side. */
 function nameSides(
   schema: Schema,
   f: number,
@@ -97,7 +104,7 @@ function nameSides(
   const merged = new Map<string, NamedSide>();
   for (const { banks, holds, entry } of sides) {
     const value = f < 0 || entry === null ? null : formatValue(schema.fields[f]!, entry.values[f] ?? null);
-    // Closed versions may differ from one another: they stay apart.
+    // Unopened versions may differ from each other, so they are never merged.
     const name = value === null ? `#${merged.size}` : `=${value}`;
     const known = merged.get(name);
     const all = [...(known?.banks ?? []), ...banks];

@@ -2,27 +2,30 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import type { OprfRecord } from '../../protocol/local/epoch-record.js';
 import { guessBound, type OprfTerms, oprfThreshold } from '../../protocol/oprf/terms.js';
 
-/** Tags of one epoch, under the private profile. */
+/** The OPRF evaluations that preceded an epoch under the `private` profile. */
 export interface OprfReport {
-  /** Servers that a tag takes: 2f + 1. */
+  /** The number of servers needed for one OPRF output: 2f + 1. */
   readonly threshold: number;
-  /** Evaluations that a server grants each bank in a period. */
+  /** The evaluations that a server grants each bank in each period. */
   readonly budget: number;
-  /** And once for the key. */
+  /** The additional evaluations that a server grants each bank once for each OPRF key. */
   readonly allowance: number;
   /** The length of a period, in seconds. */
   readonly period: number;
-  /** Renewals of the budget that the epoch waited for. */
+  /** The number of budget renewals that the epoch waited for. */
   readonly periodsWaited: number;
-  /** The most guesses that f banks can buy: with one period's budgets, and with all budgets and allowances up to this epoch. */
+  /**
+   * The most guesses that f banks can test: with the budgets of one period, and with all budgets and
+   * allowances so far.
+   */
   readonly bound: { readonly perPeriod: number; readonly soFar: number };
-  /** Tags that the banks which were made to lie have bought up to this epoch, those of their books included. */
+  /** The OPRF outputs that Byzantine banks have obtained so far, including those for their own datasets. */
   readonly byzantineOutputs: number;
-  /** Messages ahead of the epoch. They are not among the epoch's own. */
+  /** The number of OPRF messages. They are not counted among the epoch's own messages. */
   readonly messages: number;
-  /** Their bytes, likewise. */
+  /** The size of the OPRF messages in bytes. */
   readonly bytes: number;
-  /** Tags that each bank lacked, and how many of them it got. */
+  /** The number of OPRF outputs that each bank requested and obtained. */
   readonly perBank: readonly {
     readonly bank: string;
     readonly asked: number;
@@ -30,11 +33,11 @@ export interface OprfReport {
   }[];
 }
 
-/** The figures of an epoch's rounds. */
+/** Returns the report on the OPRF evaluations of an epoch. */
 export function oprfReport(
   { banks, faults }: Pick<Manifest, 'banks' | 'faults'>,
   { budget, allowance, period }: OprfTerms,
-  { asked, got, volume, byzantineOutputs: bought, periods, periodsWaited }: OprfRecord,
+  { asked, got, volume, byzantineOutputs, periods, periodsWaited }: OprfRecord,
 ): OprfReport {
   return {
     threshold: oprfThreshold(faults),
@@ -46,12 +49,8 @@ export function oprfReport(
       perPeriod: guessBound(banks.length, faults, budget),
       soFar: guessBound(banks.length, faults, allowance + periods * budget),
     },
-    byzantineOutputs: bought,
+    byzantineOutputs,
     ...volume,
-    perBank: banks.map(({ id }, i) => ({
-      bank: id,
-      asked: asked[i]!,
-      got: got[i]!,
-    })),
+    perBank: banks.map(({ id }, i) => ({ bank: id, asked: asked[i]!, got: got[i]! })),
   };
 }

@@ -19,44 +19,53 @@ import type { Timeline } from './report.js';
 
 export type { Distance, NamedBreak, NamedRecord, NamedSide } from './named-break.js';
 
-/** An explanation as people read it. */
+/** An explanation with its key as text. */
 export interface NamedExplanation extends Omit<Explanation, 'keyDigest'> {
   /** The key's text. */
   readonly key: string;
 }
 
 /**
- * The result of an epoch as the first bank that follows the protocol holds it, and how the banks came to it. What is told
- * of it is what the books of all banks show, unless it is the report of one bank.
+ * The result of an epoch in readable form, with its breaks and explanations. These draw on the datasets of
+ * all banks, unless `reportOf` names one.
  */
 export interface OutcomeDetails {
-  /** Name of the bank that is told, of others' records only what was opened to it; null where the books of all are shown. */
+  /**
+   * The bank whose knowledge limits the breaks and explanations, or null if the datasets of all banks are
+   * shown.
+   */
   readonly reportOf?: string | null;
-  /** What the values of `rows` are read by. */
+  /** The schema, which gives the values of `rows` their meaning. */
   readonly schema: Schema;
   /** The reconciled records, in key-digest order; empty without agreement. */
   readonly rows: readonly OutcomeRow[];
-  /** Where inputs differ from the result; empty without agreement. */
+  /** The differences between the inputs and the result; empty without agreement. */
   readonly breaks: readonly NamedBreak[];
-  /** Only where fields are sensitive, and so masked in `breaks` and `explanations`: the same breaks with their values. */
+  /**
+   * The same breaks with their sensitive values. Present only if the schema has sensitive fields, which
+   * `breaks` and `explanations` redact.
+   */
   readonly unmaskedBreaks?: readonly NamedBreak[];
-  /** The rules behind them, as far as whoever is told knows the records. */
+  /** The systematic errors behind the breaks, as far as the visible records show them. */
   readonly patterns?: readonly BreakPattern[];
-  /** Numbers within their field's tolerance of the agreed one, by row and field: no breaks. */
+  /**
+   * The numbers that differ from the agreed one within their field's tolerance, by row and field. They are
+   * not breaks.
+   */
   readonly tolerated: readonly ToleratedDifference[];
-  /** Banks whose versions of disputed keys were to be opened and could not be. */
+  /** The banks whose versions of disputed keys should have been opened but could not be. */
   readonly unopened?: readonly UnopenedVersions[];
-  /** Which rule decided each value in dispute, and who supported it; empty without agreement. */
+  /** The rule that decided each contested value, and the banks that supported it; empty without agreement. */
   readonly explanations: readonly NamedExplanation[];
-  /** What the manifest of the run lays down, defaults included. */
+  /** The parameters of the run's manifest, including defaults. */
   readonly parameters: ProtocolParameters;
-  /** What went between the banks, and when. */
+  /** The messages of the epoch over time. Null unless the simulator ran it. */
   readonly timeline: Timeline | null;
 }
 
 /**
- * An outcome as people read it.
- * @param visible what there is to tell of it, where that is not what the outcome itself has
+ * Converts an outcome into readable form, adds patterns and advice, and redacts sensitive values.
+ * @param visible the breaks and explanations to report, if they are not the outcome's own
  */
 export function nameOutcome(
   { schema, faults }: { readonly schema: Schema; readonly faults: number },
@@ -68,6 +77,7 @@ export function nameOutcome(
 > {
   const { rows, unopened = [] } = outcome;
   const byKey = new Map(rows.map((row) => [toHex(row.keyDigest), row]));
+  const rowOf = (keyDigest: Uint8Array) => byKey.get(toHex(keyDigest));
   const advised = new Map(
     discoverTruth(schema, outcome, faults).map(({ id, field, value: _, ...advice }) => [
       `${toHex(id)} ${field}`,
@@ -81,13 +91,14 @@ export function nameOutcome(
   const named = {
     schema,
     rows,
-    breaks: visible.breaks
-      .map((each) => nameBreak(schema, each, (key) => byKey.get(toHex(key))))
-      .map(withAdvice),
+    breaks: visible.breaks.map((each) => nameBreak(schema, each, rowOf)).map(withAdvice),
     patterns: breakPatterns(schema, visible.breaks),
     tolerated: visible.tolerated ?? [],
     unopened,
-    explanations: nameExplanations(schema, rows, visible.explanations),
+    explanations: visible.explanations.map(({ keyDigest, ...rest }) => ({
+      ...rest,
+      key: formatKey(schema, rowOf(keyDigest)!.values as readonly Value[]),
+    })),
   };
   if (!hasSensitive(schema)) return named;
   const redactor = new Redactor(schema);
@@ -101,18 +112,4 @@ export function nameOutcome(
       value: redactor.value(each.field, each.value),
     })),
   };
-}
-
-function nameExplanations(
-  schema: Schema,
-  rows: Outcome['rows'],
-  explanations: Outcome['explanations'],
-): NamedExplanation[] {
-  const keys = new Map(
-    rows.map((row) => [toHex(row.keyDigest), formatKey(schema, row.values as readonly Value[])]),
-  );
-  return explanations.map(({ keyDigest, ...rest }) => ({
-    ...rest,
-    key: keys.get(toHex(keyDigest))!,
-  }));
 }

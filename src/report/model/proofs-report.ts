@@ -6,15 +6,15 @@ import type { ProofCost } from '../../protocol/local/epoch-record.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { ProofStatus } from '../../protocol/wire/proofs.js';
 
-/** What one input proved. */
+/** The status and cost of one input's proof of its statistics. */
 export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStatus, 'bank'> {
-  /** Its name. */
+  /** The bank's name. */
   readonly bank: string;
-  /** Whether its figures are in the totals. */
+  /** True if the bank's figures are included in the totals. */
   readonly summed: boolean;
   /**
-   * For each numeric field, the least and the greatest part of its sum that may stem from its `unchecked` rows, as the field is
-   * written. Null where the schema has no such bound, and only 64 bits limit a value.
+   * The range of the contribution of the bank's `unchecked` rows to the sum of each numeric field, as text in
+   * the field's scale. An end is null if the schema has no such bound, so that only 64 bits limit a value.
    */
   readonly uncheckedSums: readonly {
     readonly field: string;
@@ -23,24 +23,24 @@ export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStatus, 'ban
   }[];
 }
 
-/** The proofs of an epoch, as a bank that has its result tells them. */
+/** Returns the proof report of each input, from the `sealed` output of a bank that has the result. */
 export function proofReports(
   { banks, schema }: Pick<Manifest, 'banks' | 'schema'>,
   { proofs = [], outcome }: SealedOutput,
   costs: readonly ProofCost[],
 ): ProofReport[] {
   const statistics = outcome?.statistics;
-  return proofs.map((standing) => {
-    const { id } = banks[standing.bank]!;
-    const cost = costs[standing.bank]!;
-    const rows = BigInt(standing.unchecked);
+  return proofs.map((status) => {
+    const { id } = banks[status.bank]!;
+    const cost = costs[status.bank]!;
+    const rows = BigInt(status.unchecked);
     const times = (field: Field, bound: bigint | undefined, sign: bigint): string | null => {
       if (bound === undefined) return rows === 0n ? formatValue(field, 0n) : null;
       // An absent value adds nothing, whatever the bounds are.
       return formatValue(field, field.optional && bound * sign < 0n ? 0n : rows * bound);
     };
     return {
-      ...standing,
+      ...status,
       ...cost,
       bank: id,
       provingMs: Math.round(cost.provingMs),
@@ -55,20 +55,20 @@ export function proofReports(
   });
 }
 
-/** Why proofs cost an epoch the totals that it would have had; null where they did not. */
+/**
+ * Returns a sentence that explains why a failed proof withheld the totals of an epoch, or null if none did.
+ */
 export function totalsWithheldByProofs(
   { banks }: Pick<Manifest, 'banks'>,
   { proofs = [], seal }: SealedOutput,
 ): string | null {
-  const spoilers = proofs.filter(
-    ({ bank, state }) => state !== 'proven' && seal.agreed.summed.includes(bank),
-  );
-  const spoiler = spoilers.find(({ state }) => state === 'false-rows') ?? spoilers[0];
-  if (!spoiler) return null;
-  // Who holds a version need not be who was to open it.
-  if (spoiler.state === 'unopened-rows')
+  const failed = proofs.filter(({ bank, state }) => state !== 'proven' && seal.agreed.summed.includes(bank));
+  const cause = failed.find(({ state }) => state === 'false-rows') ?? failed[0];
+  if (!cause) return null;
+  // This message names no bank, because the holder of a version need not be the bank that was to open it.
+  if (cause.state === 'unopened-rows')
     return 'no totals: a version that is in the sum was not opened, so that it could not be checked';
-  return spoiler.state === 'not-asked'
+  return cause.state === 'not-asked'
     ? 'no totals: a bank has more rows in the table than the manifest has proven'
-    : `no totals: the opened records did not bear out the rows of ${banks[spoiler.bank]!.id}, whose figures were in the sum`;
+    : `no totals: the opened records did not confirm the rows of ${banks[cause.bank]!.id}, whose figures were in the sum`;
 }

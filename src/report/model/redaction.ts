@@ -4,42 +4,50 @@ import type { Value } from '../../data/schema/value.js';
 import type { NamedBreak, NamedRecord } from './named-break.js';
 
 /**
- * Takes sensitive values out of what is told of one outcome. Keys with a sensitive part get running numbers, in place of their
- * ids too: an id is a hash of the key, against which whoever knows the epoch's sketch key can test guesses.
+ * Redacts sensitive values in the breaks and explanations of one outcome.
+ *
+ * Keys with a sensitive part get running numbers, which replace their ids too. An id is a hash of the key, so
+ * anyone who knows the epoch's sketch key could test guesses against it.
  */
 export class Redactor {
   readonly #numbers = new Map<string, number>();
-  readonly #hidesKeys: boolean;
+  readonly #redactsKeys: boolean;
 
   constructor(private readonly schema: Schema) {
-    this.#hidesKeys = schema.keyIndexes.some((f) => schema.fields[f]!.sensitive);
+    this.#redactsKeys = schema.keyIndexes.some((f) => schema.fields[f]!.sensitive);
   }
 
-  /** The text of a key; different for different keys. */
+  /** Returns the redacted text of a key. Different keys stay different. */
   key(text: string): string {
-    return this.#hidesKeys ? `${redactKey(this.schema, text)} ${this.#number(`=${text}`)}` : text;
+    return this.#redactsKeys ? `${redactKey(this.schema, text)} ${this.#number(`=${text}`)}` : text;
   }
 
-  /** A value of the named field. */
+  /** Returns a value of the named field, or the mask if the field is sensitive. */
   value(field: string, value: Value): Value {
     return value !== null && this.#field(field)?.sensitive ? REDACTED : value;
   }
 
-  /** A break with all its values, under the `key` and `id` that it has when masked. */
+  /**
+   * Returns a break that keeps its values but has the `key` and `id` of its redacted form, so that the two
+   * can be matched.
+   */
   relabel(each: NamedBreak): NamedBreak {
-    if (!this.#hidesKeys) return each;
+    if (!this.#redactsKeys) return each;
     const id = this.#number(each.keyText ? `=${each.keyText}` : each.id);
     return { ...each, id, key: each.key && this.key(each.key) };
   }
 
-  /** A break without sensitive values, or distances between them. Who holds the same is still told. */
+  /**
+   * Returns a break without sensitive values or the distances between them. It still shows which banks hold
+   * the same value.
+   */
   redact(each: NamedBreak): NamedBreak {
     const field = this.#field(each.field);
     const record = (pairs: NamedRecord): NamedRecord =>
       pairs.map(([name, text]) => [name, redactValue(this.#field(name), text)]);
     return {
       ...this.relabel(each),
-      // What a function of the host threw may quote anything that it was given.
+      // An exception from a custom rule may quote any value that the rule was given.
       reason: each.reason.replace(/ failed: .*/s, ' failed'),
       ...(each.keyText && { keyText: this.key(each.keyText) }),
       ...(each.agreed && { agreed: redactValue(field, each.agreed) }),

@@ -6,9 +6,9 @@ import type { Entry } from '../../data/records/dataset.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 
 /**
- * What there is to tell of a bank's result when the books of all are known, as in a rehearsal: a bank among others is told
- * of the others' records only what was opened to it. The result is the same. Null where the host computed the result by
- * itself, or nothing is known of what it was computed from.
+ * Computes the breaks and explanations of a result from the datasets of all banks, which only a dry run has.
+ * A real bank sees only the records that were opened to it. The result itself is unchanged.
+ * @returns null if a custom function computed the whole result, or the bank's request was not recorded
  */
 export function explainWithAllRecords(
   record: Pick<EpochRecord, 'datasets' | 'requests'>,
@@ -22,8 +22,8 @@ export function explainWithAllRecords(
 }
 
 /**
- * The record of each input under each row, by what it committed to. What does not fit its column is left out: a liar may
- * claim in the table what it does not hold.
+ * Returns each input's record for each row of the conflict table. A record that contradicts the table is left
+ * out, because a Byzantine bank can claim a version that it does not hold.
  */
 function revealedRecords(
   { datasets, requests }: Pick<EpochRecord, 'datasets' | 'requests'>,
@@ -43,7 +43,10 @@ function revealedRecords(
   );
 }
 
-/** Whether an input's record is the same as those of all others in its version, and of nobody in another. */
+/**
+ * Returns true if an input's record equals those of the inputs with the same version number, and differs from
+ * all others.
+ */
 function fits({ column }: ConflictRow, entries: readonly (Entry | null)[], place: number): boolean {
   const own = entries[place];
   if (!own || column[place] === 0) return false;

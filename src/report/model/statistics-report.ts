@@ -8,7 +8,10 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { minSummedDealers } from '../../protocol/proposal/draft.js';
 import type { StatisticsReport } from './report.js';
 
-/** Why a sealed epoch has no totals where they were to be opened, as a sentence; null where it has, or was to have none. */
+/**
+ * Returns a sentence that explains why a sealed epoch has no totals although the mode is `aggregate`;
+ * otherwise null.
+ */
 export function statisticsWithheld(
   manifest: Pick<Manifest, 'parameters' | 'schema' | 'banks' | 'quorum' | 'faults'>,
   outcome: Pick<Outcome, 'statistics'> | null,
@@ -18,11 +21,13 @@ export function statisticsWithheld(
   if (mode !== 'aggregate' || !outcome || outcome.statistics) return null;
   const least = minSummedDealers(manifest);
   return banks.length < least
-    ? `no totals: of ${banks.length} banks they would tell what one of them has; they are opened over ${least} or more`
-    : `no totals: the statistics of fewer than ${least} banks were there to add up, and would tell what one of them has`;
+    ? `no totals: with ${banks.length} banks they would reveal one bank’s figures; they are opened over ${least} or more`
+    : `no totals: the statistics of fewer than ${least} banks were available, so their sum would reveal one bank’s figures`;
 }
 
-/** What was opened, as people read it; null when nothing was. */
+/**
+ * Formats the opened statistics and redacts those of sensitive fields. Returns null if nothing was opened.
+ */
 export function statisticsReport(
   { schema, parameters }: Pick<Manifest, 'parameters' | 'schema'>,
   opened: OpenedStatistics | null,

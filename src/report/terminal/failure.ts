@@ -1,18 +1,18 @@
 import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { printable } from './printable.js';
 
-/** Codes by which the library says that what it was given is at fault, not the run. */
+/** Matches the error codes that blame the caller's input rather than the run. */
 const BAD_INPUT =
   /^(USAGE|INPUT|OUTPUT|OPTION|ADVERSARY|SCHEMA|CSV|SOURCE|STORAGE|DATASET|VALUE)_|^(TOO_MANY_FAULTS|PROFILE_HASH_PARTITION|DECISION_INVALID|CEREMONY_REFUSED|SIGNER_OPTION|(TOKEN|POST_QUANTUM)_PACKAGE_MISSING|ZK_(PACKAGE_MISSING|FILE_UNUSABLE|KEYS_UNFIT))$/;
 
-/** The exit code of a command that ended with `error`: 2 for bad usage or unreadable input, else 1. */
+/** Returns the exit code for an error: 2 for bad usage or unreadable input, otherwise 1. */
 export function exitCodeOf(error: unknown): 1 | 2 {
   return isConcordatError(error) && BAD_INPUT.test(error.code) ? 2 : 1;
 }
 
 /**
- * What a person is told of `error`: one line without control characters, never a stack trace. File names, cells and
- * header names come from other banks and could otherwise break the line or drive the terminal.
+ * Describes an error in one line, without control characters or a stack trace. File names, cells and headers
+ * come from other banks, and could otherwise break the line or drive the terminal.
  */
 export function failureLine(error: unknown): string {
   return printable(isConcordatError(error) ? describe(error) : `internal error: ${messageOf(error)}`);
@@ -34,10 +34,10 @@ function describe(error: ConcordatError): string {
   }
 }
 
-/** Library options that the command line calls otherwise. */
+/** The library options that have another name on the command line. */
 const FLAGS: Readonly<Record<string, string>> = { latencyMs: 'latency', adversaries: 'adversary' };
 
-/** The flag of a library option: `actualFaults` is `--actual-faults`. */
+/** Returns the flag for a library option: `--actual-faults` for `actualFaults`. */
 function flagOf(option: string): string {
   return `--${FLAGS[option] ?? option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }

@@ -1,4 +1,4 @@
-/** Colours for a terminal; each returns its text unchanged where colour is off. */
+/** Functions that colour text for a terminal. They return the text unchanged if colour is off. */
 export interface Paint {
   readonly bold: (text: string) => string;
   readonly dim: (text: string) => string;
@@ -8,7 +8,7 @@ export interface Paint {
   readonly blue: (text: string) => string;
 }
 
-/** The variables that decide on colour. */
+/** The environment variables that control colour. */
 export interface PaintEnvironment {
   readonly NO_COLOR?: string | undefined;
   readonly FORCE_COLOR?: string | undefined;
@@ -16,8 +16,9 @@ export interface PaintEnvironment {
 }
 
 /**
- * The colours for a stream: ANSI ones on a terminal that is not `dumb`, none elsewhere. `NO_COLOR` set to anything
- * (https://no-color.org) turns them off; else `FORCE_COLOR` turns them on everywhere, and off when it is `0` or `false`.
+ * Returns ANSI colours for a terminal that is not `dumb`, and no colours for other streams. A non-empty
+ * `NO_COLOR` (https://no-color.org) turns them off. Otherwise `FORCE_COLOR` turns them on, or off if it is
+ * `0` or `false`.
  */
 export function paintFor(stream: { readonly isTTY?: boolean }, environment: PaintEnvironment): Paint {
   const isOn = hasColour(stream, environment);

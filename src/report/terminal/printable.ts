@@ -1,7 +1,9 @@
 /**
- * `text` as it can be shown on one line: tab, line ends and separators become a space, what would drive a terminal (C0 and C1
- * controls) U+FFFD, and what cannot be seen is written out, as `<U+200B>`: format characters, among them the marks that
- * turn the direction of text and make it read as what it is not, and spaces other than the plain one.
+ * Makes untrusted text safe to show on one line.
+ *
+ * Tabs and line breaks become spaces. C0 and C1 controls, which could drive a terminal, become U+FFFD.
+ * Invisible characters are written as `<U+200B>`: unusual spaces and format characters, including the
+ * direction marks that can disguise a text.
  */
 export function printable(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|(?! )\p{Zs}/gu, (character) => {
@@ -11,7 +13,10 @@ export function printable(text: string): string {
   });
 }
 
-/** At most `most` characters of a text; one that had more ends in `…`. It stays quick for a text of any length. */
+/**
+ * Cuts a text to at most `most` code points. A text that was cut ends in `…`. The time does not depend on the
+ * text's length.
+ */
 export function clipped(text: string, most: number): string {
   const points = [...text.slice(0, 2 * (most + 1))];
   return points.length > most ? `${points.slice(0, most - 1).join('')}…` : text;

@@ -1,13 +1,13 @@
 import type { BreakPattern } from '../../data/advice/patterns.js';
 import type { Advice } from '../../data/advice/truth-discovery.js';
-import { shownKey, sortedBreaks } from '../breaks-csv.js';
+import { shownKey, sortedBreaks } from '../files/breaks-csv.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
-import { counted, grouped } from './amount.js';
+import { counted, grouped } from './numbers.js';
 
-/** What goes with advice wherever it is shown. */
-export const ADVICE_ONLY = 'advice only: not agreed, not sealed, and a lying bank can steer it';
+/** The caveat that accompanies advice wherever it is shown. */
+export const ADVICE_ONLY = 'advice only: not agreed, not sealed, and a Byzantine bank can steer it';
 
-/** What is made of the breaks beyond what was agreed. */
+/** The patterns behind breaks and the advice for open cells. Neither is agreed or sealed. */
 export interface BreakAnalysis {
   readonly patterns: readonly BreakPattern[];
   readonly advice: {
@@ -16,7 +16,10 @@ export interface BreakAnalysis {
   };
 }
 
-/** Keys and values are the texts of the breaks, so advice shows nothing that they do not. */
+/**
+ * Collects the patterns and the advice. Keys and values are taken from the breaks, so the advice reveals
+ * nothing that they do not.
+ */
 export function analysisOf({
   breaks,
   patterns = [],
@@ -29,6 +32,8 @@ export function analysisOf({
   return { patterns, advice: { note: ADVICE_ONLY, cells } };
 }
 
-/** `bank-c: amount 100 times too large in 2,994 rows (of 3,000 known to differ)`. */
+/**
+ * Describes a pattern, such as `bank-c: amount 100 times too large in 2,994 rows (of 3,000 known to differ)`.
+ */
 export const patternInWords = ({ bank, field, words, rows, of }: BreakPattern): string =>
   `${bank}: ${field} ${words} in ${counted(rows, 'row')}${of > rows ? ` (of ${grouped(of)} known to differ)` : ''}`;

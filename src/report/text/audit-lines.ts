@@ -1,10 +1,10 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { VerifiedAudit } from '../../replication/operations/audit-export.js';
+import { label } from '../terminal/layout.js';
 import type { Paint } from '../terminal/paint.js';
-import { label } from '../terminal/table.js';
-import { grouped } from './amount.js';
 import { DRY_RUN_FACT } from './facts.js';
+import { grouped } from './numbers.js';
 
 /** What `concordat verify --json` prints of an audit log. */
 export function auditFacts(manifest: Manifest, audit: VerifiedAudit) {

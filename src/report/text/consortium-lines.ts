@@ -6,13 +6,13 @@ import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { type PrivacyTerms, privacyNotice, profileOf } from '../../protocol/config/profile.js';
 import { newKeyReason, type Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { DEFAULT_BUDGET_PERIOD, oprfThreshold } from '../../protocol/oprf/terms.js';
+import { label } from '../terminal/layout.js';
 import type { Paint } from '../terminal/paint.js';
-import { label } from '../terminal/table.js';
-import { grouped } from './amount.js';
+import { toleranceInWords } from './bank-words.js';
+import { grouped } from './numbers.js';
 import { proofKeyFacts } from './proof-words.js';
-import { toleranceInWords } from './verdict.js';
 
-/** What a person has to know of a consortium before the bank joins it. */
+/** Returns the terminal lines that describe a consortium to a person whose bank is about to join it. */
 export function consortiumLines(
   {
     name,
@@ -47,7 +47,7 @@ export function consortiumLines(
   ];
 }
 
-/** The profile and, under `private`, the OPRF limits and what becomes of the key, as labelled facts. */
+/** Returns labelled facts on the profile and, under `private`, on the OPRF limits and key. */
 export function profileFacts(terms: Shareholders & Pick<ManifestProposal, 'oprf'>): [string, string][] {
   const { banks, faults, oprf: guessing } = terms;
   const profile: [string, string] = ['Profile', profileOf(terms)];
@@ -56,19 +56,19 @@ export function profileFacts(terms: Shareholders & Pick<ManifestProposal, 'oprf'
   const fate = !predecessor
     ? ''
     : version === predecessor.oprf.version
-      ? ', shared anew: all tags stay'
-      : `, a new one (${newKeyReason(predecessor, terms) ?? 'on demand'}): every book is tagged again`;
+      ? ', reshared: all OPRF outputs stay valid'
+      : `, a new one (${newKeyReason(predecessor, terms) ?? 'on demand'}): every dataset is evaluated again`;
   return [
     profile,
     [
       'OPRF',
       `takes ${oprfThreshold(faults)} of ${banks.length} banks; each grants each ${grouped(budget)} evaluations every ${grouped(period)} s, and ${grouped(allowance)} once`,
     ],
-    ['Key of tags', `version ${version}${fate}`],
+    ['OPRF key', `version ${version}${fate}`],
   ];
 }
 
-/** The privacy notice as part of a page, each line under its own label. */
+/** Returns the privacy notice as labelled terminal lines. */
 export const privacyLines = (terms: PrivacyTerms, paint: Paint): string[] =>
   privacyNotice(terms).flatMap((line) => {
     const colon = line.indexOf(': ');

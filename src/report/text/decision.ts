@@ -2,8 +2,8 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import type { VerifiedDecision } from '../../replication/decisions/document.js';
 import type { DecisionGuarantee, DecisionTerms } from '../../replication/decisions/terms.js';
 import type { Paint } from '../terminal/paint.js';
-import { counted } from './amount.js';
 import { DRY_RUN_FACT, headlinePage } from './facts.js';
+import { counted } from './numbers.js';
 
 /** Returns the facts about a decision's question, its rule and what the rule guarantees. */
 export function decisionFacts(

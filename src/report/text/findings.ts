@@ -1,9 +1,9 @@
 import { listedNames, quotedName } from '../../data/resolve/bank-names.js';
+import { type BankTotal, type Differences, WHOLE_RECORD } from '../model/differences.js';
 import type { BankReport, Report } from '../model/report.js';
-import { counted, grouped } from './amount.js';
-import { type BankTotal, type Differences, WHOLE_RECORD } from './differences.js';
-import type { ParseWarning } from './doubts.js';
-import { excessInWords } from './verdict.js';
+import { excessInWords } from './bank-words.js';
+import { counted, grouped } from './numbers.js';
+import type { ParseWarning } from './parse-warnings.js';
 
 /**
  * The facts about a result that the verdict and the next steps are based on. A node knows the required members from its seal. The
@@ -31,46 +31,52 @@ export function isSound({
   return agreement && violations.length === 0;
 }
 
-/** What a run found, beside its report, as far as there is such a thing. */
+/**
+ * The findings of a run that are not in its report: the totals of the breaks, and problems with the input
+ * files.
+ */
 export interface Findings {
-  /** What the breaks come to; null where the run tells of none. */
+  /** Null if the run has no breaks to report, as with naive broadcast. */
   readonly differences: Differences | null;
-  /** Rows of the banks' files that were left out since they could not be read. */
+  /** The number of rows that were left out because they could not be read. */
   readonly skippedRows: number;
-  /** How many of each bank's, by its name; only banks of which there are any. None when left out. */
+  /** The number of rows left out for each bank that has any. */
   readonly skippedOf?: ReadonlyMap<string, number>;
-  /** The bank to which it is told; null or left out where it is told to whoever has the books of all. */
+  /** The bank for which the findings are worded. Null or omitted if the datasets of all banks are shown. */
   readonly reportOf?: string | null;
-  /** Fields that may have been read otherwise than they were meant, and on which the result depends. None when left out. */
+  /** The fields that may have been misread. */
   readonly parseWarnings?: readonly ParseWarning[];
-  /** Where a person finds the breaks, e.g. `breaks.csv`. */
+  /** The place where a reader finds the breaks, such as `breaks.csv`. */
   readonly place: string;
 }
 
-/** Findings of a run of which nothing but the report is known. */
+/** The findings of a run of which only the report is known. */
 export const NO_FINDINGS: Findings = { differences: null, skippedRows: 0, place: 'breaks.csv' };
 
-/** What a run came to, in a few words. */
+/** The verdict on a run, in a few words. */
 export interface Verdict {
-  /** `good` where nothing is left to do, `odd` where something is, `bad` where it failed. */
+  /** `good` if nothing is left to do, `odd` if something is, and `bad` if the run failed. */
   readonly tone: 'good' | 'odd' | 'bad';
   readonly mark: '✔' | '!' | '✘';
-  /** Without the mark, in small letters. */
+  /** The verdict in lower case, without the mark. */
   readonly text: string;
 }
 
-/** Keys that the result leaves open: unresolved, in a field or in whole, and unvouched. */
+/** Returns the number of keys that the result leaves open: the unresolved and the unvouched ones. */
 export const openKeys = ({ keys }: Pick<ResultSummary, 'keys'>): number => keys.unresolved + keys.unvouched;
 
-/** The verdict on a run: good only where the table is complete, and made from all rows of all files as they were meant. */
+/**
+ * Returns the verdict on a run. It is good only if the table is complete and all rows were read without a
+ * warning.
+ */
 export function verdictOf(
   report: ResultSummary,
-  { differences, skippedRows, parseWarnings: doubts = [] }: Findings,
+  { differences, skippedRows, parseWarnings = [] }: Findings,
 ): Verdict {
   if (!report.agreement) return { tone: 'bad', mark: '✘', text: 'no agreement' };
   if (!isSound(report)) {
     const isExcess = excessInWords(report) !== null;
-    return { tone: 'bad', mark: '✘', text: isExcess ? 'more banks lied than may' : 'a guarantee was broken' };
+    return { tone: 'bad', mark: '✘', text: isExcess ? 'too many Byzantine banks' : 'a guarantee was broken' };
   }
   const open = openKeys(report);
   const isEmpty = report.keys.total === 0 || differences?.rows === 0;
@@ -78,19 +84,19 @@ export function verdictOf(
     ...(isEmpty ? ['the table is empty'] : []),
     ...(open > 0 ? [`${counted(open, 'key')} open`] : []),
     ...(skippedRows > 0 ? [`${counted(skippedRows, 'row')} left out`] : []),
-    ...(doubts.length > 0
-      ? [`${counted(new Set(doubts.map(({ field }) => field)).size, 'field')} in doubt`]
+    ...(parseWarnings.length > 0
+      ? [`${counted(new Set(parseWarnings.map(({ field }) => field)).size, 'field')} in doubt`]
       : []),
   ];
   if (left.length === 0) return { tone: 'good', mark: '✔', text: 'agreed' };
   return { tone: 'odd', mark: '!', text: `agreed, ${left.join(', ')}` };
 }
 
-/** How much of the table was agreed, as a sentence. */
+/** Describes how many rows were agreed. */
 export const rowsInWords = (report: Pick<ResultSummary, 'keys'>, differences: Differences): string =>
   `${grouped(differences.rowsAgreed)} agreed${restOfRows(report, differences)}`;
 
-/** What became of the keys that are no agreed row, as the end of a sentence: `, 1 in part, of 9 keys`. */
+/** Describes the keys that are not fully agreed rows, as the end of a sentence: `, 1 in part, of 9 keys`. */
 export function restOfRows({ keys }: Pick<ResultSummary, 'keys'>, { rowsAgreed, rows }: Differences): string {
   const partly = rows - rowsAgreed;
   const partlyAgreed = partly === 0 ? '' : `, ${grouped(partly)} in part`;
@@ -99,7 +105,7 @@ export function restOfRows({ keys }: Pick<ResultSummary, 'keys'>, { rowsAgreed, 
   return `${partlyAgreed}, of ${counted(keys.total, 'key')}${goneInWords}`;
 }
 
-/** What stays open, as a sentence; null where nothing does. */
+/** Describes the open keys, or returns null if there are none. */
 export function openInWords(report: Pick<ResultSummary, 'keys'>): string | null {
   const { unresolved, unvouched } = report.keys;
   if (unresolved + unvouched === 0) return null;
@@ -108,13 +114,13 @@ export function openInWords(report: Pick<ResultSummary, 'keys'>): string | null 
   return `${all}: ${grouped(unresolved)} unresolved, ${grouped(unvouched)} unvouched`;
 }
 
-/** Most fields that are named of a bank. */
+/** The most fields that a sentence names. */
 const MAX_FIELDS = 3;
 
-/** Most banks that a sentence names. */
+/** The most banks that a sentence names. */
 export const MAX_NAMED_BANKS = 4;
 
-/** Names in a sentence: the first {@link MAX_NAMED_BANKS}, and how many more there are. */
+/** Lists the first few names and counts the rest. */
 export function fewNames(names: readonly string[]): string {
   const rest = names.length - MAX_NAMED_BANKS;
   return rest > 0
@@ -122,11 +128,14 @@ export function fewNames(names: readonly string[]): string {
     : listedNames(names);
 }
 
-/** On how many keys a bank differs, and in what mostly. */
+/** Describes on how many keys a bank differs, and in which fields. */
 export const bankInWords = (total: BankTotal): string =>
   `${quotedName(total.bank)} on ${counted(total.keys, 'key')}: ${fieldsInWords(total)}`;
 
-/** In what a bank differs mostly, with on how many keys: `qty (2), records it lacks (1)`; also as said to the bank itself. */
+/**
+ * Lists the fields in which a bank differs most: `qty (2), records it lacks (1)`. With `you` it addresses the
+ * bank itself.
+ */
 export function fieldsInWords({ fields }: BankTotal, whom: 'it' | 'you' = 'it'): string {
   const nameOf = (name: string): string =>
     name === WHOLE_RECORD.lacks && whom === 'you' ? 'records you lack' : name;
@@ -135,7 +144,7 @@ export function fieldsInWords({ fields }: BankTotal, whom: 'it' | 'you' = 'it'):
   return `${named.join(', ')}${rest > 0 ? ` and ${grouped(rest)} more` : ''}`;
 }
 
-/** What is within tolerance, as a sentence; null for nothing. */
+/** Describes the differences within tolerance, or returns null if there are none. */
 export function toleratedInWords({ tolerated, byField }: Differences): string | null {
   if (tolerated === 0) return null;
   const fields = byField.filter((field) => field.tolerated > 0).map(({ field }) => field);
@@ -144,10 +153,10 @@ export function toleratedInWords({ tolerated, byField }: Differences): string | 
   return `${counted(tolerated, 'value')} of ${named}${rest} within tolerance of the agreed ones: no breaks`;
 }
 
-/** On how many keys a bank holds something else than was agreed, in words; empty for none. */
+/** Describes on how many keys a bank differs from the result; empty for none. */
 export const differingInWords = (keys: number): string =>
   keys === 0 ? '' : `differs on ${counted(keys, 'key')}`;
 
-/** How many rows of a bank were left out, in words; empty for none. */
+/** Describes how many of a bank's rows were left out; empty for none. */
 export const skippedInWords = (rows: number): string =>
   rows === 0 ? '' : `${counted(rows, 'row')} left out`;

@@ -1,6 +1,5 @@
 import { listedNames, quotedName } from '../../data/resolve/bank-names.js';
-import { counted, grouped } from './amount.js';
-import type { BankTotal, Differences, Tally } from './differences.js';
+import type { BankTotal, Differences, Tally } from '../model/differences.js';
 import {
   type Findings,
   fewNames,
@@ -9,35 +8,36 @@ import {
   MAX_NAMED_BANKS,
   type ResultSummary,
 } from './findings.js';
+import { counted, grouped } from './numbers.js';
 
-/** What is left to do, the most urgent first, as sentences; never empty. */
+/** Returns sentences on what to do next, the most urgent first. There is always at least one. */
 export function nextSteps(report: ResultSummary, findings: Findings): string[] {
   if (!isSound(report))
     return [
       report.agreement
-        ? 'Do not use this result: what is broken stands with the violations'
+        ? 'Do not use this result: the violations show what went wrong'
         : 'Find out which banks were not heard of, or differ too much, and run it again',
     ];
-  const { differences, skippedRows, parseWarnings: doubts = [], reportOf = null } = findings;
+  const { differences, skippedRows, parseWarnings = [], reportOf = null } = findings;
   const steps = [
-    ...(report.keys.total === 0 ? ['Look whether these are the right files: none has a row'] : []),
+    ...(report.keys.total === 0 ? ['Check whether these are the right files: none has a row'] : []),
     ...(skippedRows > 0
       ? [`Correct ${counted(skippedRows, 'row')} that could not be read, listed in rejects.csv`]
       : []),
-    ...doubts.map(({ text }) => text),
+    ...parseWarnings.map(({ text }) => text),
     ...stepsOfOpenKeys(report, findings),
     ...stepsOfBanks(report),
     ...(differences === null ? [] : stepsOfDifferences(report, differences, findings)),
   ];
   if (steps.length > 0) return steps;
   if (differences === null)
-    return ['Nothing that this run tells of: naive broadcast does not say who differs'];
+    return ['Nothing that this run can show: naive broadcast does not report who differs'];
   return reportOf !== null && differences.keys > 0
     ? ['Nothing: the table is complete, and you hold nothing else']
     : ['Nothing: the table is complete, and no bank is known to differ from it'];
 }
 
-/** What was not decided needs people of several banks. */
+/** Returns the steps for open keys, which people of several banks have to settle. */
 function stepsOfOpenKeys(
   { keys }: ResultSummary,
   { differences, place, reportOf = null }: Findings,
@@ -45,7 +45,7 @@ function stepsOfOpenKeys(
   const steps: string[] = [];
   if (keys.unresolved > 0)
     steps.push(
-      `Settle ${counted(keys.unresolved, 'unresolved key')} with the holders, first in ${place}; correct the books, and run it again`,
+      `Settle ${counted(keys.unresolved, 'unresolved key')} with the holders, first in ${place}; correct the records, and run it again`,
     );
   const holders = differences?.unvouchedOf ?? [];
   const own = holders.find(({ name }) => name === reportOf)?.keys ?? 0;
@@ -65,7 +65,7 @@ function stepsOfOpenKeys(
 const holdersInWords = (holders: readonly Tally[]): string =>
   holders.length === 0 ? 'the holders' : fewNames(holders.map(({ name }) => name));
 
-/** Banks that did not do their part. */
+/** Returns the steps for banks that were proven faulty, differed too much, or did not take part. */
 function stepsOfBanks({ perBank, tooDifferent = [] }: ResultSummary): string[] {
   const proven = provenIn({ perBank });
   const unlike = tooDifferent.map(({ bank }) => bank);
@@ -75,7 +75,7 @@ function stepsOfBanks({ perBank, tooDifferent = [] }: ResultSummary): string[] {
   return [
     ...(proven.length > 0 ? [`Read what is proven against ${listedNames(proven)}`] : []),
     ...(unlike.length > 0
-      ? [`Look whether the file of ${fewNames(unlike)} is another one: it could not be compared`]
+      ? [`Check whether ${fewNames(unlike)} gave the wrong file: it could not be compared`]
       : []),
     ...(away.length > 0 ? [`Find out why ${fewNames(away)} did not take part to the end`] : []),
   ];
@@ -84,7 +84,10 @@ function stepsOfBanks({ perBank, tooDifferent = [] }: ResultSummary): string[] {
 const provenIn = ({ perBank }: Pick<ResultSummary, 'perBank'>): string[] =>
   perBank.filter(({ state }) => state === 'faulty').map(({ id }) => id);
 
-/** What was decided against somebody: every such bank has something to do, not only the one with the most keys. */
+/**
+ * Returns the step for decided differences. It addresses every bank that differs, not only the one with the
+ * most keys.
+ */
 function stepsOfDifferences(
   report: ResultSummary,
   { byBank }: Differences,

@@ -1,7 +1,7 @@
 import type { EncodingError } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { formatPosition, type InputOutputError } from '../../system/errors.js';
-import { counted, grouped } from './amount.js';
+import { counted, grouped } from './numbers.js';
 
 /** Explains why the canonical bytes of a document could not be decoded. Returns null for other errors. */
 export function describeEncodingError({ detail }: ConcordatError): string | null {

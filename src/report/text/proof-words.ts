@@ -2,9 +2,9 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import { type ProofTerms, proofTermsSummary } from '../../protocol/config/proof-terms.js';
 import type { ProofReport } from '../model/proofs-report.js';
 import type { Report } from '../model/report.js';
-import { byteSize, counted, duration, groupedText } from './amount.js';
+import { byteSize, counted, duration, groupedText } from './numbers.js';
 
-/** What became of a bank's proof. */
+/** The description of each status of a bank's proof. */
 export const PROOF_STATES: Readonly<Record<ProofReport['state'], string>> = {
   proven: 'proven',
   unproven: 'no true proof',
@@ -15,11 +15,13 @@ export const PROOF_STATES: Readonly<Record<ProofReport['state'], string>> = {
 
 const DEVELOPMENT = 'development keys, under which anybody can prove anything';
 
-/** How the proofs of a run were made. */
+/** Describes the prover and the keys of a run. */
 export const proverInWords = ({ parameters }: Report): string =>
   `${parameters.prover === 'stand-in' ? 'by a stand-in for the prover' : 'Groth16'}, with ${DEVELOPMENT}`;
 
-/** How much of a bank's sums may stem from rows that nobody else can check; empty without such rows. */
+/**
+ * Describes how much of a bank's sums may come from rows that nobody else can check; empty without such rows.
+ */
 export function uncheckedInWords({ unchecked, uncheckedSums }: ProofReport): string {
   if (unchecked === 0) return '';
   const end = (sum: string | null, bound: string) => (sum === null ? `any (no ${bound})` : groupedText(sum));
@@ -28,7 +30,7 @@ export function uncheckedInWords({ unchecked, uncheckedSums }: ProofReport): str
     .join(', ');
 }
 
-/** Who proved what, as labelled lines. */
+/** Returns labelled facts on each bank's proof; none without proofs. */
 export function proofFacts(report: Report): [string, string][] {
   if (!report.proofs) return [];
   const lines = report.proofs.map((each): [string, string] => {
@@ -45,7 +47,7 @@ export function proofFacts(report: Report): [string, string][] {
   return [['Proofs', proverInWords(report)], ...lines];
 }
 
-/** On what keys a manifest's proofs rest, as labelled lines; none without proofs. */
+/** Returns labelled facts on the proof terms and keys of a manifest; none without proofs. */
 export function proofKeyFacts(terms: ProofTerms | undefined): [string, string][] {
   if (!terms) return [];
   const { keys, key, circuit, transcript, contributors, maxRows, provingTime } = proofTermsSummary(terms);
@@ -62,7 +64,7 @@ export function proofKeyFacts(terms: ProofTerms | undefined): [string, string][]
   return transcript ? [...facts, ['Ceremony', transcript]] : facts;
 }
 
-/** What the reader of a seal takes on trust where proofs are required. */
+/** The things that the reader of a seal has to trust if proofs are required. */
 export const PROOF_TRUST_ASSUMPTIONS: readonly string[] = [
   'the signers, that they checked the proofs against their records: a seal holds neither, nor says whether there were totals',
   'the manifest, for where the keys come from; and that nobody knows their trapdoor',

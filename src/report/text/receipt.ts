@@ -3,7 +3,7 @@ import { REDACTED } from '../../data/schema/redaction.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkReceipt } from '../../protocol/seal/receipts/check-receipt.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { neutralise } from '../csv-text.js';
+import { neutralise } from '../files/formats.js';
 import { DRY_RUN_FACT } from './facts.js';
 
 /**

@@ -8,10 +8,10 @@ import { evidenceName } from '../../protocol/evidence/evidence.js';
 import { partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
 import type { VerifiedSeal } from '../../protocol/seal/seal.js';
 import type { Paint } from '../terminal/paint.js';
-import { counted, grouped } from './amount.js';
+import { evidenceInWords, toleranceInWords } from './bank-words.js';
 import { type Fact, labelledLines } from './facts.js';
+import { counted, grouped } from './numbers.js';
 import { PROOF_TRUST_ASSUMPTIONS, proofKeyFacts } from './proof-words.js';
-import { evidenceInWords, toleranceInWords } from './verdict.js';
 
 const DRY_RUN_WARNING =
   'one process generated the keys of all banks and can produce any such seal, so it proves nothing to others';

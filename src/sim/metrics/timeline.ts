@@ -1,16 +1,16 @@
 import type { Flow, Timeline } from '../../report/model/report.js';
 import type { TraceEvent } from '../network/trace.js';
 
-/** Largest consortium whose links are told apart; of larger ones only the senders are. */
+/** The largest consortium whose timeline distinguishes receivers. Larger ones show only senders. */
 const MAX_LINKED_BANKS = 16;
-/** Flows at most: beyond it they are merged. */
+/** The most flows in a timeline. Beyond this number they are merged. */
 const MAX_FLOWS = 6000;
 
 type Merged = { -readonly [K in keyof Flow]: Flow[K] };
 
 /**
- * Records a {@link Timeline} in bounded space, whatever happens: when there are too many flows their receivers are
- * merged, then those that were sent within twice the time.
+ * Records a {@link Timeline} in bounded memory. If there are too many flows, it first merges their receivers,
+ * and then repeatedly doubles the time resolution.
  */
 export class TimelineRecorder {
   #flows = new Map<string, Merged>();
@@ -26,17 +26,17 @@ export class TimelineRecorder {
     this.#linked = banks <= MAX_LINKED_BANKS;
   }
 
-  /** Forgets everything, and counts time from `now`. */
+  /** Clears the timeline, and counts time from `now`. */
   begin(now: number): void {
     this.#flows.clear();
     this.#start = now;
     this.#end = 0;
     this.#linked = this.banks <= MAX_LINKED_BANKS;
-    // Messages of one bank to many are sent at one moment: merging those of a fortieth of Δ blurs nothing.
+    // A bank sends a broadcast at one moment, so a resolution of Δ/40 loses no detail.
     this.#resolution = this.#linked ? 1 : Math.max(1, Math.ceil(this.deltaMs / 40));
   }
 
-  /** Takes the next event. A message of an earlier epoch does not count. */
+  /** Records a delivery. Other events, and messages sent in an earlier epoch, are ignored. */
   record(event: TraceEvent): void {
     if (event.kind !== 'deliver' || event.sentAt < this.#start) return;
     const arrivedMs = event.at - this.#start;
@@ -53,7 +53,7 @@ export class TimelineRecorder {
     while (this.#flows.size > MAX_FLOWS) this.#coarsen();
   }
 
-  /** What was recorded since {@link begin}. */
+  /** The timeline recorded since {@link begin}. */
   get timeline(): Timeline {
     const flows = [...this.#flows.values()].map((flow) => ({ ...flow }));
     return {
@@ -67,7 +67,8 @@ export class TimelineRecorder {
   #add(flow: Flow): void {
     const sentMs = flow.sentMs - (flow.sentMs % this.#resolution);
     const to = this.#linked ? flow.to : null;
-    // Between two banks the time of arrival tells messages apart; of many receivers only the last counts.
+    // On a single link, messages with different arrival times stay apart. With merged receivers only the last
+    // arrival is kept.
     const name = [flow.step, flow.from, to ?? '', sentMs, this.#linked ? flow.arrivedMs : ''].join('/');
     const known = this.#flows.get(name);
     if (known === undefined) {

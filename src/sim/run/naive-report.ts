@@ -4,6 +4,7 @@ import { freshBytes } from '../../protocol/local/consortium.js';
 import { Random } from '../../protocol/local/random.js';
 import { maxBytesPerBank, type Traffic } from '../../protocol/local/traffic.js';
 import { cryptographyOf, wallClock } from '../../report/model/dry-run-report.js';
+import { stepCounts } from '../../report/model/epoch-report.js';
 import type { SimulationReport } from '../../report/model/report.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
@@ -12,8 +13,9 @@ import { describeNetwork } from '../network/presets.js';
 import type { RunOptions } from './run.js';
 
 /**
- * Runs naive broadcast alone and reports it in the same form. It certifies nothing, so the figures that only a
- * certificate has are zero; a Byzantine bank is silent, or speaks with the records its adversary altered.
+ * Runs only naive broadcast, and reports it in the same form as the protocol. It certifies nothing, so the
+ * figures of certificates are zero. A Byzantine bank broadcasts the records that its adversary altered, or
+ * else is silent.
  */
 export function naiveReport(options: RunOptions): SimulationReport {
   const started = wallClock();
@@ -45,10 +47,6 @@ export function naiveReport(options: RunOptions): SimulationReport {
     const result = runNaive(broadcast());
     if (epoch === epochs.length - 1) compressedBytes = compressedNaiveBytes(broadcast(), options.compress);
     traffic = result.traffic;
-    const byStep = (figure: 'messages' | 'bytes'): Record<string, number> =>
-      Object.fromEntries(
-        Object.entries(result.traffic.byLabel).map(([step, volume]) => [step, volume[figure]]),
-      );
     const total = new Set(datasets.flatMap(({ entries }) => entries.map(({ keyDigest }) => toHex(keyDigest))))
       .size;
     const rows = result.records.map(({ keyDigest, values }) => ({ keyDigest, values }));
@@ -62,8 +60,12 @@ export function naiveReport(options: RunOptions): SimulationReport {
       roundsToSeal: null,
       views: 0,
       slots: 0,
-      messages: { total: result.messages, byStep: byStep('messages') },
-      bytes: { total: result.bytes, maxPerBank: maxBytesPerBank(result.traffic), byStep: byStep('bytes') },
+      messages: { total: result.messages, byStep: stepCounts(result.traffic.byLabel, 'messages') },
+      bytes: {
+        total: result.bytes,
+        maxPerBank: maxBytesPerBank(result.traffic),
+        byStep: stepCounts(result.traffic.byLabel, 'bytes'),
+      },
       lowerBoundBytes: 0,
       certificateBytes: 0,
       keys: { total, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 },

@@ -240,7 +240,7 @@ describe('reconcile', () => {
     [
       'a function',
       { function: 'mine' },
-      /^schema\.json: fields\.amount\.resolve: the function "mine" is its host's/,
+      /^schema\.json: fields\.amount\.resolve: the function "mine" must be supplied in code/,
     ],
   ])('refuses a schema that names %s that it has not', async (_, resolve, line) => {
     put('schema.json', {

@@ -106,6 +106,6 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
     expect(await refused('--adversary', 'bank-2=gremlin')).toMatch(/"gremlin".*falsify/));
   it('more faults than the files bear', async () =>
     expect(await refused('--faults', '2')).toBe(
-      '4 files for 2 lying banks: to tolerate F lying banks takes 3F + 1 files, here 7',
+      '4 files for 2 Byzantine banks: tolerating F of them takes 3F + 1 files, here 7',
     ));
 });

@@ -203,7 +203,7 @@ describe('reconcile', () => {
         ...manifest.banks.flatMap(({ id: _, ...each }: Record<string, string>) => Object.values(each)),
       );
       const page = read(`${folder}/report.html`);
-      expect(page).toContain('A rehearsal: one process had the keys of all banks');
+      expect(page).toContain('A dry run: one process had the keys of all banks');
       expect(page).toContain('<td>seed</td><td><code>random</code></td>');
       expect(page).not.toContain('--seed');
     }
@@ -293,7 +293,7 @@ describe('old output', () => {
     expect(code).toBe(1);
     expect(stderr).toMatch(/^concordat: [^\n]+\n$/);
     expect(stdout).toContain('✘ no agreement');
-    expect(stdout).toContain('nothing: what was there is as it was');
+    expect(stdout).toContain('nothing: existing files are unchanged');
     expect(read('out/seal.json')).toBe(before);
     expect(readdirSync(cwd).sort()).toEqual([...files, 'out', 'schema.json'].sort());
   });

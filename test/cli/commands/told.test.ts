@@ -61,13 +61,13 @@ describe('the report of a bank', () => {
     expect(differences).toMatchObject({ keys: 2, unvouched: 1, unresolved: 0, decided: 1, tolerated: 0 });
     expect(differences.byBank[0]).toMatchObject({ bank: 'bank-4', keys: 1 });
     expect(breaks()).toContainEqual(expect.objectContaining({ state: 'unvouched', key_text: '99' }));
-    expect(read('out/report.html')).toContain('this run has the books of all banks');
+    expect(read('out/report.html')).toContain('this run has the datasets of all banks');
   });
 
   it('is refused to who is none, and to who lies, before anything is written', async () => {
     expect(refusal(await run('--for', 'bank-9'), 2)).toContain('--for: no bank is called "bank-9"');
     const lies = await run('--for', 'bank-2', '--adversary', 'bank-2=silent');
-    expect(refusal(lies, 2)).toContain('--for: bank "bank-2" is made to lie');
+    expect(refusal(lies, 2)).toContain('--for: bank "bank-2" is controlled by an adversary');
     expect(existsSync(join(cwd, 'out'))).toBe(false);
   });
 });

@@ -4,9 +4,11 @@ import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { evidenceName } from '../../../src/protocol/evidence/evidence.js';
 import { REPEATABLE, STATEMENT_TYPES } from '../../../src/protocol/signing/statement.js';
 import { exitCodeOf, failureLine } from '../../../src/report/terminal/failure.js';
+import { drawTable, label, stackedBar, widthOf } from '../../../src/report/terminal/layout.js';
 import { paintFor } from '../../../src/report/terminal/paint.js';
 import { printable } from '../../../src/report/terminal/printable.js';
-import { drawTable, label, stackedBar, widthOf } from '../../../src/report/terminal/table.js';
+import { summarise } from '../../../src/report/terminal/summary.js';
+import { evidenceInWords } from '../../../src/report/text/bank-words.js';
 import {
   byteSize,
   comparedWith,
@@ -16,9 +18,7 @@ import {
   groupedText,
   percent,
   ratio,
-} from '../../../src/report/text/amount.js';
-import { summarise } from '../../../src/report/text/summary.js';
-import { evidenceInWords } from '../../../src/report/text/verdict.js';
+} from '../../../src/report/text/numbers.js';
 import { inputError, usageError } from '../../../src/system/errors.js';
 import { sampleBank, sampleReport } from '../../report/html/sample-report.js';
 
@@ -362,31 +362,33 @@ describe('the summary', () => {
     expect(broken).toContain('two results');
   });
 
-  it('says when more lie than may, and does not praise what was not reached', () => {
+  it('says when more than f banks are Byzantine, and does not praise what was not reached', () => {
     const perBank = ['a', 'b', 'c', 'd'].map((id, i) =>
       sampleBank(id, { adversary: i < 2 ? 'silent' : null }),
     );
     const keys = { total: 0, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
     const nothing = { certificateBytes: 0, resultRoot: '', accuracy: 0, keys };
     const failed = summarise(sampleReport({ perBank, agreement: false, ...nothing }), 't', plain).join('\n');
-    expect(failed).toContain('2 banks lie and 1 may, so nothing was promised');
+    expect(failed).toContain('2 banks are Byzantine and 1 may be, so no guarantee applies');
     expect(failed).not.toMatch(/Keys|Result|Certificate|Accuracy|less than naive/);
     const broken = summarise(sampleReport({ perBank, violations: ['x'] }), 't', plain).join('\n');
-    expect(broken).toContain('✘ more banks lied than may');
+    expect(broken).toContain('✘ too many Byzantine banks');
     expect(broken).not.toMatch(/guarantee|Violation/);
-    expect(summarise(sampleReport({ violations: ['x'] }), 't', plain).join('\n')).not.toContain('promised');
+    expect(summarise(sampleReport({ violations: ['x'] }), 't', plain).join('\n')).not.toContain(
+      'no guarantee',
+    );
   });
 
-  it('says that all are trusted where none may lie', () => {
+  it('says so if no bank may be Byzantine', () => {
     const report = sampleReport({ faults: 0, banks: 3 });
     const lines = summarise(report, 't', plain);
-    expect(lines.join('\n')).toContain('3 banks, none of which may lie: all are trusted');
+    expect(lines.join('\n')).toContain('3 banks, none of which may be Byzantine');
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
   });
 
   it('says how to get the compressed baseline where it was not measured', () => {
     const naive = { messages: 24, bytes: 24_400_000, compressedBytes: null };
-    expect(summarise(sampleReport({ naive }), 't', plain).join('\n')).toMatch(/not measured.*--compress/);
+    expect(summarise(sampleReport({ naive }), 't', plain).join('\n')).toMatch(/--compress also compares/);
   });
 
   it('of naive broadcast has no certificate, no views and no comparison with itself', () => {

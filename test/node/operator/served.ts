@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
-import { writeOutcome } from '../../../src/report/outcome-files.js';
+import { writeOutcome } from '../../../src/report/files/outcome-files.js';
 import { Folder } from '../../cli/folder.js';
 import { consortium, ledger, Net } from '../../protocol/fixtures/network.js';
 

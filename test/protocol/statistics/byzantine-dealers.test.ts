@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { proofsTable } from '../../../src/report/html/tables.js';
+import { proofsTable } from '../../../src/report/html/run-tables.js';
 import { proofFacts, uncheckedInWords } from '../../../src/report/text/proof-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { namesInShort } from '../../../src/report/html/breaks.js';
-import { differencesOf } from '../../../src/report/text/differences.js';
+import { differencesOf } from '../../../src/report/model/differences.js';
 import { aBreak, outside, page } from './report-page-fixture.js';
 import { sampleBank, sampleReport } from './sample-report.js';
 
@@ -73,7 +73,7 @@ describe('the breaks', () => {
     expect(own('b')).toContain('<td class="value"><q>9007.00</q></td><td class="value"><q>7.00</q></td>');
     expect(own('b')).toContain('The report of b: its own records');
     expect(own('away')).toContain('<td class="value">no input</td>');
-    expect(text).toContain('this run has the books of all banks');
+    expect(text).toContain('this run has the datasets of all banks');
   });
 
   it('show an unvouched key to whom it is known, with the id that others know it by', () => {

@@ -1,4 +1,4 @@
-import { reportPage } from '../../../src/report/html/report-html.js';
+import { reportPage } from '../../../src/report/html/report-page.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { sampleReport, sampleTimeline } from './sample-report.js';
 

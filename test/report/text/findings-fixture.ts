@@ -1,5 +1,5 @@
+import type { Differences } from '../../../src/report/model/differences.js';
 import type { KeyCounts, Report } from '../../../src/report/model/report.js';
-import type { Differences } from '../../../src/report/text/differences.js';
 import type { Findings } from '../../../src/report/text/findings.js';
 import { sampleBank, sampleReport } from '../html/sample-report.js';
 

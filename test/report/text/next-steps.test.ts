@@ -42,7 +42,7 @@ describe('what to do next', () => {
     );
     const tooDifferent = [{ bank: 'b6', from: ['a'], keys: 200, limit: 128 }];
     expect(nextSteps(report({ perBank: away, tooDifferent }), found())).toEqual([
-      'Look whether the file of b6 is another one: it could not be compared',
+      'Check whether b6 gave the wrong file: it could not be compared',
       'Find out why b1, b2, b3, b4 and 1 more did not take part to the end',
     ]);
   });
@@ -83,9 +83,9 @@ describe('what to do next', () => {
   });
 
   it('puts what may have been misread before who differs by it', () => {
-    const doubts = [{ field: 'city', banks: ['c'], text: 'See whether city is read as it is meant' }];
-    const [first, second] = nextSteps(report(), found({ differences: mostly, parseWarnings: doubts }));
-    expect([first, second]).toEqual([doubts[0]!.text, expect.stringMatching(/^Let b /)]);
+    const warnings = [{ field: 'city', banks: ['c'], text: 'Check whether city is read as it is meant' }];
+    const [first, second] = nextSteps(report(), found({ differences: mostly, parseWarnings: warnings }));
+    expect([first, second]).toEqual([warnings[0]!.text, expect.stringMatching(/^Let b /)]);
   });
 
   it('does not send to a table of a run that failed', () => {

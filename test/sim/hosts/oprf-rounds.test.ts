@@ -4,7 +4,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { keysFrom } from '../../../src/protocol/local/consortium.js';
 import type { OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
 import { guessBound } from '../../../src/protocol/oprf/terms.js';
-import { oprfTable } from '../../../src/report/html/tables.js';
+import { oprfTable } from '../../../src/report/html/run-tables.js';
 import { guessingAttack } from '../../../src/sim/adversaries/strategies/guessing.js';
 import { tellServerLies } from '../../../src/sim/adversaries/strategies/oprf.js';
 import { OprfRounds } from '../../../src/sim/hosts/oprf-rounds.js';

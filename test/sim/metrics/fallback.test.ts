@@ -4,11 +4,11 @@ import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { countingSuite } from '../../../src/protocol/signing/counting-suite.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
-import { reportPage } from '../../../src/report/html/report-html.js';
+import { reportPage } from '../../../src/report/html/report-page.js';
 import { cryptographyOf } from '../../../src/report/model/dry-run-report.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { paintFor } from '../../../src/report/terminal/paint.js';
-import { summarise } from '../../../src/report/text/summary.js';
+import { summarise } from '../../../src/report/terminal/summary.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { sampleReport } from '../../report/html/sample-report.js';
 

@@ -1,6 +1,6 @@
 // What is compared, and the goals, which were set against commit 7a9596e.
 import { join } from 'node:path';
-import { byteSize, grouped } from '../../../src/report/text/amount.js';
+import { byteSize, grouped } from '../../../src/report/text/numbers.js';
 import type { SimulateOptions } from '../../../src/sim/index.js';
 import { duration, times } from '../table.js';
 import { type Context, exponent, type Figure, type Goal, type Row, type Section } from './comparison.js';

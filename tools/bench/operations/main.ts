@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { ENGINE_NAMES } from '../../../src/replication/index.js';
-import { byteSize, grouped, percent } from '../../../src/report/text/amount.js';
+import { byteSize, grouped, percent } from '../../../src/report/text/numbers.js';
 import { compare } from '../../../src/sim/comparison/compare.js';
 import { describeHost } from '../machine.js';
 import { RESULTS, writeSection } from '../sections.js';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { byteSize, grouped } from '../../../src/report/text/amount.js';
+import { byteSize, grouped } from '../../../src/report/text/numbers.js';
 import { describeHost } from '../machine.js';
 import { RESULTS, writeSection } from '../sections.js';
 import { duration, times } from '../table.js';

@@ -1,7 +1,7 @@
 // The script of the playground page. The URL fragment alone decides what is run; the form and the gallery
 // only write it.
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
-import { counted, duration } from '../../../src/report/text/amount.js';
+import { counted, duration } from '../../../src/report/text/numbers.js';
 import { DEFAULT_SCENARIO, fragmentOf, readScenario } from '../play/scenario.js';
 import { $ } from './dom.js';
 import { showComparison } from './panels.js';

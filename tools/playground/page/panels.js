@@ -1,6 +1,6 @@
 // The panels around the stage. Each `…Panel` function builds its elements for a recorded trace, and returns a
 // function that updates them for a moment.
-import { byteSize, duration, grouped } from '../../../src/report/text/amount.js';
+import { byteSize, duration, grouped } from '../../../src/report/text/numbers.js';
 import { bankName } from '../play/recorded-trace.js';
 import { $, element, update } from './dom.js';
 import { momentOf } from './moment.js';

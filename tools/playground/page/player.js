@@ -1,5 +1,5 @@
 // Plays one recorded trace at a time: the clock, and the controls under the stage.
-import { byteSize, grouped } from '../../../src/report/text/amount.js';
+import { byteSize, grouped } from '../../../src/report/text/numbers.js';
 import { bankName } from '../play/recorded-trace.js';
 import { $, update } from './dom.js';
 import { countUpTo, momentOf } from './moment.js';

@@ -8,7 +8,7 @@ import { BATCH_SIZE } from '../../../src/replication/operations/operation.js';
 import { messageCodec as pbft } from '../../../src/replication/pbft/messages.js';
 import { messageCodec as raft } from '../../../src/replication/raft/messages.js';
 import type { StepInfo } from '../../../src/report/html/phases.js';
-import { counted, grouped } from '../../../src/report/text/amount.js';
+import { counted, grouped } from '../../../src/report/text/numbers.js';
 import { BEGIN_MS, EngineRuns, LATENCY_MS } from '../../../src/sim/comparison/engine-run.js';
 import { FAULTS } from '../../../src/sim/comparison/faults.js';
 import { bankName, type RecordedTrace, TraceRecorder } from './recorded-trace.js';

@@ -6,7 +6,7 @@ import { Random } from '../../../src/protocol/local/random.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { stepOf } from '../../../src/report/html/phases.js';
-import { counted, grouped, groupedText, percent } from '../../../src/report/text/amount.js';
+import { counted, grouped, groupedText, percent } from '../../../src/report/text/numbers.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { runNaive } from '../../../src/sim/baseline/naive.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';

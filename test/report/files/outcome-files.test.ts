@@ -2,13 +2,13 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readSeal } from '../../src/protocol/seal/documents.js';
-import { checkSeal } from '../../src/protocol/seal/seal.js';
-import type { SealedOutput } from '../../src/protocol/wire/effects.js';
-import { type BankResult, outcomeFiles, writeOutcome } from '../../src/report/outcome-files.js';
-import { parseCsv } from '../../src/sources/readers/csv/parser.js';
-import { codeOf } from '../code-of.js';
-import { consortium, type Fixture, ledger, Net } from '../protocol/fixtures/network.js';
+import { readSeal } from '../../../src/protocol/seal/documents.js';
+import { checkSeal } from '../../../src/protocol/seal/seal.js';
+import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
+import { type BankResult, outcomeFiles, writeOutcome } from '../../../src/report/files/outcome-files.js';
+import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
+import { codeOf } from '../../code-of.js';
+import { consortium, type Fixture, ledger, Net } from '../../protocol/fixtures/network.js';
 
 let directory: string;
 let fixture: Fixture;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { parseWarningsFor, parseWarningsOf } from '../../../src/report/text/doubts.js';
+import { parseWarningsFor, parseWarningsOf } from '../../../src/report/text/parse-warnings.js';
 import type { BankColumns } from '../../../src/sources/bank-tables.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { differences } from './findings-fixture.js';
@@ -30,7 +30,7 @@ const texts = (files: readonly BankColumns[], found = differing('limit')) =>
 describe('a field is in doubt', () => {
   it('when banks differ in it and some have no column for it', () =>
     expect(texts([plain, without('b'), without('c')])).toEqual([
-      'See whether limit has another name in the files of b, c: none of their columns was taken for it',
+      'Check whether limit has another name in the files of b, c: none of their columns was taken for it',
     ]));
 
   it('when no file has it, though nobody differs: it is empty in the whole table', () =>
@@ -38,7 +38,7 @@ describe('a field is in doubt', () => {
 
   it('when banks differ in it and zeros beyond its scale may stand behind a mark for thousands', () =>
     expect(texts([plain, zeros])).toEqual([
-      'See whether limit of z is meant as it was read: "5.000" became 5.00',
+      'Check whether limit of z was read correctly: "5.000" became 5.00',
     ]));
 
   it('and not when nothing hangs on it', () => {
@@ -49,15 +49,15 @@ describe('a field is in doubt', () => {
   });
 
   it('and a bank is told so of its own file only', () => {
-    const doubts = parseWarningsOf([plain, without('b'), without('c'), zeros], differing('limit'));
-    expect(parseWarningsFor('a', doubts)).toEqual([]);
-    expect(parseWarningsFor('b', doubts)).toEqual([
+    const warnings = parseWarningsOf([plain, without('b'), without('c'), zeros], differing('limit'));
+    expect(parseWarningsFor('a', warnings)).toEqual([]);
+    expect(parseWarningsFor('b', warnings)).toEqual([
       {
         field: 'limit',
         banks: ['b'],
-        text: 'See whether limit has another name in your file: no column was taken for it',
+        text: 'Check whether limit has another name in your file: no column was taken for it',
       },
     ]);
-    expect(parseWarningsFor('z', doubts)[0]!.text).toContain('"5.000" became 5.00');
+    expect(parseWarningsFor('z', warnings)[0]!.text).toContain('"5.000" became 5.00');
   });
 });

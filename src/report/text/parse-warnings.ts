@@ -1,22 +1,22 @@
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { BankColumns, BankTables } from '../../sources/bank-tables.js';
 import { formatPosition } from '../../system/errors.js';
-import { counted, grouped } from './amount.js';
-import type { Differences } from './differences.js';
+import type { Differences } from '../model/differences.js';
+import { counted, grouped } from './numbers.js';
 
-/** A field that may have been read otherwise than some banks meant it, and on which the result depends. */
+/** A warning that a field may have been misread from some banks' files, in a way that affects the result. */
 export interface ParseWarning {
   readonly field: string;
-  /** Names of these banks. */
+  /** The names of the banks whose files are affected. */
   readonly banks: readonly string[];
-  /** What a person should look at first, as a sentence. */
+  /** A sentence that says what to check. */
   readonly text: string;
 }
 
 /**
- * What should be looked at before anybody is told that its records are wrong: an optional field for which no column was
- * found, and decimals whose surplus digits are all zeros, which a mark for thousands would explain. Only where it matters: in
- * a field on which banks differ, or that is empty in the whole table since no file has it.
+ * Returns what should be checked before a bank is told that its records are wrong: an optional field without
+ * a column, and decimals whose surplus digits are all zeros, which suggests a thousands separator. Only
+ * fields that matter are reported: those on which banks differ, and those that no file has.
  */
 export function parseWarningsOf(files: readonly BankColumns[], { byField }: Differences): ParseWarning[] {
   const differs = new Set(
@@ -30,28 +30,28 @@ export function parseWarningsOf(files: readonly BankColumns[], { byField }: Diff
     const surplus = files.flatMap(({ bank, columns }): ParseWarning[] => {
       const first = columns[f]!.surplus?.first;
       if (!first) return [];
-      const text = `See whether ${field} of ${listedNames([bank])} is meant as it was read: ${JSON.stringify(first.text.trim())} became ${first.value}`;
+      const text = `Check whether ${field} of ${listedNames([bank])} was read correctly: ${JSON.stringify(first.text.trim())} became ${first.value}`;
       return [{ field, banks: [bank], text }];
     });
     if (without.length === 0) return surplus;
     const text = isNowhere
-      ? `See whether ${field} has another name in the files: no column was taken for it, so it is empty in the whole table`
-      : `See whether ${field} has another name in the files of ${listedNames(without)}: none of their columns was taken for it`;
+      ? `Check whether ${field} has another name in the files: no column was taken for it, so it is empty in the whole table`
+      : `Check whether ${field} has another name in the files of ${listedNames(without)}: none of their columns was taken for it`;
     return [{ field, banks: without, text }, ...surplus];
   });
 }
 
-/** The doubts about one bank's own file, which are all that it may be told. */
-export const parseWarningsFor = (reader: string, doubts: readonly ParseWarning[]): ParseWarning[] =>
-  doubts
+/** Keeps only the warnings about one bank's own file, and removes the names of other banks from them. */
+export const parseWarningsFor = (reader: string, warnings: readonly ParseWarning[]): ParseWarning[] =>
+  warnings
     .filter(({ banks }) => banks.includes(reader))
-    .map((doubt) => ({
-      ...doubt,
+    .map(({ field, banks, text }) => ({
+      field,
       banks: [reader],
       text:
-        doubt.banks.length > 1
-          ? `See whether ${doubt.field} has another name in your file: no column was taken for it`
-          : doubt.text,
+        banks.length > 1
+          ? `Check whether ${field} has another name in your file: no column was taken for it`
+          : text,
     }));
 
 /** The most skipped rows that are listed in a summary. The JSON lists all. */

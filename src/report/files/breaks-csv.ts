@@ -1,25 +1,39 @@
-import { csvLine, joinedNames, neutralise } from './csv-text.js';
-import type { NamedBreak, NamedRecord, NamedSide } from './model/outcome-details.js';
+import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-details.js';
+import { csvLine, joinedNames, neutralise } from './formats.js';
 
-/** How breaks are written. */
+/** The options of {@link breaksCsv}. */
 export interface BreaksStyle {
-  /** Name of the bank to which they are told; null, the default, where the books of all banks are shown. */
+  /** The bank for which the file is written. Null, the default, if the datasets of all banks are shown. */
   readonly reportOf?: string | null;
-  /** Whether cells that a spreadsheet would run are made harmless, see {@link neutralise}; by default they are. */
+  /** True, the default, if cells that a spreadsheet would run are escaped with `neutralise`. */
   readonly isNeutral?: boolean;
 }
 
-/** The columns of `breaks.csv`, in their order; more may be added at the end. */
+/** The columns of `breaks.csv`. New ones may only be appended. */
 const COLUMNS = [
-  ...['key', 'field', 'state', 'reason', 'holders', 'support'],
-  ...['about', 'agreed', 'dissenters', 'sides'],
-  ...['key_text', 'bank', 'mine', 'mine_is', 'candidates', 'difference', 'within_tolerance'],
+  'key',
+  'field',
+  'state',
+  'reason',
+  'holders',
+  'support',
+  'about',
+  'agreed',
+  'dissenters',
+  'sides',
+  'key_text',
+  'bank',
+  'mine',
+  'mine_is',
+  'candidates',
+  'difference',
+  'within_tolerance',
 ] as const;
 
 /**
- * `breaks.csv`: unresolved keys and fields first, then unvouched ones, then those decided against somebody, each by key.
- * `key` of an unvouched key is its id, even where this run knows more: who does not hold it is not to learn it; `key_text` has
- * its text where whoever is told may know it.
+ * Generates `breaks.csv`, in the order of {@link sortedBreaks}. For an unvouched key the column `key` always
+ * has the id, because banks that do not hold the key must not learn it. `key_text` has its text if the reader
+ * may know it.
  */
 export function* breaksCsv(breaks: readonly NamedBreak[], style: BreaksStyle = {}): Generator<string> {
   const { reportOf = null, isNeutral = true } = style;
@@ -51,7 +65,7 @@ export function* breaksCsv(breaks: readonly NamedBreak[], style: BreaksStyle = {
   }
 }
 
-/** What a side holds: `"12.50"`, a record that did not win as JSON, or a word where no value is shown. */
+/** Describes what a side holds: a quoted value, a losing record as JSON, or a word if no value is shown. */
 function heldText({ holds, hasRecord, value, record }: NamedSide): string {
   if (holds === 'empty') return 'empty';
   if (value !== null) return JSON.stringify(value);
@@ -62,25 +76,28 @@ function heldText({ holds, hasRecord, value, record }: NamedSide): string {
 
 const recordJson = (record: NamedRecord): string => JSON.stringify(Object.fromEntries(record));
 
-/** What was agreed: the field's value, or the whole record as JSON, or `none` where it was agreed that there is none. */
+/**
+ * Describes what was agreed: the field's value, the whole record as JSON, or `none` if the key was agreed not
+ * to exist.
+ */
 function agreedText({ agreed, agreedRecord, sides, field }: NamedBreak): string {
   if (field !== null) return agreed ?? '';
   if (agreedRecord) return recordJson(agreedRecord);
   return isAgreedAbsent(sides) ? 'none' : '';
 }
 
-/** Whether it was agreed that the key does not exist. */
+/** Returns true if the key was agreed not to exist. */
 export const isAgreedAbsent = (sides: readonly NamedSide[]): boolean =>
   sides.some(({ holds, hasRecord }) => holds === 'agreed' && !hasRecord);
 
-/** What the bank to which a break is told holds itself; null where it is told to nobody, or its bank was no input. */
+/** Returns the side of the bank `reportOf`, or null if no bank is named or it was not an input. */
 export function ownSide({ sides }: Pick<NamedBreak, 'sides'>, reportOf: string | null): NamedSide | null {
   return (reportOf !== null && sides.find(({ banks }) => banks.includes(reportOf))) || null;
 }
 
 /**
- * Between what a person has to choose: what holders hold of an unresolved key or field, most voices first; where it is open
- * whether the key exists, also that it does not.
+ * Returns the sides among which a person has to choose for an unresolved break, the largest first. The banks
+ * without a record are a candidate only if the key's existence is in question.
  */
 export function candidatesOf({
   state,
@@ -93,10 +110,10 @@ export function candidatesOf({
     .sort((a, b) => b.banks.length - a.banks.length);
 }
 
-/** What needs a person first: what stays open, then what too few hold, then what was decided against somebody. */
+/** The states of breaks, starting with those that most need a person's attention. */
 export const URGENCY: readonly NamedBreak['state'][] = ['unresolved', 'unvouched', 'divergent'];
 
-/** Breaks in the order in which they are shown: what needs a person first, then by key, then field. */
+/** Sorts breaks for display: by {@link URGENCY}, then by key, then by field. */
 export function sortedBreaks(breaks: readonly NamedBreak[]): NamedBreak[] {
   return [...breaks].sort(
     (a, b) =>
@@ -106,23 +123,27 @@ export function sortedBreaks(breaks: readonly NamedBreak[]): NamedBreak[] {
   );
 }
 
-/** The key of a break as it may be shown to everybody. */
+/** Returns the key of a break in the form that every bank may see: its text, or else its id. */
 export function shownKey({ key, id, state }: Pick<NamedBreak, 'key' | 'id' | 'state'>): string {
   return state === 'unvouched' || key === null ? id : key;
 }
 
-/** Digits of the longest number that a key can be. */
+/** Matches a numeric key, up to the most digits that a field can have. */
 const NUMBER = /^(-?)([0-9]{1,154})(?:\.([0-9]{1,38}))?$/;
 
-/** Keys that are numbers first, by their size, then others by UTF-16 units, which is the same everywhere. */
+/**
+ * Compares key texts: numbers first and by size, then other texts by UTF-16 code units, which does not depend
+ * on the locale.
+ */
 export function compareKeyText(a: string, b: string): number {
-  const [x, y] = [NUMBER.exec(a), NUMBER.exec(b)];
+  const x = NUMBER.exec(a);
+  const y = NUMBER.exec(b);
   if (!x || !y) return x ? -1 : y ? 1 : compareText(a, b);
   const digits = Math.max(x[3]?.length ?? 0, y[3]?.length ?? 0);
   const unitsOf = ([, sign, whole, fraction = '']: RegExpExecArray): bigint =>
     BigInt(`${sign}${whole}${fraction.padEnd(digits, '0')}`);
-  const [units, others] = [unitsOf(x), unitsOf(y)];
-  return units < others ? -1 : units > others ? 1 : compareText(a, b);
+  return Math.sign(Number(unitsOf(x) - unitsOf(y))) || compareText(a, b);
 }
 
-const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+/** Compares two texts by UTF-16 code units. */
+export const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

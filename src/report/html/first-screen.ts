@@ -1,7 +1,7 @@
 import { quotedName } from '../../data/resolve/bank-names.js';
+import type { BankTotal } from '../model/differences.js';
 import type { Report } from '../model/report.js';
-import { byteSize, comparedWith, counted, grouped, percent } from '../text/amount.js';
-import type { BankTotal } from '../text/differences.js';
+import { excessInWords, toleranceInWords } from '../text/bank-words.js';
 import {
   type Findings,
   fewNames,
@@ -12,7 +12,7 @@ import {
   verdictOf,
 } from '../text/findings.js';
 import { nextSteps } from '../text/next-steps.js';
-import { excessInWords, toleranceInWords } from '../text/verdict.js';
+import { byteSize, comparedWith, counted, grouped, percent } from '../text/numbers.js';
 import { bulletList, type Html, html } from './html.js';
 
 /** The note on the page of a dry run. */
@@ -45,7 +45,7 @@ ${tiles(summary, findings)}
 <ol class="next">${nextSteps(summary, findings).map((step) => html`<li>${step}</li>`)}</ol>`;
 }
 
-/** Figures of the result; those of a run that has none are left out. */
+/** Renders the main figures of the result as tiles. */
 function tiles(report: ResultSummary, { differences, skippedRows, reportOf = null }: Findings): Html {
   const { accuracy = null } = report;
   const shown: [string, string][] = [];
@@ -66,7 +66,7 @@ function tiles(report: ResultSummary, { differences, skippedRows, reportOf = nul
   return tileList(shown);
 }
 
-/** On how many keys the bank differs that is told. */
+/** Returns the tile with the number of keys on which the reader's own bank differs. */
 const ownTile = (own: BankTotal | undefined): [string, string] =>
   own
     ? [
@@ -75,7 +75,7 @@ const ownTile = (own: BankTotal | undefined): [string, string] =>
       ]
     : ['0', 'keys on which you differ'];
 
-/** Who differs on the most keys, where their number stands above it. */
+/** Returns the caption of the tile on the bank that differs most. */
 function mostTile(most: BankTotal, all: readonly BankTotal[], isShared: boolean): string {
   const keys = most.keys === 1 ? 'key' : 'keys';
   if (!isShared)
@@ -84,7 +84,7 @@ function mostTile(most: BankTotal, all: readonly BankTotal[], isShared: boolean)
   return `${keys} on which each of ${counted(equal.length, 'bank')} differs, more than any other: ${fewNames(equal.map(({ bank }) => bank))}`;
 }
 
-/** What stays open, where the count stands above it. */
+/** Returns the caption of the tile on open keys. */
 function openTile({ keys: { unresolved, unvouched } }: ResultSummary): string {
   if (unresolved + unvouched === 0) return 'keys open';
   if (unresolved === 0) return 'keys open, unvouched';
@@ -98,7 +98,7 @@ const tileList = (shown: readonly (readonly [string, string])[]): Html =>
     ? html``
     : html`<dl class="tiles">${shown.map(([figure, text]) => html`<div class="tile"><dt>${text}</dt><dd>${figure}</dd></div>`)}</dl>`;
 
-/** What the run cost. */
+/** Renders the cost of a run as tiles. */
 export function costTiles(report: Report): Html {
   const { bytes, naive, rounds, views, messages, disclosed, agreement, certificateBytes } = report;
   const isNaive = report.protocol === 'naive';

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { stepOf } from '../../../src/report/html/phases.js';
 import { hashSource } from '../../../src/report/html/scripts.js';
-import { STATE_WORD } from '../../../src/report/text/verdict.js';
+import { STATE_WORD } from '../../../src/report/text/bank-words.js';
 import { aBreak, aDecision, outside, page, scripts, statistics } from './report-page-fixture.js';
 import { sampleBank, sampleReport, sampleTimeline } from './sample-report.js';
 
@@ -78,7 +78,7 @@ describe('the page', () => {
   it('shows states, evidence in words, every parameter and the command', () => {
     const markup = page();
     for (const text of [
-      'proven to have broken the protocol: signed two different Commitments in one epoch',
+      'proven to have broken the protocol: signed two different commitments in one epoch',
       'latencyMinMs',
       'divergence',
       'npx concordat simulate',
@@ -122,17 +122,25 @@ describe('the page', () => {
     expect(page(sampleReport({ violations: ['x'] }))).toContain('A guarantee was broken');
   });
 
-  it('does not blame the protocol when more lie than may, nor praise it for what was not reached', () => {
+  it('does not say that the guarantees held, or compare with a baseline, if neither was measured', () => {
+    const perBank = [sampleBank('a', { naiveBytes: null, lowerBoundBytes: null })];
+    const report = sampleReport({ invariantsChecked: false, naive: null, lowerBoundBytes: null, perBank });
+    const markup = outside(page(report, { timeline: null }));
+    expect(markup).toContain('! Agreed, 7 keys open</p>');
+    expect(markup).not.toMatch(/guarantees held|naive broadcast|lower bound|of the timeline/i);
+  });
+
+  it('does not blame the protocol when more than f banks are Byzantine, nor praise it for what was not reached', () => {
     const perBank = ['a', 'b', 'c', 'd'].map((id, i) =>
       sampleBank(id, { adversary: i < 2 ? 'silent' : null }),
     );
     const broken = page(sampleReport({ perBank, violations: ['x'] }));
-    expect(broken).toContain('✘ More banks lied than may');
-    expect(broken).toContain('2 banks lie and 1 may, so nothing was promised.');
+    expect(broken).toContain('✘ Too many Byzantine banks');
+    expect(broken).toContain('2 banks are Byzantine and 1 may be, so no guarantee applies.');
     expect(broken).not.toContain('A guarantee was broken');
     const none = page(sampleReport({ agreement: false, certificateBytes: 0, resultRoot: '', accuracy: 0 }));
     expect(outside(none)).not.toMatch(/than naive broadcast|in the certificate|true cells/);
-    expect(page(sampleReport({ faults: 0 }))).toContain('4 banks, none of which may lie: all are trusted');
+    expect(page(sampleReport({ faults: 0 }))).toContain('4 banks, none of which may be Byzantine');
   });
 
   it('does not say that everybody holds what nobody agreed on, or what is not there', () => {
@@ -147,9 +155,11 @@ describe('the page', () => {
   });
 
   it('compares naive broadcast with nothing but the lower bound', () => {
-    const naive = page(sampleReport({ protocol: 'naive', lowerBoundBytes: 0 }), { timeline: null });
+    const naive = page(sampleReport({ protocol: 'naive', lowerBoundBytes: 0, invariantsChecked: false }), {
+      timeline: null,
+    });
     expect(outside(naive)).not.toContain('than naive broadcast');
-    expect(outside(naive)).not.toMatch(/guarantees held|in the colours of the timeline/);
+    expect(outside(naive)).not.toMatch(/guarantees held|coloured by phase/);
     expect(figures(naive).steps.lines).toEqual([]);
   });
 });

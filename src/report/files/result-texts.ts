@@ -1,16 +1,18 @@
-import type { Schema } from '../data/schema/schema.js';
-import { formatValue, type Value } from '../data/schema/value.js';
-import type { BadRow } from '../sources/table/table-error.js';
-import { compareKeyText } from './breaks-csv.js';
-import { csvLine, neutralise } from './csv-text.js';
-import type { ReconcileOutcome } from './model/dry-run-report.js';
+// The texts of reconciled.csv, rejects.csv and explain.jsonl. They are generated line by line, because a
+// table can be longer than a string.
+import type { Schema } from '../../data/schema/schema.js';
+import { formatValue, type Value } from '../../data/schema/value.js';
+import type { BadRow } from '../../sources/table/table-error.js';
+import type { ReconcileOutcome } from '../model/dry-run-report.js';
+import { compareKeyText, compareText } from './breaks-csv.js';
+import { csvLine, neutralise } from './formats.js';
 
 type Row = Pick<ReconcileOutcome['rows'][number], 'values'>;
 type Explanation = ReconcileOutcome['explanations'][number];
 
 /**
- * `reconciled.csv`: a header of the schema's field names, then the rows in order of their key's values. A field without
- * a decided value is empty, as is one that is absent: breaks.csv tells them apart.
+ * Generates `reconciled.csv`: a header with the schema's field names, then the rows in key order. Both an
+ * undecided and an absent value are written as an empty cell; breaks.csv tells them apart.
  */
 export function* reconciledCsv(
   schema: Schema,
@@ -25,16 +27,19 @@ export function* reconciledCsv(
     );
 }
 
-/** How cells are written that a spreadsheet would take for formulas. */
+/** The treatment of cells that a spreadsheet would run as formulas. */
 export interface CellStyle {
-  /** Whether they are made harmless, see {@link neutralise}. */
+  /** True if such cells are escaped with `neutralise`. */
   readonly isNeutral: boolean;
 }
 
 const lineOf = (cells: readonly string[], { isNeutral }: CellStyle): string =>
   csvLine(isNeutral ? cells.map(neutralise) : cells);
 
-/** `rejects.csv`: rows that were left out, file by file, in the order of each; a line for each cell at fault. */
+/**
+ * Generates `rejects.csv`: one line for each faulty cell of the rows that were left out, in the order of the
+ * files.
+ */
 export function* rejectsCsv(
   rows: readonly BadRow[],
   style: CellStyle = { isNeutral: true },
@@ -45,7 +50,10 @@ export function* rejectsCsv(
       yield lineOf([file, String(line), column ?? '', cell ?? '', reason], style);
 }
 
-/** `explain.jsonl`: one JSON object a line, by key and in the schema's order of fields; values as reconciled.csv has them. */
+/**
+ * Generates `explain.jsonl`: one JSON object for each explanation, sorted by key and field. Values are
+ * written as in reconciled.csv.
+ */
 export function* explainJsonl(schema: Schema, explanations: readonly Explanation[]): Generator<string> {
   const sorted = sortedExplanations(schema, explanations);
   for (const { key, field, value, rule, supporters, dissenters, margin, class: keyClass, hidden } of sorted) {
@@ -55,11 +63,11 @@ export function* explainJsonl(schema: Schema, explanations: readonly Explanation
   }
 }
 
-/** One field of a disputed key on which its holders differed, and how it was decided. */
+/** A field of a disputed key on which the holders differed, and the decision on it. */
 export interface ContestedField {
   readonly key: string;
   readonly field: string;
-  /** As reconciled.csv has it. */
+  /** The decided value as in reconciled.csv. */
   readonly value: string;
   readonly rule: string;
   readonly supporters: readonly string[];
@@ -67,7 +75,9 @@ export interface ContestedField {
   readonly margin: number;
 }
 
-/** The contested fields of the disputed keys that were decided, in the order of explain.jsonl. */
+/**
+ * Returns the decided fields of disputed keys on which some bank dissented, in the order of explain.jsonl.
+ */
 export function contestedFields(schema: Schema, explanations: readonly Explanation[]): ContestedField[] {
   return sortedExplanations(schema, explanations).flatMap((each) => {
     const { key, field, value, rule, supporters, dissenters, margin } = each;
@@ -84,12 +94,7 @@ function sortedExplanations(schema: Schema, explanations: readonly Explanation[]
   );
 }
 
-/** A JSON document as a file, indented. */
-export function jsonText(document: unknown): string {
-  return `${JSON.stringify(document, null, 2)}\n`;
-}
-
-/** The order of reconciled.csv. */
+/** Compares two rows by their key fields. This is the order of reconciled.csv. */
 export function compareKeys(schema: Schema, a: Row, b: Row): number {
   for (const f of schema.keyIndexes) {
     const order = compareValues(a.values[f] ?? null, b.values[f] ?? null);
@@ -98,12 +103,11 @@ export function compareKeys(schema: Schema, a: Row, b: Row): number {
   return 0;
 }
 
-/** Numbers by size, text by UTF-16 units, which is the same everywhere; the values are of one field. */
+/**
+ * Compares two values of one field: numbers by size, and texts by UTF-16 code units, which does not depend on
+ * the locale.
+ */
 function compareValues(a: Value, b: Value): number {
   if (typeof a === 'bigint' && typeof b === 'bigint') return a < b ? -1 : a > b ? 1 : 0;
   return compareText(String(a), String(b));
-}
-
-function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { detailsJson, differencesOf, WHOLE_RECORD } from '../../../src/report/model/differences.js';
 import type { NamedBreak } from '../../../src/report/model/outcome-details.js';
-import { detailsJson, differencesOf, WHOLE_RECORD } from '../../../src/report/text/differences.js';
 
 const aBreak = (id: string, changes: Partial<NamedBreak> = {}): NamedBreak => ({
   id,

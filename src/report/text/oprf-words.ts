@@ -1,30 +1,26 @@
 import type { Report } from '../model/report.js';
-import { byteSize, counted, grouped, perPeriod } from './amount.js';
+import { byteSize, counted, grouped, perPeriod } from './numbers.js';
 
 /** The warning of a run that opens statistics under the `private` profile. */
 const STATISTICS_LEAK =
   'statistics are opened: a series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will; --statistics none closes that';
 
-/** What tags cost and what they bound, as labelled lines; none under the `shared` profile. */
-export function oprfFacts({ oprf: tags, bytes, faults, statistics }: Report): [string, string][] {
-  if (!tags) return [];
-  const {
-    threshold,
-    budget,
-    allowance,
-    period,
-    periodsWaited,
-    bound,
-    byzantineOutputs: boughtByLiars,
-    perBank,
-  } = tags;
+/**
+ * Returns labelled facts on the cost of the OPRF and its bound on guesses; none under the `shared` profile.
+ */
+export function oprfFacts({ oprf, bytes, faults, statistics }: Report): [string, string][] {
+  if (!oprf) return [];
+  const { threshold, budget, allowance, period, periodsWaited, bound, byzantineOutputs, perBank } = oprf;
   const sum = (figure: 'asked' | 'got') => grouped(perBank.reduce((total, each) => total + each[figure], 0));
-  const bought = boughtByLiars > 0 ? `; liars bought ${counted(boughtByLiars, 'tag')}` : '';
+  const obtained = byzantineOutputs > 0 ? `; they obtained ${counted(byzantineOutputs, 'output')}` : '';
   const facts: [string, string][] = [
-    ['Tags', `${sum('asked')} asked for and ${sum('got')} got, each from ${counted(threshold, 'bank')}`],
+    [
+      'OPRF',
+      `${sum('asked')} outputs requested and ${sum('got')} obtained, each from ${counted(threshold, 'bank')}`,
+    ],
     [
       '',
-      `${byteSize(tags.bytes)} in ${counted(tags.messages, 'message')} ahead of the epoch, beside its own ${byteSize(bytes.total)}`,
+      `${byteSize(oprf.bytes)} in ${counted(oprf.messages, 'message')} ahead of the epoch, beside its own ${byteSize(bytes.total)}`,
     ],
     [
       'Budget',
@@ -32,7 +28,7 @@ export function oprfFacts({ oprf: tags, bytes, faults, statistics }: Report): [s
     ],
     [
       'Guesses',
-      `${counted(faults, 'lying bank')} can test ${grouped(bound.perPeriod)} ${perPeriod(period)}, ${grouped(bound.soFar)} in all so far${bought}`,
+      `${counted(faults, 'Byzantine bank')} can test ${grouped(bound.perPeriod)} ${perPeriod(period)}, ${grouped(bound.soFar)} in all so far${obtained}`,
     ],
   ];
   if (statistics) facts.push(['Warning', STATISTICS_LEAK]);

@@ -1,21 +1,21 @@
-import { toHex } from '../crypto/encoding/bytes.js';
-import type { Outcome } from '../data/outcome/outcome.js';
-import type { Manifest } from '../protocol/config/manifest.js';
-import { evidenceName } from '../protocol/evidence/evidence.js';
-import type { SealedOutput } from '../protocol/wire/effects.js';
-import { figureMarkup, keysFigure } from './html/figures.js';
-import { DRY_RUN_NOTE, firstScreen } from './html/first.js';
-import { type Html, html } from './html/html.js';
-import { pageShell, type Section } from './html/page-shell.js';
-import { resultSections, shownResultOf, statisticsSections } from './html/result-sections.js';
-import { dataTable } from './html/table.js';
-import { parametersTable } from './html/tables.js';
-import type { nameOutcome } from './model/outcome-details.js';
-import type { BankState } from './model/report.js';
-import { statisticsReport, statisticsWithheld } from './model/statistics-report.js';
-import type { Differences } from './text/differences.js';
-import { differingInWords, NO_FINDINGS, type ResultSummary } from './text/findings.js';
-import { evidenceInWords } from './text/verdict.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Outcome } from '../../data/outcome/outcome.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { evidenceName } from '../../protocol/evidence/evidence.js';
+import type { SealedOutput } from '../../protocol/wire/effects.js';
+import type { Differences } from '../model/differences.js';
+import type { nameOutcome } from '../model/outcome-details.js';
+import type { BankState } from '../model/report.js';
+import { statisticsReport, statisticsWithheld } from '../model/statistics-report.js';
+import { evidenceInWords } from '../text/bank-words.js';
+import { differingInWords, NO_FINDINGS, type ResultSummary } from '../text/findings.js';
+import { figureMarkup, keysFigure } from './figures.js';
+import { DRY_RUN_NOTE, firstScreen } from './first-screen.js';
+import { type Html, html } from './html.js';
+import { pageShell, type Section } from './page-shell.js';
+import { resultSections, shownResultOf, statisticsSections } from './result-sections.js';
+import { parametersTable } from './run-tables.js';
+import { dataTable } from './table.js';
 
 /** A sealed result as one bank holds it. */
 export interface NamedResult {
@@ -70,7 +70,7 @@ function summaryOf(manifest: Manifest, { seal, inputs, outcome }: NamedResult['s
   };
 }
 
-/** What part each bank had in the result. */
+/** Renders each bank's role in the result. */
 function partsTable(
   { banks }: Manifest,
   { seal, inputs }: Pick<SealedOutput, 'seal' | 'inputs'>,
@@ -87,7 +87,7 @@ function partsTable(
     ].filter((part) => part !== '');
     return html`<tr><td><b>${id}</b></td><td>${inputs.includes(bank) ? 'yes' : 'no'}</td><td class="wide">${parts.join('; ')}</td></tr>`;
   });
-  const caption = 'What part each bank had in the result';
+  const caption = 'Each bank’s role in the result';
   return dataTable(['Bank', 'Its records are in', 'In words'], rows, caption, { isLong: banks.length > 20 });
 }
 
@@ -99,5 +99,5 @@ const sealTable = ({ body, consortiumId }: Manifest, { root, header }: SealedOut
       epoch: header.epoch,
       'result root': toHex(root),
     },
-    'By what the result is known',
+    'Identifiers of the result',
   );

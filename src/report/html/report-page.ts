@@ -2,16 +2,16 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import type { Report, Timeline } from '../model/report.js';
-import { grouped } from '../text/amount.js';
+import { suspicionInWords } from '../text/bank-words.js';
 import type { Findings } from '../text/findings.js';
-import { suspicionInWords } from '../text/verdict.js';
+import { grouped } from '../text/numbers.js';
 import type { ShownBreak } from './breaks.js';
 import { banksFigure, type Figure, figureMarkup, keysFigure, stepsFigure } from './figures.js';
-import { costTiles, DRY_RUN_NOTE, firstScreen } from './first.js';
+import { costTiles, DRY_RUN_NOTE, firstScreen } from './first-screen.js';
 import { bulletList, type Html, html } from './html.js';
 import { pageShell, type Section } from './page-shell.js';
 import { resultSections, type ShownResult, shownResultOf, statisticsSections } from './result-sections.js';
-import { banksTable, epochsTable, oprfTable, parametersTable, proofsTable } from './tables.js';
+import { banksTable, epochsTable, oprfTable, parametersTable, proofsTable } from './run-tables.js';
 import { timelineFigure, timelineNote } from './timeline.js';
 
 /** The contents of the page of a dry run. */
@@ -108,11 +108,11 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
     notices.length > 0 ? { id: 'notices', title: 'Reading the files', content: bulletList(notices) } : null,
     ...statisticsSections(report),
     report.proofs ? { id: 'proofs', title: 'Proofs of statistics', content: proofsTable(report) } : null,
-    report.oprf ? { id: 'tags', title: 'Tags and guesses', content: oprfTable(report) } : null,
+    report.oprf ? { id: 'oprf', title: 'OPRF and guesses', content: oprfTable(report) } : null,
     { id: 'cost', title: 'What it cost', content: costTiles(report) },
     figures.timeline && {
       id: 'timeline',
-      title: 'What went between the banks',
+      title: 'Messages over time',
       content: html`${figureMarkup(figures.timeline)}${timelineNote(timeline!)}`,
     },
     figures.steps && {
@@ -150,7 +150,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
   return found.filter((each) => each !== null);
 }
 
-/** On how many keys each bank holds something else than was agreed, each key once in however many fields. */
+/** Counts, for each bank, the distinct keys on which it differs from the result. */
 function lostBy(breaks: readonly ShownBreak[]): Map<string, number> {
   const lost = new Map<string, Set<string>>();
   for (const { key, dissenters } of breaks)
@@ -166,7 +166,7 @@ least receive of the result that it did not hold.</p>`;
 
 function keysNote({ keys, records }: Report): Html {
   return html`<p class="soft">${grouped(records)} keys in the union. Unanimous: all inputs hold the same record. Settled:
-one version has support that liars cannot have made. Disputed: the rest, whose versions are opened and
+one version has support that Byzantine banks cannot have made up. Disputed: the rest, whose versions are opened and
 decided field by field; ${grouped(keys.unresolved)} of them ${keys.unresolved === 1 ? 'is' : 'are'} unresolved. Unvouched: so few hold the key that no honest bank may be among them.</p>`;
 }
 

@@ -1,3 +1,5 @@
+// The wording of banks' states, evidence and suspicions, shared by the terminal, the report page and the
+// operator page.
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { StatisticsMode } from '../../protocol/config/parameters.js';
 import type {
@@ -8,9 +10,9 @@ import type {
   StatisticsReport,
   SuspicionReport,
 } from '../model/report.js';
-import { counted, grouped } from './amount.js';
+import { counted, grouped } from './numbers.js';
 
-/** What a bank's state means, as a sentence for a reader who knows nothing of the protocol. */
+/** The meaning of each state of a bank, for a reader who does not know the protocol. */
 export const STATE_MEANING: Readonly<Record<BankState, string>> = {
   agreed: 'sealed the common result',
   divergent: 'its records lost on unusually many settled keys, or it computed another result than was sealed',
@@ -19,7 +21,7 @@ export const STATE_MEANING: Readonly<Record<BankState, string>> = {
   faulty: 'proven to have broken the protocol',
 };
 
-/** A bank's state as people read it: `divergent` would be a word for keys, too. */
+/** The displayed name of each state. `divergent` is replaced, because it is also a state of breaks. */
 export const STATE_WORD: Readonly<Record<BankState, string>> = {
   agreed: 'agreed',
   divergent: 'differs much',
@@ -28,7 +30,7 @@ export const STATE_WORD: Readonly<Record<BankState, string>> = {
   faulty: 'faulty',
 };
 
-/** A bank's state as one character. */
+/** The one-character mark of each state. */
 export const STATE_MARK: Readonly<Record<BankState, string>> = {
   agreed: '=',
   divergent: '≠',
@@ -37,14 +39,14 @@ export const STATE_MARK: Readonly<Record<BankState, string>> = {
   faulty: '✘',
 };
 
-/** What somebody has signed two of, by the evidence's kind. */
+/** The kind of statement that was signed twice, for each kind of equivocation evidence. */
 const SIGNED: Readonly<Record<string, string>> = {
-  'two-opens': 'Opens in one view',
-  'two-commitments': 'Commitments in one epoch',
+  'two-opens': 'new-view messages in one view',
+  'two-commitments': 'commitments in one epoch',
   'two-sketches': 'sketches in one view',
-  'two-amendments': 'amendments in one view',
+  'two-amendments': 'inclusion requests in one view',
   'two-acknowledgements': 'acknowledgements in one slot',
-  'two-proposals': 'Proposals in one slot',
+  'two-proposals': 'proposals in one slot',
   'two-slices': 'sets of slices in one slot',
   'two-prepares': 'first-phase votes in one slot',
   'two-commits': 'second-phase votes in one slot',
@@ -53,10 +55,10 @@ const SIGNED: Readonly<Record<string, string>> = {
   'two-successions': 'successors of one manifest',
 };
 
-/** Faults of a dealer, by the evidence's kind. */
+/** The description of each other kind of evidence. */
 const FAULTS: Readonly<Record<string, string>> = {
-  'wrong-evaluation': 'signed an evaluation for tags whose proof does not hold',
-  'no-proof': 'signed an evaluation for tags without a proof',
+  'wrong-evaluation': 'signed an OPRF evaluation whose proof does not hold',
+  'no-proof': 'signed an OPRF evaluation without a proof',
   'contrary-vote': 'voted against a certificate that has its own vote',
   'false-proof': 'signed a proof of its statistics that does not verify',
   'bad-proof': 'signed a VRF proof that does not hold',
@@ -65,59 +67,61 @@ const FAULTS: Readonly<Record<string, string>> = {
   'false-attestation': 'attested records that its own opened records contradict',
 };
 
-/** What becomes of column statistics, by mode. */
+/** The description of each mode of column statistics. */
 export const STATISTICS_IN_WORDS: Readonly<Record<StatisticsMode, string>> = {
   none: 'not opened',
   aggregate: 'opened in sum only',
   open: 'opened bank by bank',
 };
 
-/** How many banks there are and how many of them may lie. */
+/** Describes how many banks there are and how many may be Byzantine. */
 export function toleranceInWords(banks: number, faults: number): string {
   const all = counted(banks, 'bank');
   return faults === 0
-    ? `${all}, none of which may lie: all are trusted`
-    : `${all}, of which ${faults} may lie`;
+    ? `${all}, none of which may be Byzantine`
+    : `${all}, of which ${faults} may be Byzantine`;
 }
 
-/** Banks that an adversary controls and that are more than the run is to bear, as a sentence; null for no more. */
+/** Returns a sentence if adversaries control more than f banks, and null otherwise. */
 export function excessInWords({
   perBank,
   faults,
 }: Pick<Report, 'faults'> & { readonly perBank: readonly Partial<BankReport>[] }): string | null {
-  const liars = perBank.filter(({ adversary = null }) => adversary !== null).length;
-  return liars > faults
-    ? `${counted(liars, 'bank lies', 'banks lie')} and ${faults === 0 ? 'none' : faults} may, so nothing was promised`
+  const byzantine = perBank.filter(({ adversary = null }) => adversary !== null).length;
+  return byzantine > faults
+    ? `${counted(byzantine, 'bank is', 'banks are')} Byzantine and ${faults === 0 ? 'none' : faults} may be, so no guarantee applies`
     : null;
 }
 
-/** A bank whose statistics are unusual, as a sentence. */
+/** Describes a bank whose statistics are unusual. */
 export function outlierInWords({ bank, field, figure }: StatisticsReport['outliers'][number]): string {
   return `${bank}: its ${figure} of ${field} lies far from the others’`;
 }
 
-/** A suspicion as a sentence that does not sound like proof. */
+/** Describes a suspicion in words that cannot be mistaken for a proof. */
 export function suspicionInWords({ bank, reason, by }: SuspicionReport): string {
   return `${bank}: ${reason}, say ${listedNames(by)}; this is no proof`;
 }
 
-/** A bank that differs too much, as a sentence that says what to do. */
+/** Describes a bank that differs too much, and what to do about it. */
 export function differenceInWords({ bank, from, keys, limit }: DifferenceReport): string {
   return (
     `${bank}: its records differ from those of ${listedNames(from)} on ${counted(keys, 'key')} or more, where ` +
-    `${grouped(limit)} may: they could not be compared. Look whether its file is another one, or writes a whole column ` +
-    'otherwise; if not, the consortium has to raise `maxDifferences`'
+    `${grouped(limit)} may: they could not be compared. Check whether it gave the wrong file, or formats a whole column ` +
+    'differently; if not, the consortium has to raise `maxDifferences`'
   );
 }
 
-/** A kind of evidence in words: `two-prepares` is "signed two different first-phase votes in one slot". */
+/**
+ * Describes a kind of evidence: `two-prepares` gives "signed two different first-phase votes in one slot".
+ */
 export function evidenceInWords(kind: string): string {
   const signed = SIGNED[kind];
   if (signed !== undefined) return `signed two different ${signed}`;
   return FAULTS[kind] ?? kind.replaceAll('-', ' ');
 }
 
-/** All that is known against a bank, in words, empty when nothing is. */
+/** Describes all evidence against a bank; empty if there is none. */
 export function evidenceOf(bank: BankReport): string {
   return bank.evidence
     .map(({ kind, verified }) => `${evidenceInWords(kind)}${verified ? '' : ' (not verified)'}`)

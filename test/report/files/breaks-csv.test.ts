@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { breaksCsv, compareKeyText } from '../../src/report/breaks-csv.js';
-import type { NamedBreak, NamedSide } from '../../src/report/model/outcome-details.js';
-import { parseCsv } from '../../src/sources/readers/csv/parser.js';
+import { breaksCsv, compareKeyText } from '../../../src/report/files/breaks-csv.js';
+import type { NamedBreak, NamedSide } from '../../../src/report/model/outcome-details.js';
+import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
 
 const common: NamedBreak = {
   id: 'ff00',

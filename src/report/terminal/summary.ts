@@ -1,17 +1,16 @@
+// The summary of a dry run that `reconcile` and `simulate` print.
 import type { BankReport, KeyCounts, Report } from '../model/report.js';
-import type { Paint } from '../terminal/paint.js';
-import { printable } from '../terminal/printable.js';
 import {
-  type Cell,
-  drawTable,
-  LABEL_WIDTH,
-  label,
-  PAGE_WIDTH,
-  stackedBar,
-  truncated,
-  widthOf,
-} from '../terminal/table.js';
-import { byteSize, comparedWith, counted, duration, grouped, groupedText, percent, ratio } from './amount.js';
+  differenceInWords,
+  evidenceOf,
+  excessInWords,
+  outlierInWords,
+  STATE_MARK,
+  STATE_WORD,
+  STATISTICS_IN_WORDS,
+  suspicionInWords,
+  toleranceInWords,
+} from '../text/bank-words.js';
 import {
   bankInWords,
   differingInWords,
@@ -23,26 +22,37 @@ import {
   skippedInWords,
   toleratedInWords,
   verdictOf,
-} from './findings.js';
-import { nextSteps } from './next-steps.js';
-import { proofFacts } from './proof-words.js';
-import { oprfFacts } from './tag-words.js';
+} from '../text/findings.js';
+import { nextSteps } from '../text/next-steps.js';
 import {
-  differenceInWords,
-  evidenceOf,
-  excessInWords,
-  outlierInWords,
-  STATE_MARK,
-  STATE_WORD,
-  STATISTICS_IN_WORDS,
-  suspicionInWords,
-  toleranceInWords,
-} from './verdict.js';
+  byteSize,
+  comparedWith,
+  counted,
+  duration,
+  grouped,
+  groupedText,
+  percent,
+  ratio,
+} from '../text/numbers.js';
+import { oprfFacts } from '../text/oprf-words.js';
+import { proofFacts } from '../text/proof-words.js';
+import {
+  type Cell,
+  drawTable,
+  LABEL_WIDTH,
+  label,
+  PAGE_WIDTH,
+  stackedBar,
+  truncated,
+  widthOf,
+} from './layout.js';
+import type { Paint } from './paint.js';
+import { printable } from './printable.js';
 
-/** Most banks that are listed one by one; of more, those that agreed are counted. */
+/** The most banks in the table. In a larger consortium, honest banks that agreed are only counted. */
 const MAX_LISTED = 20;
 
-/** The result of a run as lines for a terminal of 80 columns. `title` is what was run. */
+/** Returns the summary of a run as lines for a terminal of 80 columns. */
 export function summarise(
   report: Report,
   title: string,
@@ -64,10 +74,12 @@ export function summarise(
   ];
 }
 
-/** Most banks of which it is told in what they differ. */
+/** The most banks whose differences are described. */
 const MAX_DIFFERING = 3;
 
-/** What whoever reads it wants to know first: how much is agreed, what is open, who differs in what, and what to do. */
+/**
+ * Returns the facts that a reader wants first: how much is agreed, what is open, who differs, and what to do.
+ */
 function findingLines(report: Report, findings: Findings, paint: Paint): string[] {
   const { differences } = findings;
   const open = openInWords(report);
@@ -90,7 +102,7 @@ function findingLines(report: Report, findings: Findings, paint: Paint): string[
   return facts.flatMap(([name, text]) => label(name, text, paint));
 }
 
-/** The BLS backend, and why it is not the fast one. */
+/** Names the BLS backend and, if it is a fallback, the reason. */
 const backend = ({ bls, fallback }: Report['cryptography']): string =>
   fallback === undefined ? bls : `${bls}, since ${fallback}`;
 
@@ -161,7 +173,7 @@ function bankRow(
   ];
 }
 
-/** Columns of a bank's name in the table, and of a title, so that what is beside it keeps its place. */
+/** The most columns for a bank's name and for the title, so that the rest of their lines still fits. */
 const MAX_NAME = 24;
 const MAX_TITLE = 48;
 
@@ -184,7 +196,7 @@ function stepTable({ messages, bytes }: Report, paint: Paint): string[] {
 
 function keyLines(keys: KeyCounts, paint: Paint): string[] {
   const parts = [keys.unanimous, keys.settled, keys.disputed, keys.unvouched];
-  // Naive broadcast classes none.
+  // Naive broadcast does not classify keys.
   if (parts.every((count) => count === 0)) return label('Keys', grouped(keys.total), paint);
   const colours = [paint.green, paint.blue, paint.yellow, paint.red];
   const bars = stackedBar(parts, ['█', '▓', '▒', '░'], PAGE_WIDTH - 14);
@@ -223,7 +235,7 @@ function baselineLines({ bytes, naive, lowerBoundBytes, protocol, agreement }: R
   ];
 }
 
-/** The figures; a run without a result has no accuracy, and saved nothing on what it did not achieve. */
+/** Returns the measured figures of a run, followed by suspicions and violations. */
 function factLines(report: Report, paint: Paint): string[] {
   const { bytes, disclosed, protocol, agreement } = report;
   const isNaive = protocol === 'naive';
@@ -268,7 +280,7 @@ function factLines(report: Report, paint: Paint): string[] {
   ];
 }
 
-/** Most fields whose statistics are listed; the JSON has all. */
+/** The most fields whose statistics are listed. The JSON has all. */
 const MAX_FIELDS = 6;
 
 function statisticsFacts(statistics: Report['statistics']): [string, string][] {

@@ -1,24 +1,24 @@
 import type { BankReport, Report } from '../model/report.js';
-import { counted } from '../text/amount.js';
-import { differingInWords, skippedInWords } from '../text/findings.js';
-import { PROOF_STATES, proverInWords, uncheckedInWords } from '../text/proof-words.js';
-import { oprfFacts } from '../text/tag-words.js';
 import {
   evidenceOf,
   outlierInWords,
   STATE_MEANING,
   STATE_WORD,
   STATISTICS_IN_WORDS,
-} from '../text/verdict.js';
+} from '../text/bank-words.js';
+import { differingInWords, skippedInWords } from '../text/findings.js';
+import { counted } from '../text/numbers.js';
+import { oprfFacts } from '../text/oprf-words.js';
+import { PROOF_STATES, proverInWords, uncheckedInWords } from '../text/proof-words.js';
 import { type Html, html } from './html.js';
 import { bytesCell, dataTable, decimalCell, numberCell } from './table.js';
 
 const COLOURS: Readonly<Record<string, string>> = { agreed: 'good', faulty: 'bad', silent: 'soft' };
 
 /**
- * Every bank with its state, what is proven against it, and what taking part cost it.
- * @param lost on how many keys a bank holds something else than was agreed, by its name
- * @param skippedOf how many of its rows were left out, by its name
+ * Renders every bank with its state, the evidence against it, and its costs.
+ * @param lost the number of keys on which each bank differs from the result, by name
+ * @param skippedOf the number of each bank's rows that were left out, by name
  */
 export function banksTable(
   banks: readonly BankReport[],
@@ -47,13 +47,16 @@ export function banksTable(
   );
 }
 
-/** A bank that differs much lost on keys that are listed, or it computed another result than the others. */
+/**
+ * Explains a bank's state. A `divergent` bank with listed differences lost on those; one without computed
+ * another result.
+ */
 const meaningOf = ({ state }: BankReport, keys: number): string =>
   state === 'divergent' && keys > 0
     ? 'sealed the common result, and its records lost unusually often'
     : STATE_MEANING[state];
 
-/** What was opened of the column statistics, and whose figures are unusual. */
+/** Renders the opened column statistics and any outliers. */
 export function statisticsTable({ mode, banks, fields, outliers }: NonNullable<Report['statistics']>): Html {
   const rows = fields.map(
     ({ field, count, sum, mean }) =>
@@ -68,7 +71,7 @@ export function statisticsTable({ mode, banks, fields, outliers }: NonNullable<R
   return html`${intro}${shown}${odd.length === 0 ? html`` : html`<ul>${odd}</ul>`}`;
 }
 
-/** One line for each epoch. */
+/** Renders one row of figures for each epoch. */
 export function epochsTable(epochs: Report['byEpoch']): Html {
   const rows = epochs.map(
     (epoch) =>
@@ -93,7 +96,7 @@ export function epochsTable(epochs: Report['byEpoch']): Html {
   );
 }
 
-/** Names and values, as they are. */
+/** Renders parameters by name. */
 export function parametersTable(
   parameters: Readonly<Record<string, string | number | boolean>>,
   caption: string,
@@ -104,7 +107,7 @@ export function parametersTable(
   return dataTable(['Parameter', 'Value'], rows, caption);
 }
 
-/** Who proved what, at what cost, and how much of it nobody else can check. */
+/** Renders each bank's proof, its cost, and the rows that nobody else can check. */
 export function proofsTable(report: Report): Html {
   const rows = (report.proofs ?? []).map(
     (each) =>
@@ -120,15 +123,15 @@ export function proofsTable(report: Report): Html {
     ['Unchecked rows'],
     'Their part of its sums',
   ] as const;
-  return html`<p>Proofs: ${proverInWords(report)}. Of an unchecked row nobody else can tell more than that it keeps the schema’s bounds.</p>${dataTable(heads, rows, 'What each bank proved', { isLong: rows.length > 12, stacks: true })}`;
+  return html`<p>Proofs: ${proverInWords(report)}. Other banks know of an unchecked row only that it is within the schema’s bounds.</p>${dataTable(heads, rows, 'What each bank proved', { isLong: rows.length > 12, stacks: true })}`;
 }
 
-/** What tags cost and bound, and who got how many. */
+/** Renders the cost of the OPRF, its bound on guesses, and each bank's outputs. */
 export function oprfTable(report: Report): Html {
   const facts = oprfFacts(report).map(([name, text]) => html`<li>${name ? `${name}: ` : ''}${text}</li>`);
   const rows = (report.oprf?.perBank ?? []).map(
     ({ bank, asked, got }) => html`<tr><td><b>${bank}</b></td>${numberCell(asked)}${numberCell(got)}</tr>`,
   );
-  const heads = ['Bank', ['Tags asked for'], ['Got']] as const;
-  return html`<ul>${facts}</ul>${dataTable(heads, rows, 'Tags of each bank', { isLong: rows.length > 12 })}`;
+  const heads = ['Bank', ['Outputs requested'], ['Obtained']] as const;
+  return html`<ul>${facts}</ul>${dataTable(heads, rows, 'OPRF outputs of each bank', { isLong: rows.length > 12 })}`;
 }

@@ -1,73 +1,76 @@
-import { compareKeyText, shownKey } from '../breaks-csv.js';
-import type { Distance, NamedBreak, OutcomeDetails } from '../model/outcome-details.js';
-import { analysisOf } from './advice.js';
+import { compareKeyText, shownKey } from '../files/breaks-csv.js';
+import { analysisOf } from '../text/advice.js';
+import type { Distance, NamedBreak, OutcomeDetails } from './outcome-details.js';
 
-/** A count of keys under a name. */
+/** A number of keys attributed to a name, such as a bank's or a field's. */
 export interface Tally {
   readonly name: string;
   readonly keys: number;
 }
 
-/** What the breaks of one field come to, or of whole records. */
+/** The totals of the breaks in one field, or of those about whole records. */
 export interface FieldTotal {
   /** The field's name; null for breaks about whole records. */
   readonly field: string | null;
-  /** Keys that stay open in it. */
+  /** The number of keys that stay open in this field. */
   readonly open: number;
-  /** Keys that were decided in it against somebody. */
+  /** The number of keys on which this field was decided against some bank. */
   readonly decided: number;
-  /** Values that are not the agreed ones but within the field's tolerance: no breaks. */
+  /** The number of values that differ from the agreed ones within tolerance. They are not breaks. */
   readonly tolerated: number;
-  /** The largest known distance, and the key that it is at; null where no numbers differ. */
+  /** The largest known distance and its key; null if no numbers differ. */
   readonly largest: (Distance & { readonly key: string }) | null;
-  /** Who differs from what was agreed, most keys first. */
+  /** The banks that differ from the agreed values, most keys first. */
   readonly banks: readonly Tally[];
 }
 
-/** On how many keys one bank differs from what was agreed, and in what. */
+/** The totals of one bank's differences from the result. */
 export interface BankTotal {
   readonly bank: string;
-  /** Each key once. */
+  /** The number of distinct keys on which the bank differs. */
   readonly keys: number;
-  /** In which fields, most keys first; see {@link WHOLE_RECORD} for what is no field. */
+  /**
+   * The fields in which it differs, most keys first. Breaks about whole records are named by {@link
+   * WHOLE_RECORD}.
+   */
   readonly fields: readonly Tally[];
 }
 
-/** What all breaks of a run come to. Keys are counted once each where it says keys. */
+/** The totals of all breaks of a run. A key with several breaks counts once in each figure. */
 export interface Differences {
-  /** Keys with a break of any kind. */
+  /** The number of keys with a break of any kind. */
   readonly keys: number;
-  /** Keys that stay open: unresolved, in a field or in whole, and unvouched. */
+  /** The number of keys that are unresolved, in a field or entirely. */
   readonly unresolved: number;
   readonly unvouched: number;
-  /** Keys that were decided, in a field or in whole, against somebody; some may be open in another field. */
+  /** The number of keys with a decision against some bank. They may be open in another field. */
   readonly divergent: number;
-  /** Keys that were decided, in whole, against somebody. */
+  /** The number of divergent keys that are open in no field. */
   readonly decided: number;
-  /** Rows of the table. */
+  /** The number of rows in the result. */
   readonly rows: number;
-  /** Rows of the table that have a value for every field, or are agreed to have none. */
+  /** The number of rows in which every field is decided. */
   readonly rowsAgreed: number;
-  /** Values within tolerance of the agreed ones. */
+  /** The number of values that differ from the agreed ones within tolerance. */
   readonly tolerated: number;
-  /** Banks that claim versions of disputed keys which were to be opened and could not be, and of how many keys. */
+  /** The banks whose claimed versions of disputed keys could not be opened, with the number of such keys. */
   readonly unopened: readonly { readonly bank: string; readonly keys: number }[];
-  /** Who holds unvouched keys, and of how many, most first. */
+  /** The banks that hold unvouched keys, most keys first. */
   readonly unvouchedOf: readonly Tally[];
-  /** Fields with the most breaks first. */
+  /** The totals of each field, most breaks first. */
   readonly byField: readonly FieldTotal[];
-  /** Banks that differ, the one with the most keys first. */
+  /** The totals of each bank that differs, most keys first. */
   readonly byBank: readonly BankTotal[];
 }
 
-/** What a bank differs in where it is no field. */
+/** The names that take the place of a field for differences in whole records. */
 export const WHOLE_RECORD = {
   lacks: 'records it lacks',
   extra: 'records agreed not to exist',
   record: 'records that are hidden',
 } as const;
 
-/** Adds everything up; the same for any order of the breaks. */
+/** Computes the totals of a result's breaks. */
 export function differencesOf({
   breaks,
   tolerated,
@@ -141,7 +144,7 @@ function wholeOf({ about, holders }: NamedBreak, bank: string): string {
   return holders.includes(bank) ? WHOLE_RECORD.extra : WHOLE_RECORD.lacks;
 }
 
-/** Keys under names, each counted once under each. */
+/** Counts distinct keys for each name. */
 class Tallies {
   readonly #ids = new Map<string, Set<string>>();
 
@@ -151,7 +154,7 @@ class Tallies {
     else this.#ids.set(name, new Set([id]));
   }
 
-  /** The most keys first, then by name. */
+  /** Returns the counts, sorted by most keys and then by name. */
   sorted(): Tally[] {
     return [...this.#ids]
       .map(([name, ids]) => ({ name, keys: ids.size }))
@@ -159,7 +162,10 @@ class Tallies {
   }
 }
 
-/** Members that the JSON of a run has of its details: to whom they are told, and what the breaks come to. */
+/**
+ * Returns the members that a run's JSON has beyond its report: the reader, the totals of the breaks, patterns
+ * and advice.
+ */
 export function detailsJson(details: OutcomeDetails): object {
   const { byField, ...rest } = differencesOf(details);
   const fields = byField.map(({ largest, ...others }) => ({

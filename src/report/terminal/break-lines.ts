@@ -1,11 +1,14 @@
-import { URGENCY } from '../breaks-csv.js';
+import { URGENCY } from '../files/breaks-csv.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
-import type { Paint } from '../terminal/paint.js';
-import { label } from '../terminal/table.js';
-import { ADVICE_ONLY, patternInWords } from './advice.js';
-import { counted, grouped } from './amount.js';
+import { ADVICE_ONLY, patternInWords } from '../text/advice.js';
+import { counted, grouped } from '../text/numbers.js';
+import { label } from './layout.js';
+import type { Paint } from './paint.js';
 
-/** What is in breaks.csv, why keys stayed open, and to whom it is told. */
+/**
+ * Returns the terminal lines on breaks: their counts, why keys stayed open, whose view is shown, and any
+ * patterns and advice.
+ */
 export const breakLines = (outcome: OutcomeDetails, paint: Paint): string[] => [
   ...label('Breaks', breaksInWords(outcome.breaks), paint),
   ...reasonLines(outcome.breaks, paint),
@@ -14,7 +17,7 @@ export const breakLines = (outcome: OutcomeDetails, paint: Paint): string[] => [
   '',
 ];
 
-/** The rules behind breaks, and for how many open cells there is advice. */
+/** Lists the patterns behind breaks, and counts the open cells that have advice. */
 function adviceLines({ breaks, patterns = [] }: OutcomeDetails, paint: Paint): string[] {
   const rest = patterns.length - MAX_REASONS;
   const advised = breaks.filter(({ advice }) => advice).length;
@@ -29,24 +32,24 @@ function adviceLines({ breaks, patterns = [] }: OutcomeDetails, paint: Paint): s
   ];
 }
 
-/** Lines of breaks.csv by state. */
+/** Counts the lines of breaks.csv by state. */
 function breaksInWords(breaks: OutcomeDetails['breaks']): string {
   const found = URGENCY.map(
     (state) => [breaks.filter((each) => each.state === state).length, state] as const,
   ).filter(([count]) => count > 0);
-  const meant = { unresolved: '', unvouched: '', divergent: ' (decided against somebody)' };
+  const meant = { unresolved: '', unvouched: '', divergent: ' (decided against some bank)' };
   return found.map(([count, state]) => `${grouped(count)} ${state}${meant[state]}`).join(', ') || 'none';
 }
 
 const whoseInWords = ({ reportOf = null }: OutcomeDetails): string =>
   reportOf === null
-    ? 'all books are shown, as only a rehearsal has them; --for BANK tells what one bank would learn'
-    : `as ${reportOf} would be told: its own records, the agreed ones, what was opened to all`;
+    ? 'all datasets are shown, which only a dry run can do; --for BANK shows what one bank would learn'
+    : `as ${reportOf} would see it: its own records, the agreed ones, and those opened to all`;
 
-/** Most reasons that are listed; all are in breaks.csv. */
+/** The most reasons or patterns that are listed in the terminal. */
 const MAX_REASONS = 5;
 
-/** Why keys or fields stayed open, each reason once with how often it is given, the most frequent first. */
+/** Lists why keys or fields stayed open, with the most frequent reason first. */
 function reasonLines(breaks: OutcomeDetails['breaks'], paint: Paint): string[] {
   const counts = new Map<string, number>();
   for (const { state, reason } of breaks)
