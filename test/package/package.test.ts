@@ -189,7 +189,7 @@ describe('the examples of docstrings', () => {
       ['src/protocol/seal/verify-seal.ts', 'export async function verifySeal('],
       ['src/reconcile.ts', 'export async function reconcile('],
       ['src/sim/run/simulate.ts', 'export async function simulate('],
-      ['src/sim/adversaries/strategy/adversary.ts', 'export function defineAdversary('],
+      ['src/sim/adversaries/adversary.ts', 'export function defineAdversary('],
       ['src/node/host/node.ts', 'export class Node '],
     ] as const;
     const without = declarations.filter(

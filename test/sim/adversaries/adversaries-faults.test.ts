@@ -17,9 +17,9 @@ import type { AdversarialSend, Adversary } from '../../../src/sim/adversaries/ad
 import { generate } from '../../../src/sim/datasets/generate.js';
 import {
   BANKS,
-  BOOKS,
   chain,
   contextOf,
+  DATASETS,
   follower,
   honest,
   leader,
@@ -48,7 +48,7 @@ function echo(name: string, received: string[]): Bank {
   };
   return { step, chain } as unknown as Bank;
 }
-const START: Input = { type: 'start', dataset: BOOKS.datasets[3]! };
+const START: Input = { type: 'start', dataset: DATASETS.datasets[3]! };
 
 describe('amnesia', () => {
   it('goes on with a core that knows nothing of what it signed, at the same place of the chain, and not for ever', () => {
@@ -68,7 +68,7 @@ describe('amnesia', () => {
     for (let i = 0; i < 1000; i++) core.step(letter(0));
     expect(restarts.length).toBe(20);
     for (const restart of restarts) expect(restart).toEqual({ chain });
-    // Each is started before it hears anything, and none is heard of when the next one is there.
+    // Each is started before it hears anything, and none is received of when the next one is there.
     const names = received.map((line) => line.replace(/ \S+$/, ''));
     expect([...new Set(names)].every((name) => received[names.indexOf(name)] === `${name} start`)).toBe(true);
     expect(
@@ -124,7 +124,7 @@ describe('split-brain', () => {
       }).step(START);
       return other!.size;
     });
-    expect(new Set(sizes)).toEqual(new Set([BOOKS.datasets[3]!.size, BOOKS.datasets[3]!.size - 1]));
+    expect(new Set(sizes)).toEqual(new Set([DATASETS.datasets[3]!.size, DATASETS.datasets[3]!.size - 1]));
   });
 });
 
@@ -199,7 +199,7 @@ describe('grind-schedule', () => {
   const outcome = (index: number, seed: number, send: AdversarialSend[], received: Message | null = null) =>
     grind(send, contextOf(index, seed, { received }));
 
-  it('keeps back its Commitment or its draft only where an accomplice would not lead next', () => {
+  it('keeps back its commitment or its draft only where an accomplice would not lead next', () => {
     const none = new Uint8Array(32);
     const link = { value: none, resultRoot: none, view: 0, inputs: [], unopened: [] };
     const leaderOutput = suite.vrf.proofToHash(opening.proof);

@@ -59,7 +59,7 @@ function simulation(
 }
 
 const watched = new Map<string, ReturnType<typeof epochUnder>>();
-/** An epoch as {@link epochUnder} has it, on the same books, run once. */
+/** An epoch as {@link epochUnder} has it, on the same datasets, run once. */
 function checker(adversary: Adversary, place: 'leader' | 'follower', seed = 1) {
   const name = `${adversary.name} ${place} ${seed}`;
   const known = watched.get(name) ?? epochUnder(adversary, place, seed);
@@ -201,7 +201,7 @@ describe('collude', () => {
     expect(altered / truth.size).toBeLessThan(0.065);
   });
 
-  it('does so even where their books are not the same', () => {
+  it('does so even where their datasets are not the same', () => {
     const shorter = Dataset.fromRecords(
       PAYMENTS,
       truth.entries.slice(500).map(({ values }) => values),
@@ -219,7 +219,7 @@ describe('collude', () => {
 describe('equivocate', () => {
   const follower = checker(name('equivocate'), 'follower');
 
-  it('sends two Commitments that both verify', () => {
+  it('sends two commitments that both verify', () => {
     const both = follower.of('commitment').map(({ commitment }) => commitment);
     expect(both).toHaveLength(2);
     expect(distinct(both.map(({ dataRoot }) => dataRoot))).toBe(2);

@@ -12,7 +12,7 @@ const PARAMETERS = { statistics: 'none' } as const;
 const { schedule } = run(datasets, { parameters: PARAMETERS }).record.sealed[0]!.seal.header;
 const attacker = schedule[2]!;
 
-/** What honest banks and the liar send in an epoch with this strategy, or none, in bytes; by the liar also by type. */
+/** What honest banks and the Byzantine bank send in an epoch with this strategy, or none, in bytes; by the Byzantine bank also by type. */
 function sentBeside(strategy: string | null) {
   const byLiar = new Map<string, number>();
   let honest = 0;
@@ -31,7 +31,7 @@ function sentBeside(strategy: string | null) {
 
 const usual = sentBeside(null).honest;
 
-describe('what a liar sends once, and others would pass on or answer in kind', () => {
+describe('what a Byzantine bank sends once, and others would pass on or answer in kind', () => {
   it.each([
     ['heavy-proof', 'evidence', 300_000],
     ['heavy-slices', 'slices', 700_000],

@@ -18,7 +18,7 @@ import { loadRememberingBls, Simulation } from '../remembered.js';
 
 export const suite = defaultSuite(await loadRememberingBls());
 export const BANKS = 4;
-export const BOOKS = generate({
+export const DATASETS = generate({
   banks: BANKS,
   records: 30,
   divergence: 0.2,
@@ -34,7 +34,7 @@ export function simulation(
 ) {
   return new Simulation({
     schema: PAYMENTS,
-    banks: BOOKS.datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
+    banks: DATASETS.datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults: 1,
     adversaries: byzantine,
     network: networkPreset('synchronous', { banks: BANKS }),
@@ -61,7 +61,7 @@ export function contextOf(index: number, seed = 1, changes: Partial<AttackContex
   return {
     bank: { chain } as Bank,
     index,
-    dataset: BOOKS.datasets[index]!,
+    dataset: DATASETS.datasets[index]!,
     manifest,
     secrets: secrets[index]!,
     suite,

@@ -4,7 +4,7 @@ import { Random } from '../../../src/protocol/local/random.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { combineAdversaries, withTrigger } from '../../../src/sim/adversaries/combine.js';
-import { BOOKS, contextOf, leader, messagesIn, named, read, sentBy } from './attack-fixture.js';
+import { contextOf, DATASETS, leader, messagesIn, named, read, sentBy } from './attack-fixture.js';
 
 describe('combined', () => {
   it('hands what is sent from one attack to the next, and noise past them', () => {
@@ -48,8 +48,11 @@ describe('combined', () => {
     expect(deaf.accepts!(context)).toBe(false);
     expect(combineAdversaries([noting('one', true), noting('two', true)]).accepts!(context)).toBe(true);
     const records = { index: 0, accomplices: [0], random: new Random(1), sharedRandom: new Random(2) };
-    const once = named('dispute-storm').records!(BOOKS.datasets[0]!, { ...records, random: new Random(1) });
-    expect(deaf.records!(BOOKS.datasets[0]!, records).entries).not.toEqual(once.entries);
+    const once = named('dispute-storm').records!(DATASETS.datasets[0]!, {
+      ...records,
+      random: new Random(1),
+    });
+    expect(deaf.records!(DATASETS.datasets[0]!, records).entries).not.toEqual(once.entries);
   });
 });
 

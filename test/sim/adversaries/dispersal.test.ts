@@ -18,28 +18,28 @@ import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/draft
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { expectGuarantees } from '../guarantees/guarantees.js';
 import { sealedBy } from '../guarantees/guarantees-facts.js';
-import { type Cell, type Liar, runCell, type Seen, suite } from '../guarantees/guarantees-run.js';
+import { type Attacker, type Cell, runCell, type Seen, suite } from '../guarantees/guarantees-run.js';
 
 function run(strategy: string, change: Partial<Cell> = {}) {
   const seen = runCell({ banks: 4, seed: 1, mix: [strategy], statistics: 'none', leads: false, ...change });
   expectGuarantees(seen);
-  return { seen, liar: seen.liars[0]! };
+  return { seen, liar: seen.byzantine[0]! };
 }
 
-const sentOf = <T extends Message['type']>({ sent }: Liar, type: T) =>
+const sentOf = <T extends Message['type']>({ sent }: Attacker, type: T) =>
   sent.flatMap(({ to, message }) =>
     message.type === type ? [{ to, message: message as MessageOf<T> }] : [],
   );
 
-/** The draft that a liar dealt under, as it heard it. */
-function draftHeard({ heard: received, context }: Liar): DecodedDraft {
+/** The draft that a Byzantine bank dealt under, as it received it. */
+function receivedDraft({ received, context }: Attacker): DecodedDraft {
   const draft = received.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0]!;
   return decodeDraft(context!, draft)!;
 }
 
 /** What each bank was dealt, as it would judge it. */
-function judged({ manifest }: Seen, attacker: Liar) {
-  const read = draftHeard(attacker);
+function judged({ manifest }: Seen, attacker: Attacker) {
+  const read = receivedDraft(attacker);
   return sentOf(attacker, 'slices').map(({ to, message }) => {
     const header = headerOf(read, attacker.bank, message.dispersal);
     const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, attacker.bank));
@@ -72,7 +72,7 @@ describe('corrupt-slices', () => {
     expect(dealt.map(({ verdict }) => verdict)).toEqual(['valid', 'valid', 'valid']);
     expect(new Set(dealt.map(({ root }) => root)).size).toBe(1);
     const slices = dealt.map(({ slice }) => slice);
-    const opening = openSlices(dealt[0]!.accepted, slices, claimsOf(draftHeard(attacker), attacker.bank));
+    const opening = openSlices(dealt[0]!.accepted, slices, claimsOf(receivedDraft(attacker), attacker.bank));
     expect(opening.verdict).toBe('not-codeword');
   });
 });

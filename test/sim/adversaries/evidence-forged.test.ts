@@ -15,7 +15,7 @@ import { claimsOf, commitmentIn } from '../../../src/protocol/proposal/decoded-d
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { flipBit, otherScalar } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
-import { type Liar, runCell, type Seen, suite } from '../guarantees/guarantees-run.js';
+import { type Attacker, runCell, type Seen, suite } from '../guarantees/guarantees-run.js';
 
 const run = (strategy: string): Seen =>
   runCell({ banks: 4, seed: 1, mix: [strategy], statistics: 'none', leads: false });
@@ -31,14 +31,14 @@ function verdict({ manifest }: Seen, evidence: Evidence): string {
   }
 }
 
-const heardOf = <T extends Message['type']>({ heard: received }: Liar, type: T) =>
+const heardOf = <T extends Message['type']>({ received }: Attacker, type: T) =>
   received.flatMap(({ from, message }) =>
     message.type === type ? [{ from, message: message as MessageOf<T> }] : [],
   );
 
-// One liar listened to a whole run; all that the slander is made of was sent to it.
+// One Byzantine bank listened to a whole run; all that the slander is made of was sent to it.
 const seen = run('replay');
-const { manifest, honest, liars: byzantine } = seen;
+const { manifest, honest, byzantine } = seen;
 const attacker = byzantine[0]!;
 const { sign } = attacker.context!;
 const read = decodeDraft(attacker.context!, heardOf(attacker, 'draft')[0]!.message.draft)!;
@@ -59,7 +59,7 @@ const opened = [...new Map([dealing.envelope.slice!, ...released].map((s) => [s.
   .slice(0, dispersalShape(manifest).k);
 const proof: OpenedProof = { ...proofOf(victim), claims: claimsOf(read, victim), opened };
 
-describe('evidence forged against an honest bank from all that a liar heard in a run', () => {
+describe('evidence forged against an honest bank from all that a Byzantine bank received in a run', () => {
   it('has material: the victim dealt records and they were opened', () => {
     expect(victim).not.toBe(other);
     expect(proof.claims.items.length).toBeGreaterThan(0);
@@ -122,7 +122,7 @@ describe('evidence forged against an honest bank from all that a liar heard in a
 
   it('of two votes is refused: both phases of one slot, or a vote that it did not cast', () => {
     const voter = runCell({ banks: 4, seed: 1, mix: ['replay'], statistics: 'none', leads: true });
-    const leading = voter.liars[0]!;
+    const leading = voter.byzantine[0]!;
     const vote = heardOf(leading, 'vote').find(({ from }) => voter.honest.includes(from))!;
     const statement = ballotStatement(vote.message, 4);
     const other = ballotStatement({ ...vote.message, value: flipBit(vote.message.value) }, 4);

@@ -7,7 +7,7 @@ import { ScheduleChecker } from '../../../src/sim/invariants/leader-schedule.js'
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { FACTS } from '../invariants/checker-fixture.js';
 import { Simulation } from '../remembered.js';
-import { BANKS, BOOKS, leader, suite } from './attack-fixture.js';
+import { BANKS, DATASETS, leader, suite } from './attack-fixture.js';
 
 const wayOf = (way: string) =>
   defineAdversary({
@@ -18,11 +18,11 @@ const wayOf = (way: string) =>
     },
   });
 
-/** Two epochs of banks that hold the same, the first of which the liar leads. */
+/** Two epochs of banks that hold the same, the first of which the Byzantine bank leads. */
 function seals(ways: ReadonlyMap<number, string>): { seals: Seal[]; violations: readonly string[] } {
   const simulation = new Simulation({
     schema: PAYMENTS,
-    banks: BOOKS.datasets.map((_, i) => ({ id: `bank-${i}`, dataset: BOOKS.datasets[0]! })),
+    banks: DATASETS.datasets.map((_, i) => ({ id: `bank-${i}`, dataset: DATASETS.datasets[0]! })),
     faults: 1,
     adversaries: new Map([...ways].map(([bank, way]) => [bank, wayOf(way)])),
     network: networkPreset('synchronous', { banks: BANKS }),
@@ -30,7 +30,7 @@ function seals(ways: ReadonlyMap<number, string>): { seals: Seal[]; violations: 
     seed: 1,
   });
   const honest = [0, 1, 2, 3].find((bank) => !ways.has(bank))!;
-  const datasets = BOOKS.datasets.map(() => BOOKS.datasets[0]!);
+  const datasets = DATASETS.datasets.map(() => DATASETS.datasets[0]!);
   const sealed = [undefined, datasets].map((each) => simulation.runEpoch(each).sealed[honest]!.seal);
   return { seals: sealed, violations: simulation.checker.violations };
 }
@@ -47,7 +47,7 @@ describe('a leader that wants to lead more often', () => {
   });
 });
 
-describe('the watch over the order of leaders', () => {
+describe('the leader schedule checker', () => {
   const { seals: pair } = seals(new Map());
   const [first, second] = pair as [Seal, Seal];
   const watched = () => {

@@ -4,7 +4,7 @@ import { commitmentStatement } from '../../../src/protocol/proposal/commitment.j
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 
-/** Commits to other data in the amendment by which it comes back into the draft. */
+/** Commits to other data in the inclusion request by which it comes back into the draft. */
 const recommitting = defineAdversary({
   name: 'recommitting',
   attack: (outgoing, { decode, encode, sign, manifest }) =>

@@ -25,7 +25,7 @@ const broadcast = (more: Partial<NaiveOptions> = {}): NaiveOptions => ({
 afterEach(() => vi.restoreAllMocks());
 
 describe('naive broadcast, compressed', () => {
-  it('takes brotli of the book of every bank that speaks for each other bank, and the digests as they are', () => {
+  it('takes brotli of the dataset of every bank that speaks for each other bank, and the digests as they are', () => {
     const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 14 };
     const bankDatasets = datasets.slice(1).flatMap((dataset) => new NaiveMessages().recordMessages(dataset));
     const saved = bankDatasets.reduce(
@@ -37,7 +37,7 @@ describe('naive broadcast, compressed', () => {
     );
   });
 
-  it('is measured of large books only when asked for, and of small ones unless refused', () => {
+  it('is measured of large datasets only when asked for, and of small ones unless refused', () => {
     const fields = { id: { type: 'integer' }, text: { type: 'string', maxLength: 1000 } };
     const schema = defineSchema({ name: 'long', version: 1, absence: 'vote', key: ['id'], fields });
     const dataset = Dataset.fromRecords(

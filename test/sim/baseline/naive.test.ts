@@ -114,7 +114,7 @@ describe('runNaive', () => {
     expect(run({ silent: honest }).messages).toBe(0);
   });
 
-  it('refuses more faults than the banks can bear', () => {
+  it('refuses more faults than the banks can tolerate', () => {
     expect(() => run({ faults: 3 })).toThrow(expect.objectContaining({ code: 'TOO_MANY_FAULTS' }));
   });
 
@@ -153,7 +153,7 @@ describe('runNaive', () => {
   });
 });
 
-describe('NaiveMail', () => {
+describe('NaiveMessages', () => {
   it('encodes what its messages say, so that looking them up is as good as decoding them', () => {
     const mail = new NaiveMessages();
     for (const encoded of [

@@ -30,7 +30,7 @@ interface Sent {
   readonly to: number;
   readonly bytes: Uint8Array;
   readonly message: Message | null;
-  /** Whether a commit certificate was in the world: a liar's core, too, says that it saw one only if it did. */
+  /** Whether a commit certificate was in the world: a Byzantine bank's core, too, says that it saw one only if it did. */
   readonly afterCommit: boolean;
 }
 
@@ -44,7 +44,7 @@ export interface Leak {
 /** A finished epoch with every byte that was sent in it. */
 export interface Transcript {
   readonly manifest: Manifest;
-  readonly books: readonly Dataset[];
+  readonly datasets: readonly Dataset[];
   readonly inputs: readonly number[];
   readonly requests: ReadonlyMap<number, ReconcileRequest>;
   readonly sent: readonly Sent[];
@@ -80,7 +80,7 @@ export function transcriptOf(
   const done = trusted.filter((bank) => record.sealed[bank]?.outcome);
   return {
     manifest: simulation.consortium.manifest,
-    books: record.datasets,
+    datasets: record.datasets,
     inputs: record.sealed[done[0]!]!.inputs,
     requests: new Map(done.map((bank) => [bank, requestOf(outputs[bank]!)])),
     sent,
@@ -113,7 +113,7 @@ export class CoalitionSearch {
   readonly #disclosed: ReadonlySet<string>;
 
   constructor(private readonly transcript: Transcript) {
-    const { books, trusted } = transcript;
+    const { datasets: books, trusted } = transcript;
     this.#search = new LeakSearch(secretsIn(trusted.map((bank) => books[bank]!)).values());
     this.#own = books.map((dataset) => new Set(secretsIn([dataset]).keys()));
     this.#dealings = dealingsOf(transcript);
@@ -205,7 +205,7 @@ function slicesOf({ dealer, dealt }: Dealing, coalition: readonly number[], know
 }
 
 /** Every dealing of the epoch, under every draft that was sent. */
-function dealingsOf({ manifest, sent, books }: Transcript): Dealing[] {
+function dealingsOf({ manifest, sent, datasets: books }: Transcript): Dealing[] {
   // Reading a draft takes no more of the context than this.
   const context = { manifest, suite, chain: genesisChain(manifest) } as unknown as EpochContext;
   const drafts = new Map<string, DecodedDraft>();
@@ -253,7 +253,7 @@ function dealingsOf({ manifest, sent, books }: Transcript): Dealing[] {
 }
 
 /** Names of all that the agreed table lets out: winners of settled keys, and versions of disputed ones, within the rate limit. */
-function disclosedIn({ manifest, books, inputs, requests, trusted }: Transcript): Set<string> {
+function disclosedIn({ manifest, datasets: books, inputs, requests, trusted }: Transcript): Set<string> {
   const facts = {
     ids: manifest.banks.map(({ id }) => id),
     faults: manifest.faults,

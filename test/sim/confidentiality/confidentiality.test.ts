@@ -20,10 +20,10 @@ import {
 import { LeakSearch, secretsOf } from './leak-search.js';
 
 /**
- * Books in which all can happen to a record: 12 keys are unanimous, 8 disputed in two camps, 8 in as many versions as
+ * Datasets in which all can happen to a record: 12 keys are unanimous, 8 disputed in two camps, 8 in as many versions as
  * there are banks; every bank errs on a key that the others settle, lacks one, and holds two that nobody else has.
  */
-function booksFor(banks: number): Dataset[] {
+function datasetsFor(banks: number): Dataset[] {
   const records = 28 + 4 * banks;
   return booksOf(banks, records, (truth, i, bank) => {
     if (i < 12) return truth;
@@ -44,7 +44,7 @@ function booksFor(banks: number): Dataset[] {
 const faultsOf = (banks: number): number => Math.floor((banks - 1) / 3);
 
 function leaksOf(transcript: Transcript, coalitions?: readonly (readonly number[])[]): Leak[] {
-  const banks = transcript.books.length;
+  const banks = transcript.datasets.length;
   const search = new CoalitionSearch(transcript);
   const all = coalitions ?? subsets([...Array(banks).keys()], faultsOf(banks));
   return all.flatMap((coalition) => search.leaksTo(coalition));
@@ -59,14 +59,14 @@ describe('what any f banks can read', () => {
     [7, 'aggregate'],
     [7, 'open'],
   ] as const)('of %i honest banks, statistics %s, is what the rules let out', (banks, statistics) => {
-    const transcript = transcriptOf(booksFor(banks), { parameters: { statistics } });
+    const transcript = transcriptOf(datasetsFor(banks), { parameters: { statistics } });
     expect(transcript.violations).toEqual([]);
     expect(new CoalitionSearch(transcript).size.dealings).toBe(banks);
     expect(leaksOf(transcript)).toEqual([]);
   });
 
   it('of ten honest banks is what the rules let out', () => {
-    const transcript = transcriptOf(booksFor(10));
+    const transcript = transcriptOf(datasetsFor(10));
     const sixth = subsets([...Array(10).keys()], 3).filter((_, i) => i % 6 === 0);
     expect(sixth).toHaveLength(20);
     expect(leaksOf(transcript, sixth)).toEqual([]);
@@ -97,14 +97,14 @@ describe('what any f banks can read', () => {
       const byzantine = Object.fromEntries(
         Array.from({ length: faultsOf(banks) }, (_, i) => [banks - 1 - i, name]),
       );
-      const transcript = transcriptOf(booksFor(banks), { liars: byzantine, parameters: { statistics } });
+      const transcript = transcriptOf(datasetsFor(banks), { liars: byzantine, parameters: { statistics } });
       expect(transcript.violations).toEqual([]);
       expect(leaksOf(transcript)).toEqual([]);
     },
   );
 
   it('stays shut beyond the rate limit', () => {
-    const transcript = transcriptOf(booksFor(4), { parameters: { disclosureRateLimit: 3 } });
+    const transcript = transcriptOf(datasetsFor(4), { parameters: { disclosureRateLimit: 3 } });
     expect(transcript.violations).toEqual([]);
     expect(leaksOf(transcript)).toEqual([]);
   });
@@ -135,7 +135,7 @@ function remember({ memory }: AttackContext, dealer: number, slice: Slice | null
 
 const LEAKER = 2;
 const ACCOMPLICE = 0;
-const BOOKS = booksFor(4);
+const BOOKS = datasetsFor(4);
 /** A record that the leaker alone holds. */
 const PRIVATE = BOOKS[LEAKER]!.entries.find(({ keyDigest }) =>
   BOOKS.every((dataset, bank) => bank === LEAKER || !dataset.get(keyDigest)),

@@ -21,50 +21,57 @@ import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { keyOfShares } from '../../../src/sim/invariants/oprf.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 
-/** An epoch with all that was sent in it. */
-export interface Overheard {
+/** An epoch with all messages that were sent in it. */
+export interface Intercepted {
   readonly consortium: Consortium;
   readonly suite: Suite;
-  /** The state of the chain before the epoch; the genesis if left out. */
+  /** The chain state before the epoch. The default is the genesis. */
   readonly chain?: ChainState;
   readonly record: EpochRecord;
   readonly sent: readonly { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[];
 }
 
-/** Who guesses, with what. */
+/** A coalition that runs a guessing attack, and what it has. */
 export interface Guesser {
-  /** The banks whose books and shares it has. */
+  /** The banks whose datasets and key shares the coalition has. */
   readonly banks: readonly number[];
-  /** The banks whose messages it reads; its own, when left out. */
+  /** The banks whose messages it reads. By default its own. */
   readonly reads?: readonly number[];
-  /** Witnesses that it has bought, by digest (hex). */
+  /** The OPRF elements that it has obtained from servers, by digest (hex). */
   readonly bought?: ReadonlyMap<string, Uint8Array>;
-  /** The banks whose shares it has, if not just its own. */
+  /** The banks whose key shares it has, if these are not just its own. */
   readonly shares?: readonly number[];
 }
 
-/** What a candidate would go by on the wire; null where that cannot be said. */
+/**
+ * Returns a candidate with the digests that it would have on the wire, or null if the coalition cannot
+ * compute them.
+ */
 export type Naming = (candidate: Entry) => Entry | null;
 
 /**
- * Tests candidates against all that a party has seen, with as much hashing as it likes: by their plain digests, by every witness that
- * it holds, was given or has bought, and by the key that its shares make if they are taken for enough. It is the same search whether
- * the profile is shared or private.
+ * Runs a dictionary attack on everything that a coalition has seen. It tests candidates by their plain
+ * digests, by every OPRF element that the coalition holds, and by the key that its shares interpolate to,
+ * whether or not they are enough. The search is the same under both profiles.
  *
- * It reads tables, and sketches as far as they decode by themselves or against the party's own records. It draws no conclusion from a guess that fails.
+ * It reads conflict tables, and sketches that decode on their own or against the coalition's records. It
+ * draws no conclusion from a failed guess.
  */
 export class GuessSearch {
-  /** By the key that shares make. */
+  /** A cache for each interpolated key. */
   readonly #namings = new Map<bigint, Naming>();
 
-  /** @param candidates plain: all that a record may be */
+  /** @param candidates all possible records, with plain digests */
   constructor(
     private readonly candidates: readonly Entry[],
     private readonly group: Ristretto,
   ) {}
 
-  /** Plain digests (hex) of the records that it was given in clear, and of those that it finds by guessing. */
-  recover(epoch: Overheard, guesser: Guesser): { clear: Set<string>; found: Set<string> } {
+  /**
+   * Returns the plain digests (hex) of the records that the coalition received in clear or can confirm by
+   * guessing.
+   */
+  recover(epoch: Intercepted, guesser: Guesser): { clear: Set<string>; found: Set<string> } {
     const { consortium, record } = epoch;
     const { schema } = consortium.manifest;
     const { banks, reads = banks, shares = banks, bought } = guesser;
@@ -99,7 +106,10 @@ export class GuessSearch {
     return { clear: new Set(given.map(({ bytes }) => toHex(recordDigest(schema, bytes)))), found };
   }
 
-  /** What needs nobody's help: plain digests, and tags under what these banks' shares make, which is 1 for none. */
+  /**
+   * Returns the namings that need no server: plain digests, and OPRF outputs under the key that these banks'
+   * shares interpolate to, which is 1 without shares.
+   */
   offline({ shares }: Consortium, holders: readonly number[]): Naming[] {
     const plain: Naming = (candidate) => candidate;
     if (!shares) return [plain];
@@ -121,8 +131,11 @@ const namingBy =
     return ofKey && ofRecord ? oprfEntry(candidate, concatBytes(ofKey, ofRecord)) : null;
   };
 
-/** For each view its key, and the ids with version digests (hex) in what these banks sent and got. */
-function itemsSeen(epoch: Overheard, banks: readonly number[]) {
+/**
+ * Returns each view's sketch key, and the key ids and version digests (hex) in the messages that these banks
+ * sent and received.
+ */
+function itemsSeen(epoch: Intercepted, banks: readonly number[]) {
   const { consortium, suite, record, sent } = epoch;
   const { manifest } = consortium;
   // Reading a draft takes no more of the context than this.
@@ -133,7 +146,10 @@ function itemsSeen(epoch: Overheard, banks: readonly number[]) {
     for (const { id, digests } of table?.rows ?? [])
       for (const digest of digests) if (digest) views.get(view)?.items.add(toHex(id) + toHex(digest));
   };
-  /** By view and sender, the decoders of a sketch: against no records, and against those of its receiver. */
+  /**
+   * The two decoders of each sketch, by view and sender: one against no records, and one against those of its
+   * receiver.
+   */
   const decoders = new Map<string, SketchDecoder[]>();
   for (const { from, to, bytes } of sent.filter(
     ({ from, to }) => banks.includes(from) || banks.includes(to),

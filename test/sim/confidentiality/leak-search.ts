@@ -4,22 +4,22 @@ import { OPRF_ELEMENT_LENGTH } from '../../../src/data/oprf/wire-record.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
 import { integerCodec } from '../../../src/data/schema/integer.js';
 
-/** Bytes that give something of a record away to whoever finds them. */
+/** A byte string that reveals something about a record to anyone who finds it. */
 export interface Secret {
-  /** Its bytes in hex: what tells it from others. */
+  /** The bytes in hex, which identify the secret. */
   readonly name: string;
-  /** What it is, for people. */
+  /** A description for failure messages. */
   readonly what: string;
   readonly bytes: Uint8Array;
 }
 
-/** Fewer bytes than these turn up by chance, and are looked for nowhere. */
+/** The minimum length of a secret. Shorter byte strings occur by chance, and are not searched for. */
 export const LEAST_SECRET = 8;
 
 /**
- * What gives a record away: its canonical bytes; its unsalted digest and that of its key, against which guesses can be
- * tested, or its tags and their witnesses;
- * and every value of it that is long enough to be told from chance, as text and as canonical bytes.
+ * Returns the secrets of a record: its canonical bytes; the unsalted digests of the record and its key,
+ * against which guesses can be tested, or their OPRF outputs and elements; and each sufficiently long value,
+ * both as text and as canonical bytes.
  */
 export function secretsOf({ bytes, keyDigest, digest, values, oprfElements: elements }: Entry): Secret[] {
   const secrets = [secret('record', bytes), secret('key digest', keyDigest), secret('record digest', digest)];
@@ -38,7 +38,10 @@ export function secretsOf({ bytes, keyDigest, digest, values, oprfElements: elem
 
 const secret = (what: string, bytes: Uint8Array): Secret => ({ name: toHex(bytes), what, bytes });
 
-/** All that gives records of these books away, by name; of a tagged book also the plain digests, and what it left out. */
+/**
+ * Returns the secrets of all records in these datasets, by name. For a dataset with OPRF outputs they include
+ * the plain digests and the omitted records.
+ */
 export function secretsIn(
   datasets: Iterable<Pick<Dataset, 'entries'> & Partial<Pick<Dataset, 'oprf'>>>,
 ): Map<string, Secret> {
@@ -49,22 +52,22 @@ export function secretsIn(
   return secrets;
 }
 
-/** A secret and the place in it of the eight bytes that it is found by. */
+/** A secret, and the offset of the eight bytes by which it is indexed. */
 interface Indexed {
   readonly secret: Secret;
   readonly offset: number;
 }
 
 /**
- * Looks for many secrets in many bytes at once, wherever they stand. Every secret is indexed by those eight of its bytes
- * that differ most from one another (a window of zeros stands everywhere), so that a search reads each byte once.
+ * Searches bytes for many secrets at once, at any offset. Each secret is indexed by its most varied window of
+ * eight bytes, since a window of zeros would match everywhere, so a search reads each byte once.
  *
- * It finds bytes as they are: not what is compressed, encrypted, split, or written in another form.
+ * It finds only literal bytes, and nothing that is compressed, encrypted, split or encoded differently.
  */
 export class LeakSearch {
   readonly #index = new Map<number, Indexed[]>();
 
-  /** @param secrets of {@link LEAST_SECRET} bytes or more; shorter ones are not looked for */
+  /** @param secrets the secrets to find. Those shorter than {@link LEAST_SECRET} bytes are ignored. */
   constructor(secrets: Iterable<Secret>) {
     for (const each of secrets) {
       if (each.bytes.length < LEAST_SECRET) continue;
@@ -76,7 +79,7 @@ export class LeakSearch {
     }
   }
 
-  /** The secrets in these bytes, each once. */
+  /** Returns each secret that occurs in these bytes, once. */
   find(bytes: Uint8Array): Secret[] {
     const found = new Set<Secret>();
     const view = viewOf(bytes);
@@ -93,7 +96,7 @@ export class LeakSearch {
 const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
-/** Eight bytes as one number below 2^32; unlike windows may share it. */
+/** Hashes eight bytes to a number below 2^32. Different windows may collide. */
 const windowAt = (view: DataView, at: number): number =>
   (view.getUint32(at) ^ Math.imul(view.getUint32(at + 4), 0x9e3779b1)) >>> 0;
 

@@ -9,7 +9,7 @@ import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { Simulation } from '../remembered.js';
 import { suite } from '../run/disputed-fixture.js';
-import { GuessSearch, type Overheard } from './guess-search.js';
+import { GuessSearch, type Intercepted } from './guess-search.js';
 
 // Each attack runs for several epochs. It must find nothing under the defaults of `private`, and must succeed under `shared` or
 // with opened statistics, which shows that the test can fail.
@@ -39,8 +39,8 @@ interface Setup {
 
 /** A consortium that keeps all its traffic, and is held to the promises of `private` in either profile. */
 function consortium({ profile, own, strategy, parameters = {} }: Setup) {
-  const epochs: Overheard[] = [];
-  let sent: Overheard['sent'][number][] = [];
+  const epochs: Intercepted[] = [];
+  let sent: Intercepted['sent'][number][] = [];
   const simulation = new Simulation({
     schema: ACCOUNTS,
     banks: own.map((each, i) => ({ id: `bank-${i}`, dataset: datasetOf(each) })),
@@ -202,7 +202,7 @@ describe.each([
   });
 
   it('to a leader that leaves one bank out', () => {
-    // Among 3f + 3 banks a draft without one bank is not thin, so nobody objects to it.
+    // Among 3f + 3 banks a draft without one bank is not partial, so nobody objects to it.
     const deaf: Adversary = {
       name: 'deaf to bank-0',
       accepts: ({ input, received }) =>

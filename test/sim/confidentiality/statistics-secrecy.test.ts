@@ -60,7 +60,7 @@ const FIGURES = 3;
 const LOGS = Array.from({ length: FIGURES }, (_, i) => log(`concordat/1/pedersen/value/${i}`));
 const BLINDING_LOG = log('concordat/1/pedersen/blinding');
 
-/** Commitment j is Σ coefficient j of polynomial i · generator i: with known logarithms, one multiple of the base. */
+/** commitment j is Σ coefficient j of polynomial i · generator i: with known logarithms, one multiple of the base. */
 const commitmentsOf = (polynomials: readonly Polynomial[]): string[] =>
   polynomials[0]!.map((_, j) => {
     const exponent = [...LOGS, BLINDING_LOG].reduce(
@@ -70,7 +70,7 @@ const commitmentsOf = (polynomials: readonly Polynomial[]): string[] =>
     return toHex((exponent === 0n ? Point.ZERO : Point.BASE.multiply(exponent)).toBytes());
   });
 
-/** A liar that is left out of the first draft: the leader drafts again with it, and all deal again. */
+/** A Byzantine bank that is left out of the first draft: the leader drafts again with it, and all deal again. */
 const late = defineAdversary({
   name: 'commits-late',
   attack: (outgoing, { decode }) => outgoing.filter(({ bytes }) => decode(bytes).type !== 'commitment'),
@@ -177,7 +177,7 @@ describe.each([
   const drafts = [...new Set([...of.sharings.keys()].map((name) => name.split('/')[0]!))];
 
   const everyone = Array.from({ length: banks }, (_, bank) => bank);
-  /** Summed, and a dealer under every draft: one of them was without the liar. */
+  /** Summed, and a dealer under every draft: one of them was without the Byzantine bank. */
   const always = of.summed.filter((bank) => drafts.every((draft) => of.sharings.has(`${draft}/${bank}`)));
 
   it('are dealt under more than one draft, and add up', () => {
@@ -221,7 +221,7 @@ describe.each([
     );
   });
 
-  it('have under all drafts one blinding, so that one Commitment stands for every candidate', () => {
+  it('have under all drafts one blinding, so that one commitment stands for every candidate', () => {
     const [victim, other] = always as [number, number];
     const coalition = everyone.filter((bank) => bank !== victim && bank !== other).slice(0, faults);
     fc.assert(

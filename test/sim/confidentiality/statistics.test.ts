@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { AMOUNT, booksOf, CUSTOMER, requestOf, run, type Setup } from '../run/disputed-fixture.js';
 
-/** Books that differ in every figure: amounts are each bank's own, some are missing, some negative. */
+/** Datasets that differ in every figure: amounts are each bank's own, some are missing, some negative. */
 const datasets = (banks: number): Dataset[] =>
   booksOf(banks, 40, (truth, i, bank) => {
     if (i === bank) return null;
@@ -43,7 +43,7 @@ describe('aggregate statistics', () => {
     [7, { 2: 'collude', 6: 'collude' }],
     [7, { 0: 'equivocate', 4: 'withhold-slices' }],
   ] as const)(
-    'of %i banks, liars %o, are the exact sums over the banks that they name',
+    'of %i banks, Byzantine banks %o, are the exact sums over the banks that they name',
     (banks, byzantine) => {
       const { statistics, own, inputs, quorum } = opened(banks, { liars: byzantine });
       expect(statistics.each).toBeNull();
@@ -59,7 +59,7 @@ describe('aggregate statistics', () => {
 });
 
 describe('totals over too few', () => {
-  // Whoever takes away its own figures and those of f liars would be left with one bank's.
+  // Whoever takes away its own figures and those of f Byzantine banks would be left with one bank's.
   it.each([
     [3, { 0: 'silent' }, 0],
     [3, { 2: 'silent' }, 0],
@@ -84,7 +84,7 @@ describe('open statistics', () => {
     [4, { 1: 'falsify' }],
     [7, { 2: 'collude', 6: 'silent' }],
   ] as const)(
-    'of %i banks, liars %o, are those of every bank that they name, and their sums',
+    'of %i banks, Byzantine banks %o, are those of every bank that they name, and their sums',
     (banks, byzantine) => {
       const { statistics, own, quorum } = opened(banks, {
         liars: byzantine,

@@ -12,14 +12,14 @@ const options = {
   random: new Random(1),
 };
 
-/** The keys on which two books differ. */
+/** The keys on which two datasets differ. */
 function differences(a: Dataset, b: Dataset): unknown[] {
   const beyond = (one: Dataset, other: Dataset) =>
     one.entries.filter(({ keyDigest, values }) => other.get(keyDigest)?.values.join() !== values.join());
   return [...new Set([...beyond(a, b), ...beyond(b, a)].map(({ values }) => values[0]))];
 }
 
-describe('the books of several epochs', () => {
+describe('the datasets of several epochs', () => {
   it('are each drawn by themselves without a change, and the first is with one too', () => {
     const own = (epoch: number) =>
       generate({ ...options, random: new Random(1).fork(`data/${epoch}`) }).datasets;

@@ -5,19 +5,19 @@ import { claimsOf } from '../../../src/protocol/proposal/decoded-draft.js';
 import { classRule } from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
-import type { Liar, Seen } from './guarantees-run.js';
+import type { Attacker, Seen } from './guarantees-run.js';
 
 /** What a strategy may be proven to have done, and whether in a given run it must be, by what it did in it. */
 export interface Provable {
   readonly kinds: readonly string[];
-  readonly must: (attacker: Liar, seen: Seen) => boolean;
+  readonly must: (attacker: Attacker, seen: Seen) => boolean;
 }
 
-/** What honest banks sealed: the same for all, as the oracle has checked. */
+/** What honest banks sealed: the same for all, as the invariant checker has checked. */
 export const sealedBy = ({ record, honest }: Seen) => record.sealed[honest[0]!]!;
 
 /** What it dealt to honest banks under the draft that was agreed. */
-function dealtInAgreed({ sent }: Liar, seen: Seen): MessageOf<'slices'>[] {
+function dealtInAgreed({ sent }: Attacker, seen: Seen): MessageOf<'slices'>[] {
   const { slot } = sealedBy(seen).seal.header;
   return sent.flatMap(({ to, message }) => {
     if (message.type !== 'slices' || !seen.honest.includes(to)) return [];
@@ -26,14 +26,14 @@ function dealtInAgreed({ sent }: Liar, seen: Seen): MessageOf<'slices'>[] {
 }
 
 /** Whether it dealt a payload that was agreed to be put together. */
-function wasOpened(attacker: Liar, seen: Seen): boolean {
+function wasOpened(attacker: Attacker, seen: Seen): boolean {
   const { holdings } = sealedBy(seen).seal.agreed;
   const dealt = dealtInAgreed(attacker, seen).some(({ envelope }) => envelope.slice !== null);
   return dealt && holdings.some(({ dealer }) => dealer === attacker.bank);
 }
 
 /** Whether one of the versions that it had to open is not the one under its data root. */
-function misclaims({ context, bank, sent, heard: received }: Liar, seen: Seen): boolean {
+function misclaims({ context, bank, sent, received }: Attacker, seen: Seen): boolean {
   const { seal, table } = sealedBy(seen);
   const { saltProof } = [...sent, ...received].flatMap(({ message }) =>
     message.type === 'new-view' && message.view === seal.header.slot.view ? [message] : [],

@@ -6,7 +6,7 @@ describeGuarantees(
   [{ banks: 7, seed: 1, statistics: 'none', leads: true }],
 );
 
-// Four liars among thirteen banks: all strategies in five runs, and all modes.
+// Four Byzantine banks among thirteen banks: all strategies in five runs, and all modes.
 const among = (statistics: StatisticsMode) => [{ banks: 13, seed: 1, statistics, leads: true }];
 describeGuarantees(
   [

@@ -22,24 +22,24 @@ export const suite = defaultSuite(await loadRememberingBls());
 /** One run of the matrix. */
 export interface Cell {
   readonly banks: number;
-  /** Decides the books, and which banks lie. */
+  /** Decides the datasets, and which banks lie. */
   readonly seed: number;
-  /** Names of strategies, for the liars in turn. */
+  /** Names of strategies, for the Byzantine banks in turn. */
   readonly mix: readonly string[];
   readonly statistics: StatisticsMode;
-  /** Whether the bank that leads the first view is a liar, and has the first strategy. */
+  /** Whether the bank that leads the first view is a Byzantine bank, and has the first strategy. */
   readonly leads: boolean;
 }
 
-/** What a liar did, as seen from outside. */
-export interface Liar {
+/** What a Byzantine bank did, as seen from outside. */
+export interface Attacker {
   readonly bank: number;
   readonly adversary: string;
   readonly sent: readonly { readonly to: number; readonly message: Message }[];
-  readonly heard: readonly { readonly from: number; readonly message: Message }[];
+  readonly received: readonly { readonly from: number; readonly message: Message }[];
   /** What it saw when it last did anything. */
   readonly context: AttackContext | null;
-  /** Whether anything that it held, heard or sent was not what an honest bank's would have been. */
+  /** Whether anything that it held, received or sent was not what an honest bank's would have been. */
   readonly deviated: boolean;
 }
 
@@ -49,7 +49,7 @@ export interface Seen {
   readonly faults: number;
   readonly manifest: Manifest;
   readonly honest: readonly number[];
-  readonly liars: readonly Liar[];
+  readonly byzantine: readonly Attacker[];
   readonly violations: readonly string[];
   readonly record: EpochRecord;
   /** What any honest bank has proof of. */
@@ -57,17 +57,17 @@ export interface Seen {
 }
 
 const RECORDS = 60;
-/** Decides keys, network and the liars' choices: one for all cells, since making keys takes longer than an epoch. */
+/** Decides keys, network and the Byzantine banks' choices: one for all cells, since making keys takes longer than an epoch. */
 const CONSORTIUM_SEED = 1;
 const schedules = new Map<string, readonly number[]>();
 
-/** Runs one epoch on books of which every tenth key is disputed, under the most faults that so many banks bear. */
+/** Runs one epoch on datasets of which every tenth key is disputed, under the most faults that so many banks tolerate. */
 export function runCell(cell: Cell): Seen {
   const { banks, seed, mix, statistics } = cell;
   const faults = maxFaults(banks);
   const network = networkPreset('synchronous', { banks });
   const random = new Random(seed);
-  const places = liarsOf(cell, random.fork('places'));
+  const places = byzantineIndicesOf(cell, random.fork('places'));
   const honest = [...Array(banks).keys()].filter((bank) => !places.includes(bank));
   const { datasets, schema } = generate({
     banks,
@@ -95,7 +95,7 @@ export function runCell(cell: Cell): Seen {
     faults,
     manifest: simulation.consortium.manifest,
     honest,
-    liars: liars.map(({ seen }) => seen),
+    byzantine: liars.map(({ seen }) => seen),
     violations: simulation.checker.violations,
     record,
     evidence: [...held.values()],
@@ -104,8 +104,8 @@ export function runCell(cell: Cell): Seen {
 
 const idOf = (bank: number): string => `bank-${bank}`;
 
-/** The liars' places: who leads first is one if the cell says so, and is none otherwise. */
-function liarsOf(cell: Cell, random: Random): number[] {
+/** The Byzantine banks' places: who leads first is one if the cell says so, and is none otherwise. */
+function byzantineIndicesOf(cell: Cell, random: Random): number[] {
   const [first, ...others] = scheduleOf(cell);
   const drawn = random.shuffle(others);
   const faults = maxFaults(cell.banks);
@@ -136,11 +136,11 @@ function spied(bank: number, adversary: Adversary) {
   const sent: { to: number; message: Message }[] = [];
   const heard: { from: number; message: Message }[] = [];
   const decoded = new Map<Uint8Array, Message>();
-  const seen: { -readonly [K in keyof Liar]: Liar[K] } = {
+  const seen: { -readonly [K in keyof Attacker]: Attacker[K] } = {
     bank,
     adversary: adversary.name,
     sent,
-    heard,
+    received: heard,
     context: null,
     deviated: false,
   };
@@ -177,7 +177,7 @@ function spied(bank: number, adversary: Adversary) {
       return done;
     },
   };
-  return { bank, strategy, seen: seen as Liar };
+  return { bank, strategy, seen: seen as Attacker };
 }
 
 const sameEntries = (a: Dataset, b: Dataset): boolean =>

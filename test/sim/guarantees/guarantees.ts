@@ -3,7 +3,7 @@ import { evidenceName, verifyEvidence } from '../../../src/protocol/evidence/evi
 import { bankStates } from '../../../src/report/model/bank-state.js';
 import type { BankState } from '../../../src/report/model/report.js';
 import { PROVABLE, sealedBy } from './guarantees-facts.js';
-import { type Cell, type Liar, nameOf, runCell, type Seen, suite } from './guarantees-run.js';
+import { type Attacker, type Cell, nameOf, runCell, type Seen, suite } from './guarantees-run.js';
 
 /** What honest banks may see of a bank that is not proven faulty; `agreed`, where nothing stands here. */
 const STATES: Readonly<Record<string, readonly BankState[]>> = {
@@ -24,9 +24,9 @@ const STATES: Readonly<Record<string, readonly BankState[]>> = {
   'forge-stats': ['agreed', 'behind'],
 };
 
-/** Everything that must hold of a run with at most f liars, whatever they do. */
+/** Everything that must hold of a run with at most f Byzantine banks, whatever they do. */
 export function expectGuarantees(seen: Seen): void {
-  const { record, honest, faults, manifest, liars: byzantine } = seen;
+  const { record, honest, faults, manifest, byzantine } = seen;
   expect(seen.violations).toEqual([]);
   expect(record.complete).toBe(true);
   expect(byzantine).toHaveLength(faults);
@@ -43,11 +43,11 @@ export function expectGuarantees(seen: Seen): void {
   }
   const proven = new Set(seen.evidence.map(({ accused }) => accused));
   const states = bankStates(record, honest, proven);
-  for (const attacker of byzantine) expectLiar(attacker, seen, states[attacker.bank]!);
+  for (const attacker of byzantine) expectAttacker(attacker, seen, states[attacker.bank]!);
 }
 
 /** Proven to have done what it did, if that can be proven, and nothing else. */
-function expectLiar(attacker: Liar, seen: Seen, state: BankState): void {
+function expectAttacker(attacker: Attacker, seen: Seen, state: BankState): void {
   const { bank, adversary } = attacker;
   const names = seen.evidence.filter(({ accused }) => accused === bank).map(evidenceName);
   const provable = PROVABLE[adversary];
@@ -68,7 +68,7 @@ const FOLLOWERS = new Set(['late-inclusion', 'garbage-sketch']);
 const ON_STATISTICS = new Set(['forge-stats', 'corrupt-slices', 'bad-shares']);
 
 /**
- * Three sizes: 4 and 7, which bear one liar and two and no bank could be spared, and 5 and 6 by turns between them. The
+ * Three sizes: 4 and 7, which tolerate one Byzantine bank and two and no bank could be spared, and 5 and 6 by turns between them. The
  * strategy that comes in place `turn` leads first and does not, by turns, in every statistics mode by turns: so each
  * leads and follows, in each mode that there is for it.
  */
@@ -91,7 +91,7 @@ export function describeGuarantees(mixes: readonly string[], places?: readonly P
         it(`${place.banks} banks agree, take in whom they must, and accuse the guilty only`, () => {
           const named = { ...place, mix: mix.split(',') };
           const seen = runCell(named);
-          expect(seen.liars[0]!.adversary, nameOf(named)).toBe(named.mix[0]);
+          expect(seen.byzantine[0]!.adversary, nameOf(named)).toBe(named.mix[0]);
           expectGuarantees(seen);
           expectDeviations(seen);
         });
@@ -99,7 +99,7 @@ export function describeGuarantees(mixes: readonly string[], places?: readonly P
 }
 
 /** A strategy that did nothing in a run would pass it without being seen. */
-function expectDeviations({ liars: byzantine, cell }: Seen): void {
+function expectDeviations({ byzantine, cell }: Seen): void {
   for (const strategy of new Set(byzantine.map(({ adversary }) => adversary))) {
     const did = byzantine.some(({ adversary, deviated }) => adversary === strategy && deviated);
     expect(did, `${strategy} in ${nameOf(cell)}`).toBe(true);

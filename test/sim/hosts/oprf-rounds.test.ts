@@ -27,13 +27,13 @@ import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
 import { Campaign } from '../../campaign/epochs/run.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
-import { type Guesser, GuessSearch, type Overheard } from '../confidentiality/guess-search.js';
+import { type Guesser, GuessSearch, type Intercepted } from '../confidentiality/guess-search.js';
 import { AMOUNT, booksOf, POSITIONS, run, simulationOf, suite, truthOf } from '../run/disputed-fixture.js';
 
 const alike = (banks: number, records: number) => booksOf(banks, records, (truth) => truth);
 const AMPLE = { budget: 4, allowance: 40 };
 
-describe('tags ahead of an epoch', () => {
+describe('OPRF outputs ahead of an epoch', () => {
   it('leave agreement its delays, its messages and its result, and are asked again only for what changed', () => {
     const datasets = (raised: bigint) =>
       booksOf(4, 4, (truth, i, bank) =>
@@ -155,7 +155,7 @@ describe('tags ahead of an epoch', () => {
   );
 });
 
-describe('liars about tags', () => {
+describe('attacks on the OPRF', () => {
   /** Rounds without their epochs, in which the last banks lie. */
   function rounds(
     banks: number,
@@ -250,7 +250,7 @@ describe('liars about tags', () => {
     ['slow', []],
     ['stingy', []],
     ['refusal', []],
-  ] as const)('a bad server (%s) keeps no tag from anybody, and is proven of %j', (lie, faults) => {
+  ] as const)('a bad server (%s) keeps no OPRF output from anybody, and is proven of %j', (lie, faults) => {
     const { got, proven, violations } = rounds(4, 1, { name: lie, oprf: tellServerLies([lie]) });
     expect([got, [...proven.values()], violations]).toEqual([[2, 2, 2, 2], faults, []]);
   });
@@ -265,7 +265,7 @@ describe('liars about tags', () => {
             : [],
         ),
       );
-    // Two tags and their check cost three of four evaluations.
+    // Two OPRF outputs and their check cost three of four evaluations.
     expect([left('answer', 1), left('answer', 2)]).toEqual([new Set([1]), new Set()]);
     expect([left('refusal', 2), violations]).toEqual([new Set([TIGHT.budget + TIGHT.allowance]), []]);
   });
@@ -287,7 +287,7 @@ describe('liars about tags', () => {
     },
   );
 
-  it('cannot have a padded amendment passed on', () => {
+  it('cannot have a padded inclusion request passed on', () => {
     const strategies = ['greedy-guesser', 'guessed-records', 'padded-inclusion-request'];
     const verdict = new Campaign(suite).run({
       ...calm,
@@ -303,7 +303,7 @@ describe('liars about tags', () => {
     expect(verdict.acted).toContain('padded-inclusion-request');
   });
 
-  it('run with a Byzantine bank that is short of tags and whose digests are not those of its records', () => {
+  it('run with a Byzantine bank that is short of OPRF outputs and whose digests are not those of its records', () => {
     const verdict = new Campaign(suite).run({
       ...calm,
       records: 8,
@@ -343,7 +343,7 @@ describe('a leader with a share and all the hashing it wants', () => {
         [...datasets[leader]!.entries, ...candidates].flatMap(({ keyDigest, digest }) => [keyDigest, digest]),
       onEvaluated: (digest, element) => evaluated.set(toHex(digest), element),
     });
-    const sent: Overheard['sent'][number][] = [];
+    const sent: Intercepted['sent'][number][] = [];
     const { simulation, record } = run(datasets, {
       guessing: limits,
       liars: { [leader]: { name: 'curious', oprf: tags } },
@@ -368,7 +368,7 @@ describe('a leader with a share and all the hashing it wants', () => {
     expect([secrets.length, recovered({})]).toEqual([9, secrets]);
   });
 
-  it('recovers exactly what it bought under the private profile, and all only with 2f + 1 shares', () => {
+  it('recovers exactly what it had evaluated under the private profile, and all only with 2f + 1 shares', () => {
     const { secrets, bought: evaluated, recovered } = attack({ budget: 9, allowance: 7 });
     const paid = secrets.filter((digest) => evaluated.has(digest));
     expect([evaluated.size, paid.length]).toEqual([guessBound(4, 1, 16), 3]);
@@ -378,8 +378,8 @@ describe('a leader with a share and all the hashing it wants', () => {
   });
 });
 
-describe('the search for leaks under tags', () => {
-  it('finds no plain digest and no witness beyond what is opened, and would', () => {
+describe('the search for leaks under the private profile', () => {
+  it('finds no plain digest and no OPRF element beyond what is opened, and would', () => {
     const datasets = booksOf(4, 6, (truth, i, bank) =>
       i < 4 ? (i === bank ? truth : null) : truth.with(AMOUNT, BigInt(i === 4 ? 99 * bank : 1)),
     );
@@ -387,7 +387,10 @@ describe('the search for leaks under tags', () => {
     const search = new CoalitionSearch(transcript);
     expect([0, 1, 2, 3].flatMap((bank) => search.leaksTo([bank]))).toEqual([]);
     const plain = datasets[0]!.entries.find(({ keyDigest }) => !datasets[1]!.get(keyDigest))!;
-    const bytes = concatBytes(plain.digest, transcript.books[0]!.oprf!.find(plain.keyDigest)!.oprfElements!);
+    const bytes = concatBytes(
+      plain.digest,
+      transcript.datasets[0]!.oprf!.find(plain.keyDigest)!.oprfElements!,
+    );
     const leaky = new CoalitionSearch({
       ...transcript,
       sent: [{ from: 0, to: 1, bytes, message: null, afterCommit: true }],
@@ -400,7 +403,7 @@ describe('the search for leaks under tags', () => {
   });
 });
 
-describe('a report of tags', () => {
+describe('the OPRF report', () => {
   it('has budgets, bound and bytes, and says for how many renewals the epoch waited', async () => {
     const report = await simulate({
       banks: 4,

@@ -22,7 +22,7 @@ const schema = defineSchema({
 });
 const truthOf = (i: number): Value[] => [BigInt(i), `+49 ${i}`, BigInt(i) * 100n, `City ${i}`];
 
-/** Books of banks that each know some fields of each record, as `knows` says. */
+/** Datasets of banks that each know some fields of each record, as `knows` says. */
 const booksOf = (banks: number, knows: (i: number, bank: number, f: number) => boolean): Dataset[] =>
   Array.from({ length: banks }, (_, bank) =>
     Dataset.fromRecords(
@@ -66,7 +66,7 @@ describe('sources that each know a part', () => {
     },
   );
 
-  it('cannot be told from liars where only f know it: no value is made up, and none is lost silently', () => {
+  it('cannot be told from Byzantine banks where only f know it: no value is made up, and none is lost silently', () => {
     const alone = booksOf(7, (i, bank) => bank === i % 7);
     const ran = run(alone, { faults: 1 });
     expect(ran.simulation.checker.violations).toEqual([]);
@@ -77,10 +77,10 @@ describe('sources that each know a part', () => {
   });
 });
 
-describe('the oracle', () => {
+describe('the invariant checker', () => {
   const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
   const facts = { ids, faults: 1, schema, rateLimit: 100, honest: [0, 1, 2, 3, 4, 5], timely: true };
-  /** What the oracle says of a decided phone, where these are the phones of six honest banks and a liar's is unknown. */
+  /** What the invariant checker says of a decided phone, where these are the phones of six honest banks and a Byzantine bank's is unknown. */
   const judged = (phones: readonly (string | null)[], phone: Value | undefined): string[] => {
     const entries = Dataset.fromRecords(
       schema,

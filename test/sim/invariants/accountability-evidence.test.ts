@@ -12,7 +12,7 @@ function judged(holders: readonly number[], timely = true): string[] {
   return alarms;
 }
 
-describe('EvidenceWatch', () => {
+describe('EvidenceChecker', () => {
   it('rings for honest banks that do not have a proof which another one has', () => {
     expect(judged([0])).toEqual(['accountability: east, south did not receive the evidence against west']);
     expect(judged([0, 2])).toEqual(['accountability: east did not receive the evidence against west']);

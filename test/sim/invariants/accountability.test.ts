@@ -28,7 +28,7 @@ function watched(facts: Partial<CheckerFacts> = {}) {
   return { alarms, watch: checker };
 }
 
-describe('a bank of which an honest one shows two Commitments', () => {
+describe('a bank of which an honest one shows two commitments', () => {
   it.each([
     ['in its drafts', draft(committed(1)), draft(committed(2))],
     ['in a draft of its own and one of another', draft(committed(1)), forward(committed(2))],
@@ -59,7 +59,7 @@ describe('a bank of which an honest one shows two Commitments', () => {
   });
 });
 
-it('the same Commitment signed anew, one of another epoch, bank, or shown by another bank is no second one', () => {
+it('the same commitment signed anew, one of another epoch, bank, or shown by another bank is no second one', () => {
   const { alarms, watch: checker } = watched();
   checker.onMessage(0, draft(committed(1)));
   checker.onMessage(0, draft(committed(1, { signature: new Uint8Array(64).fill(1) })));

@@ -14,7 +14,7 @@ const schema = defineSchema({
   fields: { id: { type: 'integer' }, text: { type: 'string' }, qty: { type: 'integer', tolerance: '1' } },
 });
 const facts = { ...FACTS, schema };
-/** Four books: 1 is settled, 2 disputed, 3 not held by most, 4 held by two of four, 5 held by three. */
+/** Four datasets: 1 is settled, 2 disputed, 3 not held by most, 4 held by two of four, 5 held by three. */
 const datasets = [
   [
     [1n, 'a', 1n],

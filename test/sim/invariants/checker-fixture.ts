@@ -37,17 +37,17 @@ export const FACTS: CheckerFacts = {
   timely: true,
 };
 
-/** What bank `bank` is to reconcile, had all of these books been inputs of a draft under which everything opens. */
-export function requestOf(facts: CheckerFacts, books: readonly Dataset[], bank: number): ReconcileRequest {
+/** What bank `bank` is to reconcile, had all of these datasets been inputs of a draft under which everything opens. */
+export function requestOf(facts: CheckerFacts, datasets: readonly Dataset[], bank: number): ReconcileRequest {
   const { faults, rateLimit, ids, schema } = facts;
   const keys = new Map<string, Entry>();
-  for (const { entries } of books) for (const entry of entries) keys.set(toHex(entry.keyDigest), entry);
-  const held = (entry: Entry) => books.map((dataset) => dataset.get(entry.keyDigest));
+  for (const { entries } of datasets) for (const entry of entries) keys.set(toHex(entry.keyDigest), entry);
+  const held = (entry: Entry) => datasets.map((dataset) => dataset.get(entry.keyDigest));
   const alike = (entry: Entry) =>
     held(entry).every((own) => own && toHex(own.digest) === toHex(entry.digest));
   const differing = [...keys.values()].filter((entry) => !alike(entry));
   const table = buildConflictTable(
-    books.length,
+    datasets.length,
     differing.map((entry) => [
       entry.keyDigest.subarray(0, 8),
       held(entry).map((own) => own?.digest.subarray(0, 16) ?? null),
@@ -59,14 +59,14 @@ export function requestOf(facts: CheckerFacts, books: readonly Dataset[], bank: 
   const local = new Map<(typeof table.rows)[number], Entry>();
   for (const row of table.rows) {
     const [entry] = differing.filter(({ keyDigest }) => toHex(keyDigest).startsWith(toHex(row.id)));
-    const own = books[bank]!.get(entry!.keyDigest);
+    const own = datasets[bank]!.get(entry!.keyDigest);
     if (own) local.set(row, own);
     const open = (version: number) =>
       row.classification.class === 'disputed' ? plan.dealers.has(row) : row.classification.winner === version;
     versions.set(
       row,
       row.digests.map((_, v) =>
-        open(v + 1) ? books[row.column.indexOf(v + 1)]!.get(entry!.keyDigest)! : null,
+        open(v + 1) ? datasets[row.column.indexOf(v + 1)]!.get(entry!.keyDigest)! : null,
       ),
     );
   }
@@ -90,7 +90,7 @@ export const bytes = (n: number): Uint8Array => new Uint8Array(32).fill(n);
 /** An epoch in which all is as it should be, but for what is said here. */
 export interface Fabricated {
   readonly facts?: Partial<CheckerFacts>;
-  readonly books: readonly Dataset[];
+  readonly datasets: readonly Dataset[];
   /** Makes a false request of a right one. */
   readonly request?: (right: ReconcileRequest, bank: number) => ReconcileRequest;
   /** The decided rows of a bank. */
@@ -103,7 +103,7 @@ export interface Fabricated {
   readonly late?: (checker: InvariantChecker) => void;
 }
 
-/** As much of a seal as the oracle reads. */
+/** As much of a seal as the invariant checker reads. */
 /** What the order of the next leaders follows from. */
 export const HEADER = {
   commitments: new Uint8Array(32),
@@ -124,8 +124,8 @@ export const SEAL = {
   commit: { signers: [0, 1, 2] },
 };
 
-/** The violations that the oracle finds in a fabricated epoch of four inputs. */
-export function judge({ facts, books, request, rows, early, late }: Fabricated): string[] {
+/** The violations that the invariant checker finds in a fabricated epoch of four inputs. */
+export function violationsIn({ facts, datasets: books, request, rows, early, late }: Fabricated): string[] {
   const all = { ...FACTS, ...facts };
   const checker = new InvariantChecker(all);
   checker.beginEpoch(0, books);
@@ -141,7 +141,7 @@ export function judge({ facts, books, request, rows, early, late }: Fabricated):
     checker.onOutput(bank, sealed as unknown as Output);
   }
   checker.endEpoch();
-  // Rows are made up here without the breaks that belong to them: oracle-breaks.test.ts judges those.
+  // Rows are made up here without the breaks that belong to them: breaks.test.ts judges those.
   return checker.violations.filter((violation) => !violation.startsWith('breaks:'));
 }
 

@@ -6,11 +6,11 @@ import type { Value } from '../../../src/data/schema/value.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
-import { type Fabricated, judge as judgeAll, LEDGER, withValue } from './checker-fixture.js';
+import { type Fabricated, violationsIn as judgeAll, LEDGER, withValue } from './checker-fixture.js';
 
 type Row = readonly [id: bigint, text: string, amount: bigint, rate: bigint, owner: string, booked: bigint];
 const dataset = (...rows: readonly Row[]): Dataset => Dataset.fromRecords(LEDGER, rows);
-/** Key 1 is unanimous; key 2 is disputed, three honest banks and a liar with four versions of it. */
+/** Key 1 is unanimous; key 2 is disputed, three honest banks and a Byzantine bank with four versions of it. */
 const COMMON: Row = [1n, 'a', 1n, 1n, 'o', 1n];
 const BOOKS = [
   dataset(COMMON, [2n, 'x', 100n, 10n, 'north', 1000n]),
@@ -29,7 +29,7 @@ const DECIDED = {
 const keyName = `key ${toHex(DECIDED.keyDigest).slice(0, 8)}`;
 
 const judge = (deviation: Partial<Fabricated> = {}): string[] =>
-  judgeAll({ books: BOOKS, rows: () => [UNANIMOUS, DECIDED], ...deviation });
+  judgeAll({ datasets: BOOKS, rows: () => [UNANIMOUS, DECIDED], ...deviation });
 const decided = (field: string, value: Value | undefined): string[] =>
   judge({
     rows: () => [UNANIMOUS, withValue({ ...entry(0, 2n), values: DECIDED.values as Value[] }, field, value)],
@@ -47,13 +47,13 @@ describe('a disputed key', () => {
 
   it.each([
     ['text', 'z'], // nobody says so
-    ['text', 'y'], // a liar alone says so
+    ['text', 'y'], // a Byzantine bank alone says so
     ['amount', 99n], // below every honest number
     ['amount', 111n], // above
     ['rate', 9n],
     ['rate', 99n],
     ['owner', 'west'], // east is trusted before west, and holds it
-    ['booked', 9000n], // the liar's
+    ['booked', 9000n], // the Byzantine bank's
     ['id', 3n], // the key itself
   ] as const)('must not be decided so that %s is %s', (field, value) => {
     expect(decided(field, value).filter((violation) => !violation.includes('minority'))).toEqual(
@@ -70,13 +70,13 @@ describe('a disputed key', () => {
     expect(decided(field, value)).toEqual([]);
   });
 
-  it('may be decided as a liar says who is trusted', () => {
+  it('may be decided as a Byzantine bank says who is trusted', () => {
     const datasets = [...BOOKS.slice(0, 1), dataset(COMMON), ...BOOKS.slice(2)];
     const rows = () => [
       UNANIMOUS,
       withValue({ ...entry(0, 2n), values: DECIDED.values as Value[] }, 'owner', 'west'),
     ];
-    expect(judge({ books: datasets, rows })).toEqual([]);
+    expect(judge({ datasets: datasets, rows })).toEqual([]);
   });
 
   it('must have what honest holders say who outvote all others', () => {
@@ -130,7 +130,7 @@ describe('the versions of a disputed key', () => {
     expect(judge({ request, facts: { timely: false } })).toEqual([]);
   });
 
-  it('need not be given of a liar', () => {
+  it('need not be given of a Byzantine bank', () => {
     expect(judge({ request: versionsOf((all) => all.map((one) => (of(3)(one) ? null : one))) })).toEqual([]);
   });
 
@@ -192,8 +192,8 @@ describe('the table', () => {
       );
   });
 
-  it('may list a liar as it likes: what it claims is its data', () => {
-    // The liar says that it holds what north does, or nothing.
+  it('may list a Byzantine bank as it likes: what it claims is its data', () => {
+    // The Byzantine bank says that it holds what north does, or nothing.
     const claims = (right: ReconcileRequest): ReconcileRequest =>
       withColumn(3, right.table.rows[0]!.column[0]!)(right);
     // The table shows the digests of the right column, of which other versions are opened.
@@ -257,13 +257,13 @@ describe('opening', () => {
     const rows = () => [UNANIMOUS, entry(0, 2n)];
     // Three of four settle it: nobody opens anything.
     expect(
-      judge({ books: datasets, rows, late: (checker) => checker.onOutput(0, disclosed(0, 2n)) }),
+      judge({ datasets: datasets, rows, late: (checker) => checker.onOutput(0, disclosed(0, 2n)) }),
     ).toHaveLength(1);
-    expect(judge({ books: alike, rows, late: (checker) => checker.onOutput(2, disclosed(0, 2n)) })).toEqual(
-      [],
-    );
     expect(
-      judge({ books: alike, rows, late: (checker) => checker.onOutput(1, disclosed(0, 2n)) }),
+      judge({ datasets: alike, rows, late: (checker) => checker.onOutput(2, disclosed(0, 2n)) }),
+    ).toEqual([]);
+    expect(
+      judge({ datasets: alike, rows, late: (checker) => checker.onOutput(1, disclosed(0, 2n)) }),
     ).toHaveLength(1);
   });
 
@@ -273,7 +273,7 @@ describe('opening', () => {
     ]);
   });
 
-  it('is nobody’s business when a liar does it', () => {
+  it('is nobody’s business when a Byzantine bank does it', () => {
     const early = (checker: InvariantChecker) => {
       checker.onMessage(3, 1, {
         type: 'release',
@@ -298,7 +298,7 @@ describe('slots', () => {
     }
   };
 
-  it('are at most four under an honest leader with one liar, and one with none', () => {
+  it('are at most four under an honest leader with one Byzantine bank, and one with none', () => {
     expect(judge({ early: drafts(0, 4) })).toEqual([]);
     const none = { honest: [0, 1, 2, 3] };
     expect(judge({ facts: none, early: drafts(0, 1) })).not.toContainEqual(expect.stringContaining('slots'));
@@ -360,7 +360,7 @@ describe('statistics', () => {
   const total = (banks: readonly number[]) =>
     figures(0).map((_, f) => banks.reduce((sum, bank) => sum + figures(bank)[f]!, 0n));
 
-  it('ring no alarm when they are those of the books', () => {
+  it('ring no alarm when they are those of the datasets', () => {
     expect(judge({ request: opened([0, 1, 2], total([0, 1, 2]), null) })).toEqual([]);
     expect(judge({ request: opened([0, 1], total([0, 1]), [figures(0), figures(1)]) })).toEqual([]);
   });
@@ -377,7 +377,7 @@ describe('statistics', () => {
     expect(judge({ request })).toContain('result: epoch 0: north was given false statistics of east');
   });
 
-  it('may be anything of a liar', () => {
+  it('may be anything of a Byzantine bank', () => {
     expect(judge({ request: opened([0, 3], [1n, 2n, 3n, 4n, 5n, 6n], null) })).toEqual([]);
   });
 });

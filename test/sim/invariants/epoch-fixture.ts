@@ -12,7 +12,7 @@ const schema = defineSchema({
   key: ['id'],
   fields: { id: { type: 'integer' }, text: { type: 'string' } },
 });
-export const book = (...rows: [number, string][]): Dataset =>
+export const datasetOf = (...rows: [number, string][]): Dataset =>
   Dataset.fromRecords(
     schema,
     rows.map(([id, text]) => [BigInt(id), text]),
@@ -21,12 +21,12 @@ export const entry = (dataset: Dataset, id: number): Entry =>
   dataset.entries.find(({ values }) => values[0] === BigInt(id))!;
 
 /** Four banks, of which the last is Byzantine. Key 1 is unanimous, key 2 settled, key 3 disputed. */
-export const TRUTH = book([1, 'a'], [2, 'b'], [3, 'c']);
-export const BOOKS = [
+export const TRUTH = datasetOf([1, 'a'], [2, 'b'], [3, 'c']);
+export const DATASETS = [
   TRUTH,
-  book([1, 'a'], [2, 'x'], [3, 'd']),
-  book([1, 'a'], [2, 'b'], [3, 'c']),
-  book([1, 'a'], [2, 'b'], [3, 'd']),
+  datasetOf([1, 'a'], [2, 'x'], [3, 'd']),
+  datasetOf([1, 'a'], [2, 'b'], [3, 'c']),
+  datasetOf([1, 'a'], [2, 'b'], [3, 'd']),
 ];
 export const FACTS: CheckerFacts = {
   ids: ['north', 'east', 'south', 'west'],
@@ -57,7 +57,7 @@ interface Sealed {
   readonly executors?: readonly number[];
   readonly signers?: readonly number[];
 }
-/** A `sealed` output with as much of a seal as the oracle reads. */
+/** A `sealed` output with as much of a seal as the invariant checker reads. */
 export function sealed({
   epoch = 0,
   root = 1,
@@ -94,10 +94,10 @@ interface Deviation {
   readonly late?: (checker: InvariantChecker) => void;
 }
 
-/** The violations that the oracle finds in a fabricated epoch. */
+/** The violations that the invariant checker finds in a fabricated epoch. */
 export function judge(deviation: Deviation = {}): string[] {
   const checker = new InvariantChecker({ ...FACTS, ...deviation.facts });
-  checker.beginEpoch(0, deviation.books ?? BOOKS);
+  checker.beginEpoch(0, deviation.books ?? DATASETS);
   for (let bank = 0; bank < 4; bank++) checker.onOutput(bank, view(0));
   deviation.early?.(checker);
   for (let bank = 0; bank < 4; bank++) checker.onOutput(bank, agreed());

@@ -26,7 +26,7 @@ function received(...said: readonly (readonly [number, Message])[]): string[] {
   return alarms;
 }
 
-describe('StatementWatch', () => {
+describe('EquivocationChecker', () => {
   it('rings when a bank says two things in one place, however often it restarted in between', () => {
     expect(received([0, vote(1)], [0, vote(1)], [0, vote(2)])).toEqual([
       'integrity: honest a contradicts itself: prepare 0/0.0',

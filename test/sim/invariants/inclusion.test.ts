@@ -4,7 +4,7 @@ import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { booksOf, CUSTOMER, requestOf, run, type Setup, simulationOf } from '../run/disputed-fixture.js';
 
-/** Books of which some keys are disputed, and on some one bank errs. */
+/** Datasets of which some keys are disputed, and on some one bank errs. */
 const booksFor = (banks: number): Dataset[] =>
   booksOf(banks, 24, (truth, i, bank) => {
     const differs = i < 8 ? (i + bank) % 2 === 0 : i < 16 && i % banks === bank;
@@ -22,7 +22,7 @@ function schedule(banks: number, seed: number): readonly number[] {
 }
 
 /**
- * An epoch under these liars, and the most slots that an honest leader used of a view.
+ * An epoch under these Byzantine banks, and the most slots that an honest leader used of a view.
  * @param names of the adversaries of those who lead the first views, in order; null for an honest one
  */
 function led(
@@ -52,7 +52,7 @@ function led(
   return { ...ran, slots: Math.max(0, ...[...used.values()].map((indices) => indices.size)) };
 }
 
-/** What inclusion promises, said without the oracle: it is asked as well. */
+/** What inclusion promises, said without the invariant checker: it is asked as well. */
 function expectIncluded({ simulation, record, honest, outputs }: ReturnType<typeof led>): void {
   expect(simulation.checker.violations).toEqual([]);
   expect(record.complete).toBe(true);
@@ -111,7 +111,7 @@ describe('with more banks, a leader that is', () => {
   );
 });
 
-describe('a book of strangers', () => {
+describe('a dataset that shares nothing with the others', () => {
   /** Bank 0 has no record in common with the others. */
   const strange = (banks: number): Dataset[] =>
     booksOf(banks, 200, (truth, _, bank) =>
@@ -128,7 +128,7 @@ describe('a book of strangers', () => {
     expect(record.sealed[0]!.outcome?.rows.length).toBe(200);
   });
 
-  it('is one where the draft would be thin without it', () => {
+  it('is one where the draft would be partial without it', () => {
     const { record, simulation } = run(strange(4), {
       seed: [1, 2, 3, 4].find((each) => schedule(4, each)[0] !== 0)!,
       parameters: { statistics: 'none' },
@@ -143,9 +143,9 @@ describe('an honest leader', () => {
     for (const banks of [4, 5, 7]) expect(led(banks, [], 1).slots).toBe(1);
   });
 
-  it.each(FOLLOWERS)('needs three for a liar that is %s, and two more, at most', (name) => {
+  it.each(FOLLOWERS)('needs three for a Byzantine bank that is %s, and two more, at most', (name) => {
     for (const seed of [1, 2]) {
-      // The liar leads last, so that an honest leader has to deal with it, and does so in its view.
+      // The Byzantine bank leads last, so that an honest leader has to deal with it, and does so in its view.
       const ran = led(4, [null, null, null, name], seed);
       expectIncluded(ran);
       expect(ran.record.views).toBe(1);

@@ -4,8 +4,8 @@ import type { Message } from '../../../src/protocol/wire/messages.js';
 import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
 import {
   agreed,
-  BOOKS,
   bytes,
+  DATASETS,
   entry,
   FACTS,
   guarantees,
@@ -22,7 +22,7 @@ const accuses = (accused: number): Output =>
 const records = (bank: number, id: number): Message => ({
   type: 'records',
   epoch: 0,
-  records: [{ id: bytes(0).subarray(0, 8), record: entry(BOOKS[bank]!, id).bytes }],
+  records: [{ id: bytes(0).subarray(0, 8), record: entry(DATASETS[bank]!, id).bytes }],
 });
 
 describe('a run in which nothing is wrong', () => {
@@ -166,8 +166,8 @@ describe('inclusion', () => {
     expect(judge({ all: without, facts: { timely: false } })).toEqual([]);
   });
 
-  it('is broken when liars are half of the other inputs', () => {
-    // Two liars where one is borne: nobody honest is left out, and still they are too many.
+  it('is broken when Byzantine banks are half of the other inputs', () => {
+    // Two Byzantine banks where one is tolerated: nobody honest is left out, and still they are too many.
     const violations = judge({ facts: { honest: [0, 1] } });
     expect(violations).toContain(
       'inclusion: epoch 0: 2 of 4 inputs are Byzantine, which is at least half of the others',
@@ -208,15 +208,15 @@ describe('confidentiality', () => {
   });
 });
 
-describe('the oracle', () => {
+describe('the invariant checker', () => {
   it('forgets an epoch with its end, but not its violations', () => {
     const checker = new InvariantChecker(FACTS);
-    checker.beginEpoch(0, BOOKS);
+    checker.beginEpoch(0, DATASETS);
     checker.onOutput(0, agreed(1));
     checker.endEpoch();
     const before = checker.violations.length;
     expect(before).toBe(1);
-    checker.beginEpoch(1, BOOKS);
+    checker.beginEpoch(1, DATASETS);
     for (const bank of [0, 1, 2]) {
       checker.onOutput(bank, agreed(2, 1));
       checker.onOutput(bank, sealed({ epoch: 1, root: 5 }));
@@ -228,14 +228,14 @@ describe('the oracle', () => {
   it('remembers what was decided, for those who learn of it later', () => {
     const learns = (late: Output): string[] => {
       const checker = new InvariantChecker(FACTS);
-      checker.beginEpoch(0, BOOKS);
+      checker.beginEpoch(0, DATASETS);
       for (const bank of [0, 1, 2]) {
         checker.onOutput(bank, agreed(2));
         checker.onOutput(bank, sealed({ root: 5 }));
       }
       checker.endEpoch();
       const before = checker.violations.length;
-      checker.beginEpoch(1, BOOKS);
+      checker.beginEpoch(1, DATASETS);
       checker.onOutput(1, late);
       return checker.violations.slice(before);
     };

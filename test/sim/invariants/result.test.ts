@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Entry } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { book, entry, guarantees, judge, RIGHT } from './epoch-fixture.js';
+import { datasetOf, entry, guarantees, judge, RIGHT } from './epoch-fixture.js';
 
 const partial = defineSchema({
   name: 'tiny',
@@ -31,22 +31,27 @@ describe('the result', () => {
   });
 
   it('is wrong when a key is decided that f banks hold, or none', () => {
-    const datasets = [book([1, 'a'], [6, 'f']), book([1, 'a']), book([1, 'a']), book([1, 'a'])];
+    const datasets = [
+      datasetOf([1, 'a'], [6, 'f']),
+      datasetOf([1, 'a']),
+      datasetOf([1, 'a']),
+      datasetOf([1, 'a']),
+    ];
     const rows = [entry(datasets[0]!, 1)];
     expect(judge({ books: datasets, all: { rows } })).toEqual([]);
-    for (const more of [entry(datasets[0]!, 6), entry(book([7, 'g']), 7)])
+    for (const more of [entry(datasets[0]!, 6), entry(datasetOf([7, 'g']), 7)])
       expect(judge({ books: datasets, sealed: { 0: { rows: [...rows, more] } }, all: { rows } })).toEqual([
         expect.stringMatching(/^result: epoch 0: north decided key [0-9a-f]{8} that the inputs leave open$/),
       ]);
   });
 
   it('is wrong when a key is settled without most of its honest holders: then more than f banks lie', () => {
-    // Two liars where one is borne: with one of two honest banks they settle key 2.
+    // Two Byzantine banks where one is tolerated: with one of two honest banks they settle key 2.
     const datasets = [
-      book([1, 'a'], [2, 'b']),
-      book([1, 'a'], [2, 'x']),
-      book([1, 'a'], [2, 'x']),
-      book([1, 'a'], [2, 'x']),
+      datasetOf([1, 'a'], [2, 'b']),
+      datasetOf([1, 'a'], [2, 'x']),
+      datasetOf([1, 'a'], [2, 'x']),
+      datasetOf([1, 'a'], [2, 'x']),
     ];
     const rows = [entry(datasets[1]!, 1), entry(datasets[1]!, 2)];
     const facts = { honest: [0, 1], timely: false };
@@ -58,9 +63,9 @@ describe('the result', () => {
   });
 
   it('counts absence only where it is a claim', () => {
-    const datasets = [book([5, 'e']), book(), book(), book()];
+    const datasets = [datasetOf([5, 'e']), datasetOf(), datasetOf(), datasetOf()];
     const row = entry(datasets[0]!, 5);
-    const two = [datasets[0]!, datasets[0]!, book(), book()];
+    const two = [datasets[0]!, datasets[0]!, datasetOf(), datasetOf()];
     // Where it is, three of four settle that there is no such record; where it is not, two holders settle that there is.
     expect(judge({ books: datasets, all: { rows: [] } })).toEqual([]);
     expect(guarantees(judge({ books: datasets, all: { rows: [row] } }))).toEqual(['result']);

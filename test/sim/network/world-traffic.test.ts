@@ -44,7 +44,7 @@ describe('World', () => {
         }),
       ]);
       made.run(ALL);
-      // The timer fires after node 0 heard of node 1, so what it sends then is the second link of a chain.
+      // The timer fires after node 0 received of node 1, so what it sends then is the second link of a chain.
       expect(seen).toEqual([1, 2]);
     });
   });
