@@ -35,8 +35,8 @@ export class ScheduleChecker {
       );
   }
 
-  #orderAfter({ epoch, schedule, slot, vrfProof: opening }: Seal['header']): number[] {
-    const seed = hash('epoch-seed', uint64(epoch + 1), ell2.proofToHash(opening));
+  #orderAfter({ epoch, schedule, slot, vrfProof }: Seal['header']): number[] {
+    const seed = hash('epoch-seed', uint64(epoch + 1), ell2.proofToHash(vrfProof));
     const place = this.facts.ids.map((_, bank) => hash('ticket', seed, uint64(bank)));
     const failed = this.facts.ids.map((_, bank) => schedule.indexOf(bank) < slot.view);
     return [...this.facts.ids.keys()].sort(

@@ -61,7 +61,7 @@ describe('OPRF outputs ahead of an epoch', () => {
       rows: sealed[0]!.outcome!.rows.map(({ values }) => values.join()).sort(),
     });
     expect(quorum!.map(figures)).toEqual(open!.map(figures));
-    expect(quorum!.map(({ oprf: tags }) => tags!.asked.join())).toEqual(['8,8,8,8', '1,1,1,1']);
+    expect(quorum!.map(({ oprf }) => oprf!.asked.join())).toEqual(['8,8,8,8', '1,1,1,1']);
   });
 
   it('are paid once through crashes and a partition; what a budget does not cover waits for the next', () => {
@@ -79,7 +79,7 @@ describe('OPRF outputs ahead of an epoch', () => {
       guessing: { budget: 3, allowance: 0, maySitOut: true },
     });
     const records = [record, simulation.runEpoch(alike(4, 5)), simulation.runEpoch(alike(4, 5))];
-    expect(records.map(({ oprf: tags }) => tags!.periodsWaited)).toEqual([0, 2, 0]);
+    expect(records.map(({ oprf }) => oprf!.periodsWaited)).toEqual([0, 2, 0]);
     expect(records.map(({ sealed }) => sealed[0]!.outcome!.rows.length)).toEqual([1, 5, 5]);
     expect(records.map(({ sealed }) => sealed[0]!.inputs.length)).toEqual([4, 4, 4]);
     expect(simulation.checker.violations).toEqual([]);
@@ -90,7 +90,7 @@ describe('OPRF outputs ahead of an epoch', () => {
     const { simulation, record } = run(datasets, { guessing: { budget: 3, allowance: 0, maySitOut: true } });
     expect(simulation.chainOf(2).epoch).toBe(1);
     const records = [record, simulation.runEpoch(datasets), simulation.runEpoch(datasets)];
-    expect(records.map(({ oprf: tags }) => [tags!.periodsWaited, tags!.sittingOut, tags!.got[2]])).toEqual([
+    expect(records.map(({ oprf }) => [oprf!.periodsWaited, oprf!.sittingOut, oprf!.got[2]])).toEqual([
       [0, [2], 3],
       [0, [2], 3],
       [0, [], 2],
@@ -145,8 +145,8 @@ describe('OPRF outputs ahead of an epoch', () => {
         },
         first,
       );
-      const { oprf: tags } = next.runEpoch();
-      expect([tags!.got[0], [...tags!.proven], next.checker.violations]).toEqual([
+      const { oprf } = next.runEpoch();
+      expect([oprf!.got[0], [...oprf!.proven], next.checker.violations]).toEqual([
         2 + asked,
         [[1, 'wrong-evaluation']],
         [],
@@ -172,11 +172,11 @@ describe('attacks on the OPRF', () => {
       network: networkPreset('synchronous', { banks }),
       ...{ suite, violations, random: new Random(1), epoch: 0, previous: null, onTrace: () => {} },
     });
-    const tags = Array.from(
+    const oprf = Array.from(
       { length: epochs },
       (_, epoch) => oprfRounds.run(epoch, alike(banks, 1), () => false).record,
     );
-    return { ...tags.at(-1)!, violations, sent };
+    return { ...oprf.at(-1)!, violations, sent };
   }
   const TIGHT = { budget: 3, allowance: 1 };
   const made = new Map<number, Consortium>();
@@ -338,7 +338,7 @@ describe('a leader with a share and all the hashing it wants', () => {
   function attack(limits?: typeof AMPLE) {
     const leader = simulationOf(datasets).chainOf(0).schedule[0]!;
     const evaluated = new Map<string, Uint8Array>();
-    const tags = guessingAttack({
+    const oprf = guessingAttack({
       guesses: () =>
         [...datasets[leader]!.entries, ...candidates].flatMap(({ keyDigest, digest }) => [keyDigest, digest]),
       onEvaluated: (digest, element) => evaluated.set(toHex(digest), element),
@@ -346,7 +346,7 @@ describe('a leader with a share and all the hashing it wants', () => {
     const sent: Intercepted['sent'][number][] = [];
     const { simulation, record } = run(datasets, {
       guessing: limits,
-      liars: { [leader]: { name: 'curious', oprf: tags } },
+      liars: { [leader]: { name: 'curious', oprf } },
       onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
     });
     expect(simulation.checker.violations).toEqual([]);

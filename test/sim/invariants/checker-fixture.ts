@@ -110,7 +110,7 @@ export const HEADER = {
   epoch: 0,
   schedule: [0, 1, 2, 3],
   slot: { view: 0, index: 0 },
-  opening: ell2.prove(new Uint8Array(32).fill(7), new Uint8Array(0)),
+  vrfProof: ell2.prove(new Uint8Array(32).fill(7), new Uint8Array(0)),
   inputs: [0, 1, 2, 3],
   includedByRequest: [],
 };

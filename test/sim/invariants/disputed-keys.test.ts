@@ -227,7 +227,7 @@ describe('opening', () => {
   const slot = { view: 0, index: 0 };
   const dealing = { signature: new Uint8Array(64) };
   const slicesFor = (index: number) =>
-    send({ type: 'slices', epoch: 0, slot, dealing, envelope: { slice: { index } } });
+    send({ type: 'slices', epoch: 0, slot, dispersal: dealing, envelope: { slice: { index } } });
 
   it('is right after agreement, of what is disputed', () => {
     expect(judge({ late: (checker) => checker.onOutput(0, disclosed(0, 2n)) })).toEqual([]);

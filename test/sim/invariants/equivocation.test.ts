@@ -50,10 +50,10 @@ describe('EquivocationChecker', () => {
     const pairs = {
       timeout: (s: number) => ({ type: 'timeout', epoch: 0, view: 3, signature: bytes(s) }),
       result: (s: number) => ({ type: 'result', epoch: 0, signature: bytes(s) }),
-      open: (s: number) => ({ type: 'new-view', epoch: 0, view: 0, signature: bytes(s) }),
+      newView: (s: number) => ({ type: 'new-view', epoch: 0, view: 0, signature: bytes(s) }),
       draft: (s: number) => ({ type: 'draft', draft, signature: bytes(s) }),
-      amendment: (s: number) => ({ type: 'inclusion-request', epoch: 0, slot, signature: bytes(s) }),
-      slices: (s: number) => ({ type: 'slices', epoch: 0, slot, dealing: { signature: bytes(s) } }),
+      inclusionRequest: (s: number) => ({ type: 'inclusion-request', epoch: 0, slot, signature: bytes(s) }),
+      slices: (s: number) => ({ type: 'slices', epoch: 0, slot, dispersal: { signature: bytes(s) } }),
     };
     for (const [type, make] of Object.entries(pairs)) {
       const [one, other] = [1, 2].map((s) => make(s) as unknown as Message);

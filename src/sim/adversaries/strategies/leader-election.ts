@@ -111,7 +111,7 @@ function draftWithoutLeader(draft: DraftProposal, context: AttackContext): Draft
   const header = {
     ...draft.header,
     inputs,
-    amended: draft.header.includedByRequest.filter((bank) => bank !== index),
+    includedByRequest: draft.header.includedByRequest.filter((bank) => bank !== index),
     commitments: commitmentsDigest(commitments),
     symbols: symbolsDigest(draftSalt(draft.saltProof), symbols),
   };
