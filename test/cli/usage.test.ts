@@ -48,15 +48,15 @@ describe('help', () => {
     for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(80);
   });
 
-  it('lists the commands, and the adversaries where they can be named', async () => {
+  it('lists the commands, and says how to list the adversaries where they can be named', async () => {
     const { stdout } = await concordat(cwd, '--help');
     for (const command of ['reconcile', 'simulate', 'verify']) expect(stdout).toContain(command);
     for (const command of ['reconcile', 'simulate'])
-      expect((await concordat(cwd, command, '--help')).stdout).toContain('falsify');
+      expect((await concordat(cwd, command, '--help')).stdout).toContain('--list-adversaries');
   });
 
   it('keeps the names of adversaries apart from what they do', async () => {
-    const { stdout } = await concordat(cwd, 'simulate', '--help');
+    const { stdout } = await concordat(cwd, 'simulate', '--list-adversaries');
     for (const name of Object.keys(adversaries)) expect(stdout).toMatch(new RegExp(`^  ${name}  +\\S`, 'm'));
   });
 });

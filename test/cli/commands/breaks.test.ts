@@ -266,7 +266,7 @@ it.each(['keystores', 'signers'])(
     expect(await epoch(2)).toContain('1,x\n');
     expect(await said('a', `show ${own}`)).toContain('divergent, open');
     await said('b', 'reverse 1 --out two.json');
-    await refusal('cosign two.json', '--reverses 1 agrees');
+    await refusal('cosign two.json', '--reverses 1 to agree');
     await refusal('override k=2 v=z --reason other --out two.json', 'has not signed');
     await said('c', 'cosign two.json --reverses 1');
     expect(await epoch(3)).toContain('1,\n');

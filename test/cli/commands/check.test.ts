@@ -133,7 +133,7 @@ describe('check', () => {
     [
       'for no bank',
       { dialects: { 'bank-x': {} } },
-      /^schema\.json: "dialects" has an entry for "bank-x", which no file/,
+      /^schema\.json: "dialects" has an entry for "bank-x", but no file/,
     ],
     [
       'that is none',

@@ -143,7 +143,11 @@ describe('keygen', () => {
       () => ['--password-file', folder.write('p', 'a\u0308'.repeat(5))],
       /shorter than 8/,
     ],
-    ['a cost to open for what is not opened', () => ['--max-kdf-cost', '19'], /keystore that is there/],
+    [
+      'a cost to open for what is not opened',
+      () => ['--max-kdf-cost', '19'],
+      /--max-kdf-cost requires --keystore/,
+    ],
     ['a cost to open out of bounds', () => ['--max-kdf-cost', '23'], /from 10 to 22/],
     ['an empty password', () => ['--password-file', folder.write('p', '\n')], /password is empty/],
     [
@@ -160,7 +164,7 @@ describe('keygen', () => {
     [
       'a keystore to read and one to write',
       () => ['--keystore', folder.at('x.keystore.json')],
-      /only --id goes/,
+      /--keystore uses existing keys/,
     ],
     [
       'words that are none',

@@ -124,7 +124,7 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     const swapped = { endorsement: null, vrf: world.json(file).identity };
     expect(await refusedWith(file, swapped, `${APPROVE} --lost`, 2)).toMatch(/another fingerprint/);
     expect(await refusedWith(file, { endorsement: null }, APPROVE, 2)).toMatch(/give --lost/);
-    expect(refusal(await run('c', SIGN), 2)).toMatch(/no approval yet of b, c, d/);
+    expect(refusal(await run('c', SIGN), 2)).toMatch(/no approval yet from b, c, d/);
   });
 
   it('give a bank new keys without a stop, in one chain', async () => {

@@ -259,7 +259,7 @@ describe('concordat signer', () => {
   );
 
   it.each([
-    [['signer'], /run or enrol/],
+    [['signer'], /required: run, enrol/],
     [RUN, /either from --keystore/],
     [[...RUN, ...KEYSTORE, ...TOKEN], /either from --keystore/],
     [RUN.filter((word) => !word.endsWith('anchor')), /--no-anchor/],

@@ -167,7 +167,7 @@ export function recordEpoch(
       isBeyond &&
         `${manifest.size} banks bear ${counted(manifest.faults, 'liar')}; with ${adversaries.size} nothing is promised.`,
       agreement &&
-        `Of ${counted(keys.total, 'payment')}, ${grouped(keys.unanimous)} matched, ${grouped(keys.settled)} had a clear majority, ${grouped(keys.disputed)} were in dispute and ${grouped(keys.unvouched)} had too few witnesses.`,
+        `Of ${counted(keys.total, 'payment')}, ${grouped(keys.unanimous)} matched, ${grouped(keys.settled)} had a clear majority, ${grouped(keys.disputed)} were in dispute and ${grouped(keys.unvouched)} were held by too few banks.`,
       agreement && accuracyInWords(accuracy),
       total &&
         `The amounts of ${statistics!.banks.length} banks add up to ${groupedText(total.sum)}, as each bank stated its own.`,
