@@ -16,6 +16,7 @@ const LEFT_OUT = LEFT_OUT_BY[process.env.npm_lifecycle_event ?? ''] ?? [];
 /** Run with `test/sim/remembered.ts`, which computes keys and signatures once. */
 const RUNS = [
   'test/sim/**/*.test.ts',
+  'test/campaign/**/*.test.ts',
   'test/cli/**/{check,limits,manifest,readme,reconcile,reconcile-unreadable,reveal-sign,simulate,told,verify}.test.ts',
 ];
 /** In a shared process a replacement comes too late, or stays, by which file happened to run there before. */
@@ -29,7 +30,8 @@ const ALONE = [
   ...REPLACING,
   'test/node/**/file-system.test.ts',
   'test/protocol/attacks/colliding-ids.test.ts',
-  'test/sim/**/{campaign-recovery,suite}.test.ts',
+  'test/sim/**/suite.test.ts',
+  'test/campaign/epochs/recovery-campaign.test.ts',
 ];
 
 export default defineConfig({

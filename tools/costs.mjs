@@ -74,11 +74,11 @@ async function load(folder) {
     ...{ random: new sim.Random(1), parameters: { statistics: 'none', delta: network.deltaMs } },
   });
   const library = { sim, suite, books, network, consortium, strategies: { ...sim.adversaries } };
-  const honest = run(library, null, 0, booksOf(library));
+  const honest = run(library, null, 0, datasetsOf(library));
   return { ...library, honest, schedule: honest.schedule };
 }
 
-function booksOf({ books }) {
+function datasetsOf({ books }) {
   return books.map(({ datasets }) => datasets);
 }
 
@@ -88,7 +88,7 @@ function costs(library, name) {
   if (!strategy) return null;
   return [library.schedule.at(-1), library.schedule[0]].map((liar) => {
     const runs = SEEDS.map((seed) => {
-      const lied = run(library, strategy, liar, booksOf(library), seed);
+      const lied = run(library, strategy, liar, datasetsOf(library), seed);
       // Its records may be others than it was given: then it is measured beside an honest bank that has them.
       const honest = strategy.records ? run(library, null, liar, lied.datasets) : library.honest;
       return { ...lied, times: lied.bytesBut(liar) / honest.bytesBut(liar), slower: lied.ms / honest.ms };

@@ -11,11 +11,11 @@ import { bls } from '../dist/crypto/index.js';
 import { Node, verifyStore } from '../dist/node/index.js';
 import { defaultSuite } from '../dist/protocol/index.js';
 import { createConsortium, Random } from '../dist/sim/index.js';
-import { booksOf } from '../test/campaign/epochs/change.js';
+import { datasetsOf } from '../test/campaign/epochs/reconfiguration.js';
 
 const [epochs = 1000, keepEpochs = 20] = process.argv.slice(2).map(Number);
 const books = (epoch) =>
-  booksOf(
+  datasetsOf(
     { seed: 1, banks: 4, faults: 1, byzantine: [], records: 8, divergence: 0.1, disputed: 0, noise: 0 },
     epoch,
   );

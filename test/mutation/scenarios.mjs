@@ -3,13 +3,13 @@ import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { maxFaults } from '../../src/protocol/config/quorum.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { defaultSuite } from '../../src/protocol/signing/suite.js';
-import { EngineCampaign } from '../campaign/consensus/run.js';
-import { drawEngineScenario } from '../campaign/consensus/scenario.js';
-import { drawDecisionScenario, runDecision } from '../campaign/decisions/campaign.js';
+import { ConsensusCampaign } from '../campaign/consensus/run.js';
+import { drawConsensusScenario } from '../campaign/consensus/scenario.js';
+import { drawDecisionScenario, runDecision } from '../campaign/decisions/run.js';
 import { drawPartitions } from '../campaign/epochs/draw-scenario.js';
-import { Campaign } from '../campaign/epochs/run.js';
-import { drawScenarioFor, runReplication } from '../campaign/replication/campaign.js';
+import { EpochCampaign } from '../campaign/epochs/run.js';
 import { ENGINES } from '../campaign/replication/engines.js';
+import { drawScenarioFor, runReplication } from '../campaign/replication/run.js';
 import { strategies } from './strategies.mjs';
 
 /** An epoch in which nothing goes wrong but what a mistake's scenario adds. Small books: they differ and disagree enough. */
@@ -41,7 +41,7 @@ const PATIENCE = 200;
 export async function runnerOf({ campaign, settings, rehearsal }) {
   if (campaign === 'decisions') return (seed) => runDecision(drawDecisionScenario(seed, settings)).violations;
   if (campaign === 'engine') {
-    const engine = new EngineCampaign();
+    const engine = new ConsensusCampaign();
     return (seed) => engine.run(engineScenario(seed, settings)).violations;
   }
   if (campaign === 'replication') {
@@ -49,7 +49,7 @@ export async function runnerOf({ campaign, settings, rehearsal }) {
     const engine = ENGINES[name];
     return (seed) => runReplication(replicationScenario(engine, seed, rest), engine).violations;
   }
-  const epochs = new Campaign(defaultSuite(await loadBls(), await loadRistretto()), PATIENCE);
+  const epochs = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()), PATIENCE);
   // Strategies may remember what they learned in the rehearsal: each is made once.
   const own = strategies();
   return (seed) => {
@@ -63,7 +63,7 @@ export async function runnerOf({ campaign, settings, rehearsal }) {
  * `isolated`: on good links, and the first leader is cut off at about the time at which it decides.
  */
 function engineScenario(seed, { harsh = false, isolated = false, crashes = 0 }) {
-  const drawn = drawEngineScenario(seed);
+  const drawn = drawConsensusScenario(seed);
   if (!harsh && !isolated) return drawn;
   const random = new Random(seed).fork('planted');
   const healsAtMs = 3000;

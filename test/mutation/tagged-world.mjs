@@ -57,7 +57,7 @@ export async function taggedWorlds(changes = {}) {
   const plain = (k, v = 1) => Dataset.fromObjects(schema, [{ k, v }]).entries[0];
 
   /** @param rows by key the values of the four, `-` for none */
-  const booksOf = (rows) =>
+  const datasetsOf = (rows) =>
     secrets.map((_, bank) =>
       Dataset.fromObjects(
         schema,
@@ -151,7 +151,7 @@ export async function taggedWorlds(changes = {}) {
     const run = (rows, { instead = {}, ...options } = {}) =>
       epoch(
         manifest,
-        booksOf(rows).map((book, bank) => tagged(book, instead[bank])),
+        datasetsOf(rows).map((book, bank) => tagged(book, instead[bank])),
         options,
       );
     return { manifest, witness, tagged, transcript, run };
@@ -168,5 +168,5 @@ export async function taggedWorlds(changes = {}) {
       rmSync(folder, { recursive: true });
     }
   }
-  return { filed, suite, schema, open, secrets, pen, plain, booksOf, epoch, under };
+  return { filed, suite, schema, open, secrets, pen, plain, datasetsOf, epoch, under };
 }

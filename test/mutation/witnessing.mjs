@@ -30,7 +30,7 @@ const MADE_UP = new Uint8Array(32).fill(9);
 /** Each gives what went wrong: nothing, where the rules hold. */
 export async function witnessAttacks() {
   const worlds = await taggedWorlds();
-  const { suite, schema, open, secrets, pen, plain, booksOf, under, filed } = worlds;
+  const { suite, schema, open, secrets, pen, plain, datasetsOf, under, filed } = worlds;
   const { manifest, witness, tagged, transcript, run } = under(5n);
   const other = under(6n);
   const keyOf = (k) => plain(k).keyDigest;
@@ -120,7 +120,7 @@ export async function witnessAttacks() {
 
   const attacks = {
     'none: rows, totals and messages are those of open guessing'() {
-      const before = worlds.epoch(open, booksOf(ROWS));
+      const before = worlds.epoch(open, datasetsOf(ROWS));
       for (const seen of [honest(), rekeyed()]) {
         assert.equal(rowsOf(oneResult(seen)), rowsOf(oneResult(before)));
         assert.deepEqual(oneResult(seen).totals, oneResult(before).totals);
@@ -129,7 +129,7 @@ export async function witnessAttacks() {
       assert.deepEqual(types(honest()), types(before));
     },
     'a plain book, or one of another key'() {
-      const [book] = booksOf(ROWS);
+      const [book] = datasetsOf(ROWS);
       const start = (terms, dataset) => () =>
         new Bank({ manifest: terms, index: 0, secrets: secrets[0], suite }).step({
           type: 'start',
@@ -157,7 +157,7 @@ export async function witnessAttacks() {
     },
     'the right guess at a proof, without the tags of the common records'() {
       const read = { digest: MADE_UP, newView: { sketchKey: MADE_UP }, rows: new Map() };
-      const [book] = booksOf(ROWS);
+      const [book] = datasetsOf(ROWS);
       const [one, two, guessed] = [[], [], [[plain(0).digest, MADE_UP]]].map(
         (instead, bank) =>
           proofSubjectOf(
@@ -172,7 +172,7 @@ export async function witnessAttacks() {
     },
     'a true record under a made-up key witness'() {
       // Were the digests equal, U would not tell them apart, nor would a table once the id is ground.
-      const [entry] = tagged(booksOf(['1111'])[0]).entries;
+      const [entry] = tagged(datasetsOf(['1111'])[0]).entries;
       assert.deepEqual(decodeWireRecord(manifest, encodeWireRecord(entry)), entry);
       const forged = decodeWireRecord(
         manifest,
@@ -181,7 +181,7 @@ export async function witnessAttacks() {
       assert.notDeepEqual(forged.digest, entry.digest);
     },
     'payloads with other witnesses, or none'() {
-      const own = new OwnData(tagged(booksOf(ROWS)[0]), MADE_UP, ownDataScope(manifest, 0, 0));
+      const own = new OwnData(tagged(datasetsOf(ROWS)[0]), MADE_UP, ownDataScope(manifest, 0, 0));
       const {
         records: [opened],
         items,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { DecisionChecker } from '../../src/sim/decisions/checker.js';
-import { drawDecisionScenario, runDecision } from '../campaign/decisions/campaign.js';
+import { drawDecisionScenario, runDecision } from '../campaign/decisions/run.js';
 
 describe('the campaign of decisions', () => {
   it('finds no violation, in runs that have all it looks for', () => {

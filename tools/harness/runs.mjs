@@ -11,8 +11,8 @@ import { Random } from '../../dist/protocol/local/random.js';
 import { oprfCost } from '../../dist/protocol/oprf/messages.js';
 import { Simulation } from '../../dist/sim/hosts/simulation.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
-import { booksOf } from '../../test/campaign/epochs/change.js';
 import { drawScenario, networkOf } from '../../test/campaign/epochs/draw-scenario.js';
+import { datasetsOf } from '../../test/campaign/epochs/reconfiguration.js';
 
 const calm = ({ seed, rows, divergence = 0.01 }, records) => ({
   seed,
@@ -131,7 +131,7 @@ export async function tags(stage, options) {
   await stage.open({ ...scenario, guessing }, { ...FOR_ALL, oprfPrefetch: 'never' });
   const { members } = stage;
   const [, killed] = members;
-  const books = booksOf(scenario, 0);
+  const books = datasetsOf(scenario, 0);
   const granted = async (server, client) =>
     Number(
       new RegExp(`evaluations_total{client="${client.id}"} (\\d+)`).exec(

@@ -24,7 +24,7 @@ import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { csvLine } from '../../dist/report/files/formats.js';
 import { EquivocationChecker, signaturesIn } from '../../dist/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../dist/sim/network/message-reader.js';
-import { booksOf, idsOf, parametersOf } from '../../test/campaign/epochs/change.js';
+import { datasetsOf, idsOf, parametersOf } from '../../test/campaign/epochs/reconfiguration.js';
 import { DISK, Member } from './member.mjs';
 import { Network } from './network.mjs';
 
@@ -136,7 +136,7 @@ export class Stage {
 
   #found(ids) {
     const { seed, faults, firstLeader } = this.scenario;
-    const { schema } = booksOf({ ...this.scenario, records: 1 }, 0);
+    const { schema } = datasetsOf({ ...this.scenario, records: 1 }, 0);
     const parameters = { ...parametersOf(this.scenario), delta: this.options.delta };
     const keys = ids.map((id) => {
       const mnemonic = generateMnemonic(new Random(seed).fork(id).bytes(32));
@@ -182,7 +182,7 @@ export class Stage {
   }
 
   /** Exports the next epoch's books, asks for it as an operator would, and waits until all but those `away` have written it. */
-  async epoch(away = [], onExported, books = booksOf(this.scenario, this.epochs)) {
+  async epoch(away = [], onExported, books = datasetsOf(this.scenario, this.epochs)) {
     const epoch = this.epochs++;
     const {
       schema: { fields },

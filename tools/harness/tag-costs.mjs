@@ -20,7 +20,7 @@ import { Random } from '../../dist/protocol/local/random.js';
 import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { Simulation } from '../../dist/sim/hosts/simulation.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
-import { booksOf, idsOf } from '../../test/campaign/epochs/change.js';
+import { datasetsOf, idsOf } from '../../test/campaign/epochs/reconfiguration.js';
 
 const number = (otherwise) => ({ type: 'string', default: String(otherwise) });
 const { values } = parseArgs({
@@ -29,7 +29,7 @@ const { values } = parseArgs({
 const [records, threads, index] = [values.records, values.threads, values.bank].map(Number);
 const [suite, ids] = [defaultSuite(await loadBls(), await loadRistretto()), idsOf(4)];
 const scenario = { banks: 4, faults: 1, divergence: 0.01, disputed: 0, noise: 0, seed: 1, byzantine: [] };
-const { schema, datasets } = booksOf({ ...scenario, records: index === 0 ? records : 1 }, 0);
+const { schema, datasets } = datasetsOf({ ...scenario, records: index === 0 ? records : 1 }, 0);
 const guessing = { budget: records, allowance: 3 * records };
 const { manifest, secrets, shares } = createConsortium({
   name: 'costs',

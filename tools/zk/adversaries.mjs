@@ -14,7 +14,7 @@ import { defaultSuite } from '../../dist/protocol/index.js';
 import { adversaries, simulate } from '../../dist/sim/index.js';
 import { openProver } from '../../dist/zk/index.js';
 import { drawScenario, withProofs } from '../../test/campaign/epochs/draw-scenario.js';
-import { Campaign } from '../../test/campaign/epochs/run.js';
+import { EpochCampaign } from '../../test/campaign/epochs/run.js';
 
 const LIARS = ['forge-proof', 'false-row-commitment', 'withhold-proof', 'forge-stats'];
 const { values } = parseArgs({
@@ -54,13 +54,13 @@ async function run(banks, name, prover, seed) {
 }
 
 if (values.drawn) {
-  const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
+  const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
   for (let seed = 1; seed <= Number(values.drawn); seed++) {
     const drawn = drawScenario(seed);
     tell(`seed ${seed}`, campaign.run(drawn.provenRows ? drawn : withProofs(drawn)).violations);
   }
 } else if (values.leading) {
-  const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
+  const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
   const calm = {
     latencyMs: 20,
     loss: 0,

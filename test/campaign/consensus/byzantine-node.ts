@@ -20,10 +20,10 @@ import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { OutgoingMessage } from '../../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import type { EngineMessage } from './honest-node.js';
+import type { ConsensusMessage } from './honest-node.js';
 
 /** What all liars of a run know and can do together: all that any of them heard, and every one's keys. */
-export class Cabal {
+export class Coalition {
   readonly #codec: Codec<Message>;
   readonly #tallies = new Map<string, VoteCollector>();
   readonly #values: Uint8Array[] = [];
@@ -43,11 +43,11 @@ export class Cabal {
     this.#codec = messageCodec(manifest.size);
   }
 
-  read(bytes: Uint8Array): EngineMessage {
-    return decode(this.#codec, bytes) as EngineMessage;
+  read(bytes: Uint8Array): ConsensusMessage {
+    return decode(this.#codec, bytes) as ConsensusMessage;
   }
 
-  bytes(message: EngineMessage): Uint8Array {
+  bytes(message: ConsensusMessage): Uint8Array {
     return encode(this.#codec, message);
   }
 
@@ -60,7 +60,7 @@ export class Cabal {
   }
 
   /** What a liar heard, or its core was about to say. Returns a certificate that the cabal can show now. */
-  learn(from: number, message: EngineMessage): QuorumCertificate | null {
+  learn(from: number, message: ConsensusMessage): QuorumCertificate | null {
     switch (message.type) {
       case 'proposal-notice':
         this.#values.push(message.subject);
@@ -179,17 +179,17 @@ export class Cabal {
 
 /** What a liar says instead of and beside what its core wants to say. */
 export function lie(
-  cabal: Cabal,
+  cabal: Coalition,
   liar: number,
   leader: (view: number) => number,
-  heard: { readonly from: number; readonly message: EngineMessage } | null,
+  heard: { readonly from: number; readonly message: ConsensusMessage } | null,
   outgoing: readonly OutgoingMessage[],
 ): OutgoingMessage[] {
   const { random, manifest } = cabal;
   const others = [...manifest.banks.keys()].filter((bank) => bank !== liar);
   const some = (): number[] => others.filter(() => random.chance(0.5));
   const said: OutgoingMessage[] = [];
-  const say = (to: readonly number[], message: EngineMessage): void => {
+  const say = (to: readonly number[], message: ConsensusMessage): void => {
     const bytes = cabal.bytes(message);
     for (const bank of to) said.push({ to: bank, bytes });
   };
@@ -217,7 +217,7 @@ export function lie(
 }
 
 /** What one receiver is told: this, or another thing in its place, or both. */
-function versions(cabal: Cabal, liar: number, message: EngineMessage): EngineMessage[] {
+function versions(cabal: Coalition, liar: number, message: ConsensusMessage): ConsensusMessage[] {
   const { random } = cabal;
   const conspires = message.type === 'proposal-notice' && cabal.conspires(message.slot.view);
   if (message.type === 'proposal-notice' && (conspires || random.chance(0.5))) {

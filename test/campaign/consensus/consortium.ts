@@ -14,20 +14,20 @@ import { withVoteRoute } from '../../../src/sim/hosts/vote-route.js';
 import type { simulatedSuite } from './signatures.js';
 
 /** Banks that agree on values which mean nothing, with keys that only the simulation can sign with. */
-export interface EngineConsortium {
+export interface ConsensusConsortium {
   readonly manifest: Manifest;
   readonly secrets: readonly BankSecrets[];
   readonly suite: ReturnType<typeof simulatedSuite>;
 }
 
 /** So many banks; always the same ones. */
-export function engineConsortium(
-  suite: EngineConsortium['suite'],
+export function consensusConsortium(
+  suite: ConsensusConsortium['suite'],
   banks: number,
   faults: number,
   delta: number,
   votes?: VoteRoute,
-): EngineConsortium {
+): ConsensusConsortium {
   const random = new Random(`engine/${banks}`);
   const secrets = Array.from({ length: banks }, () => {
     const draw = (): Uint8Array => random.bytes(32);

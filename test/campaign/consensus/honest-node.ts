@@ -32,7 +32,7 @@ import type { EpochMessage, MessageOf } from '../../../src/protocol/wire/message
 import { addressOf, type EpochProgress, routeOf } from '../../../src/protocol/wire/routing.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 
-/** What an {@link EngineCore} is made of. */
+/** What an {@link ConsensusCore} is made of. */
 export interface EngineOptions {
   readonly manifest: Manifest;
   readonly suite: Suite;
@@ -51,14 +51,14 @@ export interface EngineOptions {
 
 const REDRAFT_TIMER = 'redraft';
 /** What travels: a proposal is its notice, which is a signed proposal without its contents. */
-export type EngineMessage = MessageOf<'new-view' | 'proposal-notice' | 'vote' | 'certificate' | 'timeout'>;
+export type ConsensusMessage = MessageOf<'new-view' | 'proposal-notice' | 'vote' | 'certificate' | 'timeout'>;
 
 /**
  * Agreement with its safety rules, pacemaker, log and certificates, as a bank runs them, on opaque values: the application
  * on top does no more than propose, look whether a value is valid, and vote. A leader that gets nowhere proposes another
  * value in the next slot of its view, as one does whose draft is not attested.
  */
-export class EngineCore implements ConsensusApplication {
+export class ConsensusCore implements ConsensusApplication {
   readonly #outbox = new Outbox();
   readonly #courier: MessageSender;
   readonly #journal: WriteAheadLog;
@@ -117,7 +117,7 @@ export class EngineCore implements ConsensusApplication {
   }
 
   message(from: number, bytes: Uint8Array): Effects {
-    this.#guard(() => this.#receive(from, this.#courier.decode(bytes) as EngineMessage, bytes));
+    this.#guard(() => this.#receive(from, this.#courier.decode(bytes) as ConsensusMessage, bytes));
     return this.#settle();
   }
 
@@ -190,14 +190,14 @@ export class EngineCore implements ConsensusApplication {
     return { view, phase: this.#opened ? 'active' : 'awaiting-new-view' };
   }
 
-  #receive(from: number, message: EngineMessage, encoded: Uint8Array): void {
+  #receive(from: number, message: ConsensusMessage, encoded: Uint8Array): void {
     const known = withContents(message);
     const { action } = routeOf(addressOf(known), this.#chain.epoch, this.#progress);
     if (action === 'buffer') this.#early.add({ from, encoded }, known, this.#chain, this.#progress);
     else if (action === 'handle') this.#deliver(from, message);
   }
 
-  #deliver(from: number, message: EngineMessage): void {
+  #deliver(from: number, message: ConsensusMessage): void {
     switch (message.type) {
       case 'new-view':
         this.#onOpen(from, message);
@@ -258,7 +258,7 @@ export class EngineCore implements ConsensusApplication {
 
   #settle(): Effects {
     for (;;) {
-      const own = this.#courier.nextLoopback() as EngineMessage | undefined;
+      const own = this.#courier.nextLoopback() as ConsensusMessage | undefined;
       if (own) {
         this.#guard(() => this.#receive(this.options.index, own, this.#courier.encode(own)));
         continue;
@@ -266,7 +266,7 @@ export class EngineCore implements ConsensusApplication {
       const due = this.#early.take(this.#chain, this.#progress);
       if (!due) return this.#outbox.take();
       this.#guard(() =>
-        this.#receive(due.from, this.#courier.decode(due.encoded) as EngineMessage, due.encoded),
+        this.#receive(due.from, this.#courier.decode(due.encoded) as ConsensusMessage, due.encoded),
       );
     }
   }
@@ -285,7 +285,7 @@ export class EngineCore implements ConsensusApplication {
  * The message as it is kept before its time. A notice stands for the proposal of W whose contents are left out here; the real
  * one comes with them, and is kept for that, where a mere notice would not be.
  */
-function withContents(message: EngineMessage): EpochMessage {
+function withContents(message: ConsensusMessage): EpochMessage {
   if (message.type !== 'proposal-notice') return message;
   const { epoch, slot } = message;
   return { ...message, type: 'proposal', header: { epoch, slot } } as unknown as EpochMessage;

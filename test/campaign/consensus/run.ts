@@ -15,21 +15,21 @@ import {
   type SimNode,
   World,
 } from '../../../src/sim/network/world.js';
-import { Cabal, lie } from './byzantine-node.js';
-import { type EngineConsortium, engineConsortium } from './consortium.js';
-import { EngineCore } from './honest-node.js';
-import { type EngineScenario, type EngineStrategy, engineNetworkOf } from './scenario.js';
+import { Coalition, lie } from './byzantine-node.js';
+import { type ConsensusConsortium, consensusConsortium } from './consortium.js';
+import { ConsensusCore } from './honest-node.js';
+import { type ConsensusScenario, type ConsensusStrategy, engineNetworkOf } from './scenario.js';
 import { simulatedSuite } from './signatures.js';
 
 export {
-  drawEngineScenario,
-  ENGINE_STRATEGIES,
-  type EngineScenario,
-  type EngineStrategy,
+  CONSENSUS_STRATEGIES,
+  type ConsensusScenario,
+  type ConsensusStrategy,
+  drawConsensusScenario,
 } from './scenario.js';
 
 /** What came of it. */
-export interface EngineVerdict {
+export interface ConsensusVerdict {
   readonly violations: readonly string[];
   /** Views that honest banks entered. */
   readonly views: number;
@@ -47,16 +47,16 @@ const MOST_LOSSES = 20;
 const BOTH = 0xff;
 
 /** Runs agreement alone, with {@link simulatedSuite} for cryptography. */
-export class EngineCampaign {
+export class ConsensusCampaign {
   readonly #suite = simulatedSuite();
-  readonly #known = new Map<string, EngineConsortium>();
+  readonly #known = new Map<string, ConsensusConsortium>();
 
   /** @param patience how long agreement may take after everything has healed, in Δ */
   constructor(private readonly patience = PATIENCE) {}
 
   /** Runs a scenario. Never throws: what is thrown inside is a violation, too. */
-  run(scenario: EngineScenario): EngineVerdict {
-    const run = new EngineRun(scenario, this.#consortiumOf(scenario));
+  run(scenario: ConsensusScenario): ConsensusVerdict {
+    const run = new ConsensusRun(scenario, this.#consortiumOf(scenario));
     try {
       run.toTheEnd(this.patience);
     } catch (error) {
@@ -69,17 +69,18 @@ export class EngineCampaign {
     return { violations, views, crashes, torn };
   }
 
-  #consortiumOf({ banks, faults, ...rest }: EngineScenario): EngineConsortium {
+  #consortiumOf({ banks, faults, ...rest }: ConsensusScenario): ConsensusConsortium {
     const { deltaMs } = engineNetworkOf({ banks, faults, ...rest });
     const name = `${banks}/${faults}/${deltaMs}/${rest.votes}`;
-    const known = this.#known.get(name) ?? engineConsortium(this.#suite, banks, faults, deltaMs, rest.votes);
+    const known =
+      this.#known.get(name) ?? consensusConsortium(this.#suite, banks, faults, deltaMs, rest.votes);
     this.#known.set(name, known);
     return known;
   }
 }
 
 /** One run: its nodes, and the judge of what they do. */
-class EngineRun {
+class ConsensusRun {
   readonly violations: string[] = [];
   views = 0;
   readonly hosts: ConsensusHost[] = [];
@@ -88,15 +89,15 @@ class EngineRun {
   readonly #honest: ReadonlySet<number>;
   readonly #order: readonly number[];
   readonly #world: World;
-  readonly #cabal: Cabal;
+  readonly #cabal: Coalition;
   readonly #sides = new Map<number, readonly number[]>();
   /** Honest banks that decided and have not crashed since. */
   readonly #finished = new Set<number>();
   #decided: string | null = null;
 
   constructor(
-    private readonly scenario: EngineScenario,
-    private readonly consortium: EngineConsortium,
+    private readonly scenario: ConsensusScenario,
+    private readonly consortium: ConsensusConsortium,
   ) {
     const { manifest, secrets, suite } = consortium;
     this.#random = new Random(scenario.seed);
@@ -106,7 +107,7 @@ class EngineRun {
     this.#honest = new Set(banks.filter((bank) => !liars.has(bank)));
     this.#order = this.#random.fork('leaders').shuffle(banks);
     const keys = new Map([...liars.keys()].map((bank) => [bank, secrets[bank]!]));
-    this.#cabal = new Cabal(manifest, suite, keys, this.#random.fork('cabal'));
+    this.#cabal = new Coalition(manifest, suite, keys, this.#random.fork('cabal'));
     const read = createMessageReader(manifest.size);
     const ids = manifest.banks.map(({ id }) => id);
     const facts = {
@@ -154,7 +155,7 @@ class EngineRun {
     random: Random,
     log?: readonly Uint8Array[],
     onView: (view: number) => void = () => {},
-  ): EngineCore {
+  ): ConsensusCore {
     const { manifest, secrets, suite } = this.consortium;
     const honest = this.#honest.has(bank);
     const options = {
@@ -179,7 +180,7 @@ class EngineRun {
           this.violations.push(`integrity: ${bank} accuses honest ${accused}`);
       },
     };
-    return new EngineCore(options, log);
+    return new ConsensusCore(options, log);
   }
 
   #onDecided(bank: number, value: Uint8Array): void {
@@ -213,7 +214,7 @@ class EngineRun {
     return host;
   }
 
-  #liar(bank: number, strategy: EngineStrategy): SimNode {
+  #liar(bank: number, strategy: ConsensusStrategy): SimNode {
     if (strategy === 'silent') return SILENT_NODE;
     const random = this.#random.fork(`liar/${bank}`);
     const lies = strategy === 'liar' || strategy === 'lying-twins';
@@ -273,10 +274,10 @@ const merged = (effects: readonly NodeEffects[]): NodeEffects => ({
 
 /** The simulated host of an honest bank that runs only consensus. */
 class ConsensusHost extends Host {
-  #core: EngineCore;
+  #core: ConsensusCore;
 
   constructor(
-    private readonly create: (log: readonly Uint8Array[]) => EngineCore,
+    private readonly create: (log: readonly Uint8Array[]) => ConsensusCore,
     crashPoints: readonly CrashPoint[],
     mayCrash: () => boolean,
     private readonly onCrash: () => void,

@@ -10,16 +10,16 @@ import { drawInstability } from '../instability.js';
 import { farNetwork } from '../worst-case-networks.js';
 
 /** What a bank of the engine campaign that is not honest does. */
-export const ENGINE_STRATEGIES = ['silent', 'twins', 'amnesia', 'liar', 'lying-twins'] as const;
+export const CONSENSUS_STRATEGIES = ['silent', 'twins', 'amnesia', 'liar', 'lying-twins'] as const;
 /**
  * `silent` says nothing; `twins` are two instances with one key, each of which follows the protocol with other banks,
  * drawn anew in every view (Bano et al., Twins, OPODIS 2021); `amnesia` forgets its log again and again; a `liar` says
  * different things to different banks, and all liars act as one; `lying-twins` do both.
  */
-export type EngineStrategy = (typeof ENGINE_STRATEGIES)[number];
+export type ConsensusStrategy = (typeof CONSENSUS_STRATEGIES)[number];
 
 /** A run of agreement alone, as data. */
-export interface EngineScenario {
+export interface ConsensusScenario {
   readonly seed: number;
   readonly banks: number;
   readonly faults: number;
@@ -33,7 +33,7 @@ export interface EngineScenario {
   readonly reorder: number;
   readonly partitions: readonly Partition[];
   readonly unstable: Instability | null;
-  readonly byzantine: readonly { readonly bank: number; readonly strategy: EngineStrategy }[];
+  readonly byzantine: readonly { readonly bank: number; readonly strategy: ConsensusStrategy }[];
   readonly crashes: readonly CrashPoint[];
   readonly healsAtMs: number;
 }
@@ -41,7 +41,7 @@ export interface EngineScenario {
 const SIZES = [4, 4, 4, 4, 5, 6, 7, 7, 10];
 
 /** The scenario of a seed. */
-export function drawEngineScenario(seed: number): EngineScenario {
+export function drawConsensusScenario(seed: number): ConsensusScenario {
   const random = new Random(seed).fork('engine');
   const banks = random.pick(SIZES);
   const faults = maxFaults(banks);
@@ -50,7 +50,7 @@ export function drawEngineScenario(seed: number): EngineScenario {
   const byzantine = places
     .slice(0, liars)
     .sort((a, b) => a - b)
-    .map((bank) => ({ bank, strategy: random.pick(ENGINE_STRATEGIES) }));
+    .map((bank) => ({ bank, strategy: random.pick(CONSENSUS_STRATEGIES) }));
   const latencyMs = 10;
   const delta = 2 * latencyMs + 1;
   const calm = random.chance(0.1);
@@ -84,7 +84,7 @@ export function engineNetworkOf({
   reorder,
   partitions,
   unstable,
-}: EngineScenario): NetworkModel {
+}: ConsensusScenario): NetworkModel {
   const near = networkPreset('synchronous', { banks, latencyMs });
   const calm = farLinks ? farNetwork(near, banks, new Random(seed).fork('links')) : near;
   const reorderMs = reorder > 0 ? latencyMs : 0;

@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { calm } from './calm-scenario.js';
-import { Campaign } from './run.js';
+import { EpochCampaign } from './run.js';
 import type { Scenario } from './scenario.js';
 
 vi.mock('../../../src/protocol/seal/seal.js', async (original) => ({
@@ -20,6 +20,6 @@ const scenario: Scenario = {
 };
 
 it('finds out a bank that takes over sealed epochs unverified', async () => {
-  const { violations } = new Campaign(defaultSuite(await loadBls()), 50).run(scenario);
+  const { violations } = new EpochCampaign(defaultSuite(await loadBls()), 50).run(scenario);
   expect(violations).toContain('agreement: epoch 2: bank-0 learnt of another root of epoch 1');
 });

@@ -7,17 +7,17 @@ import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { Network } from '../../../src/sim/network/network.js';
 import { sweep } from '../../sweep.js';
 import {
-  drawEngineScenario,
-  ENGINE_STRATEGIES,
-  EngineCampaign,
-  type EngineScenario,
-  type EngineStrategy,
+  CONSENSUS_STRATEGIES,
+  ConsensusCampaign,
+  type ConsensusScenario,
+  type ConsensusStrategy,
+  drawConsensusScenario,
 } from '../consensus/run.js';
+import { guaranteeOf, shrink, smallerConsensusScenarios, smallerScenarios } from '../shrink.js';
 import { calm } from './calm-scenario.js';
-import { booksOf } from './change.js';
 import { drawScenario, networkOf, type Scenario, VARIANTS, variantOf } from './draw-scenario.js';
-import { Campaign } from './run.js';
-import { guaranteeOf, shrink, smallerEngineScenarios, smallerScenarios } from './shrink.js';
+import { datasetsOf } from './reconfiguration.js';
+import { EpochCampaign } from './run.js';
 
 const seeds = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, i) => from + i);
@@ -54,7 +54,7 @@ describe('the scenarios of seeds', () => {
   it('have keys with every number of holders, and other holders in the next epoch', () => {
     const holdersIn = (epoch: number) => {
       const scenario = { ...calm, records: 40, scattered: 0.6, guessing: { budget: 1, allowance: 1 } };
-      const { truth, datasets } = booksOf(scenario, epoch);
+      const { truth, datasets } = datasetsOf(scenario, epoch);
       return truth.entries.map(({ keyDigest }) => datasets.filter((each) => each.get(keyDigest)).length);
     };
     expect(holdersIn(0)).toEqual(expect.arrayContaining([1, 2, 3, 4]));
@@ -83,12 +83,12 @@ describe('the scenarios of seeds', () => {
 });
 
 describe('agreement alone', () => {
-  const campaign = new EngineCampaign();
+  const campaign = new ConsensusCampaign();
 
   it('holds, whatever f banks do, and ends once everything has healed', () => {
     const runs = seeds(1, sweep(300, 1800)).map((seed) => ({
       seed,
-      ...campaign.run(drawEngineScenario(seed)),
+      ...campaign.run(drawConsensusScenario(seed)),
     }));
     expect(runs.filter(({ violations }) => violations.length > 0)).toEqual([]);
     expect(share(runs, ({ views }) => views > 1)).toBeGreaterThan(0.2);
@@ -97,7 +97,7 @@ describe('agreement alone', () => {
   }, 240_000);
 
   /** With one liar more than there may be, of four banks. */
-  const overrun = (seed: number, strategy: EngineStrategy): EngineScenario => {
+  const overrun = (seed: number, strategy: ConsensusStrategy): ConsensusScenario => {
     const calm = {
       loss: 0,
       duplicate: 0,
@@ -108,7 +108,7 @@ describe('agreement alone', () => {
       healsAtMs: 0,
     };
     const byzantine = [0, 1].map((bank) => ({ bank, strategy }));
-    return { ...drawEngineScenario(seed), banks: 4, faults: 1, ...calm, byzantine };
+    return { ...drawConsensusScenario(seed), banks: 4, faults: 1, ...calm, byzantine };
   };
 
   it.each(['twins', 'liar', 'lying-twins'] as const)('is broken by f + 1 banks that are %s', (strategy) => {
@@ -118,7 +118,7 @@ describe('agreement alone', () => {
   });
 
   it('does not end when f + 1 banks say nothing', () => {
-    const { violations } = new EngineCampaign(2000).run(overrun(1, 'silent'));
+    const { violations } = new ConsensusCampaign(2000).run(overrun(1, 'silent'));
     expect(violations.map(guaranteeOf)).toEqual(['termination']);
   });
 
@@ -140,29 +140,29 @@ describe('agreement alone', () => {
 
   it('does the same again for the same scenario', () => {
     for (const seed of [1, 2, 3])
-      expect(campaign.run(drawEngineScenario(seed))).toEqual(campaign.run(drawEngineScenario(seed)));
+      expect(campaign.run(drawConsensusScenario(seed))).toEqual(campaign.run(drawConsensusScenario(seed)));
     const drawn = new Set(
-      seeds(1, 100).flatMap((seed) => drawEngineScenario(seed).byzantine.map((each) => each.strategy)),
+      seeds(1, 100).flatMap((seed) => drawConsensusScenario(seed).byzantine.map((each) => each.strategy)),
     );
-    expect(drawn).toEqual(new Set(ENGINE_STRATEGIES));
+    expect(drawn).toEqual(new Set(CONSENSUS_STRATEGIES));
   });
 
   it('shrinks a failure to one that is no larger and fails alike', () => {
-    const impatient = new EngineCampaign(2000);
-    const violations = (scenario: EngineScenario) => impatient.run(scenario).violations;
+    const impatient = new ConsensusCampaign(2000);
+    const violations = (scenario: ConsensusScenario) => impatient.run(scenario).violations;
     const failing = {
       ...overrun(1, 'silent'),
       duplicate: 0.1,
       partitions: [{ fromMs: 0, untilMs: 50, groups: [[2], [3]] }],
     };
-    const smallest = shrink(failing, violations, smallerEngineScenarios, 6);
+    const smallest = shrink(failing, violations, smallerConsensusScenarios, 6);
     expect(smallest).toEqual({ ...failing, duplicate: 0, partitions: [] });
   });
 });
 
 describe('whole epochs with real cryptography', () => {
   it('keep every guarantee, whatever f banks, the network, crashes and torn logs do', async () => {
-    const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
+    const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
     const small = seeds(1, 800)
       .map(drawScenario)
       .filter(({ banks, records, epochs }) => banks === 4 && records <= 24 && epochs === 2)
@@ -190,12 +190,12 @@ describe('whole epochs with real cryptography', () => {
       healsAtMs: 5151,
       absence: 'abstain',
     };
-    const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
+    const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
     expect(campaign.run(scenario)).toMatchObject({ violations: [], crashes: 1, torn: 1 });
   });
 
   it('are found out when more banks lie than f, and when an adversary throws', async () => {
-    const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()), 500);
+    const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()), 500);
     const scenario: Scenario = {
       ...calm,
       banks: 4,

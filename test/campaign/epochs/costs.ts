@@ -11,7 +11,7 @@ export interface Cost {
 }
 
 /** How many times as much as an honest bank in its place a liar may cost the others, in each view. */
-export const MOST_TIMES = { bytes: 5, ms: 3 } as const;
+export const MAX_COST_FACTOR = { bytes: 5, ms: 3 } as const;
 
 /** What these epochs took of these banks. */
 export function costOf(records: readonly EpochRecord[], banks: readonly number[]): Cost {
@@ -29,10 +29,10 @@ export function costOf(records: readonly EpochRecord[], banks: readonly number[]
  * @param cost beside the liars
  * @param honest of the same banks with the same records, where nobody lies
  */
-export function overspent(cost: Cost, honest: Cost, liars: number): string[] {
+export function checkCost(cost: Cost, honest: Cost, liars: number): string[] {
   return (['bytes', 'ms'] as const).flatMap((unit) => {
     const times = (cost[unit] * honest.views) / (honest[unit] * cost.views);
-    const most = 1 + (MOST_TIMES[unit] - 1) * liars;
+    const most = 1 + (MAX_COST_FACTOR[unit] - 1) * liars;
     if (!(times > most)) return []; // nor when it is not known
     return [
       `cost: honest banks took ${times.toFixed(1)} times the ${unit} of a run without liars, where ${most} suffice`,

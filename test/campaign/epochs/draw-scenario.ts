@@ -7,9 +7,9 @@ import type { NetworkModel, Partition } from '../../../src/sim/network/network.j
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { drawInstability } from '../instability.js';
 import { farNetwork } from '../worst-case-networks.js';
+import { withPrivateProfile } from './private-profile.js';
 import { drawCrashes, drawRecovery } from './recovery.js';
 import { type ByzantineBank, honestOf, type Scenario } from './scenario.js';
-import { withPrivateProfile } from './tags.js';
 
 export type { ByzantineBank, Scenario } from './scenario.js';
 
@@ -54,7 +54,7 @@ export const VARIANTS: readonly string[] = PROFILES.flatMap((profile) =>
 );
 
 /** Names the protocol variant of a scenario: its profile, its statistics (`proven` is `aggregate` with proofs) and its absence rule. */
-export const variantOf = ({ guessing, statistics, provenRows, absence = 'vote' }: Scenario): string =>
+export const variantOf = ({ oprf: guessing, statistics, provenRows, absence = 'vote' }: Scenario): string =>
   `${guessing ? 'private' : 'shared'}/${provenRows ? 'proven' : statistics}/${absence}`;
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
@@ -129,7 +129,10 @@ export function withProofs(scenario: Scenario): Scenario {
 function drawBounds(random: Random): Pick<Scenario, 'room' | 'initialSymbols'> {
   const initialSymbols = random.pick([null, 8, 8, 16, 64]);
   const room = random.pick([null, 0, 0, 3]);
-  return { ...(initialSymbols !== null && { initialSymbols }), ...(room !== null && { room }) };
+  return {
+    ...(initialSymbols !== null && { initialSymbols }),
+    ...(room !== null && { differenceMargin: room }),
+  };
 }
 
 function drawByzantine(banks: number, faults: number, delta: number, random: Random): ByzantineBank[] {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { calm } from './calm-scenario.js';
-import { Campaign } from './run.js';
+import { EpochCampaign } from './run.js';
 import type { Scenario } from './scenario.js';
 
 // Two scenarios that the campaign drew when `provingTime` still lengthened every wait of a view. Both exceeded three times the
@@ -54,7 +54,7 @@ const CAPTURED: Scenario[] = [
 it.each(CAPTURED)(
   'a Byzantine bank at most triples the time of an epoch with proofs: seed $seed',
   async (scenario) => {
-    const { violations } = new Campaign(defaultSuite(await loadBls())).run(scenario);
+    const { violations } = new EpochCampaign(defaultSuite(await loadBls())).run(scenario);
     expect(violations).toEqual([]);
   },
 );

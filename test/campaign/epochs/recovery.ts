@@ -1,12 +1,12 @@
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import type { Random } from '../../../src/protocol/local/random.js';
 import type { CrashPoint } from '../../../src/sim/hosts/host.js';
-import { type ByzantineBank, honestOf, type Scenario, type SuccessionPlan } from './scenario.js';
+import { type ByzantineBank, honestOf, type ReconfigurationPlan, type Scenario } from './scenario.js';
 
 /** Shares of all scenarios. */
 const LOST_DISKS = 0.1;
 const OUTAGES = 0.12;
-const SUCCESSIONS = 0.1;
+const RECONFIGURATIONS = 0.1;
 /** Epochs after which a bank that lost its disk in the first one has signed again. */
 const EPOCHS_OF_LOSS = 4;
 /** What a liar does who costs nobody anything but false answers. */
@@ -21,9 +21,10 @@ const FALSE_HISTORY: Pick<ByzantineBank, 'strategies' | 'trigger'> = {
  */
 export function drawRecovery(scenario: Scenario, delta: number, random: Random): Scenario {
   const drawn = random.next();
-  if (drawn < SUCCESSIONS) return { ...scenario, succession: drawSuccession(scenario, random) };
-  if (scenario.faults === 0 || drawn >= SUCCESSIONS + LOST_DISKS + OUTAGES) return scenario;
-  const isLoss = drawn < SUCCESSIONS + LOST_DISKS;
+  if (drawn < RECONFIGURATIONS)
+    return { ...scenario, reconfiguration: drawReconfiguration(scenario, random) };
+  if (scenario.faults === 0 || drawn >= RECONFIGURATIONS + LOST_DISKS + OUTAGES) return scenario;
+  const isLoss = drawn < RECONFIGURATIONS + LOST_DISKS;
   return isLoss ? withLostDisk(scenario, delta, random) : withOutage(scenario, delta, random);
 }
 
@@ -40,7 +41,7 @@ export function drawCrashes(honest: readonly number[], delta: number, random: Ra
 }
 
 /** Who joins, leaves, changes keys, and hears of it late. */
-export function drawSuccession({ banks, byzantine }: Scenario, random: Random): SuccessionPlan {
+export function drawReconfiguration({ banks, byzantine }: Scenario, random: Random): ReconfigurationPlan {
   const joining = random.int(3);
   const places = random.shuffle([...Array(banks).keys()]);
   const honest = random.shuffle(honestOf(banks, byzantine));

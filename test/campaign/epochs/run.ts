@@ -11,13 +11,19 @@ import { createTrackedAdversary } from '../../../src/sim/adversaries/tracking.js
 import { Simulation } from '../../../src/sim/hosts/simulation.js';
 import type { SimulationOptions } from '../../../src/sim/hosts/simulation-options.js';
 import { slowestNetwork } from '../worst-case-networks.js';
-import { booksOf, Change, idsOf, parametersOf, type Term } from './change.js';
-import { costOf, overspent } from './costs.js';
+import { checkCost, costOf } from './costs.js';
 import { networkOf, startsOf } from './draw-scenario.js';
+import {
+  type Configuration,
+  datasetsOf,
+  idsOf,
+  parametersOf,
+  ReconfigurationRun,
+} from './reconfiguration.js';
 import { honestOf, type Scenario } from './scenario.js';
 
 /** What came of a scenario. */
-export interface Verdict {
+export interface EpochVerdict {
   /** Guarantees that were broken, and how; empty when all held. */
   readonly violations: readonly string[];
   /** Whether some honest bank left the first view of an epoch. */
@@ -31,11 +37,11 @@ export interface Verdict {
   /** Honest banks that learnt from others of epochs which were sealed while they were down. */
   readonly caughtUp: number;
   /** Whether an epoch followed under another manifest. */
-  readonly succeeded: boolean;
+  readonly reconfigured: boolean;
   /** Whether keys were disputed. */
   readonly disputed: boolean;
   /** The rounds of tags, under the private profile. */
-  readonly tags: readonly OprfRecord[];
+  readonly oprf: readonly OprfRecord[];
   /** Strategies that were there, and of these the ones that did something which their bank's core would not have. */
   readonly strategies: ReadonlySet<string>;
   readonly acted: ReadonlySet<string>;
@@ -45,10 +51,10 @@ export interface Verdict {
 const PATIENCE = 50_000;
 
 /** Runs scenarios one after the other, with keys that are made once: making them takes longer than an epoch. */
-export class Campaign {
+export class EpochCampaign {
   readonly #suite: Suite;
   readonly #keys: BankKeys[] = [];
-  #succeeded = false;
+  #reconfigured = false;
 
   /**
    * @param suite that the banks run on
@@ -62,13 +68,13 @@ export class Campaign {
   }
 
   /** Runs a scenario. Never throws: what is thrown inside is a violation, too. */
-  run(scenario: Scenario): Verdict {
+  run(scenario: Scenario): EpochVerdict {
     const records: EpochRecord[] = [];
     const acted = new Set<string>();
-    this.#succeeded = false;
+    this.#reconfigured = false;
     let violations: string[];
     try {
-      violations = this.#judge(scenario, records, acted);
+      violations = this.#check(scenario, records, acted);
     } catch (error) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
       violations = [`error: ${text.split('\n').slice(0, 4).join(' | ')}`];
@@ -82,31 +88,31 @@ export class Campaign {
       lost: records.reduce((sum, { lost }) => sum + lost, 0),
       caughtUp: new Set(records.flatMap(({ caughtUp }) => [...caughtUp])).size,
       disputed: sealed.some(({ seal }) => seal.totals.disputed > 0),
-      tags: records.flatMap(({ oprf }) => oprf ?? []),
-      succeeded: this.#succeeded,
+      oprf: records.flatMap(({ oprf }) => oprf ?? []),
+      reconfigured: this.#reconfigured,
       strategies: new Set(scenario.byzantine.flatMap(({ strategies }) => strategies)),
       acted,
     };
   }
 
-  #judge(scenario: Scenario, records: EpochRecord[], acted: Set<string>): string[] {
-    const { banks, epochs, succession } = scenario;
-    const first: Term = { scenario, ids: idsOf(banks), keys: this.#foundingKeys(scenario) };
+  #check(scenario: Scenario, records: EpochRecord[], acted: Set<string>): string[] {
+    const { banks, epochs, reconfiguration: succession } = scenario;
+    const first: Configuration = { scenario, ids: idsOf(banks), keys: this.#genesisKeys(scenario) };
     const simulation = new Simulation(this.#optionsOf(first, acted));
     const violations = this.#runEpochs(simulation, scenario, 0, epochs, records);
     if (scenario.compared && violations.length === 0) violations.push(...this.#compare(first, records));
     if (!succession || !records.at(-1)!.complete || violations.length > 0) return violations;
     const spare = (count: number): BankKeys[] => this.#keysFor(banks + count).slice(banks);
-    const change = new Change(simulation, scenario, this.#suite, first.keys, spare);
+    const change = new ReconfigurationRun(simulation, scenario, this.#suite, first.keys, spare);
     if (succession.late.length > 0) {
-      const { datasets } = booksOf(scenario, epochs);
+      const { datasets } = datasetsOf(scenario, epochs);
       return [...violations, ...change.contest(succession.late, datasets)];
     }
     const { term, faults } = change.agree();
     if (!term) return [...violations, ...faults];
     const next = new Simulation(this.#optionsOf(term, acted), simulation);
     violations.push(...faults, ...this.#runEpochs(next, term.scenario, epochs, 1, records));
-    this.#succeeded = true;
+    this.#reconfigured = true;
     return [...violations, ...change.follow(next)];
   }
 
@@ -114,7 +120,7 @@ export class Campaign {
    * What the liars of these epochs cost beyond what they may. The longest time that honest banks need by themselves is that on links
    * which take all of Δ.
    */
-  #compare(term: Term, records: readonly EpochRecord[]): string[] {
+  #compare(term: Configuration, records: readonly EpochRecord[]): string[] {
     const { banks, byzantine, crashes, outages } = term.scenario;
     if (byzantine.length === 0 || crashes.length > 0 || outages) return [];
     const options = this.#optionsOf(term, new Set());
@@ -128,11 +134,14 @@ export class Campaign {
     const alone = [twin.runEpoch(), ...later.map((datasets) => twin.runEpoch(datasets))];
     const honest = honestOf(banks, byzantine);
     // Against the whole run: where the liar leads, what a leader sends falls to an honest bank in the next view.
-    return overspent(costOf(records, honest), costOf(alone, honestOf(banks, [])), byzantine.length);
+    return checkCost(costOf(records, honest), costOf(alone, honestOf(banks, [])), byzantine.length);
   }
 
-  #optionsOf({ scenario, ids, keys, consortium, chain }: Term, acted: Set<string>): SimulationOptions {
-    const { schema, datasets } = booksOf(scenario, chain?.epoch ?? 0);
+  #optionsOf(
+    { scenario, ids, keys, consortium, chain }: Configuration,
+    acted: Set<string>,
+  ): SimulationOptions {
+    const { schema, datasets } = datasetsOf(scenario, chain?.epoch ?? 0);
     return {
       schema,
       banks: datasets.map((dataset, i) => ({ id: ids[i]!, dataset })),
@@ -151,7 +160,7 @@ export class Campaign {
       voteRoute: scenario.votes,
       initialSymbols: scenario.initialSymbols,
       proofs: scenario.provenRows ? { prover: 'stand-in', maxRows: scenario.provenRows } : undefined,
-      oprf: scenario.guessing,
+      oprf: scenario.oprf,
       crashes: scenario.crashes,
       crashesUntilMs: scenario.healsAtMs,
       ...(scenario.outages && { outages: scenario.outages }),
@@ -171,18 +180,18 @@ export class Campaign {
     const honest = honestOf(scenario.banks, scenario.byzantine);
     const judged: EpochRecord[] = [];
     for (let epoch = from; epoch < from + count; epoch++) {
-      judged.push(simulation.runEpoch(epoch === from ? undefined : booksOf(scenario, epoch).datasets));
+      judged.push(simulation.runEpoch(epoch === from ? undefined : datasetsOf(scenario, epoch).datasets));
       if (!judged.at(-1)!.complete) break;
     }
     records.push(...judged);
     return [
       ...simulation.checker.violations,
-      ...judged.flatMap((record) => this.#accusations(simulation, record, honest)),
+      ...judged.flatMap((record) => this.#checkEvidence(simulation, record, honest)),
     ];
   }
 
   /** What is wrong with the evidence that honest banks hold: every bank that is shown it has to be convinced. */
-  #accusations(simulation: Simulation, { evidence }: EpochRecord, honest: readonly number[]): string[] {
+  #checkEvidence(simulation: Simulation, { evidence }: EpochRecord, honest: readonly number[]): string[] {
     const { manifest } = simulation.consortium;
     const held = new Map(
       honest.flatMap((bank) => evidence[bank]!.map((e): [number, Evidence] => [e.accused, e])),
@@ -198,11 +207,11 @@ export class Campaign {
   }
 
   /** Keys for the founding banks. Whose are whose decides who leads, since nothing else of the manifest depends on it. */
-  #foundingKeys(scenario: Scenario): BankKeys[] {
+  #genesisKeys(scenario: Scenario): BankKeys[] {
     const { banks, faults, seed, firstLeader } = scenario;
     const keys = this.#keysFor(banks);
     if (firstLeader === undefined) return keys;
-    const { schema } = booksOf(scenario, 0);
+    const { schema } = datasetsOf(scenario, 0);
     const { manifest } = createConsortium({
       name: schema.name,
       ids: idsOf(banks),

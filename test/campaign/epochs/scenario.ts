@@ -50,13 +50,13 @@ export interface Scenario {
    * `maxDifferences` is what the honest banks' books differ in, all together, and so many keys more; the default of a
    * manifest when left out.
    */
-  readonly room?: number;
+  readonly differenceMargin?: number;
   /** Symbols that a bank sends or requests first when it has no estimate; `FIRST_SYMBOLS` when left out. */
   readonly initialSymbols?: number;
   /** Requires proofs, by the stand-in prover, of at most so many rows. */
   readonly provenRows?: number;
   /** The profile is private; the books of an epoch are then those of the one before, with changes. */
-  readonly guessing?: Omit<SimulatedOprfOptions, 'group' | 'onSend'>;
+  readonly oprf?: Omit<SimulatedOprfOptions, 'group' | 'onSend'>;
   /** The route of votes; when left out, it follows from the number of banks. */
   readonly votes?: VoteRoute;
   /** What it means that a bank lacks a record; a vote when left out. */
@@ -68,11 +68,11 @@ export interface Scenario {
   /** The bank that leads the first view; whoever it comes to be, when left out. */
   readonly firstLeader?: number;
   /** What follows on the epochs above: none when left out. */
-  readonly succession?: SuccessionPlan;
+  readonly reconfiguration?: ReconfigurationPlan;
 }
 
 /** How the consortium changes, between two epochs. */
-export interface SuccessionPlan {
+export interface ReconfigurationPlan {
   /** How many banks join; all of them are honest. */
   readonly joining: number;
   /** Banks that leave, by index; they sign nothing of the successor, and may sign the succession. */

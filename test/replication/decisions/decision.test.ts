@@ -12,7 +12,7 @@ import {
 import type { DecisionAdversary } from '../../../src/sim/decisions/adversaries.js';
 import { DecisionSimulation } from '../../../src/sim/decisions/simulation.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { simulatedVoters } from '../../campaign/decisions/campaign.js';
+import { simulatedVoters } from '../../campaign/decisions/run.js';
 import { codeOf } from '../../code-of.js';
 
 const QUESTION = { id: 'q', subject: 'whether' };

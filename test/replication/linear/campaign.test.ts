@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { drawScenarioFor, runReplication } from '../../campaign/replication/campaign.js';
 import { LINEAR_ADVERSARIES } from '../../campaign/replication/linear/adversaries.js';
 import { LINEAR } from '../../campaign/replication/linear/engine.js';
+import { drawScenarioFor, runReplication } from '../../campaign/replication/run.js';
 
 describe('the linear engine in the simulator', () => {
   it('keeps every guarantee under what seeds draw', () => {

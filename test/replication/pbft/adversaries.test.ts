@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { drawScenarioFor, runReplication } from '../../campaign/replication/campaign.js';
 import { GENERIC_ADVERSARIES } from '../../campaign/replication/generic-adversaries.js';
 import { PBFT } from '../../campaign/replication/pbft-adversaries.js';
+import { drawScenarioFor, runReplication } from '../../campaign/replication/run.js';
 
 describe('PBFT with a faulty replica, under crashes, partitions and bad links', () => {
   it.each(Object.keys({ ...PBFT.adversaries, ...GENERIC_ADVERSARIES }))(

@@ -2,33 +2,21 @@ import { describe, expect, it } from 'vitest';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { keysFrom } from '../../../src/protocol/local/consortium.js';
-import type { OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
+import { type OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
 import { guessBound } from '../../../src/protocol/oprf/terms.js';
 import { oprfTable } from '../../../src/report/html/run-tables.js';
 import { guessingAttack } from '../../../src/sim/adversaries/strategies/guessing.js';
 import { tellServerLies } from '../../../src/sim/adversaries/strategies/oprf.js';
 import { OprfRounds } from '../../../src/sim/hosts/oprf-rounds.js';
-import {
-  type Adversary,
-  adversaries,
-  type Consortium,
-  createConsortium,
-  type EpochRecord,
-  networkPreset,
-  Random,
-  resolveAdversary,
-  type SimulateOptions,
-  Simulation,
-  simulate,
-} from '../../../src/sim/index.js';
+import { type Adversary, adversaries, type Consortium, createConsortium, type EpochRecord, networkPreset, Random, resolveAdversary, type SimulateOptions, Simulation, simulate } from '../../../src/sim/index.js';
 import { OprfChecker } from '../../../src/sim/invariants/oprf.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
-import { Campaign } from '../../campaign/epochs/run.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../confidentiality/guess-search.js';
 import { AMOUNT, booksOf, POSITIONS, run, simulationOf, suite, truthOf } from '../run/disputed-fixture.js';
+import { EpochCampaign } from '../../campaign/epochs/run.js';
 
 const alike = (banks: number, records: number) => booksOf(banks, records, (truth) => truth);
 const AMPLE = { budget: 4, allowance: 40 };
@@ -289,7 +277,7 @@ describe('attacks on the OPRF', () => {
 
   it('cannot have a padded inclusion request passed on', () => {
     const strategies = ['greedy-guesser', 'guessed-records', 'padded-inclusion-request'];
-    const verdict = new Campaign(suite).run({
+    const verdict = new EpochCampaign(suite).run({
       ...calm,
       seed: 56,
       banks: 5,
@@ -297,27 +285,27 @@ describe('attacks on the OPRF', () => {
       records: 10,
       disputed: 0.5,
       byzantine: [{ bank: 4, strategies, trigger: { kind: 'always' } }],
-      guessing: { budget: 30, allowance: 90 },
+      oprf: { budget: 30, allowance: 90 },
     });
     expect(verdict.violations).toEqual([]);
     expect(verdict.acted).toContain('padded-inclusion-request');
   });
 
   it('run with a Byzantine bank that is short of OPRF outputs and whose digests are not those of its records', () => {
-    const verdict = new Campaign(suite).run({
+    const verdict = new EpochCampaign(suite).run({
       ...calm,
       records: 8,
       byzantine: [
         { bank: 3, strategies: ['guessed-records', 'false-row-commitment'], trigger: { kind: 'always' } },
       ],
-      guessing: { budget: 4, allowance: 24 },
+      oprf: { budget: 4, allowance: 24 },
     });
     expect(verdict.violations).toEqual([]);
   });
 
   it('are drawn by the campaign under private, beside all others', () => {
     const drawn = Array.from({ length: 3000 }, (_, seed) => drawScenario(seed)).filter(
-      ({ guessing }) => guessing,
+      ({ oprf: guessing }) => guessing,
     );
     const strategies = drawn.flatMap(({ byzantine }) => byzantine.flatMap((bank) => bank.strategies));
     expect(new Set(strategies)).toEqual(new Set(Object.keys(adversaries)));

@@ -4,17 +4,17 @@ import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
+import { guaranteeOf } from '../shrink.js';
 import { calm } from './calm-scenario.js';
 import { drawScenario } from './draw-scenario.js';
-import { Campaign, type Verdict } from './run.js';
+import { EpochCampaign, type EpochVerdict } from './run.js';
 import { honestOf, type Scenario } from './scenario.js';
-import { guaranteeOf } from './shrink.js';
 
 let suite: Suite;
-let campaign: Campaign;
+let campaign: EpochCampaign;
 beforeAll(async () => {
   suite = defaultSuite(await loadBls(), await loadRistretto());
-  campaign = new Campaign(suite, 500);
+  campaign = new EpochCampaign(suite, 500);
 });
 afterEach(() => {
   vi.restoreAllMocks();
@@ -25,7 +25,7 @@ const liar = (bank: number, strategy: string) => ({
   strategies: [strategy],
   trigger: { kind: 'always' } as const,
 });
-const run = (changes: Partial<Scenario>): Verdict => campaign.run({ ...calm, ...changes });
+const run = (changes: Partial<Scenario>): EpochVerdict => campaign.run({ ...calm, ...changes });
 
 describe('the scenarios of seeds', () => {
   const drawn = Array.from({ length: 1000 }, (_, i) => drawScenario(i + 1));
@@ -34,8 +34,10 @@ describe('the scenarios of seeds', () => {
     const count = (has: (scenario: Scenario) => unknown): number => drawn.filter(has).length;
     expect(count(({ crashes }) => crashes.some(({ disk }) => disk === 'lost'))).toBeGreaterThan(50);
     expect(count(({ outages }) => outages)).toBeGreaterThan(50);
-    expect(count(({ succession }) => succession?.late.length === 0)).toBeGreaterThan(40);
-    expect(count(({ succession }) => succession && succession.late.length > 0)).toBeGreaterThan(10);
+    expect(count(({ reconfiguration: succession }) => succession?.late.length === 0)).toBeGreaterThan(40);
+    expect(
+      count(({ reconfiguration: succession }) => succession && succession.late.length > 0),
+    ).toBeGreaterThan(10);
     expect(count(({ absence }) => absence === 'abstain')).toBeGreaterThan(200);
   });
 
@@ -119,7 +121,7 @@ describe('another manifest', () => {
   const succession = { joining: 1, leaving: [0], rekeyed: [2], late: [] };
 
   it('is followed by an epoch under it, whoever joins, leaves, or changes its keys', () => {
-    expect(run({ succession, byzantine: [liar(3, 'equivocate')] })).toMatchObject({
+    expect(run({ reconfiguration: succession, byzantine: [liar(3, 'equivocate')] })).toMatchObject({
       violations: [],
       succeeded: true,
     });
@@ -127,7 +129,7 @@ describe('another manifest', () => {
 
   it('and the next epoch under the old one do not both come, whoever is late', () => {
     for (const late of [[1], [1, 2]]) {
-      const verdict = run({ succession: { ...succession, late }, byzantine: [liar(3, 'equivocate')] });
+      const verdict = run({ reconfiguration: { ...succession, late }, byzantine: [liar(3, 'equivocate')] });
       expect(verdict).toMatchObject({ violations: [], succeeded: false });
     }
   });
@@ -135,7 +137,7 @@ describe('another manifest', () => {
   it('is found to come beside that epoch when a promise does not bind', () => {
     vi.spyOn(WriteAheadLog.prototype, 'isMuted').mockReturnValue(false);
     const contested = { ...succession, late: [1] };
-    expect(run({ succession: contested }).violations.map(guaranteeOf)).toContain('succession');
+    expect(run({ reconfiguration: contested }).violations.map(guaranteeOf)).toContain('succession');
   });
 });
 

@@ -24,7 +24,7 @@ import { networkOf } from './draw-scenario.js';
 import { honestOf, type Scenario } from './scenario.js';
 
 /** Banks under one manifest, and what they go through. */
-export interface Term {
+export interface Configuration {
   readonly scenario: Scenario;
   readonly ids: readonly string[];
   readonly keys: readonly BankKeys[];
@@ -42,9 +42,11 @@ export const idsOf = (banks: number): string[] => Array.from({ length: banks }, 
 /** What the manifests of a scenario have beside the defaults. */
 export const parametersOf = (scenario: Scenario): Partial<ProtocolParameters> => ({
   // Under `private` this is the default, which is left to the protocol so that the oracle checks it.
-  ...(!(scenario.guessing && scenario.statistics === 'none') && { statistics: scenario.statistics }),
+  ...(!(scenario.oprf && scenario.statistics === 'none') && { statistics: scenario.statistics }),
   ...(scenario.rateLimit === null ? {} : { disclosureRateLimit: scenario.rateLimit }),
-  ...(scenario.room === undefined ? {} : { maxDifferences: boundOf(scenario, scenario.room) }),
+  ...(scenario.differenceMargin === undefined
+    ? {}
+    : { maxDifferences: boundOf(scenario, scenario.differenceMargin) }),
 });
 
 /** As many keys as the honest banks' books of any epoch differ in, and `room` more; no fewer than a manifest may name. */
@@ -52,14 +54,14 @@ function boundOf(scenario: Scenario, room: number): number {
   const { epochs, banks, byzantine } = scenario;
   const honest = honestOf(banks, byzantine);
   const counts = Array.from({ length: epochs + 1 }, (_, epoch) => {
-    const { datasets } = booksOf(scenario, epoch);
-    return keysInQuestion(honest.map((bank) => datasets[bank]!));
+    const { datasets } = datasetsOf(scenario, epoch);
+    return countDifferingKeys(honest.map((bank) => datasets[bank]!));
   });
   return Math.max(MIN_DIFFERENCES, ...counts.map((count) => count + room));
 }
 
 /** Keys on which not all of these books are the same. */
-function keysInQuestion(books: readonly Dataset[]): number {
+function countDifferingKeys(books: readonly Dataset[]): number {
   const versions = new Map<string, Set<string>>();
   const holders = new Map<string, number>();
   for (const { entries } of books)
@@ -72,12 +74,12 @@ function keysInQuestion(books: readonly Dataset[]): number {
 }
 
 /** The books of an epoch. */
-export function booksOf(scenario: Scenario, epoch: number): GeneratedDatasets {
+export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets {
   const { banks, faults, records, divergence, disputed, noise, seed, absence = 'vote' } = scenario;
   const random = new Random(seed).fork(`data/${epoch}`);
   const honest = honestOf(banks, scenario.byzantine);
   const options = { banks, faults, records, divergence, disputed, noise, absence, random, honest };
-  const generated = scenario.guessing
+  const generated = scenario.oprf
     ? generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, change: 0.3 })[epoch]!
     : generate(options);
   return scenario.scattered ? scatter(generated, scenario.scattered, random.fork('scattered')) : generated;
@@ -100,51 +102,51 @@ function scatter(generated: GeneratedDatasets, share: number, random: Random): G
 }
 
 /** The change of a consortium's manifest after its last epoch, and what must hold of it. */
-export class Change {
+export class ReconfigurationRun {
   readonly #old: Manifest;
   readonly #honest: readonly number[];
-  readonly #next: Term & { readonly consortium: Consortium };
+  readonly #next: Configuration & { readonly consortium: Consortium };
   /** Another successor, which liars sign as well. */
   readonly #rival: Manifest;
-  #succession: Reconfiguration | null = null;
+  #reconfiguration: Reconfiguration | null = null;
 
   /**
-   * @param founding keys of the banks there are
+   * @param genesisKeys keys of the banks there are
    * @param spare so many other keys, always the same ones
    */
   constructor(
     private readonly simulation: Simulation,
     private readonly scenario: Scenario,
     private readonly suite: Suite,
-    private readonly founding: readonly BankKeys[],
+    private readonly genesisKeys: readonly BankKeys[],
     private readonly spare: (count: number) => readonly BankKeys[],
   ) {
     this.#old = simulation.consortium.manifest;
     this.#honest = honestOf(scenario.banks, scenario.byzantine);
-    this.#next = this.#termOf();
+    this.#next = this.#nextConfiguration();
     const { ids, keys } = this.#next;
-    this.#rival = this.#found(ids, keys, this.#next.scenario, 'rival').manifest;
+    this.#rival = this.#createConsortium(ids, keys, this.#next.scenario, 'rival').manifest;
   }
 
   /** All honest banks sign. @returns the term of the successor, if there is one, and what did not hold */
-  agree(): { readonly term: Term | null; readonly faults: readonly string[] } {
+  agree(): { readonly term: Configuration | null; readonly faults: readonly string[] } {
     const { simulation } = this;
-    const lineage = this.#followed(this.#honest[0]!);
+    const lineage = this.#historyOf(this.#honest[0]!);
     const { epoch } = lineage.chain;
     const faults = this.#honest
       .filter((bank) => !isSame(simulation.chainOf(bank), lineage.chain))
       .map((bank) => `agreement: bank-${bank} goes on elsewhere than its sealed epochs lead`);
-    const signatures = this.#honest.flatMap((bank) => this.#ask(bank, this.#successor, epoch));
-    if (this.#honest.some((bank) => this.#ask(bank, this.#rival, epoch).length > 0))
+    const signatures = this.#honest.flatMap((bank) => this.#requestSignature(bank, this.#successor, epoch));
+    if (this.#honest.some((bank) => this.#requestSignature(bank, this.#rival, epoch).length > 0))
       faults.push('succession: an honest bank signs two successors');
     const needed = new Random(this.scenario.seed).fork('signers').shuffle(signatures);
     const signers = needed.slice(0, this.#old.quorum);
-    if (this.#assembled(this.#rival, epoch, this.#forged(this.#rival, epoch)))
+    if (this.#assembled(this.#rival, epoch, this.#byzantineSignatures(this.#rival, epoch)))
       faults.push('succession: liars alone changed the manifest');
-    this.#succession = this.#assembled(this.#successor, epoch, signers);
-    if (!this.#succession)
+    this.#reconfiguration = this.#assembled(this.#successor, epoch, signers);
+    if (!this.#reconfiguration)
       return { term: null, faults: [...faults, 'termination: no quorum for a successor'] };
-    lineage.reconfigure(this.#succession);
+    lineage.reconfigure(this.#reconfiguration);
     return { term: { ...this.#next, chain: lineage.chain }, faults };
   }
 
@@ -156,11 +158,11 @@ export class Change {
   contest(late: readonly number[], datasets: readonly Dataset[]): string[] {
     const { epoch } = this.simulation.chainOf(this.#honest[0]!);
     const early = this.#honest.filter((bank) => !late.includes(bank));
-    const signatures = early.flatMap((bank) => this.#ask(bank, this.#successor, epoch));
+    const signatures = early.flatMap((bank) => this.#requestSignature(bank, this.#successor, epoch));
     const { deltaMs } = networkOf(this.scenario);
     const sealed = this.simulation.attemptEpoch(datasets, ATTEMPT * deltaMs);
-    signatures.push(...late.flatMap((bank) => this.#ask(bank, this.#successor, epoch)));
-    signatures.push(...this.#forged(this.#successor, epoch));
+    signatures.push(...late.flatMap((bank) => this.#requestSignature(bank, this.#successor, epoch)));
+    signatures.push(...this.#byzantineSignatures(this.#successor, epoch));
     // The banks that signed the succession take no part, so a quorum may need Byzantine banks, whose lists can omit honest dealers.
     const isBeyondTolerance = early.length + this.scenario.byzantine.length > this.scenario.faults;
     const isExcused = (violation: string): boolean =>
@@ -173,8 +175,8 @@ export class Change {
 
   /** A bank that joins follows the line from the founding on: it must lead to where those go on who are there. */
   follow(next: Simulation): string[] {
-    const lineage = this.#followed(this.#honest[0]!);
-    lineage.reconfigure(this.#succession!);
+    const lineage = this.#historyOf(this.#honest[0]!);
+    lineage.reconfigure(this.#reconfiguration!);
     const { scenario } = this.#next;
     const [teller, ...others] = honestOf(scenario.banks, scenario.byzantine);
     this.#sealAll(lineage, next, teller!);
@@ -187,28 +189,33 @@ export class Change {
     return this.#next.consortium.manifest;
   }
 
-  #termOf(): Term & { readonly consortium: Consortium } {
+  #nextConfiguration(): Configuration & { readonly consortium: Consortium } {
     const { scenario } = this;
-    const { joining, leaving, rekeyed } = scenario.succession!;
+    const { joining, leaving, rekeyed } = scenario.reconfiguration!;
     const staying = [...Array(scenario.banks).keys()].filter((bank) => !leaving.includes(bank));
     const spare = this.spare(joining + rekeyed.length);
     const added = Array.from({ length: joining }, (_, i) => scenario.banks + i);
     const ids = [...staying, ...added].map((bank) => `bank-${bank}`);
     const keys = [...staying, ...added].map((bank) => {
       const place = rekeyed.indexOf(bank);
-      return place < 0 ? (this.founding[bank] ?? spare[bank - scenario.banks]!) : spare[joining + place]!;
+      return place < 0 ? (this.genesisKeys[bank] ?? spare[bank - scenario.banks]!) : spare[joining + place]!;
     });
     const byzantine = scenario.byzantine
       .filter(({ bank }) => staying.includes(bank))
       .map((each) => ({ ...each, bank: staying.indexOf(each.bank) }));
-    const { outages, succession, ...rest } = scenario;
+    const { outages, reconfiguration: succession, ...rest } = scenario;
     const banks = ids.length;
     const calm = { partitions: [], unstable: null, crashes: [], healsAtMs: 0 };
     const next: Scenario = { ...rest, ...calm, banks, faults: maxFaults(banks), byzantine, epochs: 1 };
-    return { scenario: next, ids, keys, consortium: this.#found(ids, keys, next, 'successor') };
+    return { scenario: next, ids, keys, consortium: this.#createConsortium(ids, keys, next, 'successor') };
   }
 
-  #found(ids: readonly string[], keys: readonly BankKeys[], scenario: Scenario, name: string): Consortium {
+  #createConsortium(
+    ids: readonly string[],
+    keys: readonly BankKeys[],
+    scenario: Scenario,
+    name: string,
+  ): Consortium {
     return createConsortium({
       name,
       ids,
@@ -218,14 +225,14 @@ export class Change {
       random: new Random(scenario.seed).fork(name),
       parameters: { delta: networkOf(scenario).deltaMs, ...parametersOf(scenario) },
       keys,
-      guessing: scenario.guessing,
+      guessing: scenario.oprf,
       before: this.simulation.consortium,
-      newKey: this.scenario.succession!.newKey,
+      newKey: this.scenario.reconfiguration!.newKey,
     });
   }
 
   /** A bank's signature, if it may sign. */
-  #ask(bank: number, successor: Manifest, epoch: number): ReconfigurationSignature[] {
+  #requestSignature(bank: number, successor: Manifest, epoch: number): ReconfigurationSignature[] {
     try {
       const signature = this.simulation.signReconfiguration(bank, successor, epoch);
       return signature ? [signature] : [];
@@ -236,7 +243,7 @@ export class Change {
   }
 
   /** The signatures of all liars. */
-  #forged(successor: Manifest, epoch: number): ReconfigurationSignature[] {
+  #byzantineSignatures(successor: Manifest, epoch: number): ReconfigurationSignature[] {
     const digest = statementDigest(this.#old.consortiumId, reconfigurationStatement(epoch, successor));
     return this.scenario.byzantine.map(({ bank }) => {
       const { identity } = this.simulation.consortium.secrets[bank]!;
@@ -258,7 +265,7 @@ export class Change {
   }
 
   /** The line from the founding through all epochs that a bank's host tells of. */
-  #followed(bank: number): ConfigurationHistory {
+  #historyOf(bank: number): ConfigurationHistory {
     const lineage = new ConfigurationHistory(this.#old, this.suite);
     this.#sealAll(lineage, this.simulation, bank);
     return lineage;

@@ -1,9 +1,9 @@
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
-import type { EngineScenario } from '../consensus/scenario.js';
-import type { Scenario } from './scenario.js';
+import { maxFaults } from '../../src/protocol/config/quorum.js';
+import type { ConsensusScenario } from './consensus/scenario.js';
+import type { Scenario } from './epochs/scenario.js';
 
 /** Runs of a shrinking, at most, unless it is told otherwise. */
-const MOST_RUNS = 200;
+const MAX_RUNS = 200;
 
 /** The guarantee that a violation names: what stands before its first colon. */
 export const guaranteeOf = (violation: string): string => violation.split(':')[0]!;
@@ -19,7 +19,7 @@ export function shrink<S>(
   scenario: S,
   violations: (scenario: S) => readonly string[],
   smaller: (scenario: S) => Iterable<S>,
-  mostRuns = MOST_RUNS,
+  mostRuns = MAX_RUNS,
 ): S {
   const wanted = new Set(violations(scenario).map(guaranteeOf));
   let left = mostRuns;
@@ -40,13 +40,12 @@ export function shrink<S>(
 /** Fewer epochs, liars, strategies, crashes and faults of the network, banks and records. */
 export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   const { byzantine, records } = scenario;
-  if (scenario.succession) yield without(scenario, 'succession');
+  if (scenario.reconfiguration) yield without(scenario, 'succession');
   if (scenario.outages) yield without(scenario, 'outages');
   else if (scenario.epochs > 1) yield { ...scenario, epochs: 1 };
   if (scenario.firstLeader !== undefined) yield without(scenario, 'firstLeader');
-  if (scenario.guessing) yield without(scenario, 'guessing');
-  if (scenario.guessing?.crashes?.length)
-    yield { ...scenario, guessing: { ...scenario.guessing, crashes: [] } };
+  if (scenario.oprf) yield without(scenario, 'guessing');
+  if (scenario.oprf?.crashes?.length) yield { ...scenario, oprf: { ...scenario.oprf, crashes: [] } };
   if (scenario.farLinks) yield without(scenario, 'farLinks');
   if (scenario.compared) yield without(scenario, 'compared');
   for (const [i, each] of byzantine.entries())
@@ -60,13 +59,13 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   for (const chance of ['noise', 'divergence', 'disputed'] as const)
     if (scenario[chance] > 0) yield { ...scenario, [chance]: 0 };
   if (scenario.scattered) yield { ...scenario, scattered: 0 };
-  if (scenario.room !== undefined) yield without(scenario, 'room');
+  if (scenario.differenceMargin !== undefined) yield without(scenario, 'room');
   if (scenario.initialSymbols !== undefined) yield without(scenario, 'initialSymbols');
   if (scenario.rateLimit !== null) yield { ...scenario, rateLimit: null };
   // Proofs need aggregate statistics, so they go first.
   if (scenario.provenRows !== undefined) yield without(scenario, 'provenRows');
   else if (scenario.statistics !== 'none') yield { ...scenario, statistics: 'none' };
-  if (!scenario.succession && !scenario.outages && scenario.firstLeader === undefined)
+  if (!scenario.reconfiguration && !scenario.outages && scenario.firstLeader === undefined)
     yield* withFewerBanks(scenario);
   if (records > 1) yield { ...scenario, records: Math.floor(records / 2) };
   for (const [i, each] of byzantine.entries())
@@ -75,14 +74,14 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
 }
 
 /** The same of a run of agreement alone. */
-export function* smallerEngineScenarios(scenario: EngineScenario): Generator<EngineScenario> {
+export function* smallerConsensusScenarios(scenario: ConsensusScenario): Generator<ConsensusScenario> {
   yield* withFewerFaults(scenario);
   yield* withFewerBanks(scenario);
 }
 
 /** What both kinds of scenarios have. */
 type Faults = Pick<
-  Scenario & EngineScenario,
+  Scenario & ConsensusScenario,
   'banks' | 'faults' | 'loss' | 'duplicate' | 'reorder' | 'partitions' | 'unstable' | 'crashes'
 > & { readonly byzantine: readonly { readonly bank: number }[] };
 

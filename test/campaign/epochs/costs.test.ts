@@ -5,28 +5,28 @@ import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { slowestNetwork } from '../worst-case-networks.js';
 import { calm as quiet } from './calm-scenario.js';
-import { type Cost, overspent } from './costs.js';
-import { Campaign } from './run.js';
+import { type Cost, checkCost } from './costs.js';
+import { EpochCampaign } from './run.js';
 import type { Scenario } from './scenario.js';
 
 const HONEST: Cost = { bytes: 1000, ms: 100, views: 1 };
 
 describe('what liars cost the others', () => {
   it('is five times the bytes and three times the time of a run without one at most, in each view', () => {
-    expect(overspent({ bytes: 5000, ms: 300, views: 1 }, HONEST, 1)).toEqual([]);
-    expect(overspent({ bytes: 5001, ms: 300, views: 1 }, HONEST, 1)).toEqual([
+    expect(checkCost({ bytes: 5000, ms: 300, views: 1 }, HONEST, 1)).toEqual([]);
+    expect(checkCost({ bytes: 5001, ms: 300, views: 1 }, HONEST, 1)).toEqual([
       expect.stringMatching(/^cost: .* bytes/),
     ]);
-    expect(overspent({ bytes: 5000, ms: 301, views: 1 }, HONEST, 1)).toEqual([
+    expect(checkCost({ bytes: 5000, ms: 301, views: 1 }, HONEST, 1)).toEqual([
       expect.stringMatching(/^cost: .* ms/),
     ]);
-    expect(overspent({ bytes: 10_000, ms: 600, views: 2 }, HONEST, 1)).toEqual([]);
-    expect(overspent({ bytes: 10_001, ms: 601, views: 2 }, HONEST, 1)).toHaveLength(2);
+    expect(checkCost({ bytes: 10_000, ms: 600, views: 2 }, HONEST, 1)).toEqual([]);
+    expect(checkCost({ bytes: 10_001, ms: 601, views: 2 }, HONEST, 1)).toHaveLength(2);
   });
 
   it('grows by as much with each of them', () => {
-    expect(overspent({ bytes: 9000, ms: 500, views: 1 }, HONEST, 2)).toEqual([]);
-    expect(overspent({ bytes: 9001, ms: 501, views: 1 }, HONEST, 2)).toHaveLength(2);
+    expect(checkCost({ bytes: 9000, ms: 500, views: 1 }, HONEST, 2)).toEqual([]);
+    expect(checkCost({ bytes: 9001, ms: 501, views: 1 }, HONEST, 2)).toHaveLength(2);
   });
 
   it('is compared in a campaign with epochs of the same records, on links that take all of Δ', async () => {
@@ -38,9 +38,9 @@ describe('what liars cost the others', () => {
       compared: true,
       byzantine: [{ bank: 1, strategies: ['silent'], trigger: { kind: 'always' } }],
     };
-    expect(new Campaign(defaultSuite(await loadBls(), await loadRistretto())).run(calm).violations).toEqual(
-      [],
-    );
+    expect(
+      new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto())).run(calm).violations,
+    ).toEqual([]);
     const { regionsMs, deltaMs } = slowestNetwork(networkPreset('synchronous', { banks: 4 }), 4);
     expect(new Set(regionsMs!.flat())).toEqual(new Set([deltaMs - 1]));
   });
@@ -56,7 +56,7 @@ describe('a liar that leads first', () => {
   ])('breaks nothing and stays within these bounds as %s', async (name, more) => {
     const byzantine = [{ bank: 1, strategies: [name], trigger: { kind: 'always' } as const }];
     const scenario = { ...quiet, byzantine, firstLeader: 1, compared: true, ...more };
-    const { violations, acted } = new Campaign(defaultSuite(await loadBls(), await loadRistretto())).run(
+    const { violations, acted } = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto())).run(
       scenario,
     );
     expect([violations, [...acted]]).toEqual([[], [name]]);

@@ -1,7 +1,7 @@
 import { Random } from '../../../src/protocol/local/random.js';
 import { OPRF_BATCH_SIZE } from '../../../src/protocol/oprf/messages.js';
 import { OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
-import { drawCrashes, drawSuccession } from './recovery.js';
+import { drawCrashes, drawReconfiguration } from './recovery.js';
 import { honestOf, type Scenario } from './scenario.js';
 
 /** Every bank evaluates the OPRF for every record of every other, so datasets are small. */
@@ -33,15 +33,16 @@ export function withPrivateProfile(drawn: Scenario): Scenario {
   const crashes = drawCrashes(honestOf(banks, byzantine), 2 * latencyMs + 1, random.fork('crashes'));
   const mayChange = !outages && !drawn.provenRows && !drawn.crashes.some(({ disk }) => disk);
   const succession =
-    drawn.succession ?? (mayChange && random.chance(0.25) && { ...drawSuccession(drawn, random), late: [] });
+    drawn.reconfiguration ??
+    (mayChange && random.chance(0.25) && { ...drawReconfiguration(drawn, random), late: [] });
   return {
     ...drawn,
     // The private profile cannot have f = 0.
     faults: Math.max(1, faults),
     records,
     byzantine,
-    ...(succession && { succession: { ...succession, newKey: random.chance(0.3) } }),
-    guessing: {
+    ...(succession && { reconfiguration: { ...succession, newKey: random.chance(0.3) } }),
+    oprf: {
       budget: 1 + random.int(2 * records),
       allowance: random.chance(0.6) ? 3 * records : random.int(2 * records),
       epochsPerPeriod: random.fork('periods').pick([1, 1, 2, 100]),

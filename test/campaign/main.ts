@@ -12,14 +12,14 @@ import { parseArgs } from 'node:util';
 import { loadBls } from '../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../src/protocol/signing/suite.js';
-import { drawEngineScenario, EngineCampaign } from './consensus/run.js';
-import { drawDecisionScenario, runDecision, smallerDecisionScenarios } from './decisions/campaign.js';
+import { ConsensusCampaign, drawConsensusScenario } from './consensus/run.js';
+import { drawDecisionScenario, runDecision, smallerDecisionScenarios } from './decisions/run.js';
 import { drawScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
-import { Campaign } from './epochs/run.js';
-import { shrink, smallerEngineScenarios, smallerScenarios } from './epochs/shrink.js';
-import { drawScenarioFor, runReplication } from './replication/campaign.js';
+import { EpochCampaign } from './epochs/run.js';
 import { ENGINES } from './replication/engines.js';
+import { drawScenarioFor, runReplication } from './replication/run.js';
 import { smallerReplicationScenarios } from './replication/scenario.js';
+import { shrink, smallerConsensusScenarios, smallerScenarios } from './shrink.js';
 
 /** Shares of the runs that must have had this, or the campaign shows too little. */
 const LEAST = {
@@ -44,11 +44,11 @@ const ENOUGH_FOR_VARIANTS = 500;
 const SHRINKING = { decisions: 100, engine: 2000, epochs: 60, replication: 1000 };
 
 const engine = () => {
-  const campaign = new EngineCampaign();
+  const campaign = new ConsensusCampaign();
   return {
-    draw: drawEngineScenario,
+    draw: drawConsensusScenario,
     run: (scenario) => campaign.run(scenario),
-    smaller: smallerEngineScenarios,
+    smaller: smallerConsensusScenarios,
     least: LEAST.engine,
     mostRuns: SHRINKING.engine,
     facts: ({ views, crashes, torn }) => ({
@@ -84,7 +84,7 @@ const decisions = () => ({
 });
 
 const epochs = async () => {
-  const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
+  const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
   return {
     draw: drawScenario,
     run: (scenario) => campaign.run(scenario),
