@@ -11,7 +11,7 @@ import { bls } from '../dist/crypto/index.js';
 import { Node, verifyStore } from '../dist/node/index.js';
 import { defaultSuite } from '../dist/protocol/index.js';
 import { createConsortium, Random } from '../dist/sim/index.js';
-import { datasetsOf } from '../test/campaign/epochs/reconfiguration.js';
+import { datasetsOf } from '../test/campaign/epochs/inputs.js';
 
 const [epochs = 1000, keepEpochs = 20] = process.argv.slice(2).map(Number);
 const books = (epoch) =>

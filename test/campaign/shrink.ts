@@ -2,18 +2,18 @@ import { maxFaults } from '../../src/protocol/config/quorum.js';
 import type { ConsensusScenario } from './consensus/scenario.js';
 import type { Scenario } from './epochs/scenario.js';
 
-/** Runs of a shrinking, at most, unless it is told otherwise. */
+/** The default limit on the runs that shrinking one scenario may take. */
 const MAX_RUNS = 200;
 
-/** The guarantee that a violation names: what stands before its first colon. */
+/** Returns the guarantee that a violation names, which is the text before its first colon. */
 export const guaranteeOf = (violation: string): string => violation.split(':')[0]!;
 
 /**
- * Makes a failing scenario smaller for as long as it still breaks one of the same guarantees.
+ * Simplifies a failing scenario for as long as it still violates one of the same guarantees.
  *
- * @param violations runs a scenario and tells what it broke
- * @param smaller scenarios that are a little simpler than one, the greatest steps first
- * @returns the smallest that was found; the scenario itself if none is smaller, or if it does not fail
+ * @param violations runs a scenario and returns its violations
+ * @param smaller yields slightly simpler scenarios, the largest simplification first
+ * @returns the simplest failing scenario found, or `scenario` itself if it does not fail
  */
 export function shrink<S>(
   scenario: S,
@@ -37,14 +37,14 @@ export function shrink<S>(
   }
 }
 
-/** Fewer epochs, liars, strategies, crashes and faults of the network, banks and records. */
+/** Fewer epochs, Byzantine banks, strategies, crashes and faults of the network, banks and records. */
 export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   const { byzantine, records } = scenario;
-  if (scenario.reconfiguration) yield without(scenario, 'succession');
+  if (scenario.reconfiguration) yield without(scenario, 'reconfiguration');
   if (scenario.outages) yield without(scenario, 'outages');
   else if (scenario.epochs > 1) yield { ...scenario, epochs: 1 };
   if (scenario.firstLeader !== undefined) yield without(scenario, 'firstLeader');
-  if (scenario.oprf) yield without(scenario, 'guessing');
+  if (scenario.oprf) yield without(scenario, 'oprf');
   if (scenario.oprf?.crashes?.length) yield { ...scenario, oprf: { ...scenario.oprf, crashes: [] } };
   if (scenario.farLinks) yield without(scenario, 'farLinks');
   if (scenario.compared) yield without(scenario, 'compared');
@@ -59,7 +59,7 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   for (const chance of ['noise', 'divergence', 'disputed'] as const)
     if (scenario[chance] > 0) yield { ...scenario, [chance]: 0 };
   if (scenario.scattered) yield { ...scenario, scattered: 0 };
-  if (scenario.differenceMargin !== undefined) yield without(scenario, 'room');
+  if (scenario.differenceMargin !== undefined) yield without(scenario, 'differenceMargin');
   if (scenario.initialSymbols !== undefined) yield without(scenario, 'initialSymbols');
   if (scenario.rateLimit !== null) yield { ...scenario, rateLimit: null };
   // Proofs need aggregate statistics, so they go first.
@@ -91,13 +91,13 @@ const withoutAt = <T>(list: readonly T[], at: number): T[] => list.filter((_, i)
 function without(
   scenario: Scenario,
   part:
-    | 'succession'
+    | 'reconfiguration'
     | 'outages'
     | 'firstLeader'
     | 'farLinks'
     | 'compared'
-    | 'room'
-    | 'guessing'
+    | 'differenceMargin'
+    | 'oprf'
     | 'provenRows'
     | 'initialSymbols',
 ): Scenario {
@@ -122,7 +122,7 @@ function* withFewerBanks<S extends Faults>(scenario: S): Generator<S> {
   const banks = scenario.banks - 1;
   const faults = Math.min(scenario.faults, maxFaults(banks));
   // The private profile cannot have f = 0.
-  if ('guessing' in scenario && faults === 0) return;
+  if ('oprf' in scenario && faults === 0) return;
   const byzantine = scenario.byzantine.filter(({ bank }) => bank < banks);
   const isTooMany = byzantine.length > faults && scenario.byzantine.length <= scenario.faults;
   if (banks < 4 || isTooMany) return;

@@ -78,7 +78,7 @@ function engineScenario(seed, { harsh = false, isolated = false, crashes = 0 }) 
     banks: 4,
     faults: 1,
     votes: 'leader',
-    byzantine: [{ bank: liar, strategy: random.pick(['liar', 'lying-twins']) }],
+    byzantine: [{ bank: liar, strategy: random.pick(['equivocate', 'equivocating-twins']) }],
     crashes: crashPoints(crashes, honest, 40, random),
     healsAtMs,
     ...(isolated

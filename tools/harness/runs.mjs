@@ -12,7 +12,7 @@ import { oprfCost } from '../../dist/protocol/oprf/messages.js';
 import { Simulation } from '../../dist/sim/hosts/simulation.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
 import { drawScenario, networkOf } from '../../test/campaign/epochs/draw-scenario.js';
-import { datasetsOf } from '../../test/campaign/epochs/reconfiguration.js';
+import { datasetsOf } from '../../test/campaign/epochs/inputs.js';
 
 const calm = ({ seed, rows, divergence = 0.01 }, records) => ({
   seed,

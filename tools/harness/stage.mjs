@@ -24,7 +24,7 @@ import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { csvLine } from '../../dist/report/files/formats.js';
 import { EquivocationChecker, signaturesIn } from '../../dist/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../dist/sim/network/message-reader.js';
-import { datasetsOf, idsOf, parametersOf } from '../../test/campaign/epochs/reconfiguration.js';
+import { datasetsOf, idsOf, parametersOf } from '../../test/campaign/epochs/inputs.js';
 import { DISK, Member } from './member.mjs';
 import { Network } from './network.mjs';
 

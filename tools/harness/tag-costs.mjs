@@ -20,7 +20,7 @@ import { Random } from '../../dist/protocol/local/random.js';
 import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { Simulation } from '../../dist/sim/hosts/simulation.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
-import { datasetsOf, idsOf } from '../../test/campaign/epochs/reconfiguration.js';
+import { datasetsOf, idsOf } from '../../test/campaign/epochs/inputs.js';
 
 const number = (otherwise) => ({ type: 'string', default: String(otherwise) });
 const { values } = parseArgs({

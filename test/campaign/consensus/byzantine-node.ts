@@ -22,7 +22,10 @@ import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import type { ConsensusMessage } from './honest-node.js';
 
-/** What all liars of a run know and can do together: all that any of them heard, and every one's keys. */
+/**
+ * The Byzantine banks of a run, acting as one: they share their keys and every message that any of them
+ * received.
+ */
 export class Coalition {
   readonly #codec: Codec<Message>;
   readonly #tallies = new Map<string, VoteCollector>();
@@ -30,13 +33,13 @@ export class Coalition {
   readonly #certificates: QuorumCertificate[] = [];
   readonly #others = new Map<string, Uint8Array>();
   readonly #conspiracies = new Map<number, boolean>();
-  /** By view and bank, every timeout heard. */
+  /** Every timeout message received, by view and sender. */
   readonly #timeouts = new Map<number, Map<number, MessageOf<'timeout'>[]>>();
 
   constructor(
     readonly manifest: Manifest,
     readonly suite: Suite,
-    /** Of the liars, by index. */
+    /** The keys of the Byzantine banks, by index. */
     readonly secrets: ReadonlyMap<number, BankSecrets>,
     readonly random: Random,
   ) {
@@ -51,15 +54,17 @@ export class Coalition {
     return encode(this.#codec, message);
   }
 
-  sign(liar: number, statement: Statement): Uint8Array {
-    const { bls, identity } = this.secrets.get(liar)!;
+  sign(member: number, statement: Statement): Uint8Array {
+    const { bls, identity } = this.secrets.get(member)!;
     const digest = statementDigest(this.manifest.consortiumId, statement);
     return BLS_STATEMENTS.has(statement.type)
       ? this.suite.bls.sign(bls, digest)
       : this.suite.identity.sign(identity, digest);
   }
 
-  /** What a liar heard, or its core was about to say. Returns a certificate that the cabal can show now. */
+  /**
+   * Records a message that a member received or was about to send. Returns a certificate if it completes one.
+   */
   learn(from: number, message: ConsensusMessage): QuorumCertificate | null {
     switch (message.type) {
       case 'proposal-notice':
@@ -88,14 +93,17 @@ export class Coalition {
     return this.#values.length > 0 && this.random.chance(0.7) ? this.random.pick(this.#values) : made;
   }
 
-  /** Whether liars who lead this view tell all the same: that nothing was prepared before, and another value. */
+  /**
+   * Whether Byzantine leaders of this view consistently claim that nothing was prepared, and propose another
+   * value.
+   */
   conspires(view: number): boolean {
     const drawn = this.#conspiracies.get(view) ?? this.random.chance(0.2);
     this.#conspiracies.set(view, drawn);
     return drawn;
   }
 
-  /** The lie about a slot that all are told alike, so that a quorum may vote for it. */
+  /** Returns the false value that all banks are sent for a slot, so that a quorum may vote for it. */
   other({ view, index }: Slot): Uint8Array {
     const place = `${view}.${index}`;
     const value = this.#others.get(place) ?? this.value();
@@ -103,7 +111,7 @@ export class Coalition {
     return value;
   }
 
-  /** A prepare certificate that may be reported in this view, or none; sometimes one that is moved to a slot of it. */
+  /** Picks a prepare certificate to report in this view, or none. Sometimes its slot is forged. */
   reported(view: number): QuorumCertificate | null {
     const known = this.#certificates.filter(({ phase, slot }) => phase === 'prepare' && slot.view <= view);
     if (this.random.chance(0.4) || known.length === 0) return null;
@@ -116,23 +124,24 @@ export class Coalition {
     return this.#certificates.length > 0 ? this.random.pick(this.#certificates) : null;
   }
 
-  /** Votes of every liar for a value in a slot, in both phases. */
+  /** Returns every member's votes for a value in a slot, in both phases. */
   votesFor(
     ballot: Pick<Ballot, 'slot' | 'value'>,
-  ): { readonly liar: number; readonly vote: MessageOf<'vote'> }[] {
-    return [...this.secrets.keys()].flatMap((liar) =>
+  ): { readonly member: number; readonly vote: MessageOf<'vote'> }[] {
+    return [...this.secrets.keys()].flatMap((member) =>
       (['prepare', 'commit'] as const).map((phase) => {
         const { slot, value } = ballot;
         const own: Ballot = { phase, epoch: 0, slot, value, electorate: null };
-        const signature = this.sign(liar, ballotStatement(own, this.manifest.size));
-        return { liar, vote: { type: 'vote', ...own, holdings: null, signature } };
+        const signature = this.sign(member, ballotStatement(own, this.manifest.size));
+        return { member, vote: { type: 'vote', ...own, holdings: null, signature } };
       }),
     );
   }
 
   /**
-   * A proof that a view ended, of whichever quorum of timeouts, liars saying what they like, perhaps without the
-   * certificate of the highest slot reported, which proves nothing; null without enough.
+   * Builds a timeout certificate from a random quorum of timeouts, with arbitrary reports from the members.
+   * It may lack the quorum certificate of the highest reported slot, which makes it invalid. Returns null
+   * without a quorum.
    */
   justification(view: number): TimeoutCertificate | null {
     const { manifest, suite, random, secrets } = this;
@@ -169,7 +178,8 @@ export class Coalition {
     const tally = known ?? new VoteCollector(this.manifest, this.suite, { phase, epoch: 0, slot, value });
     this.#tallies.set(name, tally);
     if (!known)
-      for (const { liar, vote: own } of this.votesFor(vote)) if (own.phase === phase) tally.add(liar, own);
+      for (const { member, vote: own } of this.votesFor(vote))
+        if (own.phase === phase) tally.add(member, own);
     tally.add(from, vote);
     const certificate = tally.certify();
     if (certificate) this.#certificates.push(certificate);
@@ -177,74 +187,76 @@ export class Coalition {
   }
 }
 
-/** What a liar says instead of and beside what its core wants to say. */
+/**
+ * Returns the messages that a Byzantine bank sends instead of, and in addition to, those of its honest core.
+ */
 export function lie(
-  cabal: Coalition,
-  liar: number,
+  coalition: Coalition,
+  member: number,
   leader: (view: number) => number,
   heard: { readonly from: number; readonly message: ConsensusMessage } | null,
   outgoing: readonly OutgoingMessage[],
 ): OutgoingMessage[] {
-  const { random, manifest } = cabal;
-  const others = [...manifest.banks.keys()].filter((bank) => bank !== liar);
+  const { random, manifest } = coalition;
+  const others = [...manifest.banks.keys()].filter((bank) => bank !== member);
   const some = (): number[] => others.filter(() => random.chance(0.5));
   const said: OutgoingMessage[] = [];
   const say = (to: readonly number[], message: ConsensusMessage): void => {
-    const bytes = cabal.bytes(message);
+    const bytes = coalition.bytes(message);
     for (const bank of to) said.push({ to: bank, bytes });
   };
   const show = (certificate: QuorumCertificate | null): void => {
-    // To those who voted for it: the others may be told another thing.
+    // Mostly send it to the banks that voted for it, so that the others can be sent something else.
     const to = others.filter((bank) => random.chance(certificate?.signers.includes(bank) ? 0.9 : 0.25));
     if (certificate) say(to, { type: 'certificate', certificate });
   };
-  if (heard) show(cabal.learn(heard.from, heard.message));
+  if (heard) show(coalition.learn(heard.from, heard.message));
   for (const { to, bytes } of outgoing) {
-    const message = cabal.read(bytes);
-    show(cabal.learn(liar, message));
+    const message = coalition.read(bytes);
+    show(coalition.learn(member, message));
     if (random.chance(0.15)) continue;
-    for (const version of versions(cabal, liar, message)) say([to], version);
+    for (const version of versions(coalition, member, message)) say([to], version);
   }
   if (heard?.message.type === 'proposal-notice') {
     const { slot, subject } = heard.message;
-    const value = random.chance(0.8) ? subject : cabal.value();
-    for (const { vote } of cabal.votesFor({ slot, value }).filter((each) => each.liar === liar))
-      if (leader(slot.view) !== liar) say([leader(slot.view)], vote);
+    const value = random.chance(0.8) ? subject : coalition.value();
+    for (const { vote } of coalition.votesFor({ slot, value }).filter((each) => each.member === member))
+      if (leader(slot.view) !== member) say([leader(slot.view)], vote);
   }
-  const old = random.chance(0.1) ? cabal.certificate() : null;
+  const old = random.chance(0.1) ? coalition.certificate() : null;
   if (old) say(some(), { type: 'certificate', certificate: old });
   return said;
 }
 
-/** What one receiver is told: this, or another thing in its place, or both. */
-function versions(cabal: Coalition, liar: number, message: ConsensusMessage): ConsensusMessage[] {
-  const { random } = cabal;
-  const conspires = message.type === 'proposal-notice' && cabal.conspires(message.slot.view);
+/** Returns the messages for one receiver: the original, a forgery, or both. */
+function versions(coalition: Coalition, member: number, message: ConsensusMessage): ConsensusMessage[] {
+  const { random } = coalition;
+  const conspires = message.type === 'proposal-notice' && coalition.conspires(message.slot.view);
   if (message.type === 'proposal-notice' && (conspires || random.chance(0.5))) {
-    const subject = conspires ? cabal.other(message.slot) : cabal.value();
-    const signature = cabal.sign(liar, proposalStatement(0, message.slot, subject));
+    const subject = conspires ? coalition.other(message.slot) : coalition.value();
+    const signature = coalition.sign(member, proposalStatement(0, message.slot, subject));
     const other = { ...message, subject, signature };
     return !conspires && random.chance(0.2) ? [message, other] : [other];
   }
   if (message.type === 'timeout') {
-    const certificate = cabal.reported(message.view);
-    const signature = cabal.sign(liar, timeoutStatement(0, message.view, certificate?.slot ?? null));
+    const certificate = coalition.reported(message.view);
+    const signature = coalition.sign(member, timeoutStatement(0, message.view, certificate?.slot ?? null));
     return [{ ...message, certificate, signature }];
   }
   if (
     message.type === 'new-view' &&
     message.view > 0 &&
-    (cabal.conspires(message.view) || random.chance(0.7))
+    (coalition.conspires(message.view) || random.chance(0.7))
   ) {
-    const justification = cabal.justification(message.view - 1);
+    const justification = coalition.justification(message.view - 1);
     return justification ? [{ ...message, justification }] : [message];
   }
   if (message.type === 'vote' && random.chance(0.5)) {
-    const value = cabal.value();
+    const value = coalition.value();
     const ballot = { ...message, value };
     return [
       message,
-      { ...ballot, signature: cabal.sign(liar, ballotStatement(ballot, cabal.manifest.size)) },
+      { ...ballot, signature: coalition.sign(member, ballotStatement(ballot, coalition.manifest.size)) },
     ];
   }
   return [message];

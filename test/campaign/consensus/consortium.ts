@@ -13,14 +13,14 @@ import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { withVoteRoute } from '../../../src/sim/hosts/vote-route.js';
 import type { simulatedSuite } from './signatures.js';
 
-/** Banks that agree on values which mean nothing, with keys that only the simulation can sign with. */
+/** A consortium for consensus on opaque values, with simulated signatures. */
 export interface ConsensusConsortium {
   readonly manifest: Manifest;
   readonly secrets: readonly BankSecrets[];
   readonly suite: ReturnType<typeof simulatedSuite>;
 }
 
-/** So many banks; always the same ones. */
+/** Creates a consortium of this size. The result is deterministic. */
 export function consensusConsortium(
   suite: ConsensusConsortium['suite'],
   banks: number,

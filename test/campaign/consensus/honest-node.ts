@@ -32,7 +32,6 @@ import type { EpochMessage, MessageOf } from '../../../src/protocol/wire/message
 import { addressOf, type EpochProgress, routeOf } from '../../../src/protocol/wire/routing.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 
-/** What an {@link ConsensusCore} is made of. */
 export interface EngineOptions {
   readonly manifest: Manifest;
   readonly suite: Suite;
@@ -40,9 +39,9 @@ export interface EngineOptions {
   readonly index: number;
   /** Every bank, the leader of view 0 first. */
   readonly schedule: readonly number[];
-  /** A value that it proposes when it leads and is free to: 32 bytes. */
+  /** Returns a 32-byte value to propose when this bank leads and no value must be repeated. */
   readonly value: () => Uint8Array;
-  /** Whether anything may be agreed on it: what attesters check of a draft's contents. */
+  /** The validity predicate. It stands for the checks that attesters make on a draft. */
   readonly valid: (value: Uint8Array) => boolean;
   readonly onDecided: (value: Uint8Array) => void;
   readonly onView: (view: number) => void;
@@ -50,13 +49,16 @@ export interface EngineOptions {
 }
 
 const REDRAFT_TIMER = 'redraft';
-/** What travels: a proposal is its notice, which is a signed proposal without its contents. */
+/**
+ * The messages of this campaign. A proposal notice, a signed proposal without contents, stands for the
+ * proposal.
+ */
 export type ConsensusMessage = MessageOf<'new-view' | 'proposal-notice' | 'vote' | 'certificate' | 'timeout'>;
 
 /**
- * Agreement with its safety rules, pacemaker, log and certificates, as a bank runs them, on opaque values: the application
- * on top does no more than propose, look whether a value is valid, and vote. A leader that gets nowhere proposes another
- * value in the next slot of its view, as one does whose draft is not attested.
+ * Runs the real consensus component, with its safety rules, pacemaker, log and certificates, on opaque
+ * values. The application only proposes, checks validity and votes. A leader that makes no progress proposes
+ * another value in the next slot of its view, as a real leader does whose draft is not attested.
  */
 export class ConsensusCore implements ConsensusApplication {
   readonly #outbox = new Outbox();
@@ -67,13 +69,13 @@ export class ConsensusCore implements ConsensusApplication {
   readonly #proposals: ProposalTracker;
   readonly #early: EarlyMessages;
   readonly #chain: ChainState;
-  /** Values (hex) that were proposed or prepared: this bank knows what they stand for. */
+  /** The values, in hex, that this bank has seen proposed or prepared. */
   readonly #held = new Set<string>();
   #nextIndex = 0;
-  /** Whether the Open of the current view came. */
+  /** Whether the new-view message of the current view has arrived. */
   #opened = false;
 
-  /** @param log of an earlier run */
+  /** @param log the write-ahead log to recover from */
   constructor(
     private readonly options: EngineOptions,
     log: readonly Uint8Array[] = [],
@@ -127,7 +129,7 @@ export class ConsensusCore implements ConsensusApplication {
     return this.#settle();
   }
 
-  // Application of agreement
+  // The application's side of consensus.
 
   leader(view: number): number {
     return leaderOf(this.#chain, view);
@@ -142,7 +144,7 @@ export class ConsensusCore implements ConsensusApplication {
     onView(view);
     if (justification?.certificate) this.#held.add(toHex(justification.certificate.value));
     if (this.leader(view) !== index) return;
-    // The VRF and its signature are the business of the drafts that are left out here.
+    // The VRF proof and its signature belong to the proposal phase, which this campaign leaves out.
     const proofs = {
       proof: new Uint8Array(80),
       saltProof: new Uint8Array(80),
@@ -163,7 +165,7 @@ export class ConsensusCore implements ConsensusApplication {
     this.options.onDecided(value);
   }
 
-  /** Leader: the value that must be repeated, else one of its own, in the next slot of the view. */
+  /** As leader, proposes in the next slot the value that must be repeated, or else a new one. */
   #propose(): void {
     const { manifest, value } = this.options;
     const view = this.#agreement.view;
@@ -181,7 +183,7 @@ export class ConsensusCore implements ConsensusApplication {
     this.#courier.broadcast({ type: 'proposal-notice', epoch: 0, slot, subject, signature });
   }
 
-  // Messages, as a bank and its epoch hand them on
+  // Message handling, as in a bank and its epoch.
 
   get #progress(): EpochProgress {
     const { view, decision } = this.#agreement;
@@ -271,7 +273,7 @@ export class ConsensusCore implements ConsensusApplication {
     }
   }
 
-  /** As a bank does: what is refused with a typed error changes nothing. */
+  /** Ignores a message that is refused with a typed error, as a bank does. */
   #guard(action: () => void): void {
     try {
       action();
@@ -282,8 +284,8 @@ export class ConsensusCore implements ConsensusApplication {
 }
 
 /**
- * The message as it is kept before its time. A notice stands for the proposal of W whose contents are left out here; the real
- * one comes with them, and is kept for that, where a mere notice would not be.
+ * Returns the form in which an early message is buffered. A notice stands for a full proposal here, so it is
+ * buffered as one; a real bank would drop an early notice.
  */
 function withContents(message: ConsensusMessage): EpochMessage {
   if (message.type !== 'proposal-notice') return message;

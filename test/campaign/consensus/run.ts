@@ -15,53 +15,50 @@ import {
   type SimNode,
   World,
 } from '../../../src/sim/network/world.js';
+import { violationOf } from '../campaign.js';
+import { networkOf } from '../epochs/draw-scenario.js';
 import { Coalition, lie } from './byzantine-node.js';
 import { type ConsensusConsortium, consensusConsortium } from './consortium.js';
 import { ConsensusCore } from './honest-node.js';
-import { type ConsensusScenario, type ConsensusStrategy, engineNetworkOf } from './scenario.js';
+import type { ConsensusScenario, ConsensusStrategy } from './scenario.js';
 import { simulatedSuite } from './signatures.js';
 
-export {
-  CONSENSUS_STRATEGIES,
-  type ConsensusScenario,
-  type ConsensusStrategy,
-  drawConsensusScenario,
-} from './scenario.js';
-
-/** What came of it. */
+/** The result of one scenario. */
 export interface ConsensusVerdict {
   readonly violations: readonly string[];
-  /** Views that honest banks entered. */
+  /** The number of views that honest banks entered. */
   readonly views: number;
   readonly crashes: number;
   readonly torn: number;
 }
 
-/** Nothing may be agreed on a value that begins with this. */
+/** A value that starts with this byte is invalid, and must never be decided. */
 const INVALID = 0xff;
 const PATIENCE = 100_000;
 const MAX_EVENTS = 400_000;
-/** Losses of memory in a run, at most: two liars that answer each other's beginnings would never come to an end. */
+/**
+ * Limits how often a bank forgets its log. Otherwise two such banks would answer each other's restarts for
+ * ever.
+ */
 const MOST_LOSSES = 20;
-/** Instead of an instance's number: for both. */
+/** Addresses both instances of a pair of twins. */
 const BOTH = 0xff;
 
-/** Runs agreement alone, with {@link simulatedSuite} for cryptography. */
+/** Runs consensus alone, with {@link simulatedSuite} for cryptography. */
 export class ConsensusCampaign {
   readonly #suite = simulatedSuite();
   readonly #known = new Map<string, ConsensusConsortium>();
 
-  /** @param patience how long agreement may take after everything has healed, in Δ */
+  /** @param patience the time, in Δ, that consensus may take after the network has healed */
   constructor(private readonly patience = PATIENCE) {}
 
-  /** Runs a scenario. Never throws: what is thrown inside is a violation, too. */
+  /** Runs a scenario. An exception is reported as a violation. */
   run(scenario: ConsensusScenario): ConsensusVerdict {
     const run = new ConsensusRun(scenario, this.#consortiumOf(scenario));
     try {
       run.toTheEnd(this.patience);
     } catch (error) {
-      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      run.violations.push(`error: ${text.split('\n').slice(0, 4).join(' | ')}`);
+      run.violations.push(violationOf(error));
     }
     const { violations, views, hosts } = run;
     const crashes = hosts.reduce((sum, host) => sum + host.crashes, 0);
@@ -70,7 +67,7 @@ export class ConsensusCampaign {
   }
 
   #consortiumOf({ banks, faults, ...rest }: ConsensusScenario): ConsensusConsortium {
-    const { deltaMs } = engineNetworkOf({ banks, faults, ...rest });
+    const { deltaMs } = networkOf({ banks, ...rest });
     const name = `${banks}/${faults}/${deltaMs}/${rest.votes}`;
     const known =
       this.#known.get(name) ?? consensusConsortium(this.#suite, banks, faults, deltaMs, rest.votes);
@@ -79,7 +76,7 @@ export class ConsensusCampaign {
   }
 }
 
-/** One run: its nodes, and the judge of what they do. */
+/** One run, with its nodes and its invariant checks. */
 class ConsensusRun {
   readonly violations: string[] = [];
   views = 0;
@@ -89,7 +86,7 @@ class ConsensusRun {
   readonly #honest: ReadonlySet<number>;
   readonly #order: readonly number[];
   readonly #world: World;
-  readonly #cabal: Coalition;
+  readonly #coalition: Coalition;
   readonly #sides = new Map<number, readonly number[]>();
   /** Honest banks that decided and have not crashed since. */
   readonly #finished = new Set<number>();
@@ -101,13 +98,13 @@ class ConsensusRun {
   ) {
     const { manifest, secrets, suite } = consortium;
     this.#random = new Random(scenario.seed);
-    this.#network = engineNetworkOf(scenario);
-    const liars = new Map(scenario.byzantine.map(({ bank, strategy }) => [bank, strategy]));
+    this.#network = networkOf(scenario);
+    const byzantine = new Map(scenario.byzantine.map(({ bank, strategy }) => [bank, strategy]));
     const banks = [...manifest.banks.keys()];
-    this.#honest = new Set(banks.filter((bank) => !liars.has(bank)));
+    this.#honest = new Set(banks.filter((bank) => !byzantine.has(bank)));
     this.#order = this.#random.fork('leaders').shuffle(banks);
-    const keys = new Map([...liars.keys()].map((bank) => [bank, secrets[bank]!]));
-    this.#cabal = new Coalition(manifest, suite, keys, this.#random.fork('cabal'));
+    const keys = new Map([...byzantine.keys()].map((bank) => [bank, secrets[bank]!]));
+    this.#coalition = new Coalition(manifest, suite, keys, this.#random.fork('cabal'));
     const read = createMessageReader(manifest.size);
     const ids = manifest.banks.map(({ id }) => id);
     const facts = {
@@ -122,8 +119,8 @@ class ConsensusRun {
       this.violations.push(`${guarantee}: ${what}`),
     );
     const nodes = banks.map((bank): SimNode => {
-      const strategy = liars.get(bank);
-      if (strategy) return this.#liar(bank, strategy);
+      const strategy = byzantine.get(bank);
+      if (strategy) return this.#byzantineNode(bank, strategy);
       return observeNode(this.#honestNode(bank), (effects) => {
         for (const { bytes } of effects.send) watch.onMessage(bank, read(bytes)!);
         return effects;
@@ -144,7 +141,7 @@ class ConsensusRun {
     const maxTimeMs = healsAtMs + healedAtMs(this.#network) + patience * this.#network.deltaMs;
     const end = this.#world.run({ until: done, maxTimeMs, maxEvents: MAX_EVENTS });
     if (end !== 'done') this.violations.push(`termination: ${end} in view ${this.views}`);
-    // What is under way may still make somebody decide otherwise, or contradict itself.
+    // Messages in flight may still cause a different decision or an equivocation.
     this.#world.run({ maxTimeMs: this.#world.now + 20 * this.#network.deltaMs, maxEvents: MAX_EVENTS });
   }
 
@@ -192,7 +189,9 @@ class ConsensusRun {
     this.#decided = name;
   }
 
-  /** Which instance of twins each honest bank talks to in a view: the same of all of them. */
+  /**
+   * Returns, for each honest bank, which of two twins it talks to in a view. All pairs of twins split alike.
+   */
   #sidesOf(view: number): readonly number[] {
     const known = this.#sides.get(view);
     if (known) return known;
@@ -214,11 +213,11 @@ class ConsensusRun {
     return host;
   }
 
-  #liar(bank: number, strategy: ConsensusStrategy): SimNode {
+  #byzantineNode(bank: number, strategy: ConsensusStrategy): SimNode {
     if (strategy === 'silent') return SILENT_NODE;
     const random = this.#random.fork(`liar/${bank}`);
-    const lies = strategy === 'liar' || strategy === 'lying-twins';
-    const instances = strategy === 'twins' || strategy === 'lying-twins' ? 2 : 1;
+    const lies = strategy === 'equivocate' || strategy === 'equivocating-twins';
+    const instances = strategy === 'twins' || strategy === 'equivocating-twins' ? 2 : 1;
     let view = 0;
     const moved = (entered: number): void => {
       view = Math.max(view, entered);
@@ -226,7 +225,8 @@ class ConsensusRun {
     const cores = Array.from({ length: instances }, () => this.#core(bank, random, undefined, moved));
     const talks = (instance: number, other: number): boolean =>
       instances === 1 || !this.#honest.has(other) || this.#sidesOf(view)[other] === instance;
-    // Among liars every message says of which instance it is: twins take those of their own side.
+    // A message between Byzantine banks names the instance that sent it, so that each twin hears only its own
+    // side.
     const tagged = (instance: number, send: readonly OutgoingMessage[]): OutgoingMessage[] =>
       send.map(({ to, bytes }) => ({
         to,
@@ -237,7 +237,7 @@ class ConsensusRun {
     const told = (instance: number, effects: Effects, heard: Parameters<typeof lie>[3]): NodeEffects => {
       const send = effects.send.filter(({ to }) => talks(instance, to));
       const timers = effects.timers.map(({ id, after }) => ({ id: `${instance}/${id}`, after }));
-      const said = lies ? lie(this.#cabal, bank, this.#leader, heard, send) : send;
+      const said = lies ? lie(this.#coalition, bank, this.#leader, heard, send) : send;
       return { send: tagged(instance, said), timers };
     };
     let losses = strategy === 'amnesia' ? MOST_LOSSES : 0;
@@ -253,7 +253,7 @@ class ConsensusRun {
         const forgotten = forget();
         const side = this.#honest.has(from) ? BOTH : received[0]!;
         const bytes = this.#honest.has(from) ? received : received.subarray(1);
-        const heard = lies ? { from, message: this.#cabal.read(bytes) } : null;
+        const heard = lies ? { from, message: this.#coalition.read(bytes) } : null;
         const hearing = [...cores.keys()].filter(
           (instance) => talks(instance, from) && (instances === 1 || side === BOTH || side === instance),
         );

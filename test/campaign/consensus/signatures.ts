@@ -6,12 +6,12 @@ import { identity as ed25519 } from '../../../src/crypto/keys/identity.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 
 /**
- * Signatures for campaigns that run the engine of agreement alone, thousands of times faster than real ones. A signature
- * is a hash of the secret key and the message, an aggregate the exclusive or of its parts, and who verifies looks the
- * secret up: nobody in a simulation can sign without the key, and outside of one it proves nothing at all. Public keys and
- * proofs of possession are real ones, for nothing else is taken into a manifest; each is made once.
+ * Simulated signatures for the consensus campaign, thousands of times faster than real ones. A signature is a
+ * hash of the secret key and the message, an aggregate is the exclusive or of its parts, and the verifier
+ * looks up the secret key. They are unforgeable within a simulation and worthless outside it. Public keys and
+ * proofs of possession are real, because a manifest accepts no others.
  *
- * There is no VRF and no dispersal: the engine uses none.
+ * There is no VRF and no dispersal, since consensus uses neither.
  */
 export function simulatedSuite(): Suite {
   const secrets = new Map<string, Uint8Array>();
@@ -38,7 +38,7 @@ export function simulatedSuite(): Suite {
       const name = toHex(secret);
       const key = publicKeys.get(name) ?? nobleBls.publicKey(reduced(secret));
       publicKeys.set(name, key);
-      // A copy: whoever asked may overwrite what it gave.
+      // Return a copy, because the caller may overwrite it.
       secrets.set(toHex(key), secret.slice());
       return key;
     },
@@ -87,7 +87,7 @@ export function simulatedSuite(): Suite {
   return { bls, identity } as unknown as Suite;
 }
 
-/** Any 32 bytes as a secret key of BLS: below the order of the group, which has 255 bits. */
+/** Reduces 32 bytes to a BLS secret key, below the 255-bit group order. */
 function reduced(secret: Uint8Array): Uint8Array {
   const key = secret.slice();
   key[0]! &= 0x3f;

@@ -5,6 +5,7 @@ import { DECISION_CHOICES } from '../../../src/replication/decisions/votes.js';
 import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../../src/sim/decisions/adversaries.js';
 import { DecisionSimulation } from '../../../src/sim/decisions/simulation.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { violationOf } from '../campaign.js';
 import { simulatedAuthenticators } from '../replication/authenticators.js';
 
 /** The parameters of one simulated decision. */
@@ -145,7 +146,7 @@ export function runDecision(scenario: DecisionScenario): DecisionVerdict {
     if (!simulation.isFinal)
       checker.violations.add('termination: honest banks of one opinion do not all get a certificate');
   } catch (error) {
-    checker.violations.add(`error: ${String(error)}`);
+    checker.violations.add(violationOf(error));
   }
   return {
     violations: [...checker.violations],

@@ -1,6 +1,6 @@
 import type { Scenario } from './scenario.js';
 
-/** Four banks with small books, of which none lies, on a network that keeps Δ. */
+/** Four honest banks with small datasets on a synchronous network. */
 export const calm: Scenario = {
   seed: 3,
   banks: 4,

@@ -6,18 +6,19 @@ import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { Network } from '../../../src/sim/network/network.js';
 import { sweep } from '../../sweep.js';
+import { ConsensusCampaign } from '../consensus/run.js';
 import {
   CONSENSUS_STRATEGIES,
-  ConsensusCampaign,
   type ConsensusScenario,
   type ConsensusStrategy,
   drawConsensusScenario,
-} from '../consensus/run.js';
+} from '../consensus/scenario.js';
 import { guaranteeOf, shrink, smallerConsensusScenarios, smallerScenarios } from '../shrink.js';
 import { calm } from './calm-scenario.js';
-import { drawScenario, networkOf, type Scenario, VARIANTS, variantOf } from './draw-scenario.js';
-import { datasetsOf } from './reconfiguration.js';
+import { drawScenario, networkOf, VARIANTS, variantOf } from './draw-scenario.js';
+import { datasetsOf } from './inputs.js';
 import { EpochCampaign } from './run.js';
+import type { Scenario } from './scenario.js';
 
 const seeds = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, i) => from + i);
@@ -33,13 +34,13 @@ describe('the scenarios of seeds', () => {
     }
   });
 
-  it('never have more liars than faults to bear, crash no liar, and heal', () => {
+  it('never have more than f Byzantine banks, crash only honest banks, and heal', () => {
     for (const { banks, faults, byzantine, crashes, partitions, unstable, healsAtMs } of drawn) {
       expect(banks).toBeGreaterThanOrEqual(3 * faults + 1);
       expect(byzantine.length).toBeLessThanOrEqual(faults);
-      const liars = byzantine.map(({ bank }) => bank);
-      expect(new Set(liars).size).toBe(liars.length);
-      for (const { bank } of crashes) expect(liars).not.toContain(bank);
+      const faulty = byzantine.map(({ bank }) => bank);
+      expect(new Set(faulty).size).toBe(faulty.length);
+      for (const { bank } of crashes) expect(faulty).not.toContain(bank);
       for (const { untilMs } of partitions) expect(untilMs).toBeLessThanOrEqual(healsAtMs);
       if (unstable) expect(unstable.untilMs).toBeLessThanOrEqual(healsAtMs);
     }
@@ -96,7 +97,7 @@ describe('agreement alone', () => {
     expect(share(runs, ({ torn }) => torn > 0)).toBeGreaterThan(0.05);
   }, 240_000);
 
-  /** With one liar more than there may be, of four banks. */
+  /** With more than f Byzantine banks, of four banks. */
   const overrun = (seed: number, strategy: ConsensusStrategy): ConsensusScenario => {
     const calm = {
       loss: 0,
@@ -111,11 +112,14 @@ describe('agreement alone', () => {
     return { ...drawConsensusScenario(seed), banks: 4, faults: 1, ...calm, byzantine };
   };
 
-  it.each(['twins', 'liar', 'lying-twins'] as const)('is broken by f + 1 banks that are %s', (strategy) => {
-    const isBroken = (seed: number) =>
-      campaign.run(overrun(seed, strategy)).violations.some((each) => guaranteeOf(each) === 'agreement');
-    expect(seeds(1, 60).some(isBroken)).toBe(true);
-  });
+  it.each(['twins', 'equivocate', 'equivocating-twins'] as const)(
+    'is broken by f + 1 banks that are %s',
+    (strategy) => {
+      const isBroken = (seed: number) =>
+        campaign.run(overrun(seed, strategy)).violations.some((each) => guaranteeOf(each) === 'agreement');
+      expect(seeds(1, 60).some(isBroken)).toBe(true);
+    },
+  );
 
   it('does not end when f + 1 banks say nothing', () => {
     const { violations } = new ConsensusCampaign(2000).run(overrun(1, 'silent'));

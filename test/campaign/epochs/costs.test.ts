@@ -11,7 +11,7 @@ import type { Scenario } from './scenario.js';
 
 const HONEST: Cost = { bytes: 1000, ms: 100, views: 1 };
 
-describe('what liars cost the others', () => {
+describe('what Byzantine banks cost the others', () => {
   it('is five times the bytes and three times the time of a run without one at most, in each view', () => {
     expect(checkCost({ bytes: 5000, ms: 300, views: 1 }, HONEST, 1)).toEqual([]);
     expect(checkCost({ bytes: 5001, ms: 300, views: 1 }, HONEST, 1)).toEqual([
@@ -46,7 +46,7 @@ describe('what liars cost the others', () => {
   });
 });
 
-describe('a liar that leads first', () => {
+describe('a Byzantine bank that leads first', () => {
   it.each<[string, Partial<Scenario>]>([
     ['evidence-bomb', { disputed: 0.2, epochs: 2 }],
     ['certificate-echo', {}],

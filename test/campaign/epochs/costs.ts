@@ -1,6 +1,6 @@
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 
-/** What epochs took of some banks. */
+/** The cost of some epochs to a set of banks. */
 export interface Cost {
   /** Bytes that they sent. */
   readonly bytes: number;
@@ -10,10 +10,9 @@ export interface Cost {
   readonly views: number;
 }
 
-/** How many times as much as an honest bank in its place a liar may cost the others, in each view. */
+/** The factor by which one Byzantine bank may raise the others' cost in each view. */
 export const MAX_COST_FACTOR = { bytes: 5, ms: 3 } as const;
 
-/** What these epochs took of these banks. */
 export function costOf(records: readonly EpochRecord[], banks: readonly number[]): Cost {
   const sum = (figure: (record: EpochRecord) => number): number =>
     records.reduce((total, record) => total + figure(record), 0);
@@ -25,17 +24,18 @@ export function costOf(records: readonly EpochRecord[], banks: readonly number[]
 }
 
 /**
- * What liars made the others spend beyond what they may, one sentence each.
- * @param cost beside the liars
- * @param honest of the same banks with the same records, where nobody lies
+ * Returns one violation for each cost that the Byzantine banks raised beyond {@link MAX_COST_FACTOR}.
+ *
+ * @param cost the cost with Byzantine banks
+ * @param honest the cost of the same datasets when all banks are honest
  */
-export function checkCost(cost: Cost, honest: Cost, liars: number): string[] {
+export function checkCost(cost: Cost, honest: Cost, byzantineCount: number): string[] {
   return (['bytes', 'ms'] as const).flatMap((unit) => {
     const times = (cost[unit] * honest.views) / (honest[unit] * cost.views);
-    const most = 1 + (MAX_COST_FACTOR[unit] - 1) * liars;
+    const most = 1 + (MAX_COST_FACTOR[unit] - 1) * byzantineCount;
     if (!(times > most)) return []; // nor when it is not known
     return [
-      `cost: honest banks took ${times.toFixed(1)} times the ${unit} of a run without liars, where ${most} suffice`,
+      `cost: honest banks took ${times.toFixed(1)} times the ${unit} of a run with only honest banks, where ${most} suffice`,
     ];
   });
 }

@@ -11,8 +11,6 @@ import { withPrivateProfile } from './private-profile.js';
 import { drawCrashes, drawRecovery } from './recovery.js';
 import { type ByzantineBank, honestOf, type Scenario } from './scenario.js';
 
-export type { ByzantineBank, Scenario } from './scenario.js';
-
 /** Small consortia more often: they run faster, and f = 1 has its own corners. */
 const SIZES = [4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 5, 5, 5, 6, 6, 7, 7, 7, 7, 10];
 /** Under `private` every bank evaluates the OPRF for every other, so consortia are smaller still. */
@@ -23,7 +21,10 @@ const PRIVATE_SHARE = 1 / 3;
 const PROOFS_SHARE = 0.1;
 /** Strategies whose output may be no message at all: they come last, so that the others have something to read. */
 const NOISY: ReadonlySet<string> = new Set(['flood', 'bad-encoding']);
-/** Strategies of leaders: they do nothing before a liar leads, which in a short run it may never do. */
+/**
+ * Strategies that act only as leader. In a short run a bank may never lead, so such banks are often made to
+ * lead first.
+ */
 const LEADING: ReadonlySet<string> = new Set([
   'censor',
   'certificate-echo',
@@ -43,7 +44,7 @@ const LEADING: ReadonlySet<string> = new Set([
 
 /** Strategies that act only where proofs are required, and are drawn only there. */
 const PROVING = ['forge-proof', 'false-row-commitment', 'withhold-proof'];
-/** Losses in a row that Δ allows for where links lose. */
+/** The number of consecutive losses that Δ allows for on lossy links. */
 const LOSSES_IN_DELTA = 3;
 
 /** The names of all protocol variants, as {@link variantOf} gives them. */
@@ -113,31 +114,32 @@ function drawAmong(sizes: readonly number[], seed: number): Scenario {
   return random.fork('proofs').chance(PROOFS_SHARE) ? withProofs(scenario) : scenario;
 }
 
-/** The scenario with proofs required, which half of its liars attack as well. */
+/** Adds required proofs to a scenario. Half of its Byzantine banks also attack them. */
 export function withProofs(scenario: Scenario): Scenario {
   const random = new Random(scenario.seed).fork('proving');
-  const byzantine = scenario.byzantine.map((liar) =>
-    // Beside a bank that is down, one that only answers falsely must not begin to withhold.
+  const byzantine = scenario.byzantine.map((member) =>
+    // While an honest bank is down, an extra Byzantine bank may answer falsely but must not withhold
+    // anything.
     random.chance(0.5) && !scenario.outages?.length
-      ? { ...liar, strategies: [random.pick(PROVING), ...liar.strategies] }
-      : liar,
+      ? { ...member, strategies: [random.pick(PROVING), ...member.strategies] }
+      : member,
   );
   return { ...scenario, statistics: 'aggregate', byzantine, provenRows: random.pick([4, 1024, 1024, 1024]) };
 }
 
-/** How much honest banks may differ, and how little of a sketch travels unasked: mostly less than by default. */
-function drawBounds(random: Random): Pick<Scenario, 'room' | 'initialSymbols'> {
+/** Draws the bound on differences and the size of the first sketch, mostly below their defaults. */
+function drawBounds(random: Random): Pick<Scenario, 'differenceMargin' | 'initialSymbols'> {
   const initialSymbols = random.pick([null, 8, 8, 16, 64]);
-  const room = random.pick([null, 0, 0, 3]);
+  const differenceMargin = random.pick([null, 0, 0, 3]);
   return {
     ...(initialSymbols !== null && { initialSymbols }),
-    ...(room !== null && { differenceMargin: room }),
+    ...(differenceMargin !== null && { differenceMargin }),
   };
 }
 
 function drawByzantine(banks: number, faults: number, delta: number, random: Random): ByzantineBank[] {
-  const liars = random.chance(0.75) ? faults : random.int(faults + 1);
-  const places = random.shuffle([...Array(banks).keys()]).slice(0, liars);
+  const count = random.chance(0.75) ? faults : random.int(faults + 1);
+  const places = random.shuffle([...Array(banks).keys()]).slice(0, count);
   return places
     .sort((a, b) => a - b)
     .map((bank) => {
@@ -167,7 +169,7 @@ function drawTrigger(delta: number, random: Random): Trigger {
   ]);
 }
 
-/** Up to three, of two or three groups each; some banks may be in no group, and so reach everybody. */
+/** Draws up to three partitions of two or three groups each. A bank that is in no group reaches everybody. */
 export function drawPartitions(banks: number, healsAtMs: number, random: Random): Partition[] {
   const count = random.pick([0, 0, 1, 1, 2, 3]);
   return Array.from({ length: count }, () => {
@@ -178,15 +180,26 @@ export function drawPartitions(banks: number, healsAtMs: number, random: Random)
   });
 }
 
-/** When the banks of a scenario with such links begin: as far apart as they may, in milliseconds. */
+/** Draws each bank's start time in milliseconds, up to just below Δ. */
 export function startsOf({ seed, banks, latencyMs }: Scenario): number[] {
   const random = new Random(seed).fork('starts');
   const { deltaMs } = networkPreset('synchronous', { banks, latencyMs });
   return Array.from({ length: banks }, () => random.pick([0, deltaMs - 1, random.int(deltaMs)]));
 }
 
-/** The network of a scenario. Δ is what it keeps once it has healed. */
-export function networkOf(scenario: Scenario): NetworkModel {
+type NetworkSettings =
+  | 'seed'
+  | 'banks'
+  | 'latencyMs'
+  | 'farLinks'
+  | 'loss'
+  | 'duplicate'
+  | 'reorder'
+  | 'partitions'
+  | 'unstable';
+
+/** Returns the network of a scenario. Its Δ holds once it has healed. */
+export function networkOf(scenario: Pick<Scenario, NetworkSettings>): NetworkModel {
   const { seed, banks, latencyMs, farLinks, loss, duplicate, reorder, partitions, unstable } = scenario;
   const near = networkPreset('synchronous', { banks, latencyMs });
   const calm = farLinks ? farNetwork(near, banks, new Random(seed).fork('links')) : near;

@@ -17,22 +17,22 @@ export function withPrivateProfile(drawn: Scenario): Scenario {
   const random = new Random(drawn.seed).fork('tags');
   const { banks, faults, healsAtMs, latencyMs, outages } = drawn;
   const records = Math.min(drawn.records, MOST_RECORDS);
-  // Beside a bank that is down, a liar that is one too many must go on serving.
+  // While an honest bank is down, an extra Byzantine bank must keep serving evaluations.
   const mayAttack = !outages || drawn.byzantine.length < faults;
   const common = random.pick(OPRF_STRATEGIES);
-  const byzantine = drawn.byzantine.map((liar) => {
-    if (!mayAttack || random.chance(0.2)) return liar;
+  const byzantine = drawn.byzantine.map((member) => {
+    if (!mayAttack || random.chance(0.2)) return member;
     const added = [
       common,
       random.pick(OPRF_STRATEGIES),
       ...(random.chance(0.5) ? [random.pick(CLAIMING)] : []),
     ];
-    const others = new Set(added.filter((name) => !liar.strategies.includes(name)));
-    return { ...liar, strategies: [...others, ...liar.strategies] };
+    const others = new Set(added.filter((name) => !member.strategies.includes(name)));
+    return { ...member, strategies: [...others, ...member.strategies] };
   });
   const crashes = drawCrashes(honestOf(banks, byzantine), 2 * latencyMs + 1, random.fork('crashes'));
   const mayChange = !outages && !drawn.provenRows && !drawn.crashes.some(({ disk }) => disk);
-  const succession =
+  const reconfiguration =
     drawn.reconfiguration ??
     (mayChange && random.chance(0.25) && { ...drawReconfiguration(drawn, random), late: [] });
   return {
@@ -41,12 +41,12 @@ export function withPrivateProfile(drawn: Scenario): Scenario {
     faults: Math.max(1, faults),
     records,
     byzantine,
-    ...(succession && { reconfiguration: { ...succession, newKey: random.chance(0.3) } }),
+    ...(reconfiguration && { reconfiguration: { ...reconfiguration, newKey: random.chance(0.3) } }),
     oprf: {
       budget: 1 + random.int(2 * records),
       allowance: random.chance(0.6) ? 3 * records : random.int(2 * records),
       epochsPerPeriod: random.fork('periods').pick([1, 1, 2, 100]),
-      maySitOut: byzantine.length < faults && !succession && !drawn.compared,
+      maySitOut: byzantine.length < faults && !reconfiguration && !drawn.compared,
       batchSize: random.pick([3, 8, OPRF_BATCH_SIZE, OPRF_BATCH_SIZE]),
       crashes:
         healsAtMs === 0

@@ -20,7 +20,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-const liar = (bank: number, strategy: string) => ({
+const byzantineBank = (bank: number, strategy: string) => ({
   bank,
   strategies: [strategy],
   trigger: { kind: 'always' } as const,
@@ -30,13 +30,13 @@ const run = (changes: Partial<Scenario>): EpochVerdict => campaign.run({ ...calm
 describe('the scenarios of seeds', () => {
   const drawn = Array.from({ length: 1000 }, (_, i) => drawScenario(i + 1));
 
-  it('have lost disks, banks that are down through epochs, successions and both meanings of absence', () => {
+  it('have lost disks, banks that are down through epochs, reconfigurations and both meanings of absence', () => {
     const count = (has: (scenario: Scenario) => unknown): number => drawn.filter(has).length;
     expect(count(({ crashes }) => crashes.some(({ disk }) => disk === 'lost'))).toBeGreaterThan(50);
     expect(count(({ outages }) => outages)).toBeGreaterThan(50);
-    expect(count(({ reconfiguration: succession }) => succession?.late.length === 0)).toBeGreaterThan(40);
+    expect(count(({ reconfiguration }) => reconfiguration?.late.length === 0)).toBeGreaterThan(40);
     expect(
-      count(({ reconfiguration: succession }) => succession && succession.late.length > 0),
+      count(({ reconfiguration }) => reconfiguration && reconfiguration.late.length > 0),
     ).toBeGreaterThan(10);
     expect(count(({ absence }) => absence === 'abstain')).toBeGreaterThan(200);
   });
@@ -45,7 +45,7 @@ describe('the scenarios of seeds', () => {
     for (const { banks, faults, byzantine, crashes, outages = [], epochs } of drawn) {
       const gone = [...crashes.filter(({ disk }) => disk), ...outages].map(({ bank }) => bank);
       for (const bank of gone) expect(honestOf(banks, byzantine)).toContain(bank);
-      // A liar that only answers falsely takes part otherwise.
+      // A Byzantine bank that only answers falsely takes part otherwise.
       const costly = byzantine.filter(({ strategies }) => strategies.join() !== 'false-history');
       const missing = outages.length > 0 ? costly.length : byzantine.length;
       expect(missing + gone.length).toBeLessThanOrEqual(faults);
@@ -54,14 +54,14 @@ describe('the scenarios of seeds', () => {
   });
 });
 
-it('a bank that was away goes on though a liar tells it of one epoch fewer than were sealed', () => {
+it('a bank that was away goes on though a Byzantine bank tells it of one epoch fewer than were sealed', () => {
   const away = { epochs: 3, records: 8, divergence: 0.1, disputed: 0 };
   for (const seed of [6, 20])
     expect(
       run({
         ...away,
         seed,
-        byzantine: [liar(1, 'false-history')],
+        byzantine: [byzantineBank(1, 'false-history')],
         outages: [{ bank: 0, from: 0, afterMs: 50, until: 2 }],
       }),
     ).toMatchObject({ violations: [] });
@@ -110,7 +110,7 @@ describe('a bank that is down through epochs', () => {
   const outages = [{ bank: 2, from: 0, afterMs: 50, until: 2 }];
 
   it('learns what was sealed from whoever is honest, and takes part in the next', () => {
-    const byzantine = [liar(0, 'false-history')];
+    const byzantine = [byzantineBank(0, 'false-history')];
     const verdict = run({ seed: 15, epochs: 3, outages, byzantine });
     expect(verdict).toMatchObject({ violations: [], caughtUp: 1 });
     expect([...verdict.acted]).toEqual(['false-history']);
@@ -118,10 +118,10 @@ describe('a bank that is down through epochs', () => {
 });
 
 describe('another manifest', () => {
-  const succession = { joining: 1, leaving: [0], rekeyed: [2], late: [] };
+  const reconfiguration = { joining: 1, leaving: [0], rekeyed: [2], late: [] };
 
   it('is followed by an epoch under it, whoever joins, leaves, or changes its keys', () => {
-    expect(run({ reconfiguration: succession, byzantine: [liar(3, 'equivocate')] })).toMatchObject({
+    expect(run({ reconfiguration, byzantine: [byzantineBank(3, 'equivocate')] })).toMatchObject({
       violations: [],
       succeeded: true,
     });
@@ -129,15 +129,18 @@ describe('another manifest', () => {
 
   it('and the next epoch under the old one do not both come, whoever is late', () => {
     for (const late of [[1], [1, 2]]) {
-      const verdict = run({ reconfiguration: { ...succession, late }, byzantine: [liar(3, 'equivocate')] });
+      const verdict = run({
+        reconfiguration: { ...reconfiguration, late },
+        byzantine: [byzantineBank(3, 'equivocate')],
+      });
       expect(verdict).toMatchObject({ violations: [], succeeded: false });
     }
   });
 
   it('is found to come beside that epoch when a promise does not bind', () => {
     vi.spyOn(WriteAheadLog.prototype, 'isMuted').mockReturnValue(false);
-    const contested = { ...succession, late: [1] };
-    expect(run({ reconfiguration: contested }).violations.map(guaranteeOf)).toContain('succession');
+    const contested = { ...reconfiguration, late: [1] };
+    expect(run({ reconfiguration: contested }).violations.map(guaranteeOf)).toContain('reconfiguration');
   });
 });
 

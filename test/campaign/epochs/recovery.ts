@@ -3,21 +3,21 @@ import type { Random } from '../../../src/protocol/local/random.js';
 import type { CrashPoint } from '../../../src/sim/hosts/host.js';
 import { type ByzantineBank, honestOf, type ReconfigurationPlan, type Scenario } from './scenario.js';
 
-/** Shares of all scenarios. */
+/** The shares of scenarios with a lost disk, an outage and a reconfiguration. */
 const LOST_DISKS = 0.1;
 const OUTAGES = 0.12;
 const RECONFIGURATIONS = 0.1;
 /** Epochs after which a bank that lost its disk in the first one has signed again. */
 const EPOCHS_OF_LOSS = 4;
-/** What a liar does who costs nobody anything but false answers. */
+/** A Byzantine bank that only answers history requests falsely. */
 const FALSE_HISTORY: Pick<ByzantineBank, 'strategies' | 'trigger'> = {
   strategies: ['false-history'],
   trigger: { kind: 'always' },
 };
 
 /**
- * The scenario; in some cases with an honest bank that loses its disk, or is down through epochs, in the place of a liar:
- * either counts to the faults that are borne. In others with another manifest after its epochs.
+ * Sometimes adds a reconfiguration, or an honest bank that loses its disk or stays down for whole epochs.
+ * Such a bank counts towards f, so it replaces a Byzantine one.
  */
 export function drawRecovery(scenario: Scenario, delta: number, random: Random): Scenario {
   const drawn = random.next();
@@ -28,7 +28,7 @@ export function drawRecovery(scenario: Scenario, delta: number, random: Random):
   return isLoss ? withLostDisk(scenario, delta, random) : withOutage(scenario, delta, random);
 }
 
-/** In half of all scenarios none; else up to three, of whichever honest banks. */
+/** Draws up to three crashes of honest banks. */
 export function drawCrashes(honest: readonly number[], delta: number, random: Random): CrashPoint[] {
   const count = random.pick([0, 0, 1, 1, 2, 3]);
   return Array.from({ length: count }, () => ({
@@ -40,7 +40,7 @@ export function drawCrashes(honest: readonly number[], delta: number, random: Ra
   }));
 }
 
-/** Who joins, leaves, changes keys, and hears of it late. */
+/** Draws which banks join, leave, change their keys, or learn of the reconfiguration late. */
 export function drawReconfiguration({ banks, byzantine }: Scenario, random: Random): ReconfigurationPlan {
   const joining = random.int(3);
   const places = random.shuffle([...Array(banks).keys()]);
@@ -77,10 +77,11 @@ function withLostDisk(scenario: Scenario, delta: number, random: Random): Scenar
 
 function withOutage(scenario: Scenario, delta: number, random: Random): Scenario {
   const others = scenario.byzantine.slice(0, scenario.faults - 1);
-  // One that answers falsely, and does nothing else, leaves enough that take part: it may be one more.
+  // A bank that only answers history requests falsely still votes, so it may exceed f without blocking a
+  // quorum.
   const places = honestOf(scenario.banks, others);
-  const liar = random.chance(0.6) ? [{ bank: random.pick(places), ...FALSE_HISTORY }] : [];
-  const byzantine = [...others, ...liar].sort((a, b) => a.bank - b.bank);
+  const extra = random.chance(0.6) ? [{ bank: random.pick(places), ...FALSE_HISTORY }] : [];
+  const byzantine = [...others, ...extra].sort((a, b) => a.bank - b.bank);
   const honest = honestOf(scenario.banks, byzantine);
   const bank = random.pick(honest);
   const from = random.int(2);

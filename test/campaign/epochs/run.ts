@@ -10,55 +10,58 @@ import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { createTrackedAdversary } from '../../../src/sim/adversaries/tracking.js';
 import { Simulation } from '../../../src/sim/hosts/simulation.js';
 import type { SimulationOptions } from '../../../src/sim/hosts/simulation-options.js';
+import { violationOf } from '../campaign.js';
 import { slowestNetwork } from '../worst-case-networks.js';
 import { checkCost, costOf } from './costs.js';
 import { networkOf, startsOf } from './draw-scenario.js';
-import {
-  type Configuration,
-  datasetsOf,
-  idsOf,
-  parametersOf,
-  ReconfigurationRun,
-} from './reconfiguration.js';
+import { datasetsOf, idsOf, parametersOf } from './inputs.js';
+import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
 import { honestOf, type Scenario } from './scenario.js';
 
-/** What came of a scenario. */
+/** The result of one scenario. */
 export interface EpochVerdict {
-  /** Guarantees that were broken, and how; empty when all held. */
+  /** One message for each violated guarantee; empty if all held. */
   readonly violations: readonly string[];
   /** Whether some honest bank left the first view of an epoch. */
   readonly viewChanged: boolean;
-  /** Crashes of honest banks, each with its restart. */
+  /** The number of crashes of honest banks. Each is followed by a restart. */
   readonly crashes: number;
-  /** How many of them tore an entry of the log. */
+  /** The number of crashes that tore a log entry. */
   readonly torn: number;
-  /** How many of them lost the whole disk. */
+  /** The number of crashes that lost the whole disk. */
   readonly lost: number;
-  /** Honest banks that learnt from others of epochs which were sealed while they were down. */
+  /** The number of honest banks that fetched epochs which were sealed while they were down. */
   readonly caughtUp: number;
   /** Whether an epoch followed under another manifest. */
   readonly reconfigured: boolean;
   /** Whether keys were disputed. */
   readonly disputed: boolean;
-  /** The rounds of tags, under the private profile. */
+  /** The OPRF rounds; empty under the shared profile. */
   readonly oprf: readonly OprfRecord[];
-  /** Strategies that were there, and of these the ones that did something which their bank's core would not have. */
+  /**
+   * The strategies in the scenario. `acted` holds those that departed from honest behaviour at least once.
+   */
   readonly strategies: ReadonlySet<string>;
   readonly acted: ReadonlySet<string>;
 }
 
-/** How long an epoch may take after everything has healed, in Δ: views double, and faults may have driven them up. */
+/**
+ * The time, in Δ, that an epoch may take after the network has healed. It is long because view timeouts
+ * double.
+ */
 const PATIENCE = 50_000;
 
-/** Runs scenarios one after the other, with keys that are made once: making them takes longer than an epoch. */
+/**
+ * Runs scenarios of whole epochs. The banks' keys are generated once, since that takes longer than an epoch.
+ */
 export class EpochCampaign {
   readonly #suite: Suite;
   readonly #keys: BankKeys[] = [];
   #reconfigured = false;
 
   /**
-   * @param suite that the banks run on
-   * @param patience how long an epoch may take after everything has healed, in Δ
+   * @param suite the cryptography that the banks use
+   * @param patience the time, in Δ, that an epoch may take after the network has healed
    */
   constructor(
     suite: Suite,
@@ -67,7 +70,7 @@ export class EpochCampaign {
     this.#suite = { ...suite, bls: provingOnce(suite.bls) };
   }
 
-  /** Runs a scenario. Never throws: what is thrown inside is a violation, too. */
+  /** Runs a scenario. An exception is reported as a violation. */
   run(scenario: Scenario): EpochVerdict {
     const records: EpochRecord[] = [];
     const acted = new Set<string>();
@@ -76,8 +79,7 @@ export class EpochCampaign {
     try {
       violations = this.#check(scenario, records, acted);
     } catch (error) {
-      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      violations = [`error: ${text.split('\n').slice(0, 4).join(' | ')}`];
+      violations = [violationOf(error)];
     }
     const sealed = records.flatMap((record) => record.sealed.find(Boolean) ?? []);
     return {
@@ -96,17 +98,17 @@ export class EpochCampaign {
   }
 
   #check(scenario: Scenario, records: EpochRecord[], acted: Set<string>): string[] {
-    const { banks, epochs, reconfiguration: succession } = scenario;
+    const { banks, epochs, reconfiguration } = scenario;
     const first: Configuration = { scenario, ids: idsOf(banks), keys: this.#genesisKeys(scenario) };
     const simulation = new Simulation(this.#optionsOf(first, acted));
     const violations = this.#runEpochs(simulation, scenario, 0, epochs, records);
     if (scenario.compared && violations.length === 0) violations.push(...this.#compare(first, records));
-    if (!succession || !records.at(-1)!.complete || violations.length > 0) return violations;
+    if (!reconfiguration || !records.at(-1)!.complete || violations.length > 0) return violations;
     const spare = (count: number): BankKeys[] => this.#keysFor(banks + count).slice(banks);
     const change = new ReconfigurationRun(simulation, scenario, this.#suite, first.keys, spare);
-    if (succession.late.length > 0) {
+    if (reconfiguration.late.length > 0) {
       const { datasets } = datasetsOf(scenario, epochs);
-      return [...violations, ...change.contest(succession.late, datasets)];
+      return [...violations, ...change.contest(reconfiguration.late, datasets)];
     }
     const { term, faults } = change.agree();
     if (!term) return [...violations, ...faults];
@@ -117,8 +119,8 @@ export class EpochCampaign {
   }
 
   /**
-   * What the liars of these epochs cost beyond what they may. The longest time that honest banks need by themselves is that on links
-   * which take all of Δ.
+   * Checks what the Byzantine banks cost the others, against the same epochs with only honest banks on links
+   * that take all of Δ.
    */
   #compare(term: Configuration, records: readonly EpochRecord[]): string[] {
     const { banks, byzantine, crashes, outages } = term.scenario;
@@ -133,7 +135,8 @@ export class EpochCampaign {
     });
     const alone = [twin.runEpoch(), ...later.map((datasets) => twin.runEpoch(datasets))];
     const honest = honestOf(banks, byzantine);
-    // Against the whole run: where the liar leads, what a leader sends falls to an honest bank in the next view.
+    // Compare with the cost of all banks, because an honest bank repeats a Byzantine leader's work in the
+    // next view.
     return checkCost(costOf(records, honest), costOf(alone, honestOf(banks, [])), byzantine.length);
   }
 
@@ -169,7 +172,7 @@ export class EpochCampaign {
     };
   }
 
-  /** Runs epochs until one does not end. @returns what was broken, in all epochs of this simulation */
+  /** Runs epochs until one does not complete, and returns all violations of this simulation so far. */
   #runEpochs(
     simulation: Simulation,
     scenario: Scenario,
@@ -190,7 +193,7 @@ export class EpochCampaign {
     ];
   }
 
-  /** What is wrong with the evidence that honest banks hold: every bank that is shown it has to be convinced. */
+  /** Checks that the evidence held by honest banks verifies. */
   #checkEvidence(simulation: Simulation, { evidence }: EpochRecord, honest: readonly number[]): string[] {
     const { manifest } = simulation.consortium;
     const held = new Map(
@@ -206,7 +209,7 @@ export class EpochCampaign {
     });
   }
 
-  /** Keys for the founding banks. Whose are whose decides who leads, since nothing else of the manifest depends on it. */
+  /** Returns the banks' keys, permuted so that `scenario.firstLeader` leads the first view. */
   #genesisKeys(scenario: Scenario): BankKeys[] {
     const { banks, faults, seed, firstLeader } = scenario;
     const keys = this.#keysFor(banks);

@@ -8,17 +8,17 @@ import type { Instability, Partition } from '../../../src/sim/network/network.js
 /** A Byzantine bank of a scenario: what it does, and when its attacks act. */
 export interface ByzantineBank {
   readonly bank: number;
-  /** Names of built-in strategies, in the order in which they get at what is sent. */
+  /** Names of built-in strategies, in the order in which they transform outgoing messages. */
   readonly strategies: readonly string[];
   readonly trigger: Trigger;
 }
 
 /**
- * Everything that a run is made of, as data: it can be printed, changed and run again. Faults end at `healsAtMs`; from
- * then on the network is synchronous and nothing crashes, and the epochs must end.
+ * A complete description of a run, as data that can be printed, edited and run again. Faults end at
+ * `healsAtMs`. From then on the network is synchronous, nothing crashes, and the epochs must complete.
  */
 export interface Scenario {
-  /** Decides the books, the network's chances and the liars' choices. */
+  /** Seeds the datasets, the network and the Byzantine banks' choices. */
   readonly seed: number;
   readonly banks: number;
   readonly faults: number;
@@ -29,15 +29,15 @@ export interface Scenario {
   readonly noise: number;
   /** The share of keys that are kept by only some banks, from one to all, drawn anew in each epoch; 0 when left out. */
   readonly scattered?: number;
-  /** Null for the default of a manifest. */
+  /** The disclosure rate limit, or null for the manifest's default. */
   readonly rateLimit: number | null;
   readonly statistics: StatisticsMode;
   readonly latencyMs: number;
   /** Whether each link has a delay of its own, and each bank begins at its own time, both up to just below Δ. */
   readonly farLinks?: boolean;
-  /** Whether the same epochs follow without liars, so that it is seen what these cost the others. */
+  /** Whether to repeat the epochs with only honest banks and compare the costs. */
   readonly compared?: boolean;
-  /** Chances for one transmission: lost and sent again, sent twice, overtaken. */
+  /** The probabilities that a transmission is lost and resent, duplicated, or overtaken. */
   readonly loss: number;
   readonly duplicate: number;
   readonly reorder: number;
@@ -46,48 +46,46 @@ export interface Scenario {
   readonly byzantine: readonly ByzantineBank[];
   readonly crashes: readonly CrashPoint[];
   readonly healsAtMs: number;
-  /**
-   * `maxDifferences` is what the honest banks' books differ in, all together, and so many keys more; the default of a
-   * manifest when left out.
-   */
+  /** Sets `maxDifferences` to the number of keys in which honest datasets differ, plus this margin. */
   readonly differenceMargin?: number;
   /** Symbols that a bank sends or requests first when it has no estimate; `FIRST_SYMBOLS` when left out. */
   readonly initialSymbols?: number;
-  /** Requires proofs, by the stand-in prover, of at most so many rows. */
+  /** Requires proofs of at most this many rows, made by the stand-in prover. */
   readonly provenRows?: number;
-  /** The profile is private; the books of an epoch are then those of the one before, with changes. */
+  /** Selects the private profile. Each epoch's datasets are then the previous ones with some changes. */
   readonly oprf?: Omit<SimulatedOprfOptions, 'group' | 'onSend'>;
   /** The route of votes; when left out, it follows from the number of banks. */
   readonly votes?: VoteRoute;
-  /** What it means that a bank lacks a record; a vote when left out. */
+  /** The schema's absence rule; `vote` by default. */
   readonly absence?: Schema['absence'];
-  /** Honest banks that are down through epochs. */
+  /** Honest banks that stay down for whole epochs. */
   readonly outages?: readonly Outage[];
-  /** Sealed epochs that hosts keep for banks that are away, from 2; all when left out. */
+  /** The number of sealed epochs that hosts keep for history sync, at least 2; all by default. */
   readonly keepEpochs?: number | undefined;
-  /** The bank that leads the first view; whoever it comes to be, when left out. */
+  /** Forces this bank to lead the first view. */
   readonly firstLeader?: number;
-  /** What follows on the epochs above: none when left out. */
+  /** A reconfiguration that follows the epochs. */
   readonly reconfiguration?: ReconfigurationPlan;
 }
 
-/** How the consortium changes, between two epochs. */
+/** A change of the consortium between two epochs. */
 export interface ReconfigurationPlan {
-  /** How many banks join; all of them are honest. */
+  /** The number of banks that join. All of them are honest. */
   readonly joining: number;
-  /** Banks that leave, by index; they sign nothing of the successor, and may sign the succession. */
+  /** Indices of the banks that leave. They may still sign the reconfiguration. */
   readonly leaving: readonly number[];
-  /** Banks that stay, under other keys. */
+  /** Indices of the banks that stay with new keys. */
   readonly rekeyed: readonly number[];
-  /** A new key of tags, even where the old one could be shared anew. */
+  /** Generates a new OPRF key even if the old one could be reshared. */
   readonly newKey?: boolean;
   /**
-   * Honest banks that do not hear of it in time and begin the next epoch under the old manifest, while the others have
-   * signed: then it is seen that not both happen, and the scenario ends. With none, an epoch follows under the successor.
+   * Honest banks that start the next epoch under the old manifest while the others have signed the successor.
+   * The scenario then ends after checking that only one of the two succeeds. If empty, one epoch runs under
+   * the successor.
    */
   readonly late: readonly number[];
 }
 
-/** Banks that run the protocol unaltered, whatever becomes of their hosts. */
+/** Returns the indices of the banks that are not Byzantine. */
 export const honestOf = (banks: number, byzantine: readonly { readonly bank: number }[]): number[] =>
   [...Array(banks).keys()].filter((bank) => byzantine.every((each) => each.bank !== bank));

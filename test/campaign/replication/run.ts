@@ -10,6 +10,7 @@ import { ReplicationChecker } from '../../../src/sim/replication/checker.js';
 import { EngineChecker } from '../../../src/sim/replication/engine-checker.js';
 import { payment, tally } from '../../../src/sim/replication/payments.js';
 import { ReplicaNode } from '../../../src/sim/replication/replica-node.js';
+import { violationOf } from '../campaign.js';
 import { simulatedAuthenticators } from './authenticators.js';
 import { ClientNode, type ScheduledSubmission } from './client-node.js';
 import { GENERIC_ADVERSARIES } from './generic-adversaries.js';
@@ -110,8 +111,7 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
     for (const [i, node] of honest)
       if (node.replica.status.applied === checker.last) checker.state(i, node.executor);
   } catch (error) {
-    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    checker.violations.push(`error: ${text.split('\n').slice(0, 5).join(' | ')}`);
+    checker.violations.push(violationOf(error));
   }
   const sum = (count: (node: ReplicaNode) => number): number =>
     [...honest.values()].reduce((all, node) => all + count(node), 0);

@@ -2,21 +2,33 @@ import { describe, expect, it } from 'vitest';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { keysFrom } from '../../../src/protocol/local/consortium.js';
-import { type OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
+import type { OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
 import { guessBound } from '../../../src/protocol/oprf/terms.js';
 import { oprfTable } from '../../../src/report/html/run-tables.js';
 import { guessingAttack } from '../../../src/sim/adversaries/strategies/guessing.js';
 import { tellServerLies } from '../../../src/sim/adversaries/strategies/oprf.js';
 import { OprfRounds } from '../../../src/sim/hosts/oprf-rounds.js';
-import { type Adversary, adversaries, type Consortium, createConsortium, type EpochRecord, networkPreset, Random, resolveAdversary, type SimulateOptions, Simulation, simulate } from '../../../src/sim/index.js';
+import {
+  type Adversary,
+  adversaries,
+  type Consortium,
+  createConsortium,
+  type EpochRecord,
+  networkPreset,
+  Random,
+  resolveAdversary,
+  type SimulateOptions,
+  Simulation,
+  simulate,
+} from '../../../src/sim/index.js';
 import { OprfChecker } from '../../../src/sim/invariants/oprf.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
+import { EpochCampaign } from '../../campaign/epochs/run.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../confidentiality/guess-search.js';
 import { AMOUNT, booksOf, POSITIONS, run, simulationOf, suite, truthOf } from '../run/disputed-fixture.js';
-import { EpochCampaign } from '../../campaign/epochs/run.js';
 
 const alike = (banks: number, records: number) => booksOf(banks, records, (truth) => truth);
 const AMPLE = { budget: 4, allowance: 40 };

@@ -1,0 +1,123 @@
+import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
+import { defaultSuite } from '../../src/protocol/signing/suite.js';
+import type { Campaign } from './campaign.js';
+import { ConsensusCampaign } from './consensus/run.js';
+import { type ConsensusScenario, drawConsensusScenario } from './consensus/scenario.js';
+import {
+  type DecisionScenario,
+  drawDecisionScenario,
+  runDecision,
+  smallerDecisionScenarios,
+} from './decisions/run.js';
+import { drawScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
+import { EpochCampaign } from './epochs/run.js';
+import type { Scenario } from './epochs/scenario.js';
+import { ENGINES } from './replication/engines.js';
+import { drawScenarioFor, runReplication } from './replication/run.js';
+import type { CampaignEngine, ReplicationScenario } from './replication/scenario.js';
+import { smallerReplicationScenarios } from './replication/scenario.js';
+import { smallerConsensusScenarios, smallerScenarios } from './shrink.js';
+
+/** Creates each campaign, by the name that `npm run campaign` takes. */
+export const CAMPAIGNS: Readonly<Record<string, () => Campaign<unknown> | Promise<Campaign<unknown>>>> = {
+  epochs,
+  consensus,
+  decisions,
+  ...Object.fromEntries(Object.entries(ENGINES).map(([name, engine]) => [name, () => replication(engine)])),
+};
+
+/** Whole epochs in every protocol variant, with real cryptography. */
+async function epochs(): Promise<Campaign<Scenario>> {
+  const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
+  return {
+    draw: drawScenario,
+    run(scenario) {
+      const verdict = campaign.run(scenario);
+      const { oprf } = verdict;
+      const privateCoverage = {
+        'a crash in an OPRF round': oprf.some(({ crashes }) => crashes > 0),
+        'an exhausted budget': oprf.some(
+          ({ periodsWaited, sittingOut }) => periodsWaited > 0 || sittingOut.length > 0,
+        ),
+        'an OPRF server proven faulty': oprf.some(({ proven }) => proven.size > 0),
+        'a reconfiguration under private': verdict.reconfigured,
+      };
+      const coverage = {
+        'a view change': verdict.viewChanged,
+        ...crashCoverage(verdict),
+        'a lost disk': verdict.lost > 0,
+        'a history sync': verdict.caughtUp > 0,
+        'a reconfiguration': verdict.reconfigured,
+        'disputed keys': verdict.disputed,
+        ...(oprf.length > 0 && privateCoverage),
+      };
+      return { ...verdict, coverage };
+    },
+    smaller: smallerScenarios,
+    maxShrinkRuns: 60,
+    minCoverage: {
+      'a view change': 0.3,
+      'a crash and restart': 0.2,
+      'disputed keys': 0.2,
+      'a crash in an OPRF round': 0.2,
+      'an exhausted budget': 0.15,
+      'an OPRF server proven faulty': 0.15,
+      'a reconfiguration under private': 0.1,
+    },
+    variants: { names: VARIANTS, of: variantOf },
+  };
+}
+
+/** Consensus alone, on opaque values and with simulated signatures. */
+function consensus(): Campaign<ConsensusScenario> {
+  const campaign = new ConsensusCampaign();
+  return {
+    draw: drawConsensusScenario,
+    run(scenario) {
+      const verdict = campaign.run(scenario);
+      return { ...verdict, coverage: { 'a view change': verdict.views > 1, ...crashCoverage(verdict) } };
+    },
+    smaller: smallerConsensusScenarios,
+    maxShrinkRuns: 2000,
+    minCoverage: { 'a view change': 0.3, 'a crash and restart': 0.2 },
+  };
+}
+
+/** Signed decisions on one question. */
+function decisions(): Campaign<DecisionScenario> {
+  return {
+    draw: (seed) => drawDecisionScenario(seed),
+    run(scenario) {
+      const { violations, facts } = runDecision(scenario);
+      return { violations, coverage: facts };
+    },
+    smaller: smallerDecisionScenarios,
+    maxShrinkRuns: 100,
+    minCoverage: { 'a second attempt': 0.3, 'a crash and restart': 0.3, 'a vote bound by a lock': 0.05 },
+  };
+}
+
+/** The replicated log on one engine. */
+function replication(engine: CampaignEngine): Campaign<ReplicationScenario> {
+  return {
+    draw: (seed) => drawScenarioFor(engine, seed),
+    run(scenario) {
+      const verdict = runReplication(scenario, engine);
+      const coverage = {
+        'a view change': verdict.views > (engine.firstView ?? 0),
+        'evidence against a replica': verdict.proven.length > 0,
+        ...crashCoverage(verdict),
+        'a state transfer': verdict.restored > 0,
+      };
+      return { ...verdict, coverage };
+    },
+    smaller: smallerReplicationScenarios,
+    maxShrinkRuns: 1000,
+    minCoverage: { 'a view change': 0.3, 'a crash and restart': 0.3, 'a state transfer': 0.1 },
+  };
+}
+
+function crashCoverage({ crashes, torn }: { readonly crashes: number; readonly torn: number }) {
+  return { 'a crash and restart': crashes > 0, 'a torn log': torn > 0 };
+}

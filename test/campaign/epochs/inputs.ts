@@ -1,0 +1,74 @@
+/** Derives the bank names, manifest parameters and datasets of a scenario. */
+
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import type { Dataset } from '../../../src/data/records/dataset.js';
+import { MIN_DIFFERENCES, type ProtocolParameters } from '../../../src/protocol/config/parameters.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { type GeneratedDatasets, generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
+import { honestOf, type Scenario } from './scenario.js';
+
+/** Returns the names of the banks of the genesis manifest. */
+export const idsOf = (banks: number): string[] => Array.from({ length: banks }, (_, i) => `bank-${i}`);
+
+/** Returns the manifest parameters in which a scenario differs from the defaults. */
+export const parametersOf = (scenario: Scenario): Partial<ProtocolParameters> => ({
+  // Under `private`, 'none' is the default. It is left to the protocol so that the invariant checker tests
+  // that.
+  ...(!(scenario.oprf && scenario.statistics === 'none') && { statistics: scenario.statistics }),
+  ...(scenario.rateLimit === null ? {} : { disclosureRateLimit: scenario.rateLimit }),
+  ...(scenario.differenceMargin === undefined
+    ? {}
+    : { maxDifferences: boundOf(scenario, scenario.differenceMargin) }),
+});
+
+/** Returns the largest number of keys in which honest datasets differ in any epoch, plus a margin. */
+function boundOf(scenario: Scenario, room: number): number {
+  const { epochs, banks, byzantine } = scenario;
+  const honest = honestOf(banks, byzantine);
+  const counts = Array.from({ length: epochs + 1 }, (_, epoch) => {
+    const { datasets } = datasetsOf(scenario, epoch);
+    return countDifferingKeys(honest.map((bank) => datasets[bank]!));
+  });
+  return Math.max(MIN_DIFFERENCES, ...counts.map((count) => count + room));
+}
+
+/** Counts the keys on which these datasets are not all equal. */
+function countDifferingKeys(datasets: readonly Dataset[]): number {
+  const versions = new Map<string, Set<string>>();
+  const holders = new Map<string, number>();
+  for (const { entries } of datasets)
+    for (const { keyDigest, digest } of entries) {
+      const key = toHex(keyDigest);
+      versions.set(key, (versions.get(key) ?? new Set()).add(toHex(digest)));
+      holders.set(key, (holders.get(key) ?? 0) + 1);
+    }
+  return [...versions].filter(([key, seen]) => seen.size > 1 || holders.get(key)! < datasets.length).length;
+}
+
+/** Generates the datasets of an epoch. */
+export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets {
+  const { banks, faults, records, divergence, disputed, noise, seed, absence = 'vote' } = scenario;
+  const random = new Random(seed).fork(`data/${epoch}`);
+  const honest = honestOf(banks, scenario.byzantine);
+  const options = { banks, faults, records, divergence, disputed, noise, absence, random, honest };
+  const generated = scenario.oprf
+    ? generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, change: 0.3 })[epoch]!
+    : generate(options);
+  return scenario.scattered ? scatter(generated, scenario.scattered, random.fork('scattered')) : generated;
+}
+
+/** Leaves each of this share of the keys with only some banks, so that keys have every number of holders. */
+function scatter(generated: GeneratedDatasets, share: number, random: Random): GeneratedDatasets {
+  const { truth, datasets } = generated;
+  const removed = datasets.map((): Uint8Array[] => []);
+  for (const { keyDigest } of truth.entries) {
+    if (!random.chance(share)) continue;
+    const holders = 1 + random.int(datasets.length);
+    for (const bank of random.shuffle([...datasets.keys()]).slice(holders))
+      if (datasets[bank]!.get(keyDigest)) removed[bank]!.push(keyDigest);
+  }
+  return {
+    ...generated,
+    datasets: datasets.map((dataset, bank) => dataset.update({ removed: removed[bank]! })),
+  };
+}
