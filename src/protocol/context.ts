@@ -7,7 +7,7 @@ import type { OwnData } from './dispersal/own-data.js';
 import type { Evidence } from './evidence/evidence.js';
 import type { DraftProposal } from './proposal/draft.js';
 import type { OverrideOffer } from './proposal/overrides.js';
-import { type Statement, statementDigest } from './signing/statement.js';
+import { isSignedBy, type Statement } from './signing/statement.js';
 import type { Suite } from './signing/suite.js';
 import type { Outbox } from './wire/effects.js';
 import type { MessageSender } from './wire/message-sender.js';
@@ -74,9 +74,7 @@ export function verifyAndObserve(
   statement: Statement,
   signature: Uint8Array,
 ): boolean {
-  const { manifest, suite } = context;
-  const digest = statementDigest(manifest.consortiumId, statement);
-  if (!suite.identity.verify(manifest.banks[bank]!.identity, digest, signature)) return false;
+  if (!isSignedBy(context.manifest, context.suite, bank, statement, signature)) return false;
   context.observe(bank, statement, signature, true);
   return true;
 }

@@ -22,7 +22,7 @@ import { DraftStore } from './proposal/draft-store.js';
 import { verifyDraftProofs } from './proposal/new-view.js';
 import { ProposalTracker } from './proposal/proposal-tracker.js';
 import { LeaderSketchAudit } from './proposal/sketch-exchange.js';
-import { View } from './proposal/view.js';
+import { View, type ViewParts } from './proposal/view.js';
 import type { Seal } from './seal/seal.js';
 import { invariant } from './signing/invariant.js';
 import { lastSlotIndex } from './signing/slot.js';
@@ -60,8 +60,10 @@ export class Epoch implements ConsensusApplication {
   readonly #proposals: ProposalTracker;
   readonly #copies: DraftFetcher;
   readonly #leaderSketches: LeaderSketchAudit;
+  readonly #viewParts: ViewParts;
   /** The banks from which a message of this epoch has arrived. */
   readonly #activeBanks = new Set<number>();
+  /** This bank's commitment for the epoch, which is signed on first use. */
   #commitment: SignedCommitment | null = null;
   #state: EpochState = { stage: 'rejoining' };
 
@@ -93,6 +95,19 @@ export class Epoch implements ConsensusApplication {
       safety,
       application: this,
     });
+    this.#viewParts = {
+      consensus: this.#consensus,
+      drafts: this.#drafts,
+      slices: this.#slices,
+      proposals: this.#proposals,
+      leaderSketches: this.#leaderSketches,
+      activeBanks: this.#activeBanks,
+      commitment: () => {
+        this.#commitment ??= makeCommitment(context);
+        return this.#commitment;
+      },
+      onDraftStored: () => this.#onDraftStored(),
+    };
   }
 
   /** The chain state that this epoch started from. */
@@ -199,7 +214,7 @@ export class Epoch implements ConsensusApplication {
         invariant(this.#state.stage === 'agreeing', 'messages of a view are routed only to that view');
         return this.#state.view.handle(from, message);
       case 'proposal-notice':
-        return this.#proposals.check(message, this.view) ? null : 'notice-invalid';
+        return this.#proposals.check(message, this.view) ? null : 'proposal-notice-invalid';
       case 'signed-statement':
         return observeDealerStatement(this.context, this.view, message);
       case 'vote':
@@ -287,7 +302,7 @@ export class Epoch implements ConsensusApplication {
     this.#drafts.prune(needed);
     this.#slices.prune((digest) => this.#drafts.hasDraft(digest));
     this.#proposals.pruneBefore(view - 1);
-    const current = new View(this.context, this.#viewParts(), view, justification);
+    const current = new View(this.context, this.#viewParts, view, justification);
     const state: EpochState = { stage: 'agreeing', view: current, toRepropose: null };
     this.#state = state;
     current.begin();
@@ -376,7 +391,8 @@ export class Epoch implements ConsensusApplication {
       this.#finalizer.sendSeal(from);
       return null;
     }
-    if (message.proposal && !this.#proposals.check(message.proposal, this.view)) return 'notice-invalid';
+    if (message.proposal && !this.#proposals.check(message.proposal, this.view))
+      return 'proposal-notice-invalid';
     if (Math.abs(message.view - this.view) <= 1) {
       const statement = timeoutStatement(this.chain.epoch, message.view, message.certificate?.slot ?? null);
       this.context.observe(from, statement, message.signature, false);
@@ -397,26 +413,6 @@ export class Epoch implements ConsensusApplication {
   /** The current view, for events that may occur in any phase; null before and after consensus. */
   get #current(): View | null {
     return this.#state.stage === 'agreeing' ? this.#state.view : null;
-  }
-
-  /** Returns this bank's commitment for the epoch, and signs it on first use. */
-  #ownCommitment(): SignedCommitment {
-    this.#commitment ??= makeCommitment(this.context);
-    return this.#commitment;
-  }
-
-  #viewParts() {
-    return {
-      consensus: this.#consensus,
-      drafts: this.#drafts,
-      slices: this.#slices,
-      proposals: this.#proposals,
-      leaderSketches: this.#leaderSketches,
-      activeBanks: this.#activeBanks,
-      commitment: () => this.#ownCommitment(),
-      lock: () => (this.safety.lock?.slot.view === this.view ? this.safety.lock : null),
-      onDraftStored: () => this.#onDraftStored(),
-    };
   }
 
   /** As the leader, reproposes the prepared value of an earlier view once its draft is stored. */
@@ -441,8 +437,8 @@ export class Epoch implements ConsensusApplication {
     if (this.#state.stage !== 'closing') return;
     const { decision } = this.#state;
     const contents = this.#drafts.get(decision.value);
-    const read = contents && this.#finalizer.begin(decision, contents, this.#slices);
-    if (read) this.#leaderSketches.report(read);
+    const decoded = contents && this.#finalizer.begin(decision, contents, this.#slices);
+    if (decoded) this.#leaderSketches.report(decoded);
   }
 }
 

@@ -275,10 +275,10 @@ export class Manifest {
     if (body.roles?.length === 0)
       refuse({ code: 'MANIFEST_MALFORMED', reason: 'its list of roles is empty: leave the list out' });
     if (body.roles?.some(({ banks }) => banks.some((bank) => bank >= body.banks.length)))
-      refuse({ code: 'MANIFEST_MALFORMED', reason: 'a role of a bank that there is not' });
+      refuse({ code: 'MANIFEST_MALFORMED', reason: 'a role names a bank that does not exist' });
     const digest = manifestDigest(body);
     if (signatures.length !== body.banks.length)
-      refuse({ code: 'MANIFEST_MALFORMED', reason: 'one signature a bank is needed' });
+      refuse({ code: 'MANIFEST_MALFORMED', reason: 'it needs exactly one signature from each bank' });
     body.banks.forEach((bank, i) => {
       // Check the key first: the signature would also fail under an invalid key, but with a less helpful
       // error.
@@ -424,10 +424,10 @@ function describe(detail: ManifestError): string {
     case 'MANIFEST_KEYS_CANCEL':
       return `the BLS keys of ${detail.bank} and ${detail.other} cancel out: one was made of the other`;
     case 'MANIFEST_KEY_INVALID':
-      return `the key "${detail.what}" of ${detail.bank} is no key: ${detail.reason}`;
+      return `the key "${detail.what}" of ${detail.bank} is invalid: ${detail.reason}`;
     case 'MANIFEST_REVEAL_MISMATCH':
       return `the genesis share of ${detail.bank} is not the one it committed to`;
     case 'MANIFEST_SIGNATURE_INVALID':
-      return `the signature of ${detail.bank} does not hold`;
+      return `the signature of ${detail.bank} is not valid`;
   }
 }

@@ -78,7 +78,7 @@ const listOf = <T>(item: Codec<T>, most: number, what: string) =>
 
 const terms = {
   number: varint,
-  previous: fixed(32, 'previous edition'),
+  previous: fixed(32, 'previous version'),
   until: varint,
   issued: varint,
   active: listOf(varint, MAX_OVERRIDES, 'overrides'),
@@ -87,7 +87,7 @@ const termsCodec = struct<Omit<OverrideSetVersion, 'contents' | 'signatures'>>(t
 const overridesCodec = listOf(
   extended<Override, 'oprfElement'>(
     'oprfElement',
-    fixed(32, 'witness'),
+    fixed(32, 'OPRF element'),
     struct<Omit<Override, 'oprfElement'>>({
       number: varint,
       exists: bool,
@@ -101,7 +101,7 @@ const overridesCodec = listOf(
 
 export const overrideSetIdCodec = struct<OverrideSetId>({
   number: varint,
-  digest: fixed(32, 'edition digest'),
+  digest: fixed(32, 'version digest'),
 });
 export const overrideSetVersionCodec = struct<OverrideSetVersion>({
   ...terms,
@@ -117,7 +117,7 @@ const wholeCodec = struct<OverrideSet>({
   salt: fixed(32, 'salt'),
   overrides: overridesCodec,
 });
-const bounded = bytes(MAX_OVERRIDE_SET_BYTES, 'register');
+const bounded = bytes(MAX_OVERRIDE_SET_BYTES, 'override set');
 
 /** The strict codec of an override set: at most 1,024 overrides and 64 KiB. */
 export const overrideSetCodec: Codec<OverrideSet> = {
@@ -194,9 +194,9 @@ export function checkOverrideSet({ schema, oprf }: Manifest, overrideSet: Overri
   )
     refuse('its overrides are misnumbered');
   if (overrides.some(({ reason }) => !reasonsOf(schema).includes(reason)))
-    refuse(`a reason is none of ${reasonsOf(schema).join(', ')}`);
-  if (overrides.some(({ oprfElement: witness }) => !witness !== !oprf))
-    refuse('an override has the witness of its key under the private profile, and only there');
+    refuse(`every reason must be one of ${reasonsOf(schema).join(', ')}`);
+  if (overrides.some(({ oprfElement }) => !oprfElement !== !oprf))
+    refuse('an override must have the OPRF element of its key under the private profile, and only there');
   if (
     new Set(overrides.map(({ oprfElement: _, ...plain }) => toHex(readOverride(schema, plain).keyDigest)))
       .size < overrides.length
@@ -229,7 +229,7 @@ export function nextOverrideSet(
   const { add = [], reverse = [], until, salt } = change;
   const issued = last?.version.issued ?? 0;
   for (const number of reverse)
-    if (!last?.version.active.includes(number)) refuse(`override ${number} does not stand`);
+    if (!last?.version.active.includes(number)) refuse(`override ${number} is not active`);
   const overrides = [
     ...(last?.overrides ?? []).filter(({ number }) => !reverse.includes(number)),
     ...add.map((each, i) => ({ ...each, number: issued + 1 + i })),
@@ -274,7 +274,7 @@ export function signOverrideSet(
   }).version;
   const { digest } = overrideSetId(manifest.consortiumId, version);
   if (!equalBytes(overrideSetId(manifest.consortiumId, due).digest, digest))
-    refuse('it does not follow from the edition in force');
+    refuse('it does not follow from the current version');
   const signatures = [
     ...version.signatures.filter((each) => each.bank !== bank),
     { bank, signature: sign(digest) },
@@ -285,6 +285,6 @@ export function signOverrideSet(
 function refuse(reason: string): never {
   throw new ConcordatError<OverrideSetError>(
     { code: 'OVERRIDE_SET_INVALID', reason },
-    `register refused: ${reason}`,
+    `override set refused: ${reason}`,
   );
 }

@@ -66,7 +66,7 @@ export function postQuantumFault(banks: readonly KeyOwner[]): string | null {
     if (own?.scheme !== scheme)
       return `${id} has no key of ${scheme}, as another bank has: all need one, or none`;
     if (own.key.length !== sizes?.key || own.crossSignature.length !== sizes.signature)
-      return `the post-quantum key of ${id} is none of ${scheme}`;
+      return `the post-quantum key of ${id} has the wrong length for ${scheme}`;
     if (seen.has(toHex(own.key))) return `${id} has the same post-quantum key as another bank`;
     seen.add(toHex(own.key));
   }

@@ -124,11 +124,11 @@ export function proofsConflict(
   { statistics = 'aggregate' }: Partial<ProtocolParameters>,
 ): string | null {
   // Only a sum of shared statistics can leave out a dealer whose proof fails.
-  if (statistics !== 'aggregate') return `cannot go with statistics ${statistics}, only with aggregate`;
+  if (statistics !== 'aggregate') return `cannot be used with statistics ${statistics}, only with aggregate`;
   const fields = statisticsFields(schema);
   if (fields.length === 0) return 'would have nothing to prove: no field outside the key is a number';
   const wide = fields.find(({ min = 0n, max = 0n }) => !isValue(min) || !isValue(max));
-  return wide ? `cannot hold "${wide.name}" to bounds beyond 64 bits` : null;
+  return wide ? `cannot enforce the bounds of "${wide.name}", which are beyond 64 bits` : null;
 }
 
 const decoded = new WeakMap<ProofTerms, VerificationKey>();
@@ -164,14 +164,14 @@ export function proofTermsFault(body: {
   const most = maxProvenRows(body.schema);
   if (maxRows < 1 || maxRows > most) return `maxRows is ${maxRows}, not from 1 to ${most}`;
   if (toHex(proofs.circuit) !== CIRCUIT_DIGEST)
-    return 'its proofs are of another circuit than this software has';
+    return 'its proofs are for another circuit than this software has';
   if (unlessRefused(() => verificationKeyOf(proofs))?.signals !== CHUNK_SIGNALS)
-    return 'its verification key is none for the circuit of statistics';
+    return 'its verification key is not for the statistics circuit';
   if (!contributors.flat().every((name) => banks.some(({ id }) => id === name)))
-    return 'a contributor to its proof keys is none of its banks';
+    return 'a contributor to its proof keys is not one of its banks';
   if (body.dryRun) return null;
   if (isDevelopmentKey(proofs.key) || !proofs.transcript)
-    return 'development keys are for simulations and rehearsals: anybody proves anything under them';
+    return 'development keys are for simulations and dry runs: anybody can forge a proof under them';
   const fewest = Math.min(...[0, 1].map((phase) => contributors[phase]?.length ?? 0));
   return fewest > faults
     ? null

@@ -24,8 +24,8 @@ export function expectTolerance(banks: number, faults: number): void {
   throw new ConcordatError<QuorumError>(
     { code: 'TOO_MANY_FAULTS', banks, faults },
     sane
-      ? `${banks} banks bear at most ${maxFaults(banks)} Byzantine ones, not ${faults}: n ≥ 3f + 1 is needed`
-      : `${banks} banks of which ${faults} are Byzantine: there is at least one bank, and these are whole numbers from 0`,
+      ? `${banks} banks tolerate at most ${maxFaults(banks)} Byzantine ones, not ${faults}: n ≥ 3f + 1 is needed`
+      : `${banks} banks of which ${faults} are Byzantine: both must be whole numbers, with at least one bank`,
   );
 }
 

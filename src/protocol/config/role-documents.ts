@@ -50,7 +50,7 @@ export function readRoles(json: unknown, banks: Named): readonly Role[] {
   const result = v.safeParse(rolesShape, json);
   if (!result.success) {
     const [issue] = result.issues;
-    return malformed(`${v.getDotPath(issue) ?? 'they'}: ${issue.message}`);
+    return malformed(`${v.getDotPath(issue) ?? 'roles'}: ${issue.message}`);
   }
   const roles = result.output.map(({ kinds, compliance, ...role }) => ({
     ...role,
@@ -60,7 +60,7 @@ export function readRoles(json: unknown, banks: Named): readonly Role[] {
   }));
   const lists = roles.flatMap((role) => [role.banks, role.kinds ?? [], role.compliance]);
   for (const list of [roles.map((role) => role.name), ...lists])
-    if (new Set<unknown>(list).size < list.length) malformed('something is named twice');
+    if (new Set<unknown>(list).size < list.length) malformed('a name appears twice');
   return roles.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -72,6 +72,6 @@ function indexOf(banks: Named, id: string): number {
 function malformed(reason: string): never {
   throw new ConcordatError<RolesError>(
     { code: 'ROLES_MALFORMED', reason },
-    `the roles make no sense: ${reason}`,
+    `the roles are invalid: ${reason}`,
   );
 }

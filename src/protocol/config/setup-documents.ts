@@ -139,7 +139,7 @@ export function keysDocument(keys: SetupKeys): object {
  * hexadecimal.
  */
 export function proposalDocument(proposal: ManifestProposal): object {
-  const { predecessor, ...guessing } = proposal.oprf ?? {};
+  const { predecessor, ...terms } = proposal.oprf ?? {};
   return {
     format: SETUP_FORMATS.proposal,
     version: 1,
@@ -153,7 +153,7 @@ export function proposalDocument(proposal: ManifestProposal): object {
     ...(proposal.proofs && { proofs: inHex(proposal.proofs) }),
     ...(proposal.oprf && {
       oprf: {
-        ...guessing,
+        ...terms,
         ...(predecessor && { predecessor: toHex(encode(predecessorCodec, predecessor)) }),
       },
     }),

@@ -331,7 +331,7 @@ export function buildManifestBody(
     if (!equalBytes(reveal.proposal, digest))
       refuse(
         { code: 'SETUP_OTHER_PROPOSAL', bank: reveal.id },
-        `${reveal.id} opened its share for another proposal`,
+        `${reveal.id} revealed its share for another proposal`,
       );
     // A bank that could reveal either of two shares could choose the seed after seeing the other banks'
     // shares.
@@ -344,7 +344,7 @@ export function buildManifestBody(
   }
   const missing = proposal.banks.filter(({ id }) => !shares.has(id)).map(({ id }) => id);
   if (missing.length > 0)
-    refuse({ code: 'SETUP_SHARE_MISSING', banks: missing }, `no share yet of ${missing.join(', ')}`);
+    refuse({ code: 'SETUP_SHARE_MISSING', banks: missing }, `no share yet from ${missing.join(', ')}`);
   const banks = proposal.banks.map(({ keyOffer: _, ...bank }) => ({
     ...bank,
     genesisShare: shares.get(bank.id)!,
@@ -385,7 +385,7 @@ export function signManifest(
   if (!equalBytes(entry.genesisShare, own.genesisShare))
     refuse({ code: 'SETUP_SHARE_MISMATCH', bank: own.id }, `the share of ${own.id} is not its own`);
   if (body.oprf && !(share && isShareOf(body.oprf, body.banks.indexOf(entry), share)))
-    dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this key of tags`);
+    dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this OPRF key`);
   const consortiumId = manifestDigest(body);
   const signature = secrets.use('identity', (key) => suite.identity.sign(key, consortiumId));
   if (!suite.identity.verify(entry.identity, consortiumId, signature))
@@ -415,7 +415,10 @@ export function assembleManifest(
   }
   const missing = body.banks.filter(({ id }) => !signatureOf.has(id)).map(({ id }) => id);
   if (missing.length > 0)
-    refuse({ code: 'SETUP_SIGNATURE_MISSING', banks: missing }, `no signature yet of ${missing.join(', ')}`);
+    refuse(
+      { code: 'SETUP_SIGNATURE_MISSING', banks: missing },
+      `no signature yet from ${missing.join(', ')}`,
+    );
   return Manifest.assemble(
     body,
     body.banks.map(({ id }) => signatureOf.get(id)!),

@@ -74,6 +74,10 @@ export function ballotStatement(ballot: Ballot, banks: number): Statement {
   };
 }
 
+/** Returns the digest that a bank signs to cast this ballot. */
+export const ballotDigest = ({ consortiumId, size }: Voters, ballot: Ballot): Uint8Array =>
+  statementDigest(consortiumId, ballotStatement(ballot, size));
+
 /**
  * A quorum certificate: the proof that a quorum cast the same vote, as an aggregate signature with the bitmap
  * of its signers. It takes about 96 + ⌈n/8⌉ + 48 bytes.
@@ -124,8 +128,7 @@ export function verifyCertificate(
 ): boolean {
   if (!areAscending(certificate.signers, manifest.size)) return false;
   if (certificate.attested && certificate.phase !== 'prepare') return false;
-  const statement = ballotStatement(certifiedBallot(certificate), manifest.size);
-  const digest = statementDigest(manifest.consortiumId, statement);
+  const digest = ballotDigest(manifest, certifiedBallot(certificate));
   return verifySigners(suite.bls, manifest.keys, manifest.quorum, digest, certificate);
 }
 

@@ -107,9 +107,10 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     return this.#justification;
   }
 
-  /** Whether this bank leads the current view. */
-  get proposer(): boolean {
-    return this.#view >= 0 && this.deps.application.leader(this.#view) === this.deps.self;
+  /** This bank's prepare certificate of the current view, if it has one. It forbids votes for other values. */
+  get lock(): QuorumCertificate | null {
+    const { lock } = this.deps.safety;
+    return lock?.slot.view === this.#view ? lock : null;
   }
 
   /**
@@ -298,7 +299,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     if (view <= this.#view) return;
     invariant(
       (view === 0) === (justification === null),
-      'a view above 0 is entered by what ended the one before',
+      'a view above 0 is entered with a timeout certificate',
     );
     this.#view = view;
     this.#justification = justification;
@@ -354,7 +355,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
 
   #decide(certificate: QuorumCertificate): void {
     invariant(this.#decision === null, 'an epoch is decided once');
-    invariant(certificate.phase === 'commit', 'votes of the second phase decide');
+    invariant(certificate.phase === 'commit', 'only commit votes decide');
     this.#decision = certificate;
     this.#voting.retain(() => false);
     for (const timer of CONSENSUS_TIMERS) this.deps.timers.timer(timer, null);

@@ -2,11 +2,10 @@ import { SignatureCollector } from '../../crypto/bls/bls-certificate.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { Manifest } from '../config/manifest.js';
 import { compareSlots, type Slot } from '../signing/slot.js';
-import { statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import {
   type Ballot,
-  ballotStatement,
+  ballotDigest,
   type QuorumCertificate,
   type Round,
   roundKey,
@@ -34,10 +33,7 @@ export class VoteCollector implements Tally {
     suite: Suite,
     private readonly ballot: Omit<Ballot, 'electorate'>,
   ) {
-    const digest = statementDigest(
-      manifest.consortiumId,
-      ballotStatement({ ...ballot, electorate: null }, manifest.size),
-    );
+    const digest = ballotDigest(manifest, { ...ballot, electorate: null });
     this.#signatures = new SignatureCollector(suite.bls, manifest.keys, digest);
   }
 
@@ -84,22 +80,22 @@ export class VotePool {
    * Adds an unverified vote. Returns the verified certificate that it completes, at most once for each round.
    */
   add(bank: number, vote: SignedBallot): QuorumCertificate | null {
-    const { consortiumId, keys, quorum, size } = this.manifest;
+    const { keys, quorum } = this.manifest;
     const { phase, epoch, slot, value, electorate } = vote;
     // A Byzantine bank can name any electorate, even one that contains only itself.
     if (electorate && (phase !== 'prepare' || electorate.length < quorum || !electorate.includes(bank)))
       return null;
-    const pooled = this.#votesOf({ phase, slot });
-    if (!pooled.ballots || pooled.voters.has(bank)) return null;
-    pooled.voters.add(bank);
-    const digest = statementDigest(consortiumId, ballotStatement(vote, size));
+    const votes = this.#votesOf({ phase, slot });
+    if (!votes.ballots || votes.voters.has(bank)) return null;
+    votes.voters.add(bank);
+    const digest = ballotDigest(this.manifest, vote);
     const name = toHex(digest);
-    const alike = pooled.ballots.get(name) ?? new SignatureCollector(this.suite.bls, keys, digest);
-    pooled.ballots.set(name, alike);
-    alike.add(bank, vote.signature);
-    const aggregate = alike.aggregate(electorate?.length ?? quorum);
+    const collector = votes.ballots.get(name) ?? new SignatureCollector(this.suite.bls, keys, digest);
+    votes.ballots.set(name, collector);
+    collector.add(bank, vote.signature);
+    const aggregate = collector.aggregate(electorate?.length ?? quorum);
     if (!aggregate) return null;
-    pooled.ballots = null;
+    votes.ballots = null;
     return { phase, epoch, slot, value, attested: electorate !== null, ...aggregate };
   }
 
@@ -109,9 +105,9 @@ export class VotePool {
   }
 
   #votesOf(round: Round): RoundVotes {
-    const pooled = this.#rounds.get(roundKey(round)) ?? { round, voters: new Set(), ballots: new Map() };
-    this.#rounds.set(roundKey(round), pooled);
-    return pooled;
+    const votes = this.#rounds.get(roundKey(round)) ?? { round, voters: new Set(), ballots: new Map() };
+    this.#rounds.set(roundKey(round), votes);
+    return votes;
   }
 }
 

@@ -13,7 +13,7 @@ import type { Claim } from '../../crypto/proofs/groth16.js';
 import { PROOF_LENGTH } from '../../crypto/proofs/groth16.js';
 import type { Manifest } from '../config/manifest.js';
 import { verificationKeyOf } from '../config/proof-terms.js';
-import { saltVrfInput, seedVrfInput } from '../proposal/new-view.js';
+import { newViewBodyCodec, saltVrfInput, seedVrfInput } from '../proposal/new-view.js';
 import type { Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import { type SignedStatement, signedStatementCodec, verifySignedStatement } from './signed-statement.js';
@@ -67,13 +67,6 @@ export function badProofRefusal(
     suite.vrf.verify(vrf, saltVrfInput(manifest, stated, slot.view), stated.saltProof) !== null;
   return isValid ? 'no-fault' : null;
 }
-
-/** The body that `newViewStatement` signs: the seed and the two proofs. */
-const newViewBodyCodec = struct({
-  seed: fixed(32, 'seed'),
-  proof: fixed(80, 'proof'),
-  saltProof: fixed(80, 'salt proof'),
-});
 
 /**
  * Evidence of a signed Groth16 proof that does not verify. It contains only commitments, and reveals nothing

@@ -17,14 +17,14 @@ import { VERSION_DIGEST_LENGTH } from '../../data/conflict/conflict.js';
 import type { Manifest } from '../config/manifest.js';
 import {
   type Ballot,
-  ballotStatement,
+  ballotDigest,
   type QuorumCertificate,
   type SignedBallot,
 } from '../consensus/certificate.js';
 import type { Consensus } from '../consensus/consensus.js';
 import type { Tally } from '../consensus/voting.js';
 import { compareSlots, type Slot } from '../signing/slot.js';
-import { type Statement, statementDigest } from '../signing/statement.js';
+import { isSignedBy, type Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import {
   type AgreedSlices,
@@ -59,7 +59,7 @@ export interface NonAttester {
   readonly versions: Uint8Array;
 }
 
-export const nonAttesterCodec: Codec<NonAttester> = struct<NonAttester>({
+const nonAttesterCodec: Codec<NonAttester> = struct<NonAttester>({
   bank: u16,
   records: fixed(32, 'records'),
   symbols: fixed(32, 'symbols'),
@@ -88,21 +88,14 @@ export function hashedSketchStatement({ epoch, view, part, symbols, records }: H
 }
 
 /** Verifies that a non-attesting bank signed for these records in the view of the draft. */
-export function verifyNonAttester(
+function verifyNonAttester(
   manifest: Manifest,
   suite: Suite,
   { epoch, slot }: DraftHeader,
   { bank, records, symbols, signature }: NonAttester,
 ): boolean {
-  const statement = hashedSketchStatement({
-    epoch,
-    view: slot.view,
-    part: 0,
-    symbols,
-    records,
-  });
-  const digest = statementDigest(manifest.consortiumId, statement);
-  return suite.identity.verify(manifest.banks[bank]!.identity, digest, signature);
+  const statement = hashedSketchStatement({ epoch, view: slot.view, part: 0, symbols, records });
+  return isSignedBy(manifest, suite, bank, statement, signature);
 }
 
 /**
@@ -143,8 +136,7 @@ export function verifyAcknowledgement(
   if (!header.inputs.includes(bank) || !areHoldings(holdings, header.inputs)) return false;
   const { epoch, slot } = header;
   const statement = acknowledgementStatement({ epoch, slot, draft: draftDigest(header), holdings });
-  const digest = statementDigest(manifest.consortiumId, statement);
-  return suite.identity.verify(manifest.banks[bank]!.identity, digest, signature);
+  return isSignedBy(manifest, suite, bank, statement, signature);
 }
 
 /**
@@ -241,7 +233,7 @@ export function attestationBallot(
  * Returns the ballot of a vote if it is a well-formed attestation of this draft: it lists slices of inputs,
  * and its value follows from them. Returns null otherwise. It does not check the signature.
  */
-export function attestedBallot(manifest: Manifest, header: DraftHeader, vote: EpochVote): Ballot | null {
+function attestedBallot(manifest: Manifest, header: DraftHeader, vote: EpochVote): Ballot | null {
   const { phase, slot, value, electorate, holdings } = vote;
   const members = electorateOf(header);
   if (phase !== 'prepare' || compareSlots(slot, header.slot) !== 0 || !holdings) return null;
@@ -250,18 +242,6 @@ export function attestedBallot(manifest: Manifest, header: DraftHeader, vote: Ep
   if (!areHoldings(holdings, header.inputs)) return null;
   const ballot = attestationBallot(manifest, header, holdings);
   return equalBytes(ballot.value, value) ? ballot : null;
-}
-
-/** Whether `bank` signed this ballot. */
-export function verifyBallot(
-  manifest: Manifest,
-  suite: Suite,
-  bank: number,
-  ballot: Ballot,
-  signature: Uint8Array,
-): boolean {
-  const digest = statementDigest(manifest.consortiumId, ballotStatement(ballot, manifest.size));
-  return suite.bls.verify(manifest.keys[bank]!, digest, signature);
 }
 
 /**
@@ -290,10 +270,7 @@ export function verifyAttestations(
   for (const holdings of held.values()) if (!areHoldings(holdings, header.inputs)) return null;
   const keys = electorate.map((bank) => manifest.keys[bank]!);
   const messages = [...held.values()].map((holdings) =>
-    statementDigest(
-      manifest.consortiumId,
-      ballotStatement(attestationBallot(manifest, header, holdings), manifest.size),
-    ),
+    ballotDigest(manifest, attestationBallot(manifest, header, holdings)),
   );
   if (!suite.bls.aggregateVerify(keys, messages, signature)) return null;
   for (const [i, { bank, list, signature: own }] of acknowledged.entries()) {
@@ -343,7 +320,11 @@ export class AttestationTally implements Tally<EpochVote> {
     const earlier = this.#attested.get(bank);
     if (earlier?.verified || (earlier && equalBytes(earlier.signature, signature))) return;
     const verified = earlier !== undefined || this.#bad.has(bank);
-    if (verified && !verifyBallot(this.manifest, this.suite, bank, ballot, signature)) return;
+    if (
+      verified &&
+      !this.suite.bls.verify(this.manifest.keys[bank]!, ballotDigest(this.manifest, ballot), signature)
+    )
+      return;
     this.#attested.set(bank, { value: toHex(ballot.value), holdings: vote.holdings!, signature, verified });
   }
 
@@ -370,9 +351,9 @@ export class AttestationTally implements Tally<EpochVote> {
    */
   bundle(
     acknowledgements: readonly Acknowledgement[],
-    silentInput: ((bank: number) => NonAttester) | null = null,
+    nonAttester: ((bank: number) => NonAttester) | null = null,
   ): Attestations | null {
-    const groups = this.#groups(silentInput ? this.manifest.quorum : this.#electorate.length);
+    const groups = this.#groups(nonAttester ? this.manifest.quorum : this.#electorate.length);
     const { missing } = this;
     if (!groups || (missing.length === 0 && groups.length < 2)) return null;
     const attesters = this.#electorate.filter((bank) => !missing.includes(bank));
@@ -387,7 +368,7 @@ export class AttestationTally implements Tally<EpochVote> {
     return {
       pairs: names.map((name) => pairs.get(name)!),
       lists: attesters.map((bank) => placesOf(this.#attested.get(bank)!.holdings)),
-      nonAttesters: silentInput ? missing.map(silentInput) : [],
+      nonAttesters: nonAttester ? missing.map(nonAttester) : [],
       acknowledged: unattested.map(({ bank, holdings, signature }) => {
         return { bank, list: placesOf(holdings), signature };
       }),
@@ -406,11 +387,7 @@ export class AttestationTally implements Tally<EpochVote> {
     const groups = [];
     for (const banks of byValue.values()) {
       const { holdings } = this.#attested.get(banks[0]!)!;
-      const statement = ballotStatement(
-        attestationBallot(this.manifest, this.header, holdings),
-        this.manifest.size,
-      );
-      const digest = statementDigest(this.manifest.consortiumId, statement);
+      const digest = ballotDigest(this.manifest, attestationBallot(this.manifest, this.header, holdings));
       const collector = new SignatureCollector(this.suite.bls, this.manifest.keys, digest);
       for (const bank of banks) collector.add(bank, this.#attested.get(bank)!.signature);
       const aggregate = collector.aggregate(1);

@@ -1,7 +1,6 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { QuorumCertificate } from '../consensus/certificate.js';
-import type { CheckedProposal } from '../consensus/host.js';
+import { leaderOf } from '../config/chain.js';
 import { deltaIn, paceOf } from '../consensus/pacemaker.js';
 import type { EpochContext } from '../context.js';
 import { slicesStatement } from '../dispersal/slice-header.js';
@@ -10,26 +9,16 @@ import { compareSlots, type Slot } from '../signing/slot.js';
 import { requiresProving } from '../statistics/rows.js';
 import type {
   AcknowledgementMessage,
-  DraftMessage,
   ForwardedDraft,
   InclusionRequest,
   MessageOf,
-  NewViewMessage,
   RefusalMessage,
 } from '../wire/messages.js';
 import type { ProofAnswer } from '../wire/proofs.js';
-import { attestationBallot, verifyAttestations } from './attestations.js';
+import { attestationBallot, type EpochConsensus } from './attestations.js';
 import type { SignedCommitment } from './commitment.js';
 import type { DecodedDraft } from './decoded-draft.js';
-import {
-  type AgreedSlices,
-  agreedUnanimously,
-  type DraftHeader,
-  draftDigest,
-  electorateOf,
-  type Holding,
-  isPartial,
-} from './draft.js';
+import { agreedUnanimously, type DraftHeader, draftDigest, electorateOf, isPartial } from './draft.js';
 import { matchesSignedColumn } from './draft-checks.js';
 import type { DraftStore } from './draft-store.js';
 import { InclusionTracker } from './inclusion.js';
@@ -47,23 +36,12 @@ import {
  */
 export const SLICES_TIMER = 'slices';
 /** Fires when the banks that a partial draft leaves out have had time to request inclusion. */
-export const INCLUSION_TIMER = 'thin';
+export const INCLUSION_TIMER = 'inclusion';
 
 /** A draft that passed this bank's checks, with the form in which it is forwarded. */
 interface AcceptedDraft {
   readonly decoded: DecodedDraft;
   readonly forward: ForwardedDraft;
-}
-
-/** What attesting asks of the epoch around it. */
-export interface AttestingHost {
-  /** Casts a first-phase vote, if the safety rules allow it. */
-  vote(proposed: CheckedProposal<readonly Holding[]>): boolean;
-  /** The prepare certificate of this view that stands in the way of another value, if any. */
-  lock(): QuorumCertificate | null;
-  leader(): number;
-  /** What justifies the view as this bank has it now: a leader may show one proof after the other. */
-  justification(): NewViewMessage['justification'];
 }
 
 /** The draft that waits for this bank's attestation. */
@@ -81,7 +59,6 @@ interface PendingProposal {
   readonly value: Uint8Array;
   /** The inputs for which the proposal has neither an attestation nor an acknowledgement. */
   readonly lacking: readonly number[];
-  readonly voted: () => void;
 }
 
 /**
@@ -93,21 +70,26 @@ export class Attester {
   readonly acknowledgements: AcknowledgementTracker;
   readonly deadlines: ProofDeadlines;
   readonly #ackSender: AcknowledgementSender;
+  readonly #leader: number;
+  /** The Δ that applies in this view. */
+  readonly #delta: number;
   #accepted: AcceptedDraft | null = null;
   #pending: PendingDraft | null = null;
   #proposal: PendingProposal | null = null;
 
   constructor(
     private readonly context: EpochContext,
-    private readonly host: AttestingHost,
+    private readonly consensus: Pick<EpochConsensus, 'vote' | 'lock'>,
     private readonly drafts: DraftStore,
     private readonly slices: SliceStore,
-    private readonly newViewMessage: NewViewMessage,
+    view: number,
   ) {
+    this.#leader = leaderOf(context.chain, view);
+    this.#delta = deltaIn(paceOf(context.manifest), view);
     this.inclusion = new InclusionTracker(context);
     this.deadlines = new ProofDeadlines(context, slices);
     // The leader sent the draft to everybody at once, so honest acknowledgements reach it as early as attestations do.
-    const deadline = host.leader() === context.self ? 'attestations' : 'acknowledgements';
+    const deadline = this.#leader === context.self ? 'attestations' : 'acknowledgements';
     this.acknowledgements = new AcknowledgementTracker(context, (header, bank) =>
       this.deadlines.excusesAny(header, [bank], deadline),
     );
@@ -123,34 +105,33 @@ export class Attester {
    * Handles a fresh draft that passed the checks. The bank deals, forwards and acknowledges for every draft,
    * but attests only the one in the highest slot.
    */
-  onDraft(read: DecodedDraft, message: DraftMessage, commitment: SignedCommitment): void {
+  onDraft(decoded: DecodedDraft, forward: ForwardedDraft, commitment: SignedCommitment): void {
     const { self, manifest, outbox } = this.context;
-    const { header } = read.draft;
-    const forward = this.#withNewView(message);
+    const { header } = decoded.draft;
     if (header.inputs.includes(self)) {
-      this.slices.expect(read);
-      this.#deal(read, commitment);
-      if (requiresProving(manifest, read)) this.deadlines.begin(read, forward);
+      this.slices.expect(decoded);
+      this.#deal(decoded, commitment);
+      if (requiresProving(manifest, decoded)) this.deadlines.begin(decoded, forward);
     }
-    if (header.includedByRequest.includes(self)) this.#ackSender.onDraft(read, forward);
-    this.inclusion.forward(read, forward);
-    if (read.dealers.length > 0) this.acknowledgements.begin(header, header.includedByRequest);
+    if (header.includedByRequest.includes(self)) this.#ackSender.onDraft(decoded, forward);
+    this.inclusion.forward(decoded, forward);
+    if (decoded.dealers.length > 0) this.acknowledgements.begin(header, header.includedByRequest);
     if (this.decoded && compareSlots(header.slot, this.decoded.draft.header.slot) < 0) return;
-    this.#accepted = { decoded: read, forward };
+    this.#accepted = { decoded, forward };
     this.#pending = null;
     this.#proposal = null;
     for (const timer of [SLICES_TIMER, INCLUSION_TIMER]) outbox.timer(timer, null);
-    this.inclusion.expect(read);
+    this.inclusion.expect(decoded);
     if (!header.inputs.includes(self) || header.includedByRequest.includes(self)) return;
     const pending: PendingDraft = {
-      decoded: read,
+      decoded,
       forward,
       waiting: 'nothing',
       awaitsInclusion: false,
       done: false,
     };
     this.#pending = pending;
-    if (this.slices.missing(read).length > 0) {
+    if (this.slices.missing(decoded).length > 0) {
       pending.waiting = 'slices';
       outbox.timer(SLICES_TIMER, 2 * this.#delta);
     }
@@ -161,26 +142,12 @@ export class Attester {
     this.retry();
   }
 
-  /**
-   * Sends an inclusion request to a bank that forwarded a draft, if that draft calls for one. This bank's
-   * votes do not matter.
-   */
-  onForwarded(from: number, read: DecodedDraft, commitment: SignedCommitment): void {
-    this.inclusion.answer(from, read, commitment);
-  }
-
   /** Answers a bank that asks which slices this one holds under a draft. This bank's votes do not matter. */
-  onAcknowledgementRequest(from: number, read: DecodedDraft, draft: DraftMessage): void {
+  onAcknowledgementRequest(from: number, decoded: DecodedDraft, forward: ForwardedDraft): void {
     // A draft that misdescribes this bank was not stored and is not acknowledged, because that would support
     // it.
-    if (read.draft.header.inputs.includes(this.context.self) && this.drafts.draft(read.digest))
-      this.#ackSender.answer(from, read, this.#withNewView(draft));
-  }
-
-  /** Returns the agreed slices of a proposal, or null if its attestations are invalid. */
-  agreedBy({ header, attestations }: MessageOf<'proposal'>): AgreedSlices | null {
-    const { manifest, suite } = this.context;
-    return verifyAttestations(manifest, suite, header, attestations)?.agreed ?? null;
+    if (decoded.draft.header.inputs.includes(this.context.self) && this.drafts.draft(decoded.digest))
+      this.#ackSender.answer(from, decoded, forward);
   }
 
   /**
@@ -190,18 +157,14 @@ export class Attester {
    */
   verifyNonAttesters({ header, attestations: { nonAttesters } }: MessageOf<'proposal'>): boolean {
     if (nonAttesters.length === 0) return true;
-    const read = this.#acceptedWith(header);
-    if (!read) return false;
+    const decoded = this.#acceptedWith(header);
+    if (!decoded) return false;
     if (!header.inputs.includes(this.context.self)) return true;
-    return nonAttesters.every((each) => matchesSignedColumn(this.context, read, each));
+    return nonAttesters.every((each) => matchesSignedColumn(this.context, decoded, each));
   }
 
-  /**
-   * Votes for a verified proposal of agreed slices as soon as no acknowledgement is awaited any more.
-   * @param voted called if the safety rules allow the vote
-   */
-  onProposal(message: MessageOf<'proposal'>, value: Uint8Array, voted: () => void): void {
-    const { slot, header, attestations } = message;
+  /** Votes for a verified proposal of agreed slices as soon as no acknowledgement is awaited any more. */
+  onProposal({ slot, header, attestations }: MessageOf<'proposal'>, value: Uint8Array): void {
     for (const timer of [SLICES_TIMER, INCLUSION_TIMER]) this.context.outbox.timer(timer, null);
     this.#pending = null;
     this.#exposeDoubleDispersals(header, attestations.pairs);
@@ -223,7 +186,7 @@ export class Attester {
           ...this.#accepted!.forward,
           wantsAcknowledgement: true,
         });
-    this.#proposal = { slot, header, value, lacking, voted };
+    this.#proposal = { slot, header, value, lacking };
     this.retry();
   }
 
@@ -285,30 +248,17 @@ export class Attester {
     if (this.#proposal) this.#voteForProposal(this.#proposal);
     const pending = this.#pending;
     if (!pending || pending.done || pending.awaitsInclusion) return;
-    const { decoded: read } = pending;
-    if (pending.waiting !== 'nothing' && this.slices.missing(read).length > 0) return;
-    if (this.deadlines.awaitsProof(read)) return;
+    const { decoded } = pending;
+    if (pending.waiting !== 'nothing' && this.slices.missing(decoded).length > 0) return;
+    if (this.deadlines.awaitsProof(decoded)) return;
     pending.done = true;
-    this.#attest(read);
-  }
-
-  /**
-   * Prepares a draft for forwarding. It carries the justification that allows a fresh draft, without which
-   * receivers would not answer.
-   */
-  #withNewView(draft: DraftMessage): ForwardedDraft {
-    return { newView: { ...this.newViewMessage, justification: this.host.justification() }, draft };
-  }
-
-  /** Δ in this view. */
-  get #delta(): number {
-    return deltaIn(paceOf(this.context.manifest), this.newViewMessage.view);
+    this.#attest(decoded);
   }
 
   /** Returns the last accepted draft if it has this header. */
   #acceptedWith(header: DraftHeader): DecodedDraft | null {
-    const { decoded: read } = this;
-    return read && equalBytes(read.digest, draftDigest(header)) ? read : null;
+    const { decoded } = this;
+    return decoded && equalBytes(decoded.digest, draftDigest(header)) ? decoded : null;
   }
 
   /** Ends the wait for inclusion requests. If there are any, refuses the draft once for all of them. */
@@ -321,47 +271,52 @@ export class Attester {
     this.#refuse(pending.decoded.draft.header.slot, { inclusionRequests });
   }
 
-  #attest(read: DecodedDraft): void {
+  #attest(decoded: DecodedDraft): void {
     const { manifest } = this.context;
-    const { header } = read.draft;
-    const holdings = this.slices.holdings(read.digest).filter(({ dealer }) => header.inputs.includes(dealer));
+    const { header } = decoded.draft;
+    const holdings = this.slices
+      .holdings(decoded.digest)
+      .filter(({ dealer }) => header.inputs.includes(dealer));
     const ballot = attestationBallot(manifest, header, holdings);
     const agreed = agreedUnanimously(manifest, holdings);
-    this.drafts.addValue(read.digest, agreed);
+    this.drafts.addValue(decoded.digest, agreed);
     // If the electorate has q honest banks, no second draft follows. If they also list the same slices, any
     // later proposal for this draft has the same value.
     const final = !isPartial(manifest, electorateOf(header));
-    if (this.host.vote({ ballot, attachment: holdings, validated: false, final })) {
-      this.drafts.pin(this.context, { draft: read.draft, agreed });
-      this.slices.persist(read.digest);
+    if (this.consensus.vote({ ballot, attachment: holdings, validated: false, final })) {
+      this.drafts.pin(this.context, { draft: decoded.draft, agreed });
+      this.slices.persist(decoded.digest);
     } else {
-      const lock = this.host.lock();
+      const lock = this.consensus.lock;
       if (lock) this.#refuse(header.slot, { certificate: lock });
     }
   }
 
-  #voteForProposal({ slot, header, value, lacking, voted }: PendingProposal): void {
-    const kept = this.acknowledgements.inTime(header, lacking);
-    if (kept.length === 0 && !this.acknowledgements.isOver(header, lacking)) return;
+  #voteForProposal({ slot, header, value, lacking }: PendingProposal): void {
+    const omitted = this.acknowledgements.inTime(header, lacking);
+    if (omitted.length === 0 && !this.acknowledgements.isOver(header, lacking)) return;
     this.#proposal = null;
-    if (kept.length > 0) {
-      this.#refuse(slot, { acknowledgements: kept });
+    if (omitted.length > 0) {
+      this.#refuse(slot, { acknowledgements: omitted });
       return;
     }
     const ballot = { phase: 'prepare', epoch: header.epoch, slot, value, electorate: null } as const;
     // The leader proposes again only to add a missing list, so the vote is final if none is missing.
-    if (this.host.vote({ ballot, attachment: null, validated: true, final: lacking.length === 0 })) voted();
+    if (!this.consensus.vote({ ballot, attachment: null, validated: true, final: lacking.length === 0 }))
+      return;
+    const contents = this.drafts.get(value);
+    if (contents) this.drafts.pin(this.context, contents);
   }
 
   #refuse(slot: Slot, reason: Partial<Omit<RefusalMessage, 'epoch' | 'slot'>>): void {
     const { sender, chain } = this.context;
     const nothing = { certificate: null, inclusionRequests: [], acknowledgements: [] };
-    sender.send(this.host.leader(), { type: 'refusal', epoch: chain.epoch, slot, ...nothing, ...reason });
+    sender.send(this.#leader, { type: 'refusal', epoch: chain.epoch, slot, ...nothing, ...reason });
   }
 
-  #deal(read: DecodedDraft, commitment: SignedCommitment): void {
+  #deal(decoded: DecodedDraft, commitment: SignedCommitment): void {
     try {
-      this.slices.deal(read, commitment);
+      this.slices.deal(decoded, commitment);
     } catch (error) {
       // The records do not fit into a payload. The other banks continue without this bank's versions.
       if (!isConcordatError(error)) throw error;

@@ -7,7 +7,7 @@ import {
   overrideSetCodec,
   overrideSetIdCodec,
 } from '../config/override-set.js';
-import { type Statement, statementDigest } from '../signing/statement.js';
+import { isSignedBy, type Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
 /** A bank's commitment to its dataset. It makes one in each epoch, and uses it in every view. */
@@ -87,8 +87,5 @@ export function commitmentStatement(commitment: Commitment): Statement {
 
 /** Whether the commitment is signed by its bank. */
 export function verifyCommitment(manifest: Manifest, suite: Suite, commitment: SignedCommitment): boolean {
-  const bank = manifest.banks[commitment.bank];
-  if (!bank) return false;
-  const digest = statementDigest(manifest.consortiumId, commitmentStatement(commitment));
-  return suite.identity.verify(bank.identity, digest, commitment.signature);
+  return isSignedBy(manifest, suite, commitment.bank, commitmentStatement(commitment), commitment.signature);
 }

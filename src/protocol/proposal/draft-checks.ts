@@ -34,10 +34,10 @@ import { hasRightOverrides } from './overrides.js';
 /** The reasons why a draft is not attested. */
 export type DraftRefusal =
   | 'wrong-chain'
-  | 'wrong-opening'
+  | 'wrong-vrf-proof'
   | 'wrong-slot'
   | 'too-few-inputs'
-  | 'not-whole'
+  | 'header-mismatch'
   | 'commitment-invalid'
   | 'own-commitment-wrong'
   | 'ids-collide'
@@ -72,20 +72,20 @@ export function checkDraft(
     header.schedule.some((bank, i) => bank !== chain.schedule[i])
   )
     return 'wrong-chain';
-  if (!isMadeUnder(newView, draft)) return 'wrong-opening';
+  if (!isMadeUnder(newView, draft)) return 'wrong-vrf-proof';
   if (header.slot.index > LAST_DRAFT_INDEX) return 'wrong-slot';
   if (header.includedByRequest.some((bank) => !header.inputs.includes(bank)))
     return 'inclusion-request-wrong';
   if (electorateOf(header).length < manifest.quorum) return 'too-few-inputs';
-  if (!matchesHeader(draft)) return 'not-whole';
+  if (!matchesHeader(draft)) return 'header-mismatch';
   for (const input of draft.commitments) {
     if (input.epoch !== chain.epoch || !verifyCommitment(manifest, suite, input)) return 'commitment-invalid';
     context.observe(input.bank, commitmentStatement(input), input.signature, true);
   }
   if (!hasRightOverrides(context, draft)) return 'overrides-wrong';
   if (!decoded) return 'table-malformed';
-  const thin = isPartial(manifest, header.inputs);
-  if (draft.symbols.length > (thin ? MAX_SYMBOL_LENGTH * FIRST_SYMBOLS : 0)) return 'symbols-wrong';
+  const partial = isPartial(manifest, header.inputs);
+  if (draft.symbols.length > (partial ? MAX_SYMBOL_LENGTH * FIRST_SYMBOLS : 0)) return 'symbols-wrong';
   if (!areInclusionRequestsBounded(decoded, inclusionRequests)) return 'inclusion-request-wrong';
   const column = header.inputs.indexOf(self);
   if (column < 0) return null;
@@ -101,7 +101,7 @@ export function checkDraft(
   const root = saltedRoot(salt, common.root);
   if (common.size !== header.commonRecords || !equalBytes(root, header.commonRoot))
     return 'common-root-wrong';
-  if (thin && !equalBytes(inclusion.symbolsOf(root, decoded), draft.symbols)) return 'symbols-wrong';
+  if (partial && !equalBytes(inclusion.symbolsOf(root, decoded), draft.symbols)) return 'symbols-wrong';
   if (!inclusion.matchesRequests(decoded, inclusionRequests)) return 'inclusion-request-wrong';
   return null;
 }

@@ -327,9 +327,6 @@ export const agreedCodec: Codec<AgreedSlices> = struct<AgreedSlices>({
 /** The members of a manifest that decide which slices are agreed and summed. */
 export type DispersalTerms = Pick<Manifest, 'quorum' | 'faults' | 'statistics'>;
 
-/** The agreed slices when nothing was dealt. */
-export const NOTHING_DEALT: AgreedSlices = { holdings: [], summed: [] };
-
 /**
  * Returns the value that consensus decides, 32 bytes: a hash of the draft, the agreed slices and the summed
  * dealers. It does not cover signatures, so every quorum certifies the same value.
@@ -394,14 +391,6 @@ export function agreedUnanimously(manifest: DispersalTerms, holdings: readonly H
   const dealers = holdings.map(({ dealer }) => dealer);
   const sums = manifest.statistics === 'aggregate' && dealers.length >= minSummedDealers(manifest);
   return { holdings, summed: sums ? dealers : [] };
-}
-
-/** Whether two lists are equal. */
-export function sameHoldings(a: readonly Holding[], b: readonly Holding[]): boolean {
-  return (
-    a.length === b.length &&
-    a.every(({ dealer, root }, i) => dealer === b[i]!.dealer && equalBytes(root, b[i]!.root))
-  );
 }
 
 function summedOf(

@@ -1,3 +1,16 @@
+/**
+ * Inclusion: how an honest bank becomes an input even if the leader tries to censor it.
+ *
+ * Every bank forwards a partial draft to the banks that it leaves out. Such a bank answers with an inclusion
+ * request: its commitment and a signed sketch of all its records. A bank that holds a well-formed request
+ * refuses the draft. The leader then drafts again with the requesting bank and attaches the request. The other
+ * inputs check that bank's column against it, so its own attestation is not needed.
+ *
+ * While Δ holds, a bank answers within 2Δ regardless of what the leader sends and of its own votes and
+ * timeouts, and nobody waits longer for it. A bank that lets its 2Δ pass is not awaited again in that view, so
+ * Byzantine banks that withhold their requests together cost a view at most two drafts.
+ */
+
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type ConflictRow, KEY_ID_LENGTH } from '../../data/conflict/conflict.js';
@@ -94,18 +107,18 @@ export class InclusionTracker {
   }
 
   /** Checks and stores a request, from its sender or relayed. Returns a refusal code, or null. */
-  onRequest(amendment: InclusionRequest): string | null {
+  onRequest(request: InclusionRequest): string | null {
     const decoded = this.#partial;
-    const { bank } = amendment.commitment;
-    if (!decoded || compareSlots(decoded.draft.header.slot, amendment.slot) !== 0) return null;
+    const { bank } = request.commitment;
+    if (!decoded || compareSlots(decoded.draft.header.slot, request.slot) !== 0) return null;
     if (decoded.draft.header.inputs.includes(bank) || this.#valid.has(bank)) return null;
-    if (!this.#isSigned(amendment)) return 'inclusion-request-invalid';
+    if (!this.#isSigned(request)) return 'inclusion-request-invalid';
     if (this.#decodedBanks.has(bank)) return null;
     this.#decodedBanks.add(bank);
     const common = this.#sketchOf(decoded.draft.header.commonRoot, decoded);
-    const differences = decodeInclusionRequest(this.context, decoded, common, amendment);
+    const differences = decodeInclusionRequest(this.context, decoded, common, request);
     if (!differences) return 'inclusion-request-malformed';
-    this.#valid.set(bank, { request: amendment, differences });
+    this.#valid.set(bank, { request, differences });
     return null;
   }
 
@@ -116,13 +129,13 @@ export class InclusionTracker {
 
   /** Ends the wait for requests, and returns those for which this bank refuses the draft. */
   endWait(): readonly InclusionRequest[] {
-    const heeded = this.wronglyLeftOut().filter(
-      ({ request: amendment }) => !this.#unresponsive.has(amendment.commitment.bank),
+    const timely = this.wronglyLeftOut().filter(
+      ({ request }) => !this.#unresponsive.has(request.commitment.bank),
     );
     const { inputs } = this.#partial?.draft.header ?? {};
     for (const bank of inputs ? this.#outside(inputs) : [])
       if (!this.#valid.has(bank)) this.#unresponsive.add(bank);
-    return heeded.map(({ request: amendment }) => amendment);
+    return timely.map(({ request }) => request);
   }
 
   /** Returns all well-formed requests for the current draft, including late ones. */
@@ -138,10 +151,10 @@ export class InclusionTracker {
   matchesRequests(decoded: DecodedDraft, inclusionRequests: readonly InclusionRequest[]): boolean {
     const { includedByRequest: included, slot, commonRoot } = decoded.draft.header;
     if (inclusionRequests.length !== included.length) return false;
-    return inclusionRequests.every((amendment, i) => {
-      if (amendment.commitment.bank !== included[i] || amendment.slot.view !== slot.view) return false;
-      if (!this.#isSigned(amendment)) return false;
-      return matchesInclusionRequest(this.context, decoded, this.#sketchOf(commonRoot, decoded), amendment);
+    return inclusionRequests.every((request, i) => {
+      if (request.commitment.bank !== included[i] || request.slot.view !== slot.view) return false;
+      if (!this.#isSigned(request)) return false;
+      return matchesInclusionRequest(this.context, decoded, this.#sketchOf(commonRoot, decoded), request);
     });
   }
 
@@ -150,15 +163,15 @@ export class InclusionTracker {
     return this.#sketchOf(commonRoot, decoded).symbols(0, FIRST_SYMBOLS);
   }
 
-  #isSigned(amendment: InclusionRequest): boolean {
+  #isSigned(request: InclusionRequest): boolean {
     const { manifest, suite, chain } = this.context;
-    const { commitment, signature } = amendment;
+    const { commitment, signature } = request;
     const { bank } = commitment;
-    if (commitment.epoch !== chain.epoch || amendment.epoch !== chain.epoch) return false;
+    if (commitment.epoch !== chain.epoch || request.epoch !== chain.epoch) return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);
     if (!isValidOffer(this.context, commitment)) return false;
-    return verifyAndObserve(this.context, bank, inclusionRequestStatement(amendment), signature);
+    return verifyAndObserve(this.context, bank, inclusionRequestStatement(request), signature);
   }
 
   #outside(inputs: readonly number[]): number[] {
@@ -222,12 +235,12 @@ export function makeInclusionRequest(
   const { manifest, own, wal, chain } = context;
   const keyed = own.keyed(decoded.newView.sketchKey);
   const decoder = new SketchDecoder(commonSketch(context, decoded), symbolLimit(manifest));
-  // If the draft's symbols are malformed, send as many as any amendment may have.
+  // If the draft's symbols are malformed, send as many as any request may have.
   let wanted = maxRequestSymbols(0);
   try {
     decoder.add(decoded.draft.symbols);
-    const most = symbolsForBound(keyed.size + decoded.draft.header.commonRecords);
-    wanted = Math.min(symbolsToList(keyed.key, decoder), most);
+    const limit = symbolsForBound(keyed.size + decoded.draft.header.commonRecords);
+    wanted = Math.min(symbolsToList(keyed.key, decoder), limit);
   } catch (error) {
     if (!isConcordatError(error)) throw error;
   }
@@ -256,8 +269,8 @@ export function decodeInclusionRequest(
   { commitment, records, rows, symbols }: InclusionRequest,
 ): VersionDifferences | null {
   const { manifest, own } = context;
-  const claimed = rowsOf(decoded, rows);
-  if (!claimed) return null;
+  const listed = rowsOf(decoded, rows);
+  if (!listed) return null;
   const decoder = new SketchDecoder(common, symbolLimit(manifest));
   try {
     decoder.assume(rows);
@@ -286,7 +299,7 @@ export function decodeInclusionRequest(
   if (decoder.received > symbolsForBound(decoder.remoteCount + decoded.draft.header.commonRecords))
     return null;
   // Keys in the conflict table are not common records, so the sender lacks those that it does not list.
-  for (const [id, version] of differencesInRows(context, decoded, claimed)) differences.set(id, version);
+  for (const [id, version] of differencesInRows(context, decoded, listed)) differences.set(id, version);
   return equalBytes(keyed.digest.of(differences).digest, records) ? differences : null;
 }
 
@@ -310,7 +323,7 @@ export function matchesInclusionRequest(
   const listed = commitmentIn(decoded, commitment.bank);
   if (!equalBytes(commitmentStatement(listed).body, commitmentStatement(commitment).body)) return false;
   const place = decoded.draft.header.inputs.indexOf(commitment.bank);
-  const { told: known, hidden } = columnOf(context, decoded, place, rows);
+  const { known, hidden } = columnOf(context, decoded, place, rows);
   const held = new Map(known.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)]));
   const decoder = new SketchDecoder(common, symbolLimit(context.manifest));
   try {
@@ -360,15 +373,15 @@ export function differencesInRows(
  * draft in strictly ascending order.
  */
 function rowsOf(decoded: DecodedDraft, rows: readonly Uint8Array[]): Map<string, Uint8Array> | null {
-  const claimed = new Map<string, Uint8Array>();
+  const listed = new Map<string, Uint8Array>();
   let previous = '';
   for (const item of rows) {
     const id = toHex(item.subarray(0, 8));
     if (id <= previous || !decoded.rows.has(id)) return null;
-    claimed.set(id, item.subarray(8));
+    listed.set(id, item.subarray(8));
     previous = id;
   }
-  return claimed;
+  return listed;
 }
 
 /**
@@ -396,7 +409,7 @@ function columnOf(
     else if (included && mayBeVersion(row, version, included.subarray(8))) known.push(included);
     else hidden.set(id, row);
   }
-  return { told: known, hidden };
+  return { known, hidden };
 }
 
 /** The smallest number of symbols that an inclusion request is tried with. */
@@ -413,14 +426,13 @@ const MIN_SYMBOLS = 8;
 export function symbolsToList(key: SketchKey, decoder: SketchDecoder): number {
   if (!decoder.complete) return 2 * symbolsFor(decoder.estimate(), decoder.received);
   const { localOnly, remoteOnly, received } = decoder;
-  const [mine, theirs] = [localOnly, remoteOnly].map(
-    (items) => new Sketch(SketchItems.fromItems(key, items)),
-  );
+  const mine = new Sketch(SketchItems.fromItems(key, localOnly));
+  const theirs = new Sketch(SketchItems.fromItems(key, remoteOnly));
   let count = MIN_SYMBOLS;
   for (; count < received; count *= 2) {
-    const few = new SketchDecoder(mine!);
-    few.add(theirs!.symbols(0, count));
-    if (few.complete) break;
+    const trial = new SketchDecoder(mine);
+    trial.add(theirs.symbols(0, count));
+    if (trial.complete) break;
   }
   const keys = new Set([...localOnly, ...remoteOnly].map((item) => toHex(item.subarray(0, KEY_ID_LENGTH))));
   return Math.min(count, symbolsForBound(keys.size));
@@ -432,9 +444,9 @@ export function symbolsToList(key: SketchKey, decoder: SketchDecoder): number {
  * could pad its request and have all banks relay it.
  */
 export function maxRequestSymbols(keys: number): number {
-  const sure = symbolsForBound(keys);
-  if (sure <= FIRST_SYMBOLS) return sure;
-  return Math.max(sure, 2 * symbolsFor(maxEstimate(2 * keys, FIRST_SYMBOLS), FIRST_SYMBOLS));
+  const enough = symbolsForBound(keys);
+  if (enough <= FIRST_SYMBOLS) return enough;
+  return Math.max(enough, 2 * symbolsFor(maxEstimate(2 * keys, FIRST_SYMBOLS), FIRST_SYMBOLS));
 }
 
 /**

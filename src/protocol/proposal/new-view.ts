@@ -1,7 +1,9 @@
 import { concatBytes, equalBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
+import { encode, fixed, struct } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type ChainState, leaderOf } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
+import type { Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import type { DraftProposal } from './draft.js';
 
@@ -96,4 +98,29 @@ export function isMadeUnder(newView: VerifiedNewView, { header, saltProof }: Dra
     equalBytes(header.vrfProof, newView.proof) &&
     equalBytes(saltProof, newView.saltProof)
   );
+}
+
+/** The signed fields of a new-view message. */
+interface NewViewBody {
+  readonly seed: Uint8Array;
+  readonly proof: Uint8Array;
+  readonly saltProof: Uint8Array;
+}
+
+/** The codec of the body of a new-view statement. */
+export const newViewBodyCodec = struct<NewViewBody>({
+  seed: fixed(32, 'seed'),
+  proof: fixed(80, 'proof'),
+  saltProof: fixed(80, 'salt proof'),
+});
+
+/**
+ * Returns the statement that a leader signs to start a view. It does not cover the justification, which can be
+ * verified on its own.
+ */
+export function newViewStatement(
+  message: NewViewBody & { readonly epoch: number; readonly view: number },
+): Statement {
+  const { epoch, view } = message;
+  return { type: 'open', epoch, slot: { view, index: 0 }, body: encode(newViewBodyCodec, message) };
 }

@@ -13,8 +13,9 @@ import {
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../signing/slot.js';
 import type { DraftMessage, InclusionRequest, MessageOf } from '../wire/messages.js';
-import { newViewStatement, sketchRequestStatement, sketchStatement } from '../wire/statements.js';
-import { type Acknowledgement, AttestationTally, verifyAttestations } from './attestations.js';
+import { sketchRequestStatement, sketchStatement } from '../wire/statements.js';
+import { AttestationTally, type EpochConsensus, verifyAttestations } from './attestations.js';
+import type { Attester } from './attester.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from './commitment.js';
 import {
   agreedValue,
@@ -36,10 +37,15 @@ import {
   tableRule,
 } from './draft.js';
 import { commonSketch, type ValidInclusionRequest } from './inclusion.js';
-import { saltVrfInput, seedVrfInput, type VerifiedNewView, verifyViewProofs } from './new-view.js';
+import {
+  newViewStatement,
+  saltVrfInput,
+  seedVrfInput,
+  type VerifiedNewView,
+  verifyViewProofs,
+} from './new-view.js';
 import { isValidOffer, overrideSetIn, withOneOverrideSet } from './overrides.js';
 import { MAX_PARTS, makeSketchPart, SketchCollector, type SketchProgress } from './sketch-exchange.js';
-import type { ProofDeadlines } from './waits.js';
 
 /** Fires when commitments or parts of sketches are overdue. */
 export const COLLECT_TIMER = 'collect';
@@ -51,26 +57,6 @@ export const ATTEST_TIMER = 'attest';
 
 /** The most waits of 2Δ for commitments and parts of sketches, however late Byzantine banks send theirs. */
 const MAX_COLLECT_WAITS = 4;
-
-/** What a leader asks of the epoch around it. */
-export interface LeadingHost {
-  /** Opens the ballot on a draft of this bank. */
-  propose(slot: Slot, tally: AttestationTally): void;
-  /** Opens a ballot that any quorum decides, on a value attested or prepared before. */
-  proposeValue(slot: Slot, value: Uint8Array): void;
-  /** Whether something that this bank proposed in the view is certified: then it proposes nothing more. */
-  isCertified(): boolean;
-  /** Banks of which any message of this epoch has come. */
-  readonly heard: ReadonlySet<number>;
-  /** Banks that the last draft wrongly leaves out, as this bank sees it. */
-  wronglyLeftOut(): readonly ValidInclusionRequest[];
-  /** Acknowledgements of a draft that are here. */
-  acknowledged(header: DraftHeader): readonly Acknowledgement[];
-  /** Whether nobody else's acknowledgement of a draft is to be waited for, given those of these banks. */
-  isAcknowledged(header: DraftHeader, by: readonly number[]): boolean;
-  /** The deadlines of this bank's drafts that require proofs. */
-  deadlines(): ProofDeadlines | undefined;
-}
 
 /** The leader's last draft. */
 interface OwnDraft {
@@ -115,9 +101,16 @@ export class Proposer {
   /** Δ in this view. */
   readonly #delta: number;
 
+  /**
+   * Broadcasts the new-view message.
+   * @param attester this bank's own attester, which collects inclusion requests and acknowledgements
+   * @param activeBanks the banks from which a message of this epoch has arrived
+   */
   constructor(
     private readonly context: EpochContext,
-    private readonly host: LeadingHost,
+    private readonly consensus: EpochConsensus,
+    private readonly attester: Attester,
+    private readonly activeBanks: ReadonlySet<number>,
     view: number,
     private readonly justification: TimeoutCertificate | null,
     commitment: SignedCommitment,
@@ -128,22 +121,17 @@ export class Proposer {
     const saltProof = prove(saltVrfInput(manifest, chain, view));
     this.#slot = { view, index: 0 };
     this.#newView = verifyViewProofs(context, view, proof, saltProof)!;
-    const keyed = own.keyed(this.#newView.sketchKey);
     this.#delta = deltaIn(paceOf(manifest), view);
-    this.#collector = new SketchCollector({
+    this.#collector = new SketchCollector(
       self,
-      own: keyed,
-      maxDifferences: differenceLimit(manifest),
-    });
+      own.keyed(this.#newView.sketchKey),
+      differenceLimit(manifest),
+    );
     this.#collector.addOwn(commitment);
     this.#builder = new DraftBuilder(context, this.#newView, this.#collector);
-    const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof };
-    sender.broadcast({
-      type: 'new-view',
-      ...open,
-      justification,
-      signature: wal.sign(newViewStatement(open)),
-    });
+    const newView = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof };
+    const signature = wal.sign(newViewStatement(newView));
+    sender.broadcast({ type: 'new-view', ...newView, justification, signature });
     if (!justification?.certificate) context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
   }
 
@@ -204,9 +192,10 @@ export class Proposer {
       this.#proceed(drafted);
       return;
     }
-    if (!drafted.refusable && !this.host.deadlines()?.isBefore(header, 'refusals')) return;
+    if (!drafted.refusable && !this.attester.deadlines.isBefore(header, 'refusals')) return;
     const counted = (bank: number): boolean => proposed.includes(bank) || isAttester(header, tally, bank);
-    if (this.host.acknowledged(header).some(({ bank }) => !counted(bank))) this.#proposeSlices(drafted);
+    if (this.attester.acknowledgements.received(header).some(({ bank }) => !counted(bank)))
+      this.#proposeSlices(drafted);
   }
 
   /** Ends the wait for objections, for attestations, or for refusals of the agreed slices. */
@@ -233,14 +222,14 @@ export class Proposer {
     const { epoch } = this.context.chain;
     const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
     const slot = this.#slot;
-    this.host.proposeValue(slot, value);
+    this.consensus.proposeValue(slot, value);
     const signature = this.context.wal.sign(proposalStatement(epoch, slot, value));
     this.context.sender.broadcast({ type: 'reproposal', slot, contents, signature });
   }
 
   /** The last draft, unless a proposal of this view is already certified. */
   get #pending(): OwnDraft | null {
-    return this.host.isCertified() ? null : this.#lastDraft;
+    return this.consensus.certified ? null : this.#lastDraft;
   }
 
   #progress(from: number, progress: SketchProgress): void {
@@ -249,11 +238,8 @@ export class Proposer {
     if (progress.state === 'need-symbols') {
       const symbols = own.keyed(this.#newView.sketchKey).sketch.symbols(progress.from, progress.count);
       const request = { epoch: chain.epoch, view, part: progress.part, symbols };
-      sender.send(from, {
-        type: 'sketch-request',
-        ...request,
-        signature: wal.sign(sketchRequestStatement(request)),
-      });
+      const signature = wal.sign(sketchRequestStatement(request));
+      sender.send(from, { type: 'sketch-request', ...request, signature });
     }
     if (progress.state === 'too-different') {
       const found = { epoch: chain.epoch, view, bank: from, keys: progress.keys };
@@ -263,15 +249,14 @@ export class Proposer {
   }
 
   #draftIfReady(): void {
-    const { manifest, outbox, own } = this.context;
+    const { manifest, chain, self, outbox, own } = this.context;
     const decoded = this.#collector.decoded;
     // Do not wait again for a bank that led an earlier view of this epoch and has sent nothing at all, not
     // even a timeout.
-    const { chain, self } = this.context;
-    const gone = chain.schedule
+    const offline = chain.schedule
       .slice(0, this.#slot.view)
-      .filter((bank) => bank !== self && !this.host.heard.has(bank));
-    const everyone = this.#waits > 0 || this.#collector.answered + gone.length === manifest.size;
+      .filter((bank) => bank !== self && !this.activeBanks.has(bank));
+    const everyone = this.#waits > 0 || this.#collector.answered + offline.length === manifest.size;
     const ready = this.#collectionEnded || (everyone && this.#collector.settled);
     if (this.#lastDraft || !ready || decoded.length < manifest.quorum) return;
     // A leader whose key ids collide could not attest its own draft. The next view has another sketch key.
@@ -288,34 +273,33 @@ export class Proposer {
   #proceed(drafted: OwnDraft): void {
     const { header, tally, refusing } = drafted;
     const { missing } = tally;
-    if (drafted.waiting === 'proofs' && !this.host.deadlines()?.excusesAny(header, missing, 'attestations'))
+    if (drafted.waiting === 'proofs' && !this.attester.deadlines.excusesAny(header, missing, 'attestations'))
       drafted.waiting = 'quorum';
     const { waiting } = drafted;
-    const isHeard = waiting === 'objections' && missing.every((bank) => refusing.has(bank));
+    const allAnswered = waiting === 'objections' && missing.every((bank) => refusing.has(bank));
     const isStuck =
       waiting === 'quorum' && electorateOf(header).length - missing.length < this.context.manifest.quorum;
-    if ((isHeard || isStuck) && this.#draftAgain(drafted)) return;
+    if ((allAnswered || isStuck) && this.#draftAgain(drafted)) return;
     this.#proposeSlices(drafted);
   }
 
   #proposeSlices(drafted: OwnDraft): void {
     const { header, rows, tally, waiting } = drafted;
     const { manifest, suite, chain, sender, wal, outbox } = this.context;
-    const acknowledged = this.host.acknowledged(header);
-    const banks = acknowledged.map(({ bank }) => bank);
-    if (!this.host.isAcknowledged(header, banks)) return;
+    const acknowledged = this.attester.acknowledgements.received(header);
+    if (!this.attester.acknowledgements.isOver(header, header.includedByRequest)) return;
     // The leader itself may be non-attesting, if it attested something else in this slot before a restart.
     const own = () => makeSketchPart(this.context, this.#newView, 0, 0, 0);
-    const silentInput = (bank: number) =>
+    const nonAttester = (bank: number) =>
       this.#collector.nonAttester(bank, rows, header.inputs.indexOf(bank), own);
-    const attestations = tally.bundle(acknowledged, waiting === 'quorum' ? silentInput : null);
+    const attestations = tally.bundle(acknowledged, waiting === 'quorum' ? nonAttester : null);
     const attested = attestations && verifyAttestations(manifest, suite, header, attestations);
     if (!attested || !this.#nextSlot()) return;
     if (drafted.proposed === null) outbox.timer(ATTEST_TIMER, REFUSAL_DELAYS * this.#delta);
     drafted.proposed = attestations.acknowledged.map(({ bank }) => bank);
     const slot = this.#slot;
     const value = agreedValue(draftDigest(header), attested.agreed);
-    this.host.proposeValue(slot, value);
+    this.consensus.proposeValue(slot, value);
     const signature = wal.sign(proposalStatement(chain.epoch, slot, value));
     sender.broadcast({ type: 'proposal', slot, header, attestations, signature });
   }
@@ -325,12 +309,12 @@ export class Proposer {
    * did.
    */
   #draftAgain({ header, refusing }: OwnDraft): boolean {
-    const leftOut = this.host.wronglyLeftOut();
+    const leftOut = this.attester.inclusion.wronglyLeftOut();
     if (refusing.size === 0 || leftOut.length === 0) return false;
     if (this.#slot.index === LAST_DRAFT_INDEX || !this.#nextSlot()) return false;
-    for (const claimed of leftOut) this.#builder.include(claimed);
-    const taken = leftOut.map(({ request }) => request.commitment.bank);
-    this.#draft([...header.inputs, ...taken].sort((a, b) => a - b));
+    for (const request of leftOut) this.#builder.include(request);
+    const included = leftOut.map(({ request }) => request.commitment.bank);
+    this.#draft([...header.inputs, ...included].sort((a, b) => a - b));
     return true;
   }
 
@@ -355,7 +339,7 @@ export class Proposer {
       proposed: null,
       refusable: true,
     };
-    this.host.propose(this.#slot, tally);
+    this.consensus.propose(this.#slot, tally);
     const signature = wal.sign(proposalStatement(chain.epoch, this.#slot, draftDigest(header)));
     sendDraft(this.context, { type: 'draft', draft, inclusionRequests, signature }, rows);
     outbox.timer(ATTEST_TIMER, OBJECTION_DELAYS * this.#delta);
@@ -370,7 +354,7 @@ const isAttester = (header: DraftHeader, { missing }: AttestationTally, bank: nu
  * Chooses the inputs and builds a draft from the sketches that the leader collected. {@link Proposer} decides
  * when.
  */
-export class DraftBuilder {
+class DraftBuilder {
   /** The requests of the banks that drafts of this view include by request, by bank. */
   readonly #inclusionRequests = new Map<number, InclusionRequest>();
 
@@ -475,7 +459,7 @@ const MIN_ABRIDGED_BYTES = 200;
  * Sends a draft to every bank. Each member of the electorate gets a conflict table without the digests that
  * it already knows.
  */
-export function sendDraft(
+function sendDraft(
   { manifest, self, sender }: EpochContext,
   message: MessageOf<'draft'>,
   rows: readonly ConflictRow[],

@@ -1,3 +1,11 @@
+/**
+ * Set reconciliation between a view's leader and each other bank. A bank sends coded symbols of a rateless
+ * invertible Bloom lookup table (Yang, Gilad and Alizadeh, "Practical Rateless Set Reconciliation", SIGCOMM
+ * 2024), and the leader subtracts its own and decodes the difference. In the paper, symbols are streamed until
+ * the receiver has decoded. Here the leader may be Byzantine, so they come in at most four parts whose sizes
+ * both sides compute, and the leader must reveal its own symbols to get more.
+ */
+
 import { equalBytes, fromHex, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import {
@@ -34,7 +42,7 @@ import type { VerifiedNewView } from './new-view.js';
  * nothing yet, and may have differed on purpose in the previous epoch, so they must decode only a small part
  * of the dataset.
  */
-export const maxFirstSymbols = (records: number, initial = FIRST_SYMBOLS): number =>
+const maxFirstSymbols = (records: number, initial = FIRST_SYMBOLS): number =>
   Math.max(initial, Math.floor(records / 4));
 
 /**
@@ -42,22 +50,23 @@ export const maxFirstSymbols = (records: number, initial = FIRST_SYMBOLS): numbe
  * bank had from this leader in the previous epoch, or the median of all inputs if that is more. Without that
  * history it is `initialSymbols`. This is only a heuristic: too few symbols cost one more request.
  */
-export function firstSymbols(
+function firstSymbols(
   { manifest, lastAgreed, self, own, initialSymbols }: EpochContext,
   leader: number,
 ): number {
   const inputs = lastAgreed?.draft.header.inputs ?? [];
-  const [mine, led] = [inputs.indexOf(self), inputs.indexOf(leader)];
-  if (!lastAgreed || mine < 0 || led < 0) return initialSymbols;
+  const ownColumn = inputs.indexOf(self);
+  const leaderColumn = inputs.indexOf(leader);
+  if (!lastAgreed || ownColumn < 0 || leaderColumn < 0) return initialSymbols;
   const items = inputs.map(() => 0);
   for (const { column } of lastAgreed.table.rows)
     for (const [place, version] of column.entries())
-      if (version !== column[led]) items[place]! += version && column[led] ? 2 : 1;
+      if (version !== column[leaderColumn]) items[place]! += version && column[leaderColumn] ? 2 : 1;
   const median = items.toSorted((a, b) => a - b)[inputs.length >> 1]!;
-  const most = maxFirstSymbols(own.dataset.size, initialSymbols);
+  const limit = maxFirstSymbols(own.dataset.size, initialSymbols);
   return Math.min(
-    symbolsForRepeat(Math.max(items[mine]!, median)),
-    most,
+    symbolsForRepeat(Math.max(items[ownColumn]!, median)),
+    limit,
     symbolsForBound(differenceLimit(manifest)),
   );
 }
@@ -119,7 +128,7 @@ const LIST_MARGIN = 128;
  *
  * @param further the number of symbols after part 0, including the next part
  */
-export const shouldSendList = (further: number, records: number): boolean => further > records + LIST_MARGIN;
+const shouldSendList = (further: number, records: number): boolean => further > records + LIST_MARGIN;
 
 /** Returns a decoder's current estimate of the difference. */
 export function observedDifference(decoder: SketchDecoder): {
@@ -131,8 +140,11 @@ export function observedDifference(decoder: SketchDecoder): {
 }
 
 /** Returns a lower bound on the number of differing keys that allows for the error of the estimate. */
-export const minDifferingKeys = (seen: { estimate: number; surplus: number; received: number }): number =>
-  estimateDifferingKeys({ estimate: minDifferences(seen.estimate, seen.received), surplus: seen.surplus });
+export const minDifferingKeys = (observed: { estimate: number; surplus: number; received: number }): number =>
+  estimateDifferingKeys({
+    estimate: minDifferences(observed.estimate, observed.received),
+    surplus: observed.surplus,
+  });
 
 /**
  * Returns the fewest keys that explain an estimated number of differing items. A key with two different
@@ -239,19 +251,19 @@ export class SketchResponder {
         refused: 'symbols-too-many',
         suspected: 'asked for symbols of a difference that it could list already',
       };
-    const seen = observedDifference(decoder);
-    const count = furtherSymbols(seen, differenceLimit(manifest));
+    const observed = observedDifference(decoder);
+    const count = furtherSymbols(observed, differenceLimit(manifest));
     if (count === null)
       return {
         refused: 'symbols-too-many',
         suspected: 'asked for symbols of a difference that is larger than any that is drafted',
       };
     this.#further += count;
-    const lists = shouldSendList(this.#further, this.context.own.dataset.size);
-    if (lists) this.#parts = MAX_PARTS;
-    const given = makeSketchPart(this.context, this.newView, part, this.#sent, lists ? 'list' : count);
+    const sendsList = shouldSendList(this.#further, this.context.own.dataset.size);
+    if (sendsList) this.#parts = MAX_PARTS;
+    const response = makeSketchPart(this.context, this.newView, part, this.#sent, sendsList ? 'list' : count);
     this.#sent += count;
-    return { part: given, differences: minDifferingKeys(seen) };
+    return { part: response, differences: minDifferingKeys(observed) };
   }
 }
 
@@ -282,16 +294,16 @@ export class LeaderSketchAudit {
       const place = inputs.indexOf(bank);
       if (own < 0 || place < 0) continue;
       // Two banks that are listed with the same hidden version may still hold different ones.
-      const most = table.rows.filter(({ column, digests }) => {
+      const limit = table.rows.filter(({ column, digests }) => {
         const version = column[own]!;
         return version !== column[place] || (version > 0 && !digests[version - 1]);
       }).length;
-      if (keys > most)
+      if (keys > limit)
         outbox.output({
           type: 'suspected',
           epoch: chain.epoch,
           bank,
-          reason: `asked for what another book than its own lacks: ${keys} keys or more, where it differs on ${most}`,
+          reason: `requested symbols for a dataset other than its own: they differ on at least ${keys} keys, but its input differs on ${limit}`,
         });
     }
     this.#differences.clear();
@@ -345,17 +357,15 @@ export class SketchCollector {
   readonly #undecodable = new Set<number>();
 
   constructor(
-    private readonly options: {
-      readonly self: number;
-      readonly own: KeyedRecords;
-      readonly maxDifferences: number;
-    },
+    private readonly self: number,
+    private readonly own: KeyedRecords,
+    private readonly maxDifferences: number,
   ) {}
 
   /** The banks whose differences from the leader are known, ascending. */
   get decoded(): number[] {
     return [...this.#sketches]
-      .filter(([, answer]) => answer.differences !== null)
+      .filter(([, entry]) => entry.differences !== null)
       .map(([bank]) => bank)
       .sort((a, b) => a - b);
   }
@@ -377,24 +387,23 @@ export class SketchCollector {
 
   /** Adds the leader's own commitment, with no differences. */
   addOwn(commitment: SignedCommitment): void {
-    this.#sketches.set(this.options.self, this.#newSketch(commitment, null, new Map()));
+    this.#sketches.set(this.self, this.#newSketch(commitment, null, new Map()));
   }
 
   /** Adds a bank's commitment and the first part of its sketch. The caller has verified both signatures. */
   add(bank: number, commitment: SignedCommitment, sketch: SketchPart): SketchProgress {
     if (this.#sketches.has(bank)) return { state: 'undecodable' };
-    const answer = this.#newSketch(commitment, sketch, null);
-    this.#sketches.set(bank, answer);
-    return this.#decode(bank, answer, sketch.symbols);
+    const entry = this.#newSketch(commitment, sketch, null);
+    this.#sketches.set(bank, entry);
+    return this.#decode(bank, entry, sketch.symbols);
   }
 
   /** Adds a further part of a sketch. Returns null if it is not the part that was requested. */
   addMore(bank: number, part: number, symbols: Uint8Array): SketchProgress | null {
-    const answer = this.#sketches.get(bank);
-    if (answer?.parts !== part || answer.differences || this.#undecodable.has(bank)) return null;
-    if (shouldSendList(answer.further, answer.commitment.records))
-      return this.#compare(bank, answer, symbols);
-    return this.#decode(bank, answer, symbols);
+    const entry = this.#sketches.get(bank);
+    if (entry?.parts !== part || entry.differences || this.#undecodable.has(bank)) return null;
+    if (shouldSendList(entry.further, entry.commitment.records)) return this.#compare(bank, entry, symbols);
+    return this.#decode(bank, entry, symbols);
   }
 
   /**
@@ -403,10 +412,10 @@ export class SketchCollector {
    */
   wait(): boolean {
     let waiting = false;
-    for (const [bank, answer] of this.#sketches) {
-      if (answer.differences !== null || this.#undecodable.has(bank)) continue;
-      waiting ||= !answer.overdue;
-      answer.overdue = true;
+    for (const [bank, entry] of this.#sketches) {
+      if (entry.differences !== null || this.#undecodable.has(bank)) continue;
+      waiting ||= !entry.overdue;
+      entry.overdue = true;
     }
     return waiting;
   }
@@ -416,13 +425,12 @@ export class SketchCollector {
     sketch: SketchPart | null,
     differences: VersionDifferences | null,
   ): BankSketch {
-    const { own, maxDifferences } = this.options;
-    const decoder = new SketchDecoder(own.sketch, symbolsForBound(maxDifferences));
+    const decoder = new SketchDecoder(this.own.sketch, symbolsForBound(this.maxDifferences));
     return { commitment, sketch, decoder, parts: 0, due: 0, further: 0, overdue: false, differences };
   }
 
-  #decode(bank: number, answer: BankSketch, symbols: Uint8Array): SketchProgress {
-    const { decoder } = answer;
+  #decode(bank: number, entry: BankSketch, symbols: Uint8Array): SketchProgress {
+    const { decoder } = entry;
     const before = decoder.received;
     try {
       decoder.add(symbols);
@@ -432,45 +440,44 @@ export class SketchCollector {
     }
     // Symbol 0 counts all records. A sketch with another count than the commitment's is not of the committed
     // dataset.
-    if (decoder.remoteCount !== answer.commitment.records) return this.#giveUp(bank);
-    if (answer.parts > 0 && decoder.received !== before + answer.due) return this.#giveUp(bank);
-    if (decoder.complete) return this.#found(bank, answer, decoder);
+    if (decoder.remoteCount !== entry.commitment.records) return this.#giveUp(bank);
+    if (entry.parts > 0 && decoder.received !== before + entry.due) return this.#giveUp(bank);
+    if (decoder.complete) return this.#found(bank, entry, decoder);
     // The leader reveals as many symbols as it received, so without this bound the sender could choose how
     // many.
-    const most = maxFirstSymbols(answer.commitment.records);
-    if (answer.parts === 0 && decoder.received > most) return this.#giveUp(bank);
-    const seen = observedDifference(decoder);
-    const count = furtherSymbols(seen, this.options.maxDifferences);
-    if (count === null) return this.#tooDifferent(bank, estimateDifferingKeys(seen));
-    if (answer.parts === MAX_PARTS) return this.#giveUp(bank);
-    answer.parts++;
-    answer.due = count;
-    answer.further += count;
-    answer.overdue = false;
-    const from = answer.parts === 1 ? 0 : before;
-    return { state: 'need-symbols', part: answer.parts, from, count: decoder.received - from };
+    const limit = maxFirstSymbols(entry.commitment.records);
+    if (entry.parts === 0 && decoder.received > limit) return this.#giveUp(bank);
+    const observed = observedDifference(decoder);
+    const count = furtherSymbols(observed, this.maxDifferences);
+    if (count === null) return this.#tooDifferent(bank, estimateDifferingKeys(observed));
+    if (entry.parts === MAX_PARTS) return this.#giveUp(bank);
+    entry.parts++;
+    entry.due = count;
+    entry.further += count;
+    entry.overdue = false;
+    const from = entry.parts === 1 ? 0 : before;
+    return { state: 'need-symbols', part: entry.parts, from, count: decoder.received - from };
   }
 
   /**
    * Computes the differences from a bank's full list of items, which it sends when symbols would be longer.
    */
-  #compare(bank: number, answer: BankSketch, list: Uint8Array): SketchProgress {
-    const own = this.options.own.sketch.items;
-    const theirs = SketchItems.fromList(own.key, list, answer.commitment.records);
+  #compare(bank: number, entry: BankSketch, list: Uint8Array): SketchProgress {
+    const own = this.own.sketch.items;
+    const theirs = SketchItems.fromList(own.key, list, entry.commitment.records);
     if (!theirs) return this.#giveUp(bank);
-    return this.#found(bank, answer, { localOnly: own.without(theirs), remoteOnly: theirs.without(own) });
+    return this.#found(bank, entry, { localOnly: own.without(theirs), remoteOnly: theirs.without(own) });
   }
 
-  #found(bank: number, answer: BankSketch, apart: ItemDifference): SketchProgress {
-    const differences = differencesOf(apart);
+  #found(bank: number, entry: BankSketch, items: ItemDifference): SketchProgress {
+    const differences = differencesOf(items);
     if (!differences) return this.#giveUp(bank);
-    if (differences.size > this.options.maxDifferences) return this.#tooDifferent(bank, differences.size);
+    if (differences.size > this.maxDifferences) return this.#tooDifferent(bank, differences.size);
     // If the bank does not attest, its column is checked against this digest. With a wrong digest no bank
     // could vote for the draft.
-    const { records } = answer.sketch!;
-    if (!records || !equalBytes(this.options.own.digest.of(differences).digest, records))
-      return this.#giveUp(bank);
-    answer.differences = differences;
+    const { records } = entry.sketch!;
+    if (!records || !equalBytes(this.own.digest.of(differences).digest, records)) return this.#giveUp(bank);
+    entry.differences = differences;
     return { state: 'decoded' };
   }
 
@@ -490,7 +497,7 @@ export class SketchCollector {
    */
   withoutMostDifferent(inputs: readonly number[]): { readonly others: number[]; readonly most: number } {
     const count = (bank: number): number => this.#sketches.get(bank)!.differences!.size;
-    const candidates = inputs.filter((bank) => bank !== this.options.self);
+    const candidates = inputs.filter((bank) => bank !== this.self);
     const furthest = candidates.reduce((a, b) => (count(b) > count(a) ? b : a));
     return { others: inputs.filter((bank) => bank !== furthest), most: count(furthest) };
   }
@@ -513,11 +520,11 @@ export class SketchCollector {
     place: number,
     sketch: () => SketchPart,
   ): NonAttester {
-    const { differences, sketch: shown } = this.#sketches.get(bank)!;
-    const { records, symbols, signature } = shown ?? sketch();
+    const { differences, sketch: received } = this.#sketches.get(bank)!;
+    const { records, symbols, signature } = received ?? sketch();
     const versions = [...rowsWithHiddenVersion(rows, place)].map(({ id }) => {
       const name = toHex(id);
-      return differences!.get(name) ?? this.options.own.find(name)!.version;
+      return differences!.get(name) ?? this.own.find(name)!.version;
     });
     return {
       bank,
@@ -537,7 +544,7 @@ export class SketchCollector {
     for (const bank of inputs) for (const id of this.#sketches.get(bank)!.differences!.keys()) ids.add(id);
     const holdings: [Uint8Array, Holdings][] = [];
     for (const id of ids) {
-      const own = this.options.own.find(id)?.version ?? null;
+      const own = this.own.find(id)?.version ?? null;
       const held = inputs.map((bank) => {
         const difference = this.#sketches.get(bank)!.differences!.get(id);
         return difference === undefined ? own : difference;

@@ -18,24 +18,23 @@ import { badProof } from '../evidence/proof-evidence.js';
 import { invariant } from '../signing/invariant.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../signing/slot.js';
 import { requiresProving } from '../statistics/rows.js';
-import type { MessageOf } from '../wire/messages.js';
+import type { DraftMessage, ForwardedDraft, MessageOf, NewViewMessage } from '../wire/messages.js';
 import type { ProofAnswer } from '../wire/proofs.js';
-import { newViewStatement, sketchRequestStatement } from '../wire/statements.js';
-import type { EpochConsensus } from './attestations.js';
+import { sketchRequestStatement } from '../wire/statements.js';
+import { type EpochConsensus, verifyAttestations } from './attestations.js';
 import { Attester, INCLUSION_TIMER, SLICES_TIMER } from './attester.js';
 import type { SignedCommitment } from './commitment.js';
 import { decodeDraft } from './decoded-draft.js';
 import {
   agreedUnanimously,
   agreedValue,
-  type DraftHeader,
   draftDigest,
   matchesHeader,
   type ProposalContents,
 } from './draft.js';
 import { checkDraft, restoreDraft } from './draft-checks.js';
 import type { DraftStore } from './draft-store.js';
-import { type VerifiedNewView, verifyViewProofs } from './new-view.js';
+import { newViewStatement, type VerifiedNewView, verifyViewProofs } from './new-view.js';
 import type { ProposalTracker } from './proposal-tracker.js';
 import { ATTEST_TIMER, COLLECT_TIMER, Proposer } from './proposer.js';
 import { type LeaderSketchAudit, SketchResponder } from './sketch-exchange.js';
@@ -63,8 +62,6 @@ export interface ViewParts {
   readonly proposals: ProposalTracker;
   /** Returns this bank's commitment for the epoch. */
   readonly commitment: () => SignedCommitment;
-  /** Returns this bank's prepare certificate of the current view, if it has one. */
-  readonly lock: () => QuorumCertificate | null;
   readonly leaderSketches: LeaderSketchAudit;
   /** The banks from which a message of this epoch has arrived. */
   readonly activeBanks: ReadonlySet<number>;
@@ -90,7 +87,8 @@ interface ActiveState {
   readonly phase: 'active';
   role: Role;
   readonly newView: VerifiedNewView;
-  readonly attester: Attester;
+  /** The leader's signed message, which this bank attaches to the drafts that it forwards. */
+  readonly message: NewViewMessage;
   /**
    * The leader's last reproposal that the current justification does not demand. It may have overtaken the
    * justification that does.
@@ -110,6 +108,7 @@ type ViewState =
  */
 export class View {
   readonly #leader: number;
+  readonly #attester: Attester;
   #state: ViewState;
 
   /** @param justification the timeout certificate of the previous view; null in view 0 */
@@ -120,6 +119,7 @@ export class View {
     private readonly justification: TimeoutCertificate | null,
   ) {
     this.#leader = leaderOf(context.chain, number);
+    this.#attester = new Attester(context, parts.consensus, parts.drafts, parts.slices, number);
     this.#state = { phase: 'awaiting-new-view', role: { kind: this.leads ? 'passive' : 'follower' } };
   }
 
@@ -135,22 +135,18 @@ export class View {
   /** Starts the leader's work, if this bank is the leader. */
   begin(): void {
     if (!this.leads) return;
-    const host = {
-      propose: this.parts.consensus.propose.bind(this.parts.consensus),
-      proposeValue: this.parts.consensus.proposeValue.bind(this.parts.consensus),
-      isCertified: () => this.parts.consensus.certified,
-      heard: this.parts.activeBanks,
-      deadlines: () => this.#attester?.deadlines,
-      wronglyLeftOut: () => this.#attester?.inclusion.wronglyLeftOut() ?? [],
-      acknowledged: (header: DraftHeader) => this.#attester?.acknowledgements.received(header) ?? [],
-      isAcknowledged: (header: DraftHeader, by: readonly number[]) => {
-        const others = header.includedByRequest.filter((bank) => !by.includes(bank));
-        return this.#attester?.acknowledgements.isOver(header, others) ?? false;
-      },
-    };
-    const commitment = this.parts.commitment();
-    const leading = new Proposer(this.context, host, this.number, this.justification, commitment);
-    this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', proposer: leading } };
+    const { context, number, justification } = this;
+    const { consensus, activeBanks, commitment } = this.parts;
+    const proposer = new Proposer(
+      context,
+      consensus,
+      this.#attester,
+      activeBanks,
+      number,
+      justification,
+      commitment(),
+    );
+    this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', proposer } };
   }
 
   /** As the leader, proposes the value that an earlier view may have decided. */
@@ -160,7 +156,7 @@ export class View {
 
   /** Ends the view. Nothing more is proposed or attested in it. */
   end(): void {
-    this.#attester?.deadlines.close();
+    this.#attester.deadlines.close();
     this.#state = { phase: 'ended' };
     for (const timer of [COLLECT_TIMER, ATTEST_TIMER, SLICES_TIMER, INCLUSION_TIMER])
       this.context.outbox.timer(timer, null);
@@ -170,19 +166,19 @@ export class View {
   onTimer(id: string): boolean {
     if (id === COLLECT_TIMER) this.#proposer?.onCollectTimer();
     else if (id === ATTEST_TIMER) this.#proposer?.onAttestTimer();
-    else if (this.#attester?.onTimer(id)) this.#proposer?.advance();
+    else if (this.phase === 'active' && this.#attester.onTimer(id)) this.#proposer?.advance();
     else return false;
     return true;
   }
 
   /** Handles the host's answer to a `prove` or `verify` output. */
   onProofAnswer(answer: ProofAnswer): void {
-    this.#attester?.onProofAnswer(answer);
+    if (this.phase === 'active') this.#attester.onProofAnswer(answer);
   }
 
   /** Rechecks the attester's waits after a bank was proven faulty. */
   onEvidence(): void {
-    this.#attester?.retry();
+    this.#attester.retry();
   }
 
   /**
@@ -201,24 +197,10 @@ export class View {
       else checkNewView(this.context, this.#leader, message);
       return null;
     }
-    const opened = checkNewView(this.context, this.#leader, message);
-    if (!opened) return 'new-view-invalid';
-    const { drafts, slices, consensus, lock } = this.parts;
-    consensus.onLeaderAlive();
-    const host = {
-      vote: consensus.vote.bind(consensus),
-      lock,
-      leader: () => this.#leader,
-      justification: () => consensus.justification,
-    };
-    const attesting = new Attester(this.context, host, drafts, slices, message);
-    this.#state = {
-      phase: 'active',
-      role: state.role,
-      newView: opened,
-      attester: attesting,
-      unjustified: null,
-    };
+    const newView = checkNewView(this.context, this.#leader, message);
+    if (!newView) return 'new-view-invalid';
+    this.parts.consensus.onLeaderAlive();
+    this.#state = { phase: 'active', role: state.role, newView, message, unjustified: null };
     this.#onJustified(this.#state);
     return null;
   }
@@ -236,9 +218,9 @@ export class View {
   /** Sends the leader this bank's commitment with the first symbols. */
   #sendCommitment(state: ActiveState): void {
     const { commitment } = this.parts;
-    const showing = new SketchResponder(this.context, state.newView);
-    const sketch = showing.first();
-    state.role = sketch ? { kind: 'responder', responder: showing } : { kind: 'passive' };
+    const responder = new SketchResponder(this.context, state.newView);
+    const sketch = responder.first();
+    state.role = sketch ? { kind: 'responder', responder } : { kind: 'passive' };
     if (!sketch) return;
     const answer = { commitment: commitment(), sketch };
     this.context.sender.send(this.#leader, { type: 'commitment', ...answer });
@@ -248,8 +230,8 @@ export class View {
   handle(from: number, message: ViewMessage): string | null {
     if (message.type === 'refusal') return this.#onRefusal(from, message);
     const state = this.#state;
-    invariant(state.phase === 'active', 'only refusals are routed to a view before its Open');
-    const { role, attester: attesting } = state;
+    invariant(state.phase === 'active', 'only refusals are routed to a view before its new-view message');
+    const { role } = state;
     switch (message.type) {
       case 'commitment':
         return role.kind === 'leader' && !role.proposer.onCommitment(from, message)
@@ -265,15 +247,15 @@ export class View {
           : this.#onDraft(state, from, message, from);
       case 'slices':
       case 'proof':
-        return attesting.onSlices(from, message);
+        return this.#attester.onSlices(from, message);
       case 'inclusion-request':
         return this.#isSlot(message.slot)
-          ? attesting.onInclusionRequest(message)
+          ? this.#attester.onInclusionRequest(message)
           : 'inclusion-request-invalid';
       case 'acknowledgement':
-        return this.#onAcknowledgement(state, message);
+        return this.#onAcknowledgement(message);
       case 'proposal':
-        return this.#onProposal(state, from, message);
+        return this.#onProposal(from, message);
       case 'reproposal':
         return this.#onReproposal(state, from, message);
     }
@@ -291,15 +273,15 @@ export class View {
   ): string | null {
     const state = this.#state;
     if (state.phase !== 'active') return null;
-    const { newView: opened, attester: attesting } = state;
     const message = { type: 'draft', ...draft } as const;
     const refusal = this.#onDraft(state, this.#leader, message, from, fresh);
     if (refusal) return refusal;
-    const last = attesting.decoded;
+    const last = this.#attester.decoded;
     const isLast = last && equalBytes(last.digest, draftDigest(message.draft.header));
-    const decoded = isLast ? last : decodeDraft(this.context, message.draft, opened);
-    if (decoded) attesting.onForwarded(from, decoded, this.parts.commitment());
-    if (decoded && wantsAcknowledgement) attesting.onAcknowledgementRequest(from, decoded, draft);
+    const decoded = isLast ? last : decodeDraft(this.context, message.draft, state.newView);
+    if (decoded) this.#attester.inclusion.answer(from, decoded, this.parts.commitment());
+    if (decoded && wantsAcknowledgement)
+      this.#attester.onAcknowledgementRequest(from, decoded, this.#toForward(state, draft));
     return null;
   }
 
@@ -314,7 +296,7 @@ export class View {
    * holds.
    */
   recognize({ slot, value }: QuorumCertificate): void {
-    const decoded = this.#attester?.decoded;
+    const decoded = this.#attester.decoded;
     if (!decoded || slot.view !== this.number || decoded.draft.header.slot.index !== slot.index) return;
     const { drafts, slices } = this.parts;
     const agreed = agreedUnanimously(this.context.manifest, slices.holdings(decoded.digest));
@@ -330,13 +312,16 @@ export class View {
     return state.phase !== 'ended' && state.role.kind === 'leader' ? state.role.proposer : null;
   }
 
-  /** The attester, for events that may occur in any phase; null unless the view is active. */
-  get #attester(): Attester | null {
-    return this.#state.phase === 'active' ? this.#state.attester : null;
+  /**
+   * Prepares a draft for forwarding. It carries the justification that allows a fresh draft, without which
+   * receivers would not answer.
+   */
+  #toForward({ message }: ActiveState, draft: DraftMessage): ForwardedDraft {
+    return { newView: { ...message, justification: this.parts.consensus.justification }, draft };
   }
 
   #onSketchRequest(
-    showing: SketchResponder,
+    responder: SketchResponder,
     from: number,
     message: MessageOf<'sketch-request'>,
   ): string | null {
@@ -344,7 +329,7 @@ export class View {
     if (from !== this.#leader) return null;
     if (!verifyAndObserve(this.context, from, sketchRequestStatement(message), message.signature))
       return 'symbols-invalid';
-    const answer = showing.answer(message);
+    const answer = responder.answer(message);
     if ('part' in answer) {
       this.parts.leaderSketches.record(from, answer.differences);
       sender.send(from, { type: 'sketch', ...answer.part });
@@ -364,39 +349,40 @@ export class View {
     const unsigned = this.#checkProposal(from, header.slot, draftDigest(header), message.signature);
     if (unsigned || !this.parts.proposals.takeAttempt(header.slot, 'abridged')) return unsigned;
     const draft = restoreDraft(this.context, message.draft, state.newView);
-    return draft ? this.#onDraft(state, from, { ...message, draft }, from) : 'not-whole';
+    return draft ? this.#onDraft(state, from, { ...message, draft }, from) : 'header-mismatch';
   }
 
   #onDraft(
-    { newView: opened, attester: attesting }: ActiveState,
+    state: ActiveState,
     from: number,
     message: MessageOf<'draft'>,
-    shownBy: number,
+    receivedFrom: number,
     fresh = false,
   ): string | null {
-    const { draft, signature } = message;
+    const { newView } = state;
+    const { draft, inclusionRequests, signature } = message;
     const { slot } = draft.header;
     const refusal = this.#checkProposal(from, slot, draftDigest(draft.header), signature);
     if (refusal) return refusal;
-    if (!matchesHeader(draft)) return 'not-whole';
+    if (!matchesHeader(draft)) return 'header-mismatch';
     // No bank may vote for a fresh draft in a view that must repropose, so none deals for it, unless the
     // leader gave other banks a justification that allows it.
     if (!fresh && this.parts.consensus.justification?.certificate) return 'not-prepared';
     const { proposals } = this.parts;
-    if (!proposals.takeAttempt(slot, shownBy)) return null;
-    const decoded = decodeDraft(this.context, draft, opened);
+    if (!proposals.takeAttempt(slot, receivedFrom)) return null;
+    const decoded = decodeDraft(this.context, draft, newView);
     const commitment = this.parts.commitment();
-    const { inclusion } = attesting;
-    const wrong = checkDraft(this.context, message, opened, decoded, commitment, inclusion);
+    const { inclusion } = this.#attester;
+    const wrong = checkDraft(this.context, message, newView, decoded, commitment, inclusion);
     // The leader's signature does not cover the inclusion requests, so another bank may still forward the
     // right ones.
     if (wrong !== 'inclusion-request-wrong') proposals.markExamined(slot);
     if (wrong || !decoded) return wrong;
     this.parts.drafts.add(draft);
     this.parts.consensus.extend(requiresProving(this.context.manifest, decoded));
-    attesting.onDraft(
+    this.#attester.onDraft(
       decoded,
-      { draft, inclusionRequests: message.inclusionRequests, signature },
+      this.#toForward(state, { draft, inclusionRequests, signature }),
       commitment,
     );
     this.parts.onDraftStored();
@@ -406,39 +392,32 @@ export class View {
   #onRefusal(from: number, message: MessageOf<'refusal'>): string | null {
     const { certificate, inclusionRequests, acknowledgements } = message;
     if (certificate && !this.parts.consensus.onCertificate(certificate)) return 'certificate-invalid';
-    const attesting = this.#attester;
-    if (!attesting || !this.#proposer) return null;
+    if (this.phase !== 'active' || !this.#proposer) return null;
     if (inclusionRequests.some(({ slot }) => !this.#isSlot(slot))) return 'inclusion-request-invalid';
     if (acknowledgements.some(({ slot }) => !this.#isSlot(slot))) return 'acknowledgement-invalid';
     const refusals = [
-      ...inclusionRequests.map((request) => attesting.onInclusionRequest(request)),
-      ...acknowledgements.map((acknowledgement) => attesting.onAcknowledgement(acknowledgement)),
+      ...inclusionRequests.map((request) => this.#attester.onInclusionRequest(request)),
+      ...acknowledgements.map((acknowledgement) => this.#attester.onAcknowledgement(acknowledgement)),
     ];
     this.#proposer.onRefusal(from, message);
     return refusals.find((refusal) => refusal !== null) ?? null;
   }
 
-  #onAcknowledgement(
-    { attester: attesting }: ActiveState,
-    message: MessageOf<'acknowledgement'>,
-  ): string | null {
+  #onAcknowledgement(message: MessageOf<'acknowledgement'>): string | null {
     if (!this.#isSlot(message.slot)) return 'acknowledgement-invalid';
-    const refusal = attesting.onAcknowledgement(message);
+    const refusal = this.#attester.onAcknowledgement(message);
     this.#proposer?.advance();
     return refusal;
   }
 
-  #onProposal(
-    { attester: attesting }: ActiveState,
-    from: number,
-    message: MessageOf<'proposal'>,
-  ): string | null {
-    const { slot, header, signature } = message;
+  #onProposal(from: number, message: MessageOf<'proposal'>): string | null {
+    const { manifest, suite } = this.context;
+    const { slot, header, attestations, signature } = message;
     const { proposals, drafts, consensus } = this.parts;
     if (from !== this.#leader) return 'not-the-leader';
     if (proposals.isExamined(slot)) return null;
     if (header.slot.view !== slot.view || compareSlots(header.slot, slot) >= 0) return 'no-such-slot';
-    const agreed = attesting.agreedBy(message);
+    const agreed = verifyAttestations(manifest, suite, header, attestations)?.agreed;
     if (!agreed) return 'not-attested';
     const digest = draftDigest(header);
     const value = agreedValue(digest, agreed);
@@ -451,14 +430,11 @@ export class View {
     // The leader's signature does not cover what the non-attesting banks signed, so the leader gets only one
     // attempt.
     if (!proposals.takeAttempt(slot, from)) return null;
-    if (!attesting.verifyNonAttesters(message)) return 'input-not-vouched-for';
+    if (!this.#attester.verifyNonAttesters(message)) return 'input-not-vouched-for';
     proposals.markExamined(slot);
     drafts.addValue(digest, agreed);
     consensus.extend();
-    attesting.onProposal(message, value, () => {
-      const contents = drafts.get(value);
-      if (contents) drafts.pin(this.context, contents);
-    });
+    this.#attester.onProposal(message, value);
     this.parts.onDraftStored();
     return null;
   }
@@ -476,7 +452,7 @@ export class View {
     state.unjustified = prepared && equalBytes(prepared.value, value) ? null : message;
     if (state.unjustified) return 'not-prepared';
     if (!proposals.markExamined(slot)) return null;
-    if (!drafts.addCertified(this.context, contents)) return 'not-whole';
+    if (!drafts.addCertified(this.context, contents)) return 'header-mismatch';
     consensus.extend();
     const { epoch } = this.context.chain;
     const ballot = { phase: 'prepare', epoch, slot, value, electorate: null } as const;
@@ -506,12 +482,12 @@ export class View {
 function checkNewView(
   context: EpochContext,
   from: number,
-  open: MessageOf<'new-view'>,
+  message: MessageOf<'new-view'>,
 ): VerifiedNewView | null {
-  const statement = newViewStatement(open);
-  if (!equalBytes(open.seed, context.chain.seed)) return null;
-  if (!verifyAndObserve(context, from, statement, open.signature)) return null;
-  const newView = verifyViewProofs(context, open.view, open.proof, open.saltProof);
-  if (!newView) context.accuse(badProof(from, { statement, signature: open.signature }));
+  const statement = newViewStatement(message);
+  if (!equalBytes(message.seed, context.chain.seed)) return null;
+  if (!verifyAndObserve(context, from, statement, message.signature)) return null;
+  const newView = verifyViewProofs(context, message.view, message.proof, message.saltProof);
+  if (!newView) context.accuse(badProof(from, { statement, signature: message.signature }));
   return newView;
 }

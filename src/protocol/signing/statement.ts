@@ -8,6 +8,7 @@ import { uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { bytes, type Codec, encode, nullable, oneOf, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type Slot, slotCodec } from './slot.js';
+import type { Suite } from './suite.js';
 
 /**
  * The protocol version. It is part of every signed statement, so banks of different versions reject each
@@ -101,5 +102,23 @@ export function statementDigest(consortiumId: Uint8Array, statement: Statement):
     uint64(statement.epoch),
     encode(slotOrNone, statement.slot),
     statement.body,
+  );
+}
+
+/** Whether `bank` is a bank of the manifest and signed the statement with its Ed25519 identity key. */
+export function isSignedBy(
+  manifest: {
+    readonly consortiumId: Uint8Array;
+    readonly banks: readonly { readonly identity: Uint8Array }[];
+  },
+  suite: Pick<Suite, 'identity'>,
+  bank: number,
+  statement: Statement,
+  signature: Uint8Array,
+): boolean {
+  const key = manifest.banks[bank]?.identity;
+  return (
+    key !== undefined &&
+    suite.identity.verify(key, statementDigest(manifest.consortiumId, statement), signature)
   );
 }

@@ -138,7 +138,7 @@ export class DraftFetcher {
     const { drafts, finalizer, onDraft } = this.host;
     const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
     if (!this.isFetching(value)) return null;
-    if (!drafts.addCertified(this.context, contents)) return 'not-whole';
+    if (!drafts.addCertified(this.context, contents)) return 'header-mismatch';
     onDraft();
     if (this.#isDecided(value)) finalizer.onHeaders(dispersals);
     if (this.#holdsAll(value)) this.stop();

@@ -140,7 +140,7 @@ export function messageCodec(banks: number): Codec<Message> {
     subject: fixed(32, 'subject'),
     signature: signature64,
   });
-  const open = struct<NewViewMessage>({
+  const newView = struct<NewViewMessage>({
     epoch: varint,
     view: u32,
     seed: fixed(32, 'seed'),
@@ -159,7 +159,7 @@ export function messageCodec(banks: number): Codec<Message> {
     holdings: nullable(holdingsCodec),
     signature: signature96,
   });
-  const amendment = struct<InclusionRequest>({
+  const inclusionRequest = struct<InclusionRequest>({
     epoch: varint,
     slot: slotCodec,
     commitment: signedCommitmentCodec,
@@ -179,7 +179,7 @@ export function messageCodec(banks: number): Codec<Message> {
   const signedDraft = struct<DraftMessage>({
     draft,
     // A quorum of the inputs must attest a draft, so fewer than half of the banks are included by request.
-    inclusionRequests: list(amendment, Math.floor((banks - 1) / 2), 'amendments') as Codec<
+    inclusionRequests: list(inclusionRequest, Math.floor((banks - 1) / 2), 'inclusion requests') as Codec<
       readonly InclusionRequest[]
     >,
     signature: signature64,
@@ -192,7 +192,7 @@ export function messageCodec(banks: number): Codec<Message> {
     record: bytes(MAX_WIRE_RECORD_BYTES, 'record'),
   });
   return union<MessageTypes>({
-    'new-view': open,
+    'new-view': newView,
     commitment: struct<CommitmentMessage>({
       commitment: signedCommitmentCodec,
       sketch: sketchPart,
@@ -212,13 +212,15 @@ export function messageCodec(banks: number): Codec<Message> {
       dispersal: slicesHeaderPartCodec,
       envelope,
     }),
-    forward: struct<ForwardMessage>({ newView: open, draft: signedDraft, wantsAcknowledgement: bool }),
-    'inclusion-request': amendment,
+    forward: struct<ForwardMessage>({ newView, draft: signedDraft, wantsAcknowledgement: bool }),
+    'inclusion-request': inclusionRequest,
     refusal: struct<RefusalMessage>({
       epoch: varint,
       slot: slotCodec,
       certificate: nullable(certificate),
-      inclusionRequests: list(amendment, banks, 'amendments') as Codec<readonly InclusionRequest[]>,
+      inclusionRequests: list(inclusionRequest, banks, 'inclusion requests') as Codec<
+        readonly InclusionRequest[]
+      >,
       acknowledgements: list(acknowledgement, banks, 'acknowledgements') as Codec<
         readonly AcknowledgementMessage[]
       >,

@@ -1,3 +1,5 @@
+/** The statements that banks sign in requests and sketches, and the bounds on those messages. */
+
 import { concatBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, list, nullable } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
@@ -9,7 +11,6 @@ import type {
   CommonSketchRequestMessage,
   FetchMessage,
   InclusionRequest,
-  NewViewMessage,
   ReleaseRequestMessage,
   SketchPart,
   SketchRequestMessage,
@@ -25,18 +26,6 @@ export const INCARNATION_LENGTH = 16;
 export const MAX_SEALED_EPOCH_BYTES = 1 << 17;
 /** The most sealed epochs in one history response. */
 export const PAGE_EPOCHS = 32;
-
-/** What the leader of a view signs when it opens it. The justification proves itself and stays outside. */
-export function newViewStatement({
-  epoch,
-  view,
-  seed,
-  proof,
-  saltProof,
-}: Omit<NewViewMessage, 'justification' | 'signature'>): Statement {
-  const body = concatBytes(seed, proof, saltProof);
-  return { type: 'open', epoch, slot: { view, index: 0 }, body };
-}
 
 /** Returns the statement that a bank signs for a part of its sketch. It signs one for each view and part. */
 export function sketchStatement(part: Omit<SketchPart, 'signature'>): Statement {

@@ -335,13 +335,15 @@ export class WriteAheadLog {
     if (statement.type === 'succession' && statement.epoch > latest)
       throw new ConcordatError<WriteAheadLogError>(
         { code: 'WAL_TOO_FAR_AHEAD', epoch: statement.epoch, latest },
-        `a succession is signed for epoch ${latest} at the latest; ask again when epoch ${statement.epoch - 1 - MAX_RECONFIGURATION_LEAD} is sealed`,
+        `a reconfiguration can be signed for epoch ${latest} at the latest; ask again when epoch ${statement.epoch - 1 - MAX_RECONFIGURATION_LEAD} is sealed`,
       );
     if (!this.permits(statement))
       throw new ConcordatError<WriteAheadLogError>(
         { code: 'WAL_CONFLICT', type: statement.type, epoch: statement.epoch },
         `a different ${statement.type} statement of epoch ${statement.epoch} was signed in this slot, or may have been` +
-          (statement.type === 'commitment' ? '; begin the epoch with the records of before the restart' : ''),
+          (statement.type === 'commitment'
+            ? '; start the epoch with the records from before the restart'
+            : ''),
       );
     if (!REPEATABLE.has(statement.type) && !this.#signed.has(statementKey(statement))) {
       this.options.outbox.persist(encode(this.#codec, { type: 'signed', statement }));

@@ -171,7 +171,8 @@ export class ConsensusCore implements ConsensusApplication {
     const view = this.#agreement.view;
     if (
       this.#agreement.decision ||
-      !this.#agreement.proposer ||
+      view < 0 ||
+      this.leader(view) !== this.options.index ||
       this.#nextIndex > lastSlotIndex(manifest.faults)
     )
       return;

@@ -149,7 +149,7 @@ describe('four banks with the built command line', () => {
     expectRefusal(
       await proposes('--name', 'Five', ...pieces),
       1,
-      /bank-a opened its share for another proposal/,
+      /bank-a revealed its share for another proposal/,
     );
   });
 });
@@ -182,11 +182,11 @@ describe('a proposal is refused', () => {
   });
 
   it('when --faults is more than the banks can tolerate', async () => {
-    expectRefusal(await proposes('--faults', '2', ...at(all('pub'))), 2, /4 banks bear at most 1/);
+    expectRefusal(await proposes('--faults', '2', ...at(all('pub'))), 2, /4 banks tolerate at most 1/);
     expectRefusal(
       await proposes('--faults', '1', ...at(all('pub', banks.slice(1)))),
       2,
-      /3 banks bear at most 0/,
+      /3 banks tolerate at most 0/,
     );
   });
 
@@ -277,13 +277,13 @@ describe('a proposal is refused', () => {
 
 describe('a manifest is refused', () => {
   it('while a share or a signature is missing', async () => {
-    expectRefusal(await joins(all('reveal')), 1, /no signature yet of bank-a, bank-b, bank-c, bank-d/);
+    expectRefusal(await joins(all('reveal')), 1, /no signature yet from bank-a, bank-b, bank-c, bank-d/);
     const some = [...all('reveal'), ...all('signature', banks.slice(0, 3))];
-    expectRefusal(await joins(some), 1, /no signature yet of bank-d/);
+    expectRefusal(await joins(some), 1, /no signature yet from bank-d/);
     expectRefusal(
       await joins([...all('reveal', banks.slice(1)), ...all('signature')]),
       1,
-      /no share yet of bank-a/,
+      /no share yet from bank-a/,
     );
     expectRefusal(await joins([]), 2, /reveals and signatures are missing/);
   });

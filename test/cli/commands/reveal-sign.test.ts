@@ -112,7 +112,7 @@ describe('a signature is not given', () => {
   afterEach(() => expect(existsSync(folder.at('bank-a.signature.json'))).toBe(false));
 
   it('while a share is missing', async () =>
-    expectRefusal(await signs('bank-a', all('reveal', ['bank-b'])), 1, /no share yet of bank-c, bank-d/));
+    expectRefusal(await signs('bank-a', all('reveal', ['bank-b'])), 1, /no share yet from bank-c, bank-d/));
 
   it('by a bank that opened no share', async () => {
     rmSync(folder.at('bank-a.reveal.json'));
@@ -128,7 +128,7 @@ describe('a signature is not given', () => {
 
   it('for a proposal that this bank did not open its share for', async () => {
     expect((await proposes('--name', 'Other', ...at(all('pub')))).code).toBe(0);
-    expectRefusal(await signs('bank-a', [], 'new.proposal.json'), 1, /bank-a opened its share for another/);
+    expectRefusal(await signs('bank-a', [], 'new.proposal.json'), 1, /bank-a revealed its share for another/);
   });
 
   it('without a proposal, or under two', async () => {

@@ -4,8 +4,8 @@ import {
   agreedUnanimously,
   type DispersalTerms,
   type Holding,
-  sameHoldings,
 } from '../../../src/protocol/proposal/draft.js';
+import { sameHoldings } from '../../protocol/fixtures/holdings.js';
 
 /** What one attester lists: by dealer, the root of the header, or null. */
 type List = readonly (number | null)[];

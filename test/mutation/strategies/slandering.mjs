@@ -3,13 +3,10 @@ import { ballotStatement } from '../../../src/protocol/consensus/certificate.js'
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { commitmentIn } from '../../../src/protocol/proposal/decoded-draft.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import { newViewStatement } from '../../../src/protocol/proposal/new-view.js';
 import { resultStatement } from '../../../src/protocol/seal/seal.js';
 import { compareSlots } from '../../../src/protocol/signing/slot.js';
-import {
-  newViewStatement,
-  sketchRequestStatement,
-  sketchStatement,
-} from '../../../src/protocol/wire/statements.js';
+import { sketchRequestStatement, sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
 

@@ -10,11 +10,11 @@ import {
   agreedValue,
   type DraftProposal,
   draftDigest,
-  NOTHING_DEALT,
   proposalStatement,
 } from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { sketchRequestStatement, wantStatement } from '../../../src/protocol/wire/statements.js';
+import { NOTHING_DEALT } from '../fixtures/holdings.js';
 import { consortium, DELTA, type Fixture, type Letter, ledger, Net, others } from '../fixtures/network.js';
 
 let four: Fixture;

@@ -19,9 +19,14 @@ import {
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
 import { maxRequestSymbols, recordsIn } from '../../../src/protocol/proposal/inclusion.js';
-import { saltVrfInput, seedVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/new-view.js';
+import {
+  newViewStatement,
+  saltVrfInput,
+  seedVrfInput,
+  sketchKeyOf,
+} from '../../../src/protocol/proposal/new-view.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { inclusionRequestStatement, newViewStatement } from '../../../src/protocol/wire/statements.js';
+import { inclusionRequestStatement } from '../../../src/protocol/wire/statements.js';
 import { consortium, type Fixture, ledger, Net } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
@@ -30,7 +35,7 @@ const fixture: Fixture = await consortium(4, 1, { parameters: { statistics: 'non
 const { manifest, suite, secrets } = fixture;
 
 /** What a bank may refuse in these scripts: what they do on purpose. */
-const EXPECTED_REFUSALS = new Set(['second-proposal', 'wrong-opening', 'column-wrong']);
+const EXPECTED_REFUSALS = new Set(['second-proposal', 'wrong-vrf-proof', 'column-wrong']);
 
 /** A leader that is a script: everybody has the same records, so every draft has an empty table. */
 function scripted(twoOpens = false, late = false) {

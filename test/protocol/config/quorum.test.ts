@@ -87,6 +87,6 @@ describe('a consortium', () => {
 
   it('names the most faults it bears', () => {
     expect([1, 2, 3, 4, 5, 6, 7, 10, 31, 100].map(maxFaults)).toEqual([0, 0, 0, 1, 1, 1, 2, 3, 10, 33]);
-    expect(() => expectTolerance(6, 2)).toThrow(/6 banks bear at most 1/);
+    expect(() => expectTolerance(6, 2)).toThrow(/6 banks tolerate at most 1/);
   });
 });

@@ -4,8 +4,8 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { type Evidence, evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { badProof } from '../../../src/protocol/evidence/proof-evidence.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { newViewStatement } from '../../../src/protocol/proposal/new-view.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
-import { newViewStatement } from '../../../src/protocol/wire/statements.js';
 import { consortium, type Fixture, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;

@@ -14,7 +14,7 @@ import { DraftStore } from '../../../src/protocol/proposal/draft-store.js';
 import { makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.js';
 import { ACKNOWLEDGE_TIMER, AWAIT_TIMER } from '../../../src/protocol/proposal/waits.js';
 import type { InclusionRequest, Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { acknowledgement, attestation, type Desk, deskOf, draftOf, openView } from '../fixtures/drafting.js';
+import { acknowledgement, attestation, type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, ledger } from '../fixtures/network.js';
 
 const LEADER = 0;
@@ -32,18 +32,17 @@ function scene(fixture: Fixture, bank: number) {
   const votes: CheckedProposal<readonly Holding[]>[] = [];
   let lock: QuorumCertificate | null = null;
   let allowed = true;
-  const host = {
+  const consensus = {
     vote: (proposed: CheckedProposal<readonly Holding[]>) => {
       if (allowed) votes.push(proposed);
       return allowed;
     },
-    lock: () => lock,
-    leader: () => LEADER,
-    justification: () => null,
+    get lock() {
+      return lock;
+    },
   };
   const slices = new SliceStore(context);
-  const { message } = openView(fixture);
-  const attesting = new Attester(context, host, new DraftStore(), slices, message);
+  const attesting = new Attester(context, consensus, new DraftStore(), slices, 0);
   return {
     desks,
     attesting,
@@ -51,7 +50,7 @@ function scene(fixture: Fixture, bank: number) {
     slots: () => votes.map(({ ballot }) => ballot.slot.index),
     see(index: number, inputs: readonly number[], amendments: readonly InclusionRequest[] = []) {
       const { read, forward } = draftOf(fixture, desks, inputs, index, amendments);
-      attesting.onDraft(read, forward.draft, commitment);
+      attesting.onDraft(read, forward, commitment);
       return read;
     },
     amends(index: number, of: readonly number[], whose = 3) {
@@ -205,9 +204,9 @@ describe('a proposal of W', () => {
     const value = agreedValue(read.digest, agreed);
     const slot = { view: 0, index: 2 };
     const message = { type: 'proposal', slot, header, attestations, signature: new Uint8Array(64) } as const;
-    let voted = 0;
-    desk.attesting.onProposal(message, value, () => voted++);
-    return { ...desk, read, agreed, voted: () => voted, said: acknowledgement(dealing, 3, header) };
+    desk.attesting.onProposal(message, value);
+    const voted = () => desk.votes.filter(({ ballot }) => ballot.electorate === null).length;
+    return { ...desk, read, agreed, voted, said: acknowledgement(dealing, 3, header) };
   }
 
   it('that has the acknowledgement of everybody taken in gets a vote at once, and W counts it', () => {

@@ -117,20 +117,20 @@ describe('a draft', () => {
     const cases: readonly (readonly [string, string, (draft: DraftProposal) => DraftProposal])[] = [
       ['another parent', 'wrong-chain', inHeader({ parent: new Uint8Array(32) })],
       ['another schedule', 'wrong-chain', inHeader({ schedule: [...honest.header.schedule].reverse() })],
-      ['another opening', 'wrong-opening', inHeader({ vrfProof: flip(honest.header.vrfProof) })],
+      ['another opening', 'wrong-vrf-proof', inHeader({ vrfProof: flip(honest.header.vrfProof) })],
       ['another common root', 'common-root-wrong', inHeader({ commonRoot: flip(honest.header.commonRoot) })],
       ['another count', 'common-root-wrong', inHeader({ commonRecords: honest.header.commonRecords + 1 })],
       ['a commitment unsigned', 'commitment-invalid', recommitted({ dataRoot: new Uint8Array(32) }, false)],
       ['a commitment of another epoch', 'commitment-invalid', recommitted({ epoch: 1 }, true)],
-      ['a table of another digest', 'not-whole', (draft) => ({ ...draft, table: Uint8Array.of(0) })],
+      ['a table of another digest', 'header-mismatch', (draft) => ({ ...draft, table: Uint8Array.of(0) })],
       [
         'a commitment missing',
-        'not-whole',
+        'header-mismatch',
         (draft) => consistent({ ...draft, commitments: draft.commitments.slice(1) }),
       ],
       [
         'commitments out of order',
-        'not-whole',
+        'header-mismatch',
         (draft) => consistent({ ...draft, commitments: [...draft.commitments].reverse() }),
       ],
       [

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { seedVrfInput } from '../../../src/protocol/proposal/new-view.js';
-import { newViewStatement } from '../../../src/protocol/wire/statements.js';
+import { newViewStatement, seedVrfInput } from '../../../src/protocol/proposal/new-view.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 

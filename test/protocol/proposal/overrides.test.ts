@@ -112,7 +112,7 @@ describe('overrides', () => {
     expect(() => nextOverrideSet(manifest, first, { ...terms, add: [of('1', '8', null)] })).toThrow(
       'two overrides',
     );
-    expect(() => nextOverrideSet(manifest, reversal, { ...terms, reverse: [1] })).toThrow('does not stand');
+    expect(() => nextOverrideSet(manifest, reversal, { ...terms, reverse: [1] })).toThrow('is not active');
     expect(() => nextOverrideSet(manifest, null, { ...terms, add: [of('1', 'x', null)] })).toThrow('amount');
     expect(() => nextOverrideSet(manifest, null, { ...terms, add: [of(null, '1', null)] })).toThrow('"id"');
   });

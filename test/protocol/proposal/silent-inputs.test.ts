@@ -45,7 +45,7 @@ beforeAll(async () => {
 function standing(leader: number): NonAttester {
   const { opened } = openView(fixture);
   const own = desks[leader]!.context.own.keyed(opened.sketchKey);
-  const collection = new SketchCollector({ self: leader, own, maxDifferences: 100 });
+  const collection = new SketchCollector(leader, own, 100);
   collection.addOwn(desks[leader]!.commitment);
   const { context, commitment } = desks[SILENT]!;
   const sketch = makeSketchPart(context, opened, 0, 0, 64);

@@ -10,9 +10,8 @@ import {
   areHoldings,
   type Holding,
   holdingsCodec,
-  NOTHING_DEALT,
-  sameHoldings,
 } from '../../../src/protocol/proposal/draft.js';
+import { NOTHING_DEALT, sameHoldings } from '../fixtures/holdings.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 
 const N = 7;

@@ -61,7 +61,7 @@ it.each<[RegExp, Partial<ProofTerms>]>([
 it.each([{ statistics: 'open' }, { statistics: 'none' }] as const)(
   'proofs do not go with %j',
   async (other) => {
-    await expect(proving({}, { parameters: other })).rejects.toThrow(/cannot go with/);
+    await expect(proving({}, { parameters: other })).rejects.toThrow(/cannot be used with/);
     await expect(
       simulate({ records: 1, proofs: 'required', prover: 'stand-in', ...other }),
     ).rejects.toMatchObject({ code: 'OPTION_INVALID' });

@@ -234,7 +234,10 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
     },
     proposal: { message: { ...sent('proposal'), slot, header }, from: leader, refusal: 'no-such-slot' },
     reproposal: { message: { slot, contents, signature }, from: leader, refusal: 'draft-unsigned' },
-    'proposal-notice': { message: { epoch, slot, subject: junk(32), signature }, refusal: 'notice-invalid' },
+    'proposal-notice': {
+      message: { epoch, slot, subject: junk(32), signature },
+      refusal: 'proposal-notice-invalid',
+    },
     'signed-statement': { message: { bank: PEER, signed: testimony }, refusal: 'testimony-unsigned' },
     vote: { message: { ...sent('vote'), slot: noSlot }, consumer: [Consensus, 'counts'] },
     certificate: { message: { certificate: forged }, refusal: 'certificate-invalid' },

@@ -7,12 +7,11 @@ import { type QuorumCertificate, timeoutStatement } from '../../../src/protocol/
 import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
-import { saltVrfInput, seedVrfInput } from '../../../src/protocol/proposal/new-view.js';
+import { newViewStatement, saltVrfInput, seedVrfInput } from '../../../src/protocol/proposal/new-view.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { newViewStatement } from '../../../src/protocol/wire/statements.js';
 import type { AdversarialSend, Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import {

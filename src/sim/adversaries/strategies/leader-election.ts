@@ -21,9 +21,8 @@ import {
   tableRule,
 } from '../../../protocol/proposal/draft.js';
 import { commonSketch } from '../../../protocol/proposal/inclusion.js';
-import { saltVrfInput, seedVrfInput } from '../../../protocol/proposal/new-view.js';
+import { newViewStatement, saltVrfInput, seedVrfInput } from '../../../protocol/proposal/new-view.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
-import { newViewStatement } from '../../../protocol/wire/statements.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, isLeader, remember, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
 import { decodeDraft, holdingsOf, ownData, signDraft, withTable } from '../toolkit/drafts.js';
