@@ -41,7 +41,7 @@ it.each<[RegExp, Partial<ProofTerms>]>([
     },
   ],
   [
-    /none of its banks/,
+    /not one of its banks/,
     {
       contributors: [
         ['bank-0', 'x'],

@@ -47,7 +47,9 @@ describe('a greedy leader', () => {
           suspected.add(output.reason);
         }
     }
-    const another = [...suspected].filter((reason) => reason.startsWith('asked for what another book'));
+    const another = [...suspected].filter((reason) =>
+      reason.startsWith('requested symbols for a dataset other'),
+    );
     expect(another.length).toBeGreaterThan(0);
     expect([...suspected].filter((reason) => !another.includes(reason))).toEqual([
       'asked for symbols of a difference that it could list already',
