@@ -240,7 +240,8 @@ export class OprfStatusTracker {
    * what the file proves.
    */
   #syncEvidence(server: number): void {
-    const [file, evidence] = [this.#evidenceFile(server), this.#unwritten.get(server)];
+    const file = this.#evidenceFile(server);
+    const evidence = this.#unwritten.get(server);
     try {
       if (evidence) {
         mkdirSync(dirname(file), { recursive: true });

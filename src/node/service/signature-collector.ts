@@ -144,10 +144,9 @@ export class SealSignatureCollector {
     const linked = this.host.linked();
     if (awaited.has(index) && now >= this.#signAt) void this.#sign(epoch, round);
     // Verifies one signature in each tick, so that messages of the next epoch are not held up.
-    const [from, signature] = [...(this.#arrived.get(epoch) ?? [])].find(([bank]) => awaited.has(bank)) ?? [
-      -1,
-    ];
-    if (signature) {
+    const arrived = [...(this.#arrived.get(epoch) ?? [])].find(([bank]) => awaited.has(bank));
+    if (arrived) {
+      const [from, signature] = arrived;
       awaited.delete(from);
       if (set.verify(from, signature)) set.signatures.set(from, signature);
       else this.host.onRefused(from, 'COSIGNATURE_INVALID');
