@@ -368,7 +368,7 @@ export async function replay(stage, options) {
       : trigger;
   await stage.open({
     ...scenario,
-    guessing: undefined,
+    oprf: undefined,
     byzantine: scenario.byzantine.map((liar) => ({ ...liar, trigger: stretched(liar.trigger) })),
   });
   const { members, honest, network } = stage;

@@ -152,7 +152,7 @@ export class Stage {
         suite,
         random: new Random(seed),
         parameters,
-        guessing: this.scenario.guessing,
+        guessing: this.scenario.oprf,
         keys,
       });
     if (firstLeader !== undefined) {

@@ -13,7 +13,7 @@ const COMMON = {
   statistics: 'aggregate',
   healsAtMs: 0,
   compared: true,
-  room: 0,
+  differenceMargin: 0,
 } as const;
 
 const CAPTURED: Scenario[] = [

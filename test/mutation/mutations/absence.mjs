@@ -78,8 +78,8 @@ export const absence = [
   epochs({
     name: 'succession-not-heeded',
     does: 'goes on under a manifest of which it has signed that another succeeds it',
-    breaks: 'succession: two manifests are in force at once',
-    settings: { succession: { joining: 1, leaving: [0], rekeyed: [2], late: [1] } },
+    breaks: 'reconfiguration: two manifests are in force at once',
+    settings: { reconfiguration: { joining: 1, leaving: [0], rekeyed: [2], late: [1] } },
     edits: [
       {
         file: 'protocol/wire/write-ahead-log.ts',
@@ -87,6 +87,6 @@ export const absence = [
         replace: '    return this.abstains(epoch);\n',
       },
     ],
-    rings: /^succession:/,
+    rings: /^reconfiguration:/,
   }),
 ];

@@ -9,14 +9,14 @@ const REFRESH = { joining: 0, leaving: [], rekeyed: [], late: [] };
 const [GUESSER, THIEF, BAD] = ['greedy-guesser', 'budget-thief', 'bad-server'].map((name) => ({
   liars: [name],
 }));
-const CRASHING = { guessing: { ...LIMITS, crashes: [{ bank: 0, step: 1, share: 1, downMs: 50 }] } };
+const CRASHING = { oprf: { ...LIMITS, crashes: [{ bank: 0, step: 1, share: 1, downMs: 50 }] } };
 
 const mistake = (name, does, settings, [file, find, replace], rings) => ({
   name: `guessing-${name}`,
   does,
   breaks: /\w+/.exec(rings.source)[0],
   campaign: 'epochs',
-  settings: { records: 4, guessing: LIMITS, ...settings },
+  settings: { records: 4, oprf: LIMITS, ...settings },
   edits: [{ file, find, replace }],
   rings,
 });
@@ -46,7 +46,7 @@ export const guessing = [
   mistake(
     'restart-renews',
     'renews budgets at every start, and so with every epoch',
-    { ...GUESSER, epochs: 3, guessing: { ...LIMITS, epochsPerPeriod: 3 } },
+    { ...GUESSER, epochs: 3, oprf: { ...LIMITS, epochsPerPeriod: 3 } },
     [
       COUNTS,
       'this.accounts = accounts;',
@@ -57,7 +57,7 @@ export const guessing = [
   mistake(
     'refresh-refills',
     'grants the allowance anew under every manifest',
-    { ...GUESSER, succession: REFRESH },
+    { ...GUESSER, reconfiguration: REFRESH },
     [COUNTS, 'account.floor = 0;', 'account.floor = account.drawn = 0;'],
     /^budget: .*more than budget and allowance/,
   ),
@@ -72,7 +72,7 @@ export const guessing = [
     'any-manifest',
     'signs requests without the consortium',
     // In a later period the request would be refused for that reason alone.
-    { ...THIEF, succession: REFRESH, guessing: { ...LIMITS, epochsPerPeriod: 100 } },
+    { ...THIEF, reconfiguration: REFRESH, oprf: { ...LIMITS, epochsPerPeriod: 100 } },
     [MESSAGES, 'manifest.consortiumId, ', ''],
     /^budget: .*did not ask/,
   ),
@@ -170,13 +170,13 @@ export const guessing = [
   mistake(
     'key-kept',
     'keeps the key when a bank leaves',
-    { banks: 5, succession: { ...REFRESH, leaving: [4] } },
+    { banks: 5, reconfiguration: { ...REFRESH, leaving: [4] } },
     ['protocol/oprf/dkg/resharing-rules.ts', 'if (gone)', 'if (false)'],
     /^guessing: .*has left/,
   ),
   {
     ...handedOut,
     name: 'guessing-records-handed-out',
-    settings: { ...handedOut.settings, guessing: { ...LIMITS, allowance: 64 } },
+    settings: { ...handedOut.settings, oprf: { ...LIMITS, allowance: 64 } },
   },
 ];

@@ -7,7 +7,7 @@ const PRIVATE = {
   disputed: 0,
   scattered: 1,
   absence: 'abstain',
-  guessing: { budget: 32, allowance: 32 },
+  oprf: { budget: 32, allowance: 32 },
 };
 
 const mutation = ({ settings, ...rest }) => ({

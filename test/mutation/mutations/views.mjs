@@ -77,7 +77,7 @@ export const views = [
     name: 'altered-key-one-item',
     does: 'holds an estimate of items against the limit of keys, though a key in two versions is two items',
     breaks: 'termination: honest banks that differ within the bound never agree',
-    settings: { records: 400, divergence: 0, disputed: 1, rateLimit: 0, room: 0 },
+    settings: { records: 400, divergence: 0, disputed: 1, rateLimit: 0, differenceMargin: 0 },
     edits: [
       {
         file: 'protocol/proposal/sketch-exchange.ts',
@@ -91,7 +91,7 @@ export const views = [
     name: 'first-sketch-unbounded',
     does: 'sizes a first sketch by the epoch before, beyond what a leader decodes',
     breaks: 'termination: honest banks are given up on',
-    settings: { epochs: 2, initialSymbols: 8, room: 0 },
+    settings: { epochs: 2, initialSymbols: 8, differenceMargin: 0 },
     edits: [
       {
         file: 'protocol/proposal/sketch-exchange.ts',
