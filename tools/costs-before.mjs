@@ -10,19 +10,12 @@ export async function strategiesBefore(folder) {
   const from = (path) => import(join(folder, 'dist', `${path}.js`));
   const [
     { defineAdversary },
-    { dealFrom, trackDrafts, ownData, readAs, redealing },
+    { dealFrom, draftsSeen, ownData, readAs, redealing },
     { deal },
-    { claimsDigest, dispersalContext, slicesStatement },
-    { dispersalShape },
-    {
-      inclusionRequestStatement,
-      commonSketchRequestStatement,
-      fetchStatement,
-      releaseRequestStatement,
-      sketchStatement,
-      ...requests
-    },
-    { verifyViewProofs, commitmentIn },
+    { claimsDigest, dealingContext, slicesStatement },
+    { dealingShape },
+    { amendmentStatement, compareStatement, fetchStatement, missingStatement, sketchStatement, ...requests },
+    { openedBy, commitmentIn },
     { leaderOf },
   ] = await Promise.all(
     [
@@ -44,10 +37,9 @@ export async function strategiesBefore(folder) {
     memory.set(name, bank.chain.epoch);
     return news;
   };
-  const decidedBy = (received) =>
-    (received?.type === 'certificate' || received?.type === 'release') &&
-    received.certificate.phase === 'commit'
-      ? received.certificate.value
+  const decidedBy = (heard) =>
+    (heard?.type === 'certificate' || heard?.type === 'release') && heard.certificate.phase === 'commit'
+      ? heard.certificate.value
       : null;
   const altering = (type, alter) => (outgoing, context) =>
     outgoing.map((send) => {
@@ -55,11 +47,11 @@ export async function strategiesBefore(folder) {
       return message.type === type ? { ...send, bytes: context.encode(alter(message, context)) } : send;
     });
   const junkDealt = (context, place, payload) =>
-    deal({ ...dispersalShape(context.manifest), payload, context: place, entropy: new Uint8Array(32) });
+    deal({ ...dealingShape(context.manifest), payload, context: place, entropy: new Uint8Array(32) });
 
   const strategies = {
     'early-slices-flood': (outgoing, context) => {
-      if (context.received?.type !== 'new-view' || !once(context, 'flooded')) return outgoing;
+      if (context.heard?.type !== 'open' || !once(context, 'flooded')) return outgoing;
       const { bank, index, manifest, encode } = context;
       const { epoch } = bank.chain;
       const slice = { index: 0, fragment: new Uint8Array(1 << 23), proof: [], share: 1n };
@@ -77,15 +69,15 @@ export async function strategiesBefore(folder) {
       return [...outgoing, ...flood];
     },
     beggar: (outgoing, context) => {
-      const { received, bank, encode, sign } = context;
-      const value = decidedBy(received) ?? (received?.type === 'seal' ? received.seal.commit.value : null);
-      if (!value || !once(context, `begged/${received.type === 'seal'}`)) return outgoing;
+      const { heard, bank, encode, sign } = context;
+      const value = decidedBy(heard) ?? (heard?.type === 'seal' ? heard.seal.commit.value : null);
+      if (!value || !once(context, `begged/${heard.type === 'seal'}`)) return outgoing;
       const { epoch } = bank.chain;
       const messages = [
         { type: 'want', epoch, value, signature: sign(requests.wantStatement({ epoch, value })) },
         { type: 'want', epoch, value: null, signature: sign(requests.wantStatement({ epoch, value: null })) },
-        { type: 'release-request', epoch, value, signature: sign(releaseRequestStatement({ epoch, value })) },
-        { type: 'history-request', epoch: 0, incarnation: new Uint8Array(16) },
+        { type: 'missing', epoch, value, signature: sign(missingStatement({ epoch, value })) },
+        { type: 'recall', epoch: 0, incarnation: new Uint8Array(16) },
       ].map(encode);
       const begging = others(context).flatMap((to) =>
         messages.flatMap((bytes) => Array.from({ length: 40 }, () => ({ to, bytes }))),
@@ -94,7 +86,7 @@ export async function strategiesBefore(folder) {
     },
     'evidence-bomb': redealing((read, context) => {
       const dealt = dealFrom(ownData(context), read, context);
-      const place = dispersalContext(
+      const place = dealingContext(
         context.manifest,
         dealt.header,
         commitmentIn(read, context.index).dataRoot,
@@ -116,11 +108,11 @@ export async function strategiesBefore(folder) {
         ...{ epoch: bank.chain.epoch, slot: { view: 0, index: 0 }, dealer: index, draft: key },
         claims: claimsDigest(key, items),
       };
-      const binding = dispersalContext(manifest, place, commitment.dataRoot);
+      const binding = dealingContext(manifest, place, commitment.dataRoot);
       const junk = junkDealt(context, binding, new Uint8Array(300_000));
       const header = { ...place, dealing: junk.header, statistics: null };
       const slices = { header, signature: sign(slicesStatement(header)) };
-      const opened = junk.slices.slice(0, dispersalShape(manifest).k);
+      const opened = junk.slices.slice(0, dealingShape(manifest).k);
       const evidence = {
         kind: 'bad-slices',
         accused: index,
@@ -139,24 +131,24 @@ export async function strategiesBefore(folder) {
         return { header, parcel: { slice: slice && { ...slice, fragment }, share } };
       };
     }),
-    'padded-inclusion-request': (outgoing, context) => {
-      const drafts = trackDrafts(outgoing, context);
+    'padded-amendment': (outgoing, context) => {
+      const drafts = draftsSeen(outgoing, context);
       const said = outgoing.filter(({ bytes }) => context.decode(bytes).type !== 'commitment');
-      const pad = altering('inclusion-request', (message) => {
+      const pad = altering('amendment', (message) => {
         const { epoch, slot } = message;
-        const matches = ({ header }) =>
+        const isOf = ({ header }) =>
           header.epoch === epoch && header.slot.view === slot.view && header.slot.index === slot.index;
-        const read = readAs(context, [...drafts.values()].find(matches));
+        const read = readAs(context, [...drafts.values()].find(isOf));
         const { sketch } = ownData(context).keyed(read.opened.key);
         const padded = { ...message, symbols: sketch.symbols(0, MANY) };
-        return { ...padded, signature: context.sign(inclusionRequestStatement(padded)) };
+        return { ...padded, signature: context.sign(amendmentStatement(padded)) };
       });
       return pad(said, context);
     },
     'long-sketch': (outgoing, context) => {
-      const { received, manifest, suite, bank, sign } = context;
-      if (received?.type !== 'new-view') return outgoing;
-      const opened = verifyViewProofs({ manifest, suite, chain: bank.chain }, received.view, received.proof);
+      const { heard, manifest, suite, bank, sign } = context;
+      if (heard?.type !== 'open') return outgoing;
+      const opened = openedBy({ manifest, suite, chain: bank.chain }, heard.view, heard.proof);
       const lengthen = altering('commitment', (message) => {
         const symbols = ownData(context).keyed(opened.key).sketch.symbols(0, MANY);
         symbols.fill(7, symbols.length - 20);
@@ -166,12 +158,10 @@ export async function strategiesBefore(folder) {
       return lengthen(outgoing, context);
     },
     straggler: (outgoing, context) => {
-      const { bank, manifest, received, encode, sign, decode } = context;
-      const drafts = trackDrafts(outgoing, context);
-      const kept = outgoing.filter(
-        ({ bytes }) => !['commitment', 'inclusion-request'].includes(decode(bytes).type),
-      );
-      const value = decidedBy(received);
+      const { bank, manifest, heard, encode, sign, decode } = context;
+      const drafts = draftsSeen(outgoing, context);
+      const kept = outgoing.filter(({ bytes }) => !['commitment', 'amendment'].includes(decode(bytes).type));
+      const value = decidedBy(heard);
       const draft = [...drafts.values()].at(-1);
       if (!value || !draft || !once(context, 'strayed')) return kept;
       const { epoch } = bank.chain;
@@ -179,7 +169,7 @@ export async function strategiesBefore(folder) {
       const compare = { epoch, value, from: 0, count: 2 * manifest.parameters.maxDifferences };
       const fetch = { epoch, value, ids: held.slice(0, 4096).map(({ keyDigest }) => key.keyId(keyDigest)) };
       const messages = [
-        { type: 'common-sketch-request', ...compare, signature: sign(commonSketchRequestStatement(compare)) },
+        { type: 'compare', ...compare, signature: sign(compareStatement(compare)) },
         { type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) },
       ].map(encode);
       const after = manifest.parameters.delta;
@@ -189,16 +179,12 @@ export async function strategiesBefore(folder) {
       return [...kept, ...asking];
     },
     'greedy-leader': (outgoing, context) => {
-      const { received, input, encode, sign } = context;
-      if (received?.type !== 'commitment') return outgoing;
-      const { epoch, view } = received.sketch;
+      const { heard, input, encode, sign } = context;
+      if (heard?.type !== 'commitment') return outgoing;
+      const { epoch, view } = heard.sketch;
       const asked = { epoch, view, count: 2 * context.manifest.parameters.maxDifferences - 256 };
-      const bytes = encode({
-        type: 'sketch-request',
-        ...asked,
-        signature: sign(requests.sketchRequestStatement(asked)),
-      });
-      const sent = outgoing.filter((send) => context.decode(send.bytes).type !== 'sketch-request');
+      const bytes = encode({ type: 'symbols', ...asked, signature: sign(requests.symbolsStatement(asked)) });
+      const sent = outgoing.filter((send) => context.decode(send.bytes).type !== 'symbols');
       return [...sent, { to: input.from, bytes }];
     },
   };

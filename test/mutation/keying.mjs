@@ -153,7 +153,7 @@ export async function keyAttacks() {
   });
   const published = once(() => ({
     ...setupKeys(bls, four[0].secrets, 'a', filled(0)),
-    createDkgOffer: offerOf(four[0], null),
+    keyOffer: offerOf(four[0], null),
     genesisShare: filled(0),
   }));
   const proposed = (bank) => ({
@@ -264,12 +264,7 @@ export async function keyAttacks() {
       refused('OPRF_KEY_PLAN_INVALID', () => proposeManifest(proposed(published()), bls)),
     'a proposal stripped of offers': () =>
       refused('SETUP_KEYS_CHANGED', () =>
-        revealShare(
-          proposed({ ...published(), createDkgOffer: undefined }),
-          published(),
-          bls,
-          four[0].secrets,
-        ),
+        revealShare(proposed({ ...published(), keyOffer: undefined }), published(), bls, four[0].secrets),
       ),
     'a signature without the share': () =>
       [undefined, filled(1)].flatMap((share) =>

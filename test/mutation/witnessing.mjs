@@ -213,8 +213,8 @@ export async function witnessAttacks() {
       const commitment = { bank: 0, epoch: 0, dataRoot: own.dataRoot(), records: 2, statistics };
       const deal = { manifest, own, commitment, draft: MADE_UP, slot: { view: 0, index: 0 }, key: MADE_UP };
       const [short, long] = [0, 1].map((k) => {
-        const { parcels } = dealSlices({ ...deal, ids: [own.keyed(MADE_UP).key.keyId(tagOf(k))] });
-        return parcels[1].slice.fragment.length;
+        const { fragments } = dealSlices({ ...deal, ids: [own.keyed(MADE_UP).key.keyId(tagOf(k))] });
+        return fragments[1].slice.fragment.length;
       });
       assert.equal(short, long, 'slices show the length of a record');
     },

@@ -194,7 +194,7 @@ export const onClients = {
     for (const { manifest } of [w, world({ sharing: 1 })])
       want(
         verifyOprfTranscript(manifest, transcript),
-        { input, witness, tag: tagOf(input, witness) },
+        { input, oprfElement: witness, oprfOutput: tagOf(input, witness) },
         'proven',
       );
     const real = decode(oprfTranscriptCodec, transcript);

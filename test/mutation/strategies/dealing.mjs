@@ -42,8 +42,11 @@ export function dealing() {
   const longShare = defineAdversary({
     name: 'long-share',
     attack: replaceDealing((read, context) => {
-      const { header, parcels } = dealFrom(ownData(context), read, context);
-      return (receiver) => ({ header, parcel: { ...parcels[receiver], share: new Array(4097).fill(1n) } });
+      const { header, fragments } = dealFrom(ownData(context), read, context);
+      return (receiver) => ({
+        header,
+        fragment: { ...fragments[receiver], share: new Array(4097).fill(1n) },
+      });
     }),
   });
   return {

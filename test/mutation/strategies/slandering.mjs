@@ -58,13 +58,13 @@ export function slandering() {
       if (slot.view !== received.slot.view || slot.index !== received.slot.index) continue;
       const read = decodeDraft(context, draft);
       if (!read) continue;
-      const header = headerOf(read, input.from, received.dealing);
+      const header = headerOf(read, input.from, received.dispersal);
       const commitment = commitmentIn(read, input.from);
       const forged = { ...commitment, statistics: new Uint8Array(32).fill(7) };
       return {
         kind: 'bad-shares',
         accused: input.from,
-        slices: { header, signature: received.dealing.signature },
+        slices: { header, signature: received.dispersal.signature },
         commitment: forged,
         delivery: null,
       };
@@ -77,7 +77,7 @@ export function slandering() {
     if (received?.type !== 'new-view' || input.type !== 'message' || accomplices.includes(input.from))
       return null;
     const testimony = { statement: newViewStatement(received), signature: received.signature };
-    return { kind: 'bad-proof', accused: input.from, testimony };
+    return { kind: 'bad-proof', accused: input.from, newView: testimony };
   });
 
   /** What honest banks signed that may be shown with its place: proposals, and requests for symbols. */

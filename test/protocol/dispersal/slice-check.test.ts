@@ -125,7 +125,7 @@ describe('a header', () => {
     });
     fc.assert(
       fc.property(fc.option(dealing), fc.option(fc.array(point, { maxLength: 4 })), (change, statistics) => {
-        const header = { ...signed.header, dealing: change, statistics };
+        const header = { ...signed.header, dispersal: change, statistics };
         expect(acceptSlices(fixture.manifest, fixture.suite, header, commitment)).toBeTypeOf('string');
       }),
       { numRuns: 100 },

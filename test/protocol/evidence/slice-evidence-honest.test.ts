@@ -103,7 +103,7 @@ describe('an honest dealer', () => {
   it('cannot be accused with what Byzantine banks sign in its name', async () => {
     const fixture = await dealers(4, 1, 'none');
     const { signed, commitment, envelopes } = honest(fixture);
-    const lie = { ...signed.header, dealing: null };
+    const lie = { ...signed.header, dispersal: null };
     const signature = fixture.sign(2, slicesStatement(lie));
     expect(reasonOf(badShares({ header: lie, signature }, commitment), fixture)).toBe('signature');
     const theirs = { ...lie, dealer: 2 };

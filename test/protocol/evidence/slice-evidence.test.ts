@@ -184,12 +184,12 @@ describe('a proof by slices', () => {
 
 describe('a dealer that signs a header which nobody accepts', () => {
   const HEADERS: readonly (readonly [string, 'none' | 'aggregate', (header: SlicesHeader) => object])[] = [
-    ['dispersal-missing', 'none', () => ({ dealing: null })],
+    ['dispersal-missing', 'none', () => ({ dispersal: null })],
     ['dispersal-needless', 'none', () => ({ claims: NO_CLAIMS })],
     [
       'dispersal-invalid',
       'none',
-      ({ dispersal: dealing }) => ({ dealing: { ...dealing!, k: dealing!.k + 1 } }),
+      ({ dispersal: dealing }) => ({ dispersal: { ...dealing!, k: dealing!.k + 1 } }),
     ],
     ['statistics-missing', 'aggregate', () => ({ statistics: null })],
     ['statistics-needless', 'none', ({ dispersal: dealing }) => ({ statistics: dealing!.keyCommitments })],

@@ -67,7 +67,7 @@ describe('documents', () => {
     expect(() => readSeal(reread(seal), others.manifest)).toThrow('the seal belongs to another manifest');
     expect(() => readSeal(original, fixture.manifest)).toThrow('"format" is "concordat-manifest", not');
     expect(() => readManifest(JSON.stringify(manifest), fixture.suite)).toThrow(
-      'it is text, not what JSON.parse',
+      'it is a string; pass the result of JSON.parse',
     );
   });
 

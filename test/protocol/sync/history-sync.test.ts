@@ -87,8 +87,8 @@ describe('a sealed epoch', () => {
       { ...seal, commit: { ...commit, signers: commit.signers.slice(1) } },
       { ...seal, commit: second.seal.commit },
       { ...seal, header: { ...header, commonRecords: 0 } },
-      // With another opening, or made in another view, the next leaders would come in another order.
-      { ...seal, header: { ...header, opening: second.seal.header.vrfProof } },
+      // With another VRF proof, or made in another view, the next leaders would come in another order.
+      { ...seal, header: { ...header, vrfProof: second.seal.header.vrfProof } },
       { ...seal, header: { ...header, slot: { view: header.slot.view + 1, index: header.slot.index } } },
     ].map((each) => ({ seal: each }));
     for (const [i, epoch] of forged.entries())
