@@ -289,5 +289,5 @@ export function observeDealerStatement(
   if (bank >= context.manifest.size || statement.epoch !== context.chain.epoch) return null;
   if (statement.type !== 'slices' || statement.slot?.view !== view) return null;
   if (statement.slot.index > lastSlotIndex(context.manifest.faults)) return null;
-  return verifyAndObserve(context, bank, statement, signature) ? null : 'testimony-unsigned';
+  return verifyAndObserve(context, bank, statement, signature) ? null : 'statement-unsigned';
 }

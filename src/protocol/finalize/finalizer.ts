@@ -212,9 +212,9 @@ export class Finalizer {
       case 'fetch':
         return exchange.onFetch(from, message) ? null : 'fetch-invalid';
       case 'release-request':
-        return reconstructor.onMissing(from, message) ? null : 'missing-invalid';
+        return reconstructor.onMissing(from, message) ? null : 'release-request-invalid';
       case 'common-sketch-request':
-        return catchUp.onCompare(from, message) ? null : 'compare-invalid';
+        return catchUp.onCompare(from, message) ? null : 'common-sketch-request-invalid';
       case 'records':
         exchange.onRecords(message);
         catchUp.onRecords(message);

@@ -31,7 +31,7 @@ import type { Suite } from '../signing/suite.js';
 
 /** The reasons to refuse a reconfiguration. */
 export type ReconfigurationError =
-  /** Its predecessor is not the manifest in force. */
+  /** The predecessor is not the manifest in force. */
   | { readonly code: 'RECONFIGURATION_OTHER_PREDECESSOR' }
   /** Only one of the two manifests is that of a dry run; `dryRun` says which. */
   | { readonly code: 'RECONFIGURATION_DRY_RUN'; readonly dryRun: 'predecessor' | 'successor' }

@@ -161,7 +161,7 @@ describe('slices', () => {
   it('are given back to one bank that asks again twice at once, signed and for the agreed value', () => {
     const net = run();
     const { value } = net.output(1, 'agreed')[0]!;
-    expect(askAgain(net, 0, 1, value, 2).refused).toEqual(['missing-invalid']);
+    expect(askAgain(net, 0, 1, value, 2).refused).toEqual(['release-request-invalid']);
     expect(askAgain(net, 0, 1, new Uint8Array(32))).toEqual({ released: [], refused: [] });
     const times = Array.from({ length: 20 }, () => askAgain(net, 0, 1, value).released.length);
     expect(times.reduce((a, b) => a + b)).toBe(2);

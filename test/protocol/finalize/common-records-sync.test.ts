@@ -254,7 +254,7 @@ describe('an input', () => {
     });
     expect(compare(net, behind, holder, {}, other)).toMatchObject({
       answers: [],
-      refused: ['compare-invalid'],
+      refused: ['common-sketch-request-invalid'],
     });
     expect(compare(net, behind, holder)).toMatchObject({ answers: ['common-sketch'], refused: [] });
   });

@@ -73,7 +73,7 @@ function verifier(room = 1 << 20) {
     own: ownOf(0),
     outbox,
     chain: { epoch: 0 },
-    journal: { mute: () => false },
+    wal: { isMuted: () => false },
     observe: () => {},
     bufferSpaceFor: () => room,
   };

@@ -238,7 +238,7 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       message: { epoch, slot, subject: junk(32), signature },
       refusal: 'proposal-notice-invalid',
     },
-    'signed-statement': { message: { bank: PEER, signed: testimony }, refusal: 'testimony-unsigned' },
+    'signed-statement': { message: { bank: PEER, signed: testimony }, refusal: 'statement-unsigned' },
     vote: { message: { ...sent('vote'), slot: noSlot }, consumer: [Consensus, 'counts'] },
     certificate: { message: { certificate: forged }, refusal: 'certificate-invalid' },
     timeout: {
@@ -253,7 +253,7 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       refusal: 'certificate-invalid',
       consumer: [SliceReconstructor, 'onRelease'],
     },
-    'release-request': { message: { epoch, value, signature }, refusal: 'missing-invalid' },
+    'release-request': { message: { epoch, value, signature }, refusal: 'release-request-invalid' },
     fetch: { message: { epoch, value, ids: [], signature }, refusal: 'fetch-invalid' },
     records: {
       message: { epoch, records: [{ id: junk(8), record: junk(1) }] },
@@ -271,7 +271,7 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
     seal: { message: { seal: { ...seal, root: junk(32) } }, refusal: 'seal-invalid' },
     'compact-seal': {
       message: { certificate: forged, executors: [0], signature: junk(96) },
-      consumer: [SealBuilder, 'completed'],
+      consumer: [SealBuilder, 'completeSeal'],
     },
     evidence: {
       message: { evidence: { kind: 'equivocation', accused: PEER, first: testimony, second: testimony } },
