@@ -66,9 +66,9 @@ export async function taggedWorlds(changes = {}) {
     );
 
   /** One epoch to its seal. `carry` gives what arrives of a message, or null. Timers run out when nothing else moves. */
-  function epoch(manifest, datasets, { registers, carry = (message) => message } = {}) {
+  function epoch(manifest, datasets, { overrideSets, carry = (message) => message } = {}) {
     const banks = secrets.map((own, index) => new Bank({ manifest, index, secrets: own, suite }));
-    const queue = datasets.map((dataset, bank) => [bank, { type: 'start', dataset, registers }]);
+    const queue = datasets.map((dataset, bank) => [bank, { type: 'start', dataset, overrideSets }]);
     const [seen, timers] = [{ manifest, datasets, sealed: [], requests: [], wire: [] }, new Map()];
     let now = 0;
     const step = (from, input) => {

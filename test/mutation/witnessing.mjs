@@ -5,6 +5,7 @@ import { concatBytes } from '@noble/hashes/utils.js';
 import { equalBytes, toHex } from '../../src/crypto/encoding/bytes.js';
 import { encode } from '../../src/crypto/encoding/encoding.js';
 import { tagOf as oprfOutputOf } from '../../src/crypto/oprf/voprf.js';
+import { decodeWireRecord, encodeWireRecord, oprfEntry } from '../../src/data/oprf/wire-record.js';
 import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { ledgerFiles, trackBreaks } from '../../src/node/ledger/observations.js';
@@ -56,7 +57,7 @@ export async function witnessAttacks() {
           [plain(5).digest, MADE_UP],
         ],
       },
-      registers: [
+      overrideSets: [
         [0, 1].reduce(
           (register, bank) => signOverrideSet(manifest, null, register, bank, pen(bank)),
           registerOf([{ ...override, oprfElement: witness(keyOf(8)) }]),
@@ -136,7 +137,7 @@ export async function witnessAttacks() {
           dataset,
         });
       refuses('DATASET_OPRF_REQUIRED', start(manifest, book));
-      refuses('DATASET_OPRF_REQUIRED', start(manifest, other.withOprfOutputs(book)));
+      refuses('DATASET_OPRF_REQUIRED', start(manifest, other.tagged(book)));
       refuses('DATASET_NOT_PLAIN', start(open, tagged(book)));
     },
     'a search of all messages'() {
@@ -236,7 +237,9 @@ export async function witnessAttacks() {
       const { rows, breaks } = oneResult(troubled());
       assert.equal(rowsOf({ rows }), '0=1 1=2 2=3 3=1 4= 5=1 8=5');
       for (const { keyDigest, values } of rows) assert.deepEqual(keyDigest, tagOf(values[0]));
-      assert.deepEqual(breaks.find(({ reason }) => reason.includes('another tag'))?.dissenters, ['d']);
+      assert.deepEqual(breaks.find(({ reason }) => reason.includes('another OPRF output'))?.dissenters, [
+        'd',
+      ]);
     },
     'a made-up witness for the caches of others'() {
       const { learnedElements: learnt } = troubled().sealed[2].outcome;
