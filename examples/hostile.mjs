@@ -19,7 +19,9 @@ const report = await simulate({
   seed: 4,
 });
 
-console.log(`${report.banks} banks, of which ${report.faults} may lie; a quorum is ${report.quorum}`);
+console.log(
+  `${report.banks} banks, of which ${report.faults} may be Byzantine; a quorum is ${report.quorum}`,
+);
 for (const { id, adversary, state, evidence } of report.perBank) {
   const proofs = evidence.map(({ kind, verified }) => `${kind}${verified ? ', verified' : ''}`);
   console.log(

@@ -89,7 +89,7 @@ export function excessInWords({
 }: Pick<Report, 'faults'> & { readonly perBank: readonly Partial<BankReport>[] }): string | null {
   const byzantine = perBank.filter(({ adversary = null }) => adversary !== null).length;
   return byzantine > faults
-    ? `${counted(byzantine, 'bank is', 'banks are')} Byzantine and ${faults === 0 ? 'none' : faults} may be, so no guarantee applies`
+    ? `${counted(byzantine, 'bank is', 'banks are')} Byzantine and ${faults === 0 ? 'none' : faults} may be, so nothing is promised`
     : null;
 }
 

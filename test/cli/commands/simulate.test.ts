@@ -168,7 +168,7 @@ describe('simulate', () => {
     expect(run.code).toBe(1);
     expect(JSON.parse(run.stdout).agreement).toBe(false);
     expect(run.stderr).toBe(
-      'concordat: agreement was not reached: 2 banks are Byzantine and 1 may be, so no guarantee applies\n',
+      'concordat: agreement was not reached: 2 banks are Byzantine and 1 may be, so nothing is promised\n',
     );
   });
 

@@ -369,7 +369,7 @@ describe('the summary', () => {
     const keys = { total: 0, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
     const nothing = { certificateBytes: 0, resultRoot: '', accuracy: 0, keys };
     const failed = summarise(sampleReport({ perBank, agreement: false, ...nothing }), 't', plain).join('\n');
-    expect(failed).toContain('2 banks are Byzantine and 1 may be, so no guarantee applies');
+    expect(failed).toContain('2 banks are Byzantine and 1 may be, so nothing is promised');
     expect(failed).not.toMatch(/Keys|Result|Certificate|Accuracy|less than naive/);
     const broken = summarise(sampleReport({ perBank, violations: ['x'] }), 't', plain).join('\n');
     expect(broken).toContain('✘ too many Byzantine banks');

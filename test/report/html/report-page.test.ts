@@ -136,7 +136,7 @@ describe('the page', () => {
     );
     const broken = page(sampleReport({ perBank, violations: ['x'] }));
     expect(broken).toContain('✘ Too many Byzantine banks');
-    expect(broken).toContain('2 banks are Byzantine and 1 may be, so no guarantee applies.');
+    expect(broken).toContain('2 banks are Byzantine and 1 may be, so nothing is promised.');
     expect(broken).not.toContain('A guarantee was broken');
     const none = page(sampleReport({ agreement: false, certificateBytes: 0, resultRoot: '', accuracy: 0 }));
     expect(outside(none)).not.toMatch(/than naive broadcast|in the certificate|true cells/);

@@ -47,11 +47,11 @@ export function sampleReport(changes: Partial<Report> = {}): Report {
     roundsToSeal: 11,
     views: 1,
     slots: 1,
-    messages: { total: 1234, byStep: { open: 100, draft: 200, 'commit-vote': 934 } },
+    messages: { total: 1234, byStep: { 'new-view': 100, draft: 200, 'commit-vote': 934 } },
     bytes: {
       total: 567_890,
       maxPerBank: 98_100,
-      byStep: { open: 7_890, draft: 500_000, 'commit-vote': 60_000 },
+      byStep: { 'new-view': 7_890, draft: 500_000, 'commit-vote': 60_000 },
     },
     lowerBoundBytes: 12_000,
     certificateBytes: 161,
