@@ -12,7 +12,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/reconcile.test.ts',
   'test/cli/commands/simulate.test.ts',
   'test/cli/supervised.test.ts',
-  'test/cli/commands/told.test.ts',
+  'test/cli/commands/reconcile-for.test.ts',
   'test/cli/commands/wrong-uses.test.ts',
   'test/node/service/service.test.ts',
   'test/node/service/oprf.test.ts',

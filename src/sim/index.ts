@@ -4,7 +4,6 @@
  * @packageDocumentation
  */
 
-export type { Work } from '../node/oprf/context.js';
 export { type BankKeys, type Consortium, createConsortium } from '../protocol/local/consortium.js';
 export type {
   EpochRecord,
@@ -20,6 +19,7 @@ export type { DryRunProofs, DryRunProver } from '../protocol/local/proof-host.js
 export { Random, type RandomError } from '../protocol/local/random.js';
 export type { Reconcile, ResultRules } from '../protocol/local/result-rules.js';
 export type { Traffic, Volume } from '../protocol/local/traffic.js';
+export type { SignatureCounts } from '../protocol/signing/counting-suite.js';
 export type { Comparison, ComparisonRow, Expectation, OperationsRow } from '../report/model/comparison.js';
 export type { ReconcileOutcome } from '../report/model/dry-run-report.js';
 export type { OprfReport } from '../report/model/oprf-report.js';

@@ -25,7 +25,7 @@ const schemaOf = (sensitive: boolean) => ({
 });
 
 /** Keys that are unanimous, settled, disputed, open and unvouched, a rule behind breaks, and rows that are bad in each way. */
-function book(bank: number): Buffer {
+function exportOf(bank: number): Buffer {
   const odd = bank === 0;
   const rows = [
     'iban,branch,owner,salary,born,city',
@@ -60,7 +60,7 @@ const leaking = (texts: Record<string, string>) =>
 const said = async (...args: string[]) => Object.values(await concordat(world.path, ...args)).join('\n');
 
 async function outputs(sensitive: boolean, ...flags: string[]): Promise<Record<string, string>> {
-  for (const [i, bank] of BANKS.entries()) writeFileSync(world.at(`${bank}.csv`), book(i));
+  for (const [i, bank] of BANKS.entries()) writeFileSync(world.at(`${bank}.csv`), exportOf(i));
   const args = [
     '--schema',
     world.write('s.json', schemaOf(sensitive)),
@@ -127,7 +127,7 @@ describe('planted values', () => {
     const manifest = manifestDocument(founded(KEYS, defineSchema(schemaOf(true))));
     for (const [i, bank] of BANKS.entries()) {
       world.write(`${bank}/manifest.json`, manifest);
-      writeFileSync(world.at(`${bank}/data.csv`), book(i));
+      writeFileSync(world.at(`${bank}/data.csv`), exportOf(i));
     }
     const token = 'a1'.repeat(32);
     world.alter('a/node.json', { unmaskedBreaks: true });

@@ -43,9 +43,9 @@ const OUTPUTS = [
 describe('reconcile', () => {
   it('with a state, of which one file is damaged, seals what it seals without', async () => {
     await run('--state', 'kept');
-    const books = readdirSync(join(cwd, 'kept'));
-    expect(books).toHaveLength(files.length);
-    put(`kept/${books[0]}`, 'torn');
+    const states = readdirSync(join(cwd, 'kept'));
+    expect(states).toHaveLength(files.length);
+    put(`kept/${states[0]}`, 'torn');
     const { notices } = JSON.parse((await run('--state', 'kept', '--json')).stdout);
     expect(notices).toMatchObject([{ text: expect.stringContaining('(damaged)') }]);
     expect(read('out/seal.json')).toBe(readFileSync(join(earlier, 'out/seal.json'), 'utf8'));
@@ -55,6 +55,26 @@ describe('reconcile', () => {
     put('no-folder', '');
     const { code, stderr } = await run('--state', 'no-folder');
     expect([code, stderr]).toEqual([2, 'concordat: no-folder: records cannot be kept there (EEXIST)\n']);
+  });
+
+  it('measures the baseline and checks the guarantees only on request, with the same result files', async () => {
+    const unmeasured = { naive: null, lowerBoundBytes: null };
+    expect(JSON.parse((await run('--json')).stdout)).toMatchObject({
+      ...unmeasured,
+      invariantsChecked: false,
+    });
+    expect(read('out/report.html')).not.toContain('guarantees held');
+    const measured = JSON.parse((await run('--baseline', '--json', '--out', 'measured')).stdout);
+    expect(measured).toMatchObject({
+      invariantsChecked: true,
+      naive: { bytes: expect.any(Number) },
+      lowerBoundBytes: expect.any(Number),
+    });
+    expect(read('measured/report.html')).toContain('guarantees held');
+    for (const name of OUTPUTS.filter((each) => each !== 'report.html'))
+      expect(read(`measured/${name}`), name).toBe(read(`out/${name}`));
+    const attacked = await run('--adversary', `${files[0]!.replace('.csv', '')}=silent`, '--json');
+    expect(JSON.parse(attacked.stdout)).toMatchObject({ ...unmeasured, invariantsChecked: true });
   });
 
   it('writes all files, which agree with one another', async () => {
@@ -192,7 +212,7 @@ describe('reconcile', () => {
       expect(read(`again/${name}`)).toBe(readFileSync(join(earlier, 'out', name), 'utf8'));
   });
 
-  it('has keys of its own where no seed is given, and is a rehearsal in all that it writes', async () => {
+  it('has keys of its own where no seed is given, and is a dry run in all that it writes', async () => {
     const keys: string[] = [];
     for (const folder of ['once', 'twice']) {
       const { stdout } = await unseeded('--json', '--out', folder);
@@ -307,7 +327,7 @@ describe('old output', () => {
   });
 
   it.each([
-    ['of a founding', { format: 'concordat-manifest', version: 1, rehearsal: false }],
+    ['of a real consortium', { format: 'concordat-manifest', version: 1, rehearsal: false }],
     ['of an older version', { format: 'concordat-manifest', version: 1 }],
     ['of no kind', { rehearsal: true }],
     ['whose mark is none', { format: 'concordat-manifest', rehearsal: 'true' }],

@@ -22,7 +22,7 @@ describe('simulate', () => {
     expect(readdirSync(cwd)).toEqual([]);
   });
 
-  it('changes books between epochs, and tells the delays to the seal and the compressed baseline', async () => {
+  it('changes datasets between epochs, and tells the delays to the seal and the compressed baseline', async () => {
     const { stdout } = await concordat(
       cwd,
       ...SMALL,
@@ -138,6 +138,16 @@ describe('simulate', () => {
     for (const { disclosed } of report.perBank) expect(disclosed).toBeLessThanOrEqual(2);
   });
 
+  it('lists the strategies on request, and not in its help', async () => {
+    const { code, stdout } = await concordat(cwd, 'simulate', '--list-adversaries');
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/^withhold-slices +\S/m)]);
+    const { adversaries } = JSON.parse(
+      (await concordat(cwd, 'simulate', '--list-adversaries', '--json')).stdout,
+    );
+    expect(adversaries).toContainEqual({ name: 'falsify', description: expect.any(String) });
+    expect((await concordat(cwd, 'simulate', '--help')).stdout).not.toContain('withhold-slices');
+  });
+
   it('opens statistics as it is told, and says what each mode does', async () => {
     const shown = async (mode: string): Promise<string> =>
       (await concordat(cwd, ...SMALL, '--statistics', mode)).stdout.replace(/\s+/g, ' ');
@@ -147,7 +157,7 @@ describe('simulate', () => {
     );
     expect(await shown('open')).toContain('over all records of 4 banks, opened bank by bank');
     const help = (await concordat(cwd, 'simulate', '--help')).stdout.replace(/\s+/g, ' ');
-    expect(help).toContain('none; aggregate, opened in sum only; open, bank by bank');
+    expect(help).toContain('none; aggregate, totals over all banks; open, for each bank');
   });
 
   it.each([

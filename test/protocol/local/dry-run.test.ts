@@ -51,7 +51,7 @@ describe('reconcile', () => {
       await expect(reconcile({ schema, datasets, seed })).rejects.toMatchObject({ code: 'OPTION_INVALID' });
   });
 
-  it('marks its manifest as a rehearsal, with a seed and without, and its seal is told as one', async () => {
+  it('marks its manifest as a dry run, with a seed and without, and its seal says so', async () => {
     for (const seed of [{}, { seed: 1 }]) {
       const { manifest, seal } = await reconcile({ schema, datasets, ...seed });
       expect(manifest.rehearsal).toBe(true);
@@ -61,7 +61,7 @@ describe('reconcile', () => {
 });
 
 describe('a consortium with all keys in one process', () => {
-  it('is a rehearsal whatever the keys, also where they were drawn', async () => {
+  it('is a dry run whatever the keys, also where they were drawn', async () => {
     const suite = defaultSuite(await loadRememberingBls());
     const common = { name: 'four', ids, faults: 1, schema, suite, random: new Random(1) };
     const keys = ids.map(() => freshKeys(suite.bls));

@@ -39,7 +39,7 @@ const breaksOf = (result: BankResult): Record<string, string>[] => {
 };
 
 describe('the files of a node’s outcome', () => {
-  it('are those of a rehearsal told to that bank, with a seal that holds', () => {
+  it('are those of a dry run reported for that bank, with a seal that holds', () => {
     expect(textOf(own, 'reconciled.csv').split('\n')).toHaveLength(own.sealed.outcome!.rows.length + 2);
     const [row] = breaksOf(own);
     expect(row).toMatchObject({ state: 'divergent', bank: 'bank-3', mine_is: 'other', dissenters: 'bank-3' });

@@ -52,8 +52,8 @@ describe('divergent inputs', () => {
         [0, 1, 2, 3, 4, 5, 6].map((i) => (i === bank ? 2 : 1)),
       ),
     );
-    const liar = repeat(40, [1, 1, 1, 1, 1, 1, 2]);
-    expect(divergent(tableOf([...noise, ...liar]), [0, 1, 2, 3, 4, 5, 6])).toEqual([6]);
+    const byzantine = repeat(40, [1, 1, 1, 1, 1, 1, 2]);
+    expect(divergent(tableOf([...noise, ...byzantine]), [0, 1, 2, 3, 4, 5, 6])).toEqual([6]);
   });
 
   it('are none whose records may only claim less than the version that won', () => {

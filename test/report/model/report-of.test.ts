@@ -17,7 +17,7 @@ const schema = defineSchema({
     seen: { type: 'timestamp', optional: true },
   },
 });
-const book = (rows: Record<string, [string, string]>): Dataset =>
+const datasetOf = (rows: Record<string, [string, string]>): Dataset =>
   Dataset.fromObjects(
     schema,
     Object.entries(rows).map(([account, [balance, opened]]) => ({
@@ -30,10 +30,10 @@ const book = (rows: Record<string, [string, string]>): Dataset =>
 const common = { shared: ['1.00', '2020-01-01'], settled: ['12.50', '2020-01-05'] } as const;
 const all = { shared: [...common.shared], settled: [...common.settled] } as Record<string, [string, string]>;
 const datasets = {
-  north: book({ ...all, onlyNorth: ['77.77', '2020-01-01'], open: ['1.10', '2020-01-01'] }),
-  south: book({ ...all, open: ['2.20', '2020-01-01'] }),
-  east: book({ ...all, open: ['3.30', '2020-01-04'] }),
-  west: book({ ...all, settled: ['99.99', '2020-01-01'], open: ['4.40', '2020-01-01'] }),
+  north: datasetOf({ ...all, onlyNorth: ['77.77', '2020-01-01'], open: ['1.10', '2020-01-01'] }),
+  south: datasetOf({ ...all, open: ['2.20', '2020-01-01'] }),
+  east: datasetOf({ ...all, open: ['3.30', '2020-01-04'] }),
+  west: datasetOf({ ...all, settled: ['99.99', '2020-01-01'], open: ['4.40', '2020-01-01'] }),
 };
 const run = (options: object = {}): Promise<ReconcileOutcome> =>
   reconcile({ schema, datasets, seed: 1, statistics: 'none', ...options });
@@ -44,20 +44,16 @@ const about = ({ breaks }: ReconcileOutcome, key: string, field: string | null =
 
 let north: ReconcileOutcome;
 let west: ReconcileOutcome;
-let rehearsal: ReconcileOutcome;
+let full: ReconcileOutcome;
 beforeAll(async () => {
-  [north, west, rehearsal] = await Promise.all([
-    run({ reportOf: 'north' }),
-    run({ reportOf: 'west' }),
-    run(),
-  ]);
+  [north, west, full] = await Promise.all([run({ reportOf: 'north' }), run({ reportOf: 'west' }), run()]);
 });
 
 describe('the report of a bank', () => {
   it('has the same result as that of any other', () => {
-    expect([north.reportOf, west.reportOf, rehearsal.reportOf]).toEqual(['north', 'west', null]);
-    for (const { report } of [north, west]) expect(report.resultRoot).toBe(rehearsal.report.resultRoot);
-    expect(west.rows).toEqual(rehearsal.rows);
+    expect([north.reportOf, west.reportOf, full.reportOf]).toEqual(['north', 'west', null]);
+    for (const { report } of [north, west]) expect(report.resultRoot).toBe(full.report.resultRoot);
+    expect(west.rows).toEqual(full.rows);
   });
 
   it('names the key of a record that it alone holds, and nobody else’s', () => {
@@ -73,7 +69,7 @@ describe('the report of a bank', () => {
     });
     expect(about(west, 'onlyNorth')).toBeUndefined();
     expect(west.breaks.find(({ id }) => id === own.id)).toMatchObject({ keyText: null, state: 'unvouched' });
-    expect(about(rehearsal, 'onlyNorth')!.id).toBe(own.id);
+    expect(about(full, 'onlyNorth')!.id).toBe(own.id);
   });
 
   it('has its own value beside the agreed one where it lost, field by field', () => {
@@ -102,7 +98,7 @@ describe('the report of a bank', () => {
   });
 
   it('does not tell what others hold that was not opened, in no part of it', () => {
-    expect(inText(rehearsal.breaks)).toContain('99.99');
+    expect(inText(full.breaks)).toContain('99.99');
     expect(inText([north.breaks, north.explanations])).not.toMatch(/99\.99|9999/);
     expect(inText([west.breaks, west.explanations])).not.toMatch(/77\.77|7777|onlyNorth/);
     expect(about(north, 'settled')).toMatchObject({
@@ -113,7 +109,7 @@ describe('the report of a bank', () => {
   });
 
   it('shows what was opened to all, and how far the candidates lie apart', () => {
-    for (const outcome of [north, west, rehearsal]) {
+    for (const outcome of [north, west, full]) {
       const open = about(outcome, 'open', 'balance')!;
       expect([open.state, open.agreed]).toEqual(['unresolved', null]);
       expect(open.sides.map(({ value }) => value).sort()).toEqual(['1.10', '2.20', '3.30', '4.40']);

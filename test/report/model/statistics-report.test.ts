@@ -6,7 +6,7 @@ import { DEFAULT_PARAMETERS, type StatisticsMode } from '../../../src/protocol/c
 import { statisticsReport } from '../../../src/report/model/statistics-report.js';
 
 const schema = defineSchema({
-  name: 'books',
+  name: 'datasets',
   version: 1,
   absence: 'vote',
   key: ['id'],
@@ -17,7 +17,7 @@ const schema = defineSchema({
     pieces: { type: 'integer' },
   },
 });
-const book = (...rows: [bigint, bigint | null, bigint][]): Dataset =>
+const datasetOf = (...rows: [bigint, bigint | null, bigint][]): Dataset =>
   Dataset.fromRecords(
     schema,
     rows.map(([id, amount, pieces]) => [id, 'x', amount, pieces]),
@@ -25,11 +25,11 @@ const book = (...rows: [bigint, bigint | null, bigint][]): Dataset =>
 const report = (opened: OpenedStatistics | null, statistics: StatisticsMode = 'open') =>
   statisticsReport({ schema, parameters: { ...DEFAULT_PARAMETERS, statistics } }, opened);
 
-/** What is opened of these books, bank by bank. */
-function opened(...books: Dataset[]): OpenedStatistics {
-  const each = books.map(columnStatistics);
+/** What is opened of these datasets, bank by bank. */
+function opened(...datasets: Dataset[]): OpenedStatistics {
+  const each = datasets.map(columnStatistics);
   return {
-    banks: books.map((_, i) => `bank-${i}`),
+    banks: datasets.map((_, i) => `bank-${i}`),
     totals: each[0]!.map((_, i) => each.reduce((sum, own) => sum + own[i]!, 0n)),
     each,
   };
@@ -37,7 +37,7 @@ function opened(...books: Dataset[]): OpenedStatistics {
 
 describe('statistics as a report has them', () => {
   it('are count, sum and mean of every numeric field outside the key, in the field’s scale', () => {
-    const found = report(opened(book([1n, 1250n, 3n], [2n, null, 4n]), book([1n, 1n, 4n])));
+    const found = report(opened(datasetOf([1n, 1250n, 3n], [2n, null, 4n]), datasetOf([1n, 1n, 4n])));
     expect(found).toEqual({
       mode: 'open',
       banks: ['bank-0', 'bank-1'],
@@ -51,8 +51,8 @@ describe('statistics as a report has them', () => {
 
   it('have means rounded half to even, below zero too, and none where there are no values', () => {
     const mean = (...amounts: bigint[]) =>
-      report(opened(book(...amounts.map((a, i): [bigint, bigint, bigint] => [BigInt(i), a, 0n]))))!.fields[0]!
-        .mean;
+      report(opened(datasetOf(...amounts.map((a, i): [bigint, bigint, bigint] => [BigInt(i), a, 0n]))))!
+        .fields[0]!.mean;
     expect([mean(1n, 2n), mean(3n, 4n), mean(-1n, -2n), mean(-3n, -4n), mean(1n, 1n, 2n)]).toEqual([
       '0.02',
       '0.04',
@@ -60,12 +60,12 @@ describe('statistics as a report has them', () => {
       '-0.04',
       '0.01',
     ]);
-    expect(report(opened(book([1n, null, 0n])))!.fields[0]).toMatchObject({ count: '0', mean: null });
+    expect(report(opened(datasetOf([1n, null, 0n])))!.fields[0]).toMatchObject({ count: '0', mean: null });
   });
 
   it('name the banks that are outliers where each was opened, and nobody where only sums were', () => {
-    const usual = book([1n, 1000n, 1n], [2n, 1000n, 1n]);
-    const odd = book([1n, 1000n, 1n], [2n, 900_000n, 1n]);
+    const usual = datasetOf([1n, 1000n, 1n], [2n, 1000n, 1n]);
+    const odd = datasetOf([1n, 1000n, 1n], [2n, 900_000n, 1n]);
     const statistics = opened(usual, usual, odd, usual);
     expect(report(statistics)!.outliers).toEqual([{ bank: 'bank-2', field: 'amount', figure: 'mean' }]);
     expect(report({ ...statistics, each: null }, 'aggregate')).toMatchObject({
@@ -74,7 +74,7 @@ describe('statistics as a report has them', () => {
     });
   });
 
-  it('stand whatever a liar makes of the sums', () => {
+  it('stand whatever a Byzantine bank makes of the sums', () => {
     const totals = [-5n, 2n ** 250n, 1n, 0n, 7n, 0n];
     expect(report({ banks: ['a'], totals, each: null })!.fields).toEqual([
       { field: 'amount', count: '-5', sum: `${2n ** 250n / 100n}.24`, mean: null },

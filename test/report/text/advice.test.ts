@@ -6,7 +6,7 @@ import { Folder } from '../../cli/folder.js';
 const folder = new Folder();
 afterAll(() => folder.remove());
 
-const books = {
+const amountsByBank = {
   a: [1, 2, 3, 4, 7771],
   b: [1, 2, 3, 4, 7771],
   c: [100, 200, 300, 9, 7772],
@@ -19,7 +19,7 @@ async function told(flags: string[], sensitive = false): Promise<string> {
     'schema.json',
     JSON.stringify({ name: 't', version: 1, absence: 'vote', key: ['id'], fields }),
   );
-  for (const [bank, amounts] of Object.entries(books))
+  for (const [bank, amounts] of Object.entries(amountsByBank))
     folder.write(`${bank}.csv`, `id,amount\n${amounts.map((amount, id) => `${id},${amount}\n`).join('')}`);
   const run = await concordat(
     folder.path,

@@ -29,7 +29,7 @@ describe('what to do next', () => {
     expect(nextSteps(report(), found({ differences: mostly })).join()).toContain('e (1) and 1 other bank');
   });
 
-  it('names who is proven to lie, and does not ask it to correct its books', () => {
+  it('names who is proven faulty, and does not ask it to correct its datasets', () => {
     const perBank = [sampleBank('b', { state: 'faulty' })];
     const [read, others] = nextSteps(report({ perBank }), found({ differences: mostly }));
     expect(read).toBe('Read what is proven against b');

@@ -53,7 +53,7 @@ describe('the report of a bank', () => {
     }
   });
 
-  it('is none unless asked for: then all books are shown, and that is said', async () => {
+  it('is none unless asked for: then all datasets are shown, and that is said', async () => {
     const { code, stdout } = await run('--json');
     expect(code).toBe(0);
     const { reportOf, differences } = JSON.parse(stdout);
