@@ -26,7 +26,7 @@ import { consortium, Net } from '../fixtures/network.js';
 
 const attacks: Record<string, () => string[]> = await witnessAttacks();
 // biome-ignore lint/suspicious/noExplicitAny: the fixture is untyped JavaScript
-const { suite, schema, secrets, booksOf, under }: any = await taggedWorlds();
+const { suite, schema, secrets, datasetsOf, under }: any = await taggedWorlds();
 const { manifest, run, tagged, transcript } = under(5n);
 const requestOprfTranscript = vi.hoisted(() => vi.fn());
 vi.mock('../../../src/node/operator/client.js', () => ({ requestOprfTranscript }));
@@ -68,7 +68,7 @@ describe('an epoch under tags', () => {
   it('opens no statistics that nobody asked for', async () => {
     const four = {
       schema,
-      datasets: Object.fromEntries([...'abcd'].map((id) => [id, booksOf(['1111'])[0]!])),
+      datasets: Object.fromEntries([...'abcd'].map((id) => [id, datasetsOf(['1111'])[0]!])),
       profile: 'private',
       seed: 1,
     } as const;
