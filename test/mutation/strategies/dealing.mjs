@@ -45,7 +45,7 @@ export function dealing() {
       const { header, fragments } = dealFrom(ownData(context), read, context);
       return (receiver) => ({
         header,
-        fragment: { ...fragments[receiver], share: new Array(4097).fill(1n) },
+        avidFragment: { ...fragments[receiver], share: new Array(4097).fill(1n) },
       });
     }),
   });

@@ -86,7 +86,7 @@ export function forging() {
       memory.set(`view ${view}`, true);
       const { epoch } = bank.chain;
       const signature = sign(timeoutStatement(epoch, view, null));
-      const proof = { epoch, view, signers: [index], highs: [null], certificate: null, signature };
+      const proof = { epoch, view, signers: [index], highSlots: [null], certificate: null, signature };
       const justification = random.chance(0.5) ? proof : null;
       const timeout = {
         type: 'timeout',

@@ -14,7 +14,7 @@ export function leading() {
     return victim;
   };
 
-  const hearsNothingOf = (types, context) =>
+  const dropsAllOf = (types, context) =>
     context.input.type === 'message' &&
     types.includes(context.received?.type) &&
     context.input.from === victimOf(context);
@@ -26,7 +26,7 @@ export function leading() {
       const { received } = context;
       if (received?.type === 'acknowledgement') return false;
       if (received?.type === 'refusal' && received.acknowledgements.length > 0) return false;
-      return !hearsNothingOf(['commitment', 'sketch', 'slices'], context);
+      return !dropsAllOf(['commitment', 'sketch', 'slices'], context);
     },
     attack: (outgoing) => outgoing,
   });
@@ -35,10 +35,10 @@ export function leading() {
    * As leader sends what `forge` makes of its first draft of a view, and counts the votes on that: its core would take none
    * of them, having proposed something else.
    */
-  const forgingLeader = (name, forge, hears = () => true, vouches = false) =>
+  const forgingLeader = (name, forge, accepts = () => true, vouches = false) =>
     defineAdversary({
       name,
-      hears,
+      accepts,
       attack: (outgoing, context) => {
         const { memory, received, input, index, manifest, suite, decode, encode } = context;
         const messages = outgoing.map((send) => ({ send, message: decode(send.bytes) }));
@@ -90,7 +90,7 @@ export function leading() {
       const { received } = context;
       if (received?.type === 'refusal' && received.acknowledgements.length > 0) return false;
       const isAttestation = received?.type === 'vote' && received.electorate !== null;
-      return !hearsNothingOf(['slices', 'acknowledgement', ...(isAttestation ? ['vote'] : [])], context);
+      return !dropsAllOf(['slices', 'acknowledgement', ...(isAttestation ? ['vote'] : [])], context);
     },
     attack: (outgoing) => outgoing,
   });
@@ -116,13 +116,13 @@ export function leading() {
         };
         return signDraft({ ...draft, header, symbols }, context);
       },
-      (context) => !hearsNothingOf(['commitment', 'sketch'], context),
+      (context) => !dropsAllOf(['commitment', 'sketch'], context),
     ),
     'misquoting-leader': forgingLeader(
       'misquoting-leader',
       (message, context) =>
         message.draft.header.includedByRequest.length > 0 ? misquoted(message, context) : null,
-      (context) => !hearsNothingOf(['commitment', 'sketch'], context),
+      (context) => !dropsAllOf(['commitment', 'sketch'], context),
     ),
   };
 }
@@ -144,7 +144,7 @@ function withoutCore(send, message, view, encode) {
 
 /** The draft with the class of a bank that it takes in turned round in one row. */
 function misquoted(message, context) {
-  const { draft, amendments } = message;
+  const { draft, inclusionRequests } = message;
   const { manifest, random } = context;
   const { inputs, amended } = draft.header;
   const rule = classRule(manifest);
@@ -156,5 +156,5 @@ function misquoted(message, context) {
   held[place] = held[place] === null ? held.find((digest) => digest !== null) : null;
   const table = buildConflictTable(inputs.length, holdings, rule);
   const lie = withTable(draft, table, rule);
-  return { ...signDraft(lie, context), amendments };
+  return { ...signDraft(lie, context), inclusionRequests };
 }

@@ -125,16 +125,16 @@ export const SEAL = {
 };
 
 /** The violations that the invariant checker finds in a fabricated epoch of four inputs. */
-export function violationsIn({ facts, datasets: books, request, rows, early, late }: Fabricated): string[] {
+export function violationsIn({ facts, datasets, request, rows, early, late }: Fabricated): string[] {
   const all = { ...FACTS, ...facts };
   const checker = new InvariantChecker(all);
-  checker.beginEpoch(0, books);
+  checker.beginEpoch(0, datasets);
   early?.(checker);
   for (const bank of [0, 1, 2, 3])
     checker.onOutput(bank, { type: 'agreed', epoch: 0, slot: { view: 0, index: 0 }, value: bytes(1) });
   late?.(checker);
   for (const bank of [0, 1, 2, 3]) {
-    const right = requestOf(all, books, bank);
+    const right = requestOf(all, datasets, bank);
     checker.onOutput(bank, { type: 'reconcile', epoch: 0, request: request?.(right, bank) ?? right });
     const outcome = { rows: rows(bank), breaks: [] };
     const sealed = { type: 'sealed', epoch: 0, seal: SEAL, outcome, inputs: [0, 1, 2, 3] };

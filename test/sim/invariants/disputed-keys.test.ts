@@ -198,7 +198,7 @@ describe('the table', () => {
       withColumn(3, right.table.rows[0]!.column[0]!)(right);
     // The table shows the digests of the right column, of which other versions are opened.
     for (const request of [claims, withColumn(3, 0)]) {
-      const alarms = judge({ request }).filter((alarm) => !alarm.endsWith('stay shut'));
+      const alarms = judge({ request }).filter((alarm) => !alarm.endsWith('stay closed'));
       expect(alarms).toEqual([]);
     }
   });

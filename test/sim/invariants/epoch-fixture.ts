@@ -85,7 +85,7 @@ export function sealed({
 /** What a run may differ in from one in which nothing is wrong. */
 interface Deviation {
   readonly facts?: Partial<CheckerFacts>;
-  readonly books?: readonly Dataset[];
+  readonly datasets?: readonly Dataset[];
   readonly sealed?: Readonly<Record<number, Sealed | null>>;
   readonly all?: Sealed;
   /** Before anything is agreed. */
@@ -97,7 +97,7 @@ interface Deviation {
 /** The violations that the invariant checker finds in a fabricated epoch. */
 export function judge(deviation: Deviation = {}): string[] {
   const checker = new InvariantChecker({ ...FACTS, ...deviation.facts });
-  checker.beginEpoch(0, deviation.books ?? DATASETS);
+  checker.beginEpoch(0, deviation.datasets ?? DATASETS);
   for (let bank = 0; bank < 4; bank++) checker.onOutput(bank, view(0));
   deviation.early?.(checker);
   for (let bank = 0; bank < 4; bank++) checker.onOutput(bank, agreed());

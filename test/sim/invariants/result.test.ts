@@ -38,9 +38,9 @@ describe('the result', () => {
       datasetOf([1, 'a']),
     ];
     const rows = [entry(datasets[0]!, 1)];
-    expect(judge({ books: datasets, all: { rows } })).toEqual([]);
+    expect(judge({ datasets, all: { rows } })).toEqual([]);
     for (const more of [entry(datasets[0]!, 6), entry(datasetOf([7, 'g']), 7)])
-      expect(judge({ books: datasets, sealed: { 0: { rows: [...rows, more] } }, all: { rows } })).toEqual([
+      expect(judge({ datasets, sealed: { 0: { rows: [...rows, more] } }, all: { rows } })).toEqual([
         expect.stringMatching(/^result: epoch 0: north decided key [0-9a-f]{8} that the inputs leave open$/),
       ]);
   });
@@ -55,7 +55,7 @@ describe('the result', () => {
     ];
     const rows = [entry(datasets[1]!, 1), entry(datasets[1]!, 2)];
     const facts = { honest: [0, 1], timely: false };
-    const violations = judge({ books: datasets, facts, all: { rows } });
+    const violations = judge({ datasets, facts, all: { rows } });
     expect(violations).toHaveLength(1);
     expect(violations[0]).toMatch(
       /^result: epoch 0: key [0-9a-f]{8} settled without most of its honest holders$/,
@@ -67,11 +67,11 @@ describe('the result', () => {
     const row = entry(datasets[0]!, 5);
     const two = [datasets[0]!, datasets[0]!, datasetOf(), datasetOf()];
     // Where it is, three of four settle that there is no such record; where it is not, two holders settle that there is.
-    expect(judge({ books: datasets, all: { rows: [] } })).toEqual([]);
-    expect(guarantees(judge({ books: datasets, all: { rows: [row] } }))).toEqual(['result']);
-    expect(judge({ books: two, all: { rows: [] } })).toEqual([]);
-    expect(judge({ books: two, facts: { schema: partial }, all: { rows: [row] } })).toEqual([]);
-    expect(guarantees(judge({ books: two, facts: { schema: partial }, all: { rows: [] } }))).toEqual([
+    expect(judge({ datasets, all: { rows: [] } })).toEqual([]);
+    expect(guarantees(judge({ datasets, all: { rows: [row] } }))).toEqual(['result']);
+    expect(judge({ datasets: two, all: { rows: [] } })).toEqual([]);
+    expect(judge({ datasets: two, facts: { schema: partial }, all: { rows: [row] } })).toEqual([]);
+    expect(guarantees(judge({ datasets: two, facts: { schema: partial }, all: { rows: [] } }))).toEqual([
       'result',
     ]);
   });
