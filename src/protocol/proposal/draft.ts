@@ -273,14 +273,14 @@ export function proposalStatement(epoch: number, slot: Slot, subject: Uint8Array
  */
 export function tableRule(
   manifest: Manifest,
-  { disclosureDebt: owed }: Pick<ChainState, 'disclosureDebt'>,
+  { disclosureDebt }: Pick<ChainState, 'disclosureDebt'>,
   { inputs }: Pick<DraftHeader, 'inputs'>,
 ): TableRule & Required<Pick<TableRule, 'disclosure'>> {
   const { faults, profile } = manifest;
   const disclosure = {
     minHolders: profile === 'private' ? 2 * faults + 1 : faults + 1,
     rateLimit: manifest.disclosureRateLimit,
-    owed: inputs.map((bank) => owed[bank]!),
+    penalties: inputs.map((bank) => disclosureDebt[bank]!),
   };
   return { ...classRule(manifest), disclosure };
 }
