@@ -2,6 +2,7 @@ import { decode as decodeWith } from '../../../src/crypto/encoding/encoding.js';
 import { buildConflictTable, conflictTableCodec } from '../../../src/data/conflict/conflict.js';
 import { AttestationTally } from '../../../src/protocol/proposal/attestations.js';
 import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
+import { hashSymbols } from '../../../src/protocol/wire/statements.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { holdingsOf, signDraft, withTable } from '../../../src/sim/adversaries/toolkit/drafts.js';
 
@@ -128,8 +129,8 @@ export function leading() {
 }
 
 /** What a bank signed for with its sketch; of what a table hides of it, nothing that is true. */
-function signedFor(bank, { records, symbols, signature }, { symbolsOf }) {
-  return { bank, records, symbols: symbolsOf(symbols), signature, versions: new Uint8Array(0) };
+function signedFor(bank, { records, symbols, signature }) {
+  return { bank, records, symbols: hashSymbols(symbols), signature, versions: new Uint8Array(0) };
 }
 
 /** What a core sends, without what it says of the draft that it believes it proposed. */
@@ -137,7 +138,7 @@ function withoutCore(send, message, view, encode) {
   const slot = message.draft?.header?.slot ?? message.certificate?.slot ?? message.slot;
   const isOfLeader = ['draft', 'certificate', 'proposal', 'proposal-notice', 'slices'].includes(message.type);
   if (isOfLeader && slot?.view === view) return [];
-  if (message.type === 'forward' && message.open.view === view) return [];
+  if (message.type === 'forward' && message.newView.view === view) return [];
   if (message.type !== 'timeout') return [send];
   return [{ ...send, bytes: encode({ ...message, proposal: null }) }];
 }
@@ -146,11 +147,11 @@ function withoutCore(send, message, view, encode) {
 function misquoted(message, context) {
   const { draft, inclusionRequests } = message;
   const { manifest, random } = context;
-  const { inputs, amended } = draft.header;
+  const { inputs, includedByRequest } = draft.header;
   const rule = classRule(manifest);
   const codec = conflictTableCodec(inputs.length, rule, Number.MAX_SAFE_INTEGER);
   const { rows } = decodeWith(codec, draft.table);
-  const place = inputs.indexOf(amended[0]);
+  const place = inputs.indexOf(includedByRequest[0]);
   const holdings = rows.map((row) => [row.id, holdingsOf(row, random)]);
   const [, held] = random.pick(holdings);
   held[place] = held[place] === null ? held.find((digest) => digest !== null) : null;

@@ -13,7 +13,7 @@ const wayOf = (way: string) =>
   defineAdversary({
     name: way,
     attack: (outgoing, context) => {
-      context.memory.set('way', way);
+      context.memory.set('tactic', way);
       return grindSchedule.attack!(outgoing, context);
     },
   });
@@ -37,7 +37,7 @@ function seals(ways: ReadonlyMap<number, string>): { seals: Seal[]; violations: 
 
 describe('a leader that wants to lead more often', () => {
   it('leads without being an input, and the next order is what it would have been', () => {
-    const alone = seals(new Map([[leader, 'leads-alone']]));
+    const alone = seals(new Map([[leader, 'lead-without-input']]));
     const sound = seals(new Map());
     expect(alone.violations).toEqual([]);
     const [first, second] = alone.seals as [Seal, Seal];
