@@ -1,7 +1,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 
 /** Describes the signed messages of one protocol to an {@link EquivocationDetector}. */
-export interface EquivocationRules<Signed, Proof> {
+interface EquivocationRules<Signed, Proof> {
   /** Names the position (phase, round and so on) in which a signer may sign only one message. Null if it may sign many. */
   positionOf(signed: Signed): string | null;
   /** Returns whether two messages in the same position differ in what they state. */

@@ -142,7 +142,7 @@ export const evidenceCodec: Codec<Evidence> = {
  * Returns whether two statements differ although a bank may sign only one of that type in that epoch and
  * slot.
  */
-export function inConflict(a: Statement, b: Statement): boolean {
+function inConflict(a: Statement, b: Statement): boolean {
   if (a.type !== b.type || a.epoch !== b.epoch || REPEATABLE.has(a.type)) return false;
   if ((a.slot === null) !== (b.slot === null)) return false;
   if (a.slot && b.slot && compareSlots(a.slot, b.slot) !== 0) return false;
