@@ -1,52 +1,28 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ROOT } from '../cli/built.js';
 import { textOf } from './documents.js';
-
-interface Rooms {
-  readFiles(): Map<string, { readonly code: string }>;
-  importsOf(files: ReturnType<Rooms['readFiles']>): Map<string, Set<string>>;
-  pictureOf(layer: string, rooms: Map<string, Set<string>>): string;
-}
-const { readFiles, importsOf, pictureOf } = (await import(join(ROOT, 'scripts/rooms.mjs'))) as Rooms;
-const files = readFiles();
-const rooms = importsOf(files);
 
 const filesUnder = (folder: string): string[] =>
   readdirSync(join(ROOT, folder), { recursive: true }).map((name) => join(folder, String(name)));
 
 describe('docs/architecture.md', () => {
   const text = textOf('docs/architecture.md');
-
-  it.each(['crypto', 'data', 'protocol', 'replication', 'sim', 'cli'])(
-    'has the picture of %s as it is',
-    (layer) => {
-      expect(text).toContain(pictureOf(layer, rooms));
-    },
+  const named = [...text.matchAll(/`((?:src|test|tools|circuits|findings)\/[\w./-]*)`/g)].map(
+    ([, path]) => path!,
   );
 
-  it('names only files that there are', () => {
-    const named = [...text.matchAll(/`([\w/-]+\.ts)`/g)].map(([, file]) => file!);
-    expect(named.length).toBeGreaterThan(20);
-    expect(
-      named.filter((file) => ![...files.keys()].some((path) => `/${path}`.endsWith(`/${file}`))),
-    ).toEqual([]);
+  it('names only files and folders that exist', () => {
+    expect(named.length).toBeGreaterThan(50);
+    expect(named.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
-});
 
-describe('a room', () => {
-  it('offers what its README says', () => {
-    for (const room of rooms.keys()) {
-      const readme = join('src', room, 'README.md');
-      if (!existsSync(join(ROOT, readme))) continue;
-      const offers = /\*\*Offers:\*\* ([\s\S]*?)\n\n/.exec(textOf(readme))?.[1] ?? '';
-      const code = [...files]
-        .flatMap(([file, each]) => (dirname(file) === room ? [each.code] : []))
-        .join('\n');
-      for (const [, name] of offers.matchAll(/`(\w+)`/g))
-        expect(code, `${name} in ${room}`).toMatch(new RegExp(`export [a-z* ]*\\b${name}\\b`));
-    }
+  it.each(['src', 'src/protocol'])('describes every folder of %s', (parent) => {
+    const folders = readdirSync(join(ROOT, parent), { withFileTypes: true }).filter((entry) =>
+      entry.isDirectory(),
+    );
+    expect(named).toEqual(expect.arrayContaining(folders.map(({ name }) => `${parent}/${name}/`)));
   });
 });
 
@@ -73,7 +49,10 @@ describe('docs/security.md', () => {
   });
 
   it('names for each guarantee the check that carries it', () => {
-    const code = [...files.values()].map((file) => file.code).join('\n');
+    const code = filesUnder('src')
+      .filter((file) => file.endsWith('.ts'))
+      .map((file) => textOf(file).replace(/^\s*(\/\/|\*|\/\*).*$/gm, ''))
+      .join('\n');
     const checks = [...text.matchAll(/^\| [^|]*\(((?:`[\w.#]+`(?:, )?)+)[^|]*\) \|/gm)].flatMap(([, list]) =>
       [...list!.matchAll(/`([\w.#]+)`/g)].map(([, name]) => name!),
     );

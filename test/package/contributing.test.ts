@@ -1,24 +1,10 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ROOT } from '../cli/built.js';
 import { textOf } from './documents.js';
 
 const text = textOf('CONTRIBUTING.md');
-/** Of these folders the map has the parts, of all others the whole. */
-const DIVIDED = ['src', 'test'];
-
-/** Folders that belong to the project: not those of git and editors, not what git is told to ignore. */
-function folders(): string[] {
-  const ignored = readFileSync(join(ROOT, '.gitignore'), 'utf8').split('\n');
-  const within = (folder: string): string[] =>
-    readdirSync(join(ROOT, folder), { withFileTypes: true })
-      .filter(({ name }) => !name.startsWith('.') || name === '.ci')
-      .filter((entry) => entry.isDirectory())
-      .map(({ name }) => `${join(folder, name)}/`)
-      .filter((name) => !ignored.includes(name));
-  return within('.').flatMap((name) => (DIVIDED.includes(name.slice(0, -1)) ? within(name) : [name]));
-}
 
 /** Files under a folder whose names end so; not the generated reference. */
 const filesIn = (folder: string, ending: string): string[] =>
@@ -27,29 +13,14 @@ const filesIn = (folder: string, ending: string): string[] =>
     .filter((name) => name.endsWith(ending) && !name.startsWith(join('docs', 'api')));
 
 describe('CONTRIBUTING.md', () => {
-  it('has a map of all folders, and of no others', () => {
-    const map = /## Map\n\n```text\n([\s\S]*?)```/.exec(text)![1]!;
-    const mapped = map
-      .trimEnd()
-      .split('\n')
-      .map((line) => line.split(' ')[0]!);
-    expect(mapped.toSorted()).toEqual(folders().toSorted());
-  });
-
-  it('names the layers and their order as they are checked', () => {
-    const order = /`(crypto ← [^`]+)`/.exec(text)![1]!.split(' ← ');
-    const checked = /const order = \[([^\]]+)\]/.exec(textOf('tools/check-layers.mjs'))![1]!;
-    const layers = [...checked.matchAll(/'(\w+)'/g)].map(([, layer]) => layer!);
-    expect(layers.filter((layer) => order.includes(layer))).toEqual(order);
-  });
-
-  it('tells in less than ten lines how to add each of four things', () => {
+  it('tells in less than ten lines how to add each of five things', () => {
     const sections = text.slice(text.indexOf('## How to add')).split(/^### /m).slice(1);
     expect(sections.map((section) => section.split('\n')[0])).toEqual([
       'An adversary',
       'A message type',
       'A primitive',
       'A reconcile function',
+      'A reader',
     ]);
     for (const section of sections) {
       const lines = section.split('\n').filter((line) => line.trim() !== '');

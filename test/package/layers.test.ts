@@ -1,0 +1,47 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { ROOT } from '../cli/built.js';
+
+/** Runs the check of dependencies on a source tree with these files, and returns the problems that it prints. */
+function problemsIn(files: Readonly<Record<string, string>>): string {
+  const folder = mkdtempSync(join(tmpdir(), 'concordat-layers-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const [name, code] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), code);
+  }
+  const script = join(ROOT, 'tools/check-layers.mjs');
+  const { status, stderr } = spawnSync(process.execPath, [script, folder], { encoding: 'utf8' });
+  expect(status).toBe(stderr === '' ? 0 : 1);
+  return stderr;
+}
+
+it('accepts an import of a lower layer', () => {
+  expect(problemsIn({ 'data/a.ts': "import { b } from '../crypto/b.js';", 'crypto/b.ts': '' })).toBe('');
+});
+
+it.each([
+  ['an import', "import {\n  b,\n} from '../sim/b.js';"],
+  ['an import of a type', "import type { B } from '../sim/b.js';"],
+  ['a re-export', "export * from '../sim/b.js';"],
+  ['a dynamic import', "export const load = () => import('../sim/b.js');"],
+])('refuses %s of the simulator by the node', (_, code) => {
+  expect(problemsIn({ 'node/a.ts': code, 'sim/b.ts': '' })).toContain('node must not depend on sim');
+});
+
+it('refuses a cycle of files', () => {
+  const files = { 'data/a.ts': "import './b.js';", 'data/b.ts': "import './a.js';" };
+  expect(problemsIn(files)).toContain('cycle: data/a.ts → data/b.ts → data/a.ts');
+});
+
+it('refuses a module of Node.js that the simulator reaches through another layer', () => {
+  const files = { 'sim/a.ts': "import '../report/b.js';", 'report/b.ts': "import 'node:fs';" };
+  expect(problemsIn(files)).toContain('report/b.ts: imports node:fs, but must run in a browser');
+});
+
+it('refuses a GPL package outside zk', () => {
+  expect(problemsIn({ 'node/a.ts': "import 'snarkjs';" })).toContain('imports the GPL package snarkjs');
+});
