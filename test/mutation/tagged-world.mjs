@@ -163,7 +163,9 @@ export async function taggedWorlds(changes = {}) {
     try {
       for (const [name, text] of ledgerFiles(manifest, 'abcd'[bank], sealed[bank]))
         writeFileSync(join(folder, name), text);
-      return use(new Map([[0, { folder, manifest, seal: sealed[bank].seal, disclosureDebt: [0, 0, 0, 0] }]]));
+      return use(
+        new Map([[0, { folder, manifest, seal: sealed[bank].seal, disclosurePenalties: [0, 0, 0, 0] }]]),
+      );
     } finally {
       rmSync(folder, { recursive: true });
     }

@@ -153,7 +153,7 @@ export class Ledger {
     const earlier = this.epochs.get(this.epoch)?.seal;
     const chain =
       earlier && equalBytes(earlier.consortiumId, seal.consortiumId) ? this.#chain! : genesisChain(manifest);
-    this.epochs.set(epoch, { folder, manifest, seal, disclosureDebt: chain.disclosureDebt });
+    this.epochs.set(epoch, { folder, manifest, seal, disclosurePenalties: chain.disclosurePenalties });
     this.#chain = chainAfter(
       { ...chain, epoch },
       { seal },

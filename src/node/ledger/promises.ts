@@ -31,7 +31,7 @@ export interface StoredEpoch {
    * Each bank's debt against its disclosure rate limit at the start of the epoch. Decoding the epoch's
    * conflict table requires it.
    */
-  readonly disclosureDebt: readonly number[];
+  readonly disclosurePenalties: readonly number[];
 }
 
 /**
@@ -93,7 +93,7 @@ function isVacuous(statement: PromiseStatement, made: StoredEpoch | undefined, s
 
 function verdictByTable(
   statement: PromiseStatement,
-  { folder, manifest, seal, disclosureDebt }: StoredEpoch,
+  { folder, manifest, seal, disclosurePenalties }: StoredEpoch,
   position: number,
   suite: Suite,
 ): [PromiseVerdict['verdict'], string] {
@@ -106,7 +106,7 @@ function verdictByTable(
   const { header } = seal;
   if (!matchesHeader(draft) || !equalBytes(draftDigest(draft.header), draftDigest(header)))
     ledgerError(`${file} is not the draft that was sealed`);
-  const rule = tableRule(manifest, { disclosureDebt }, header);
+  const rule = tableRule(manifest, { disclosurePenalties }, header);
   const table = unlessRefused(() =>
     decode(conflictTableCodec(header.inputs.length, rule, maxTableRows(manifest)), draft.table),
   );

@@ -22,7 +22,7 @@ export interface ChainState {
    * The number of records by which each bank's disclosure rate limit is lowered in this epoch, because it
    * claimed versions in earlier epochs and never opened them.
    */
-  readonly disclosureDebt: readonly number[];
+  readonly disclosurePenalties: readonly number[];
   /** The last sealed version of the override set, if any. No earlier version can apply again. */
   readonly overrides?: OverrideSetId;
 }
@@ -36,7 +36,7 @@ export const chainCodec: Codec<ChainState> = extended<ChainState, 'overrides'>(
     parent: fixed(32, 'parent'),
     seed: fixed(32, 'seed'),
     schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
-    disclosureDebt: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
+    disclosurePenalties: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
   }),
 );
 
@@ -54,7 +54,7 @@ export function genesisChain(manifest: Manifest): ChainState {
     parent: manifest.consortiumId,
     seed: genesisSeed,
     schedule: ordered(manifest.banks.map((bank) => hash('ticket', genesisSeed, bank.vrf))),
-    disclosureDebt: manifest.banks.map(() => 0),
+    disclosurePenalties: manifest.banks.map(() => 0),
   };
 }
 
@@ -80,16 +80,16 @@ export interface ChainLink {
   readonly overrides?: OverrideSetId | undefined;
 }
 
-/** Returns the part of a debt that remains in the next epoch: seven eighths, rounded down. */
-const decayed = (debt: number): number => debt - Math.ceil(debt / 8);
+/** Returns the part of a penalty that remains in the next epoch: seven eighths, rounded down. */
+const decayed = (penalty: number): number => penalty - Math.ceil(penalty / 8);
 
 /**
  * Returns the state of the epoch after a sealed one. The order of leaders is drawn from the new seed, except
  * that the leaders of the failed views before the agreed draft come last.
  *
- * Each version that a bank claimed and never opened adds one record to its disclosure debt, which shrinks by
+ * Each version that a bank claimed and never opened adds one record to its disclosure penalty, which shrinks by
  * an eighth in every epoch. A Byzantine bank that makes false claims to force others to open their records
- * can therefore repeat that only as fast as its debt decays. An honest bank incurs debt if its slices arrive
+ * can therefore repeat that only as fast as its penalty decays. An honest bank is penalised if its slices arrive
  * too late.
  */
 export function nextChain(chain: ChainState, link: ChainLink): ChainState {
@@ -104,7 +104,9 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
     parent: parentOf(chain.epoch, link.value, link.resultRoot),
     seed,
     schedule: [...drawn.filter((bank) => !failed.has(bank)), ...drawn.filter((bank) => failed.has(bank))],
-    disclosureDebt: chain.disclosureDebt.map((debt, bank) => decayed(debt) + (unopened.get(bank) ?? 0)),
+    disclosurePenalties: chain.disclosurePenalties.map(
+      (penalty, bank) => decayed(penalty) + (unopened.get(bank) ?? 0),
+    ),
     ...(overrides && { overrides }),
   };
 }

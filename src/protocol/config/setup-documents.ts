@@ -87,7 +87,8 @@ const shapes = {
     }),
     banks: v.pipe(v.array(v.strictObject(bank)), v.maxLength(MAX_BANKS)),
     roles: v.optional(rolesShape),
-    oprf: v.optional(
+    // The OPRF terms. This name is part of the file format.
+    guessing: v.optional(
       v.strictObject({
         version: whole(1, 2 ** 32 - 1),
         budget: whole(1, 2 ** 32 - 1),
@@ -152,7 +153,7 @@ export function proposalDocument(proposal: ManifestProposal): object {
     ...(proposal.roles && { roles: rolesDocument(proposal.roles, proposal.banks) }),
     ...(proposal.proofs && { proofs: inHex(proposal.proofs) }),
     ...(proposal.oprf && {
-      oprf: {
+      guessing: {
         ...terms,
         ...(predecessor && { predecessor: toHex(encode(predecessorCodec, predecessor)) }),
       },
@@ -216,12 +217,18 @@ function readProposal(json: unknown): ManifestProposal {
     digest,
     schema,
     roles,
+    guessing: oprf,
     ...rest
   } = checked(shapes.proposal, json);
   let proposal: ManifestProposal;
   try {
     const named = roles && { roles: readRoles(roles, rest.banks) };
-    proposal = { ...rest, ...named, schema: decode(schemaCodec, fromHex(schema, 'schema')) };
+    proposal = {
+      ...rest,
+      ...named,
+      ...(oprf && { oprf }),
+      schema: decode(schemaCodec, fromHex(schema, 'schema')),
+    };
   } catch (error) {
     if (isConcordatError(error, 'ROLES_MALFORMED')) return malformed(`"roles": ${error.message}`);
     if (error instanceof ConcordatError) return malformed(`"schema" ${error.message}`);

@@ -43,7 +43,7 @@ export function checkCheckpoint(
   facts: CheckerFacts,
   seals: ReadonlyMap<number, Seal>,
   bank: number,
-  { epoch, parent, disclosureDebt: debts }: ChainState,
+  { epoch, parent, disclosurePenalties: debts }: ChainState,
   alarm: Alarm,
 ): void {
   const seal = seals.get(epoch - 1);

@@ -18,7 +18,7 @@ const BYZANTINE_VERSIONS = [0, 1, 2, 3];
  */
 export function checkClaims(banks: number, faults: number, profile: Profile): Checked {
   const everybody = [...Array(banks).keys()];
-  const chain = { disclosureDebt: everybody.map(() => 0) };
+  const chain = { disclosurePenalties: everybody.map(() => 0) };
   let cases = 0;
   for (const absence of ['abstain', 'vote'] as const) {
     const schema = defineSchema({

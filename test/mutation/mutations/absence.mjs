@@ -83,8 +83,8 @@ export const absence = [
     edits: [
       {
         file: 'protocol/wire/write-ahead-log.ts',
-        find: '    return this.abstains(epoch) || (this.#reconfigurationEpoch !== null && epoch >= this.#reconfigurationEpoch);\n',
-        replace: '    return this.abstains(epoch);\n',
+        find: 'this.abstains(epoch) || (this.#reconfigurationEpoch !== null && epoch >= this.#reconfigurationEpoch)',
+        replace: 'this.abstains(epoch)',
       },
     ],
     rings: /^reconfiguration:/,

@@ -132,7 +132,7 @@ export const bounds = [
     edits: [
       {
         file: 'protocol/proposal/sketch-exchange.ts',
-        find: 'decoder.received > most',
+        find: 'decoder.received > limit',
         replace: 'false',
       },
     ],

@@ -31,13 +31,13 @@ export const disclosure = [
     edits: [
       {
         file: 'protocol/proposal/sketch-exchange.ts',
-        find: 'if (decoder.complete)',
-        replace: 'if (decoder.received < 0)',
+        find: 'if (decoder.complete) return {',
+        replace: 'if (decoder.received < 0) return {',
       },
       {
         file: 'protocol/proposal/sketch-exchange.ts',
-        find: 'const count = furtherSymbols(seen, differenceLimit(manifest));',
-        replace: 'const count = furtherSymbols({ ...seen, estimate: 2000 }, differenceLimit(manifest));',
+        find: 'const count = furtherSymbols(observed, differenceLimit(manifest));',
+        replace: 'const count = furtherSymbols({ ...observed, estimate: 2000 }, differenceLimit(manifest));',
       },
     ],
   }),
@@ -163,7 +163,7 @@ export const disclosure = [
       {
         file: 'protocol/config/chain.ts',
         find: 'decayed(debt) + (unopened.get(bank) ?? 0)',
-        replace: 'decayed(disclosureDebt) + 0 * (unopened.get(bank) ?? 0)',
+        replace: 'decayed(disclosurePenalties) + 0 * (unopened.get(bank) ?? 0)',
       },
     ],
   }),

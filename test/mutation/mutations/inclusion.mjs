@@ -27,8 +27,8 @@ export const inclusion = [
     breaks: leftOut,
     edits: [
       {
-        file: 'protocol/proposal/attester.ts',
-        find: '    this.inclusion.answer(from, read, commitment);\n',
+        file: 'protocol/proposal/view.ts',
+        find: 'if (decoded) this.#attester.inclusion.answer(from, decoded, this.parts.commitment());',
         replace: '',
       },
     ],
@@ -40,7 +40,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
-        find: '    this.inclusion.forward(read, forward);\n',
+        find: '    this.inclusion.forward(decoded, forward);\n',
         replace: '',
       },
     ],
@@ -52,8 +52,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
-        find: '    if (amendments.length === 0) return;\n',
-        replace: '    if (amendments.length >= 0) return;\n',
+        find: '    if (inclusionRequests.length === 0) return;\n',
+        replace: '    if (inclusionRequests.length >= 0) return;\n',
       },
     ],
   }),
@@ -77,8 +77,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
-        find: 'const kept = this.acknowledgements.inTime(header, lacking);',
-        replace: 'const kept = this.acknowledgements.inTime(header, []);',
+        find: 'const omitted = this.acknowledgements.inTime(header, lacking);',
+        replace: 'const omitted = this.acknowledgements.inTime(header, []);',
       },
       {
         file: 'protocol/proposal/waits.ts',
@@ -96,8 +96,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
-        find: 'const kept = this.acknowledgements.inTime(header, lacking);',
-        replace: 'const kept = this.acknowledgements.inTime(header, []);',
+        find: 'const omitted = this.acknowledgements.inTime(header, lacking);',
+        replace: 'const omitted = this.acknowledgements.inTime(header, []);',
       },
     ],
     rings: /^inclusion: .*was not given a version/,
@@ -110,7 +110,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/waits.ts',
-        find: "courier.broadcast({ type: 'acknowledgement', ...message });",
+        find: "sender.broadcast({ type: 'acknowledgement', ...message });",
         replace: 'askers;',
       },
     ],
@@ -138,7 +138,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
-        find: 'return nonAttesters.every((each) => matchesSignedColumn(this.context, read, each));',
+        find: 'return nonAttesters.every((each) => matchesSignedColumn(this.context, decoded, each));',
         replace: 'return nonAttesters.every(() => matchesSignedColumn !== null);',
       },
     ],
@@ -193,7 +193,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/draft-checks.ts',
-        find: "  if (!inclusion.matchesRequests(read, amendments)) return 'inclusion-request-wrong';\n",
+        find: "  if (!inclusion.matchesRequests(decoded, inclusionRequests)) return 'inclusion-request-wrong';\n",
         replace: '',
       },
     ],
@@ -249,7 +249,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/draft-checks.ts',
-        find: "  if (thin && !equalBytes(inclusion.symbolsOf(root, decoded), draft.symbols)) return 'symbols-wrong';\n",
+        find: "  if (partial && !equalBytes(inclusion.symbolsOf(root, decoded), draft.symbols)) return 'symbols-wrong';\n",
         replace: '',
       },
     ],

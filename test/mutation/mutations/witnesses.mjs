@@ -104,7 +104,7 @@ export const witnesses = [
     does: 'takes an override without a witness',
     attack: 'an override without the witness of its key, or twice under two',
     file: 'protocol/config/override-set.ts',
-    find: '!witness !== !oprf',
+    find: '!oprfElement !== !oprf',
     replace: 'false',
   },
   {

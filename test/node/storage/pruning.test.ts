@@ -82,7 +82,10 @@ it('verifying finds a seal out of place, a history that ends early and a false c
   const damages: [RegExp, (store: BankStore) => Promise<void>][] = [
     [/epoch 5 does not follow the one/, (store) => store.keep({ ...last, epoch: 5 })],
     [/ends before epoch 6/, (store) => store.advance({ ...store.chain, epoch: 6 }, [])],
-    [/checkpoint of epoch 5/, (store) => store.advance({ ...store.chain, disclosureDebt: [1, 0, 0, 0] }, [])],
+    [
+      /checkpoint of epoch 5/,
+      (store) => store.advance({ ...store.chain, disclosurePenalties: [1, 0, 0, 0] }, []),
+    ],
   ];
   for (const [fault, damage] of damages) {
     const disk = copy();

@@ -3,22 +3,22 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { Cursors } from '../../../src/data/sketch/sketch-mapping.js';
 import { MIN_SYMBOL_LENGTH } from '../../../src/data/sketch/sketch-symbols.js';
-import { deskOf, draftOf, openView } from '../fixtures/drafting.js';
+import { draftOf, openView, testBankOf } from '../fixtures/drafting.js';
 import { consortium, LEDGER, ledger, Net, others } from '../fixtures/network.js';
 
 /**
  * The leader knows the key of its view before it fixes its own records, and what it lacks stands in the table: so it
- * chooses what a bank that it leaves out has beyond U. Two items that are in the same symbols, of all that an amendment
+ * chooses what a bank that it leaves out has beyond the common root. Two items that are in the same symbols, of all that an inclusion request
  * has, cannot be told apart by it.
  */
-it('no two keys that a leader lacks make an honest amendment unreadable', async () => {
+it('no two keys that a leader lacks make an honest inclusion request unreadable', async () => {
   const [size, sharedSymbols] = [4000, 128];
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const same = ledger({}, size);
   const leader = new Net(fixture).leader(0);
   const [first, second, victim] = others(fixture, leader) as [number, number, number];
   const { opened } = openView(fixture);
-  const { key } = deskOf(fixture, leader, same).context.own.keyed(opened.sketchKey);
+  const { key } = testBankOf(fixture, leader, same).context.own.keyed(opened.sketchKey);
   const { table } = SketchItems.fromRecords(key, same.entries);
   const walk = new Cursors(1);
   const seen = new Map<string, number>();
@@ -36,9 +36,9 @@ it('no two keys that a leader lacks make an honest amendment unreadable', async 
     LEDGER,
     same.entries.filter((_, i) => !pair.includes(i)).map(({ values }) => [...values]),
   );
-  const desks = [0, 1, 2, 3].map((bank) => deskOf(fixture, bank, bank === leader ? lacking : same));
+  const members = [0, 1, 2, 3].map((bank) => testBankOf(fixture, bank, bank === leader ? lacking : same));
   const inputs = [leader, first, second].sort((a, b) => a - b);
-  const { forward } = draftOf(fixture, desks, inputs);
+  const { forward } = draftOf(fixture, members, inputs);
   const net = new Net(fixture, { datasets: [same, same, same, same], absent: [leader] }).start();
   for (const to of [first, second, victim])
     net.post({ from: leader, to, message: { type: 'new-view', ...forward.newView } });

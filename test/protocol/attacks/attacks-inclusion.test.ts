@@ -26,9 +26,9 @@ const isAttestation = ({ message }: Letter): boolean => message.type === 'vote' 
 const slotOf = (letter: Letter): number => (letter.message.type === 'vote' ? letter.message.slot.index : -1);
 
 /** Runs an epoch in which these banks lie, and expects the honest leader of view 0 to end it in that view. */
-function expectEnded(fixture: Fixture, liars: readonly number[], options: NetOptions): Net {
+function expectEnded(fixture: Fixture, attackers: readonly number[], options: NetOptions): Net {
   const net = new Net(fixture, options).start();
-  const honest = others(fixture, ...liars);
+  const honest = others(fixture, ...attackers);
   net.run(400 * DELTA, () => net.sealed(honest));
   expect(net.sealed(honest)).toBe(true);
   for (const bank of honest) {
@@ -40,7 +40,7 @@ function expectEnded(fixture: Fixture, liars: readonly number[], options: NetOpt
   return net;
 }
 
-describe('a liar that does not attest', () => {
+describe('a Byzantine bank that does not attest', () => {
   const mute = (letter: Letter): boolean => isAttestation(letter);
   /** What it acknowledges under a draft that takes it in, signed. */
   const resaid = (fixture: Fixture, letter: Letter, change: object): Letter => {
@@ -48,18 +48,18 @@ describe('a liar that does not attest', () => {
     const signature = fixture.sign(letter.from, acknowledgementStatement(said));
     return { ...letter, message: { ...said, signature } };
   };
-  /** The slices of one honest bank never reach another, so that attestations differ and W is proposed. */
+  /** The slices of one honest bank never reach another, so that attestations differ and the agreed slices are proposed. */
   const lossy =
-    (fixture: Fixture, liar: number) =>
+    (fixture: Fixture, attacker: number) =>
     ({ from, to, message }: Letter): number | null => {
-      const [dealer, lacking] = others(fixture, leaderOf(fixture), liar) as [number, number];
+      const [dealer, lacking] = others(fixture, leaderOf(fixture), attacker) as [number, number];
       return message.type === 'slices' && from === dealer && to === lacking ? null : 100;
     };
 
-  it('is taken in by its amendment, and holds nobody up whatever it acknowledges', () => {
+  it('is taken in by its inclusion request, and holds nobody up whatever it acknowledges', () => {
     const leader = leaderOf(four);
-    const liar = others(four, leader)[0]!;
-    const witness = others(four, leader, liar)[0]!;
+    const attacker = others(four, leader)[0]!;
+    const witness = others(four, leader, attacker)[0]!;
     const dealers = (list: readonly number[]) => ({
       holdings: list.map((dealer) => ({ dealer, root: new Uint8Array(32) })),
     });
@@ -73,10 +73,10 @@ describe('a liar that does not attest', () => {
         letter.to === leader ? [resaid(four, letter, { draft: new Uint8Array(32) })] : [letter],
     };
     for (const lie of Object.values(lies)) {
-      const net = expectEnded(four, [liar], {
-        delay: lossy(four, liar),
+      const net = expectEnded(four, [attacker], {
+        delay: lossy(four, attacker),
         byzantine: {
-          [liar]: (letter) => {
+          [attacker]: (letter) => {
             if (mute(letter)) return [];
             return letter.message.type === 'acknowledgement' ? lie(letter) : [letter];
           },
@@ -120,18 +120,18 @@ describe('a liar that does not attest', () => {
   });
 });
 
-describe('a liar that has an honest leader propose two things at once', () => {
+describe('a Byzantine bank that has an honest leader propose two things at once', () => {
   /** What a bank that was left out says to the leader, later than the leader can object to its own draft. */
-  const refusalWith = (net: Net, liar: number, leader: number): Letter[] => {
-    const amendment = kept.get(net)?.message as MessageOf<'inclusion-request'> | undefined;
-    if (!amendment) return [];
-    const { slot } = amendment;
+  const refusalWith = (net: Net, attacker: number, leader: number): Letter[] => {
+    const request = kept.get(net)?.message as MessageOf<'inclusion-request'> | undefined;
+    if (!request) return [];
+    const { slot } = request;
     const nothing = { certificate: null, acknowledgements: [] };
-    const message = { type: 'refusal', epoch: 0, slot, ...nothing, inclusionRequests: [amendment] } as const;
-    return [{ from: liar, to: leader, message }];
+    const message = { type: 'refusal', epoch: 0, slot, ...nothing, inclusionRequests: [request] } as const;
+    return [{ from: attacker, to: leader, message }];
   };
   const kept = new Map<Net, Letter>();
-  /** Says nothing while it is asked, and keeps its amendment. */
+  /** Says nothing while it is asked, and keeps its inclusion request. */
   const leftOut = (letter: Letter, net: Net): Letter[] | null => {
     if (letter.message.type === 'inclusion-request') kept.set(net, letter);
     return ['inclusion-request', 'commitment'].includes(letter.message.type) ? [] : null;
@@ -139,14 +139,14 @@ describe('a liar that has an honest leader propose two things at once', () => {
 
   it('by objecting to a draft that all have attested, ends its view no later', () => {
     const leader = leaderOf(four);
-    const liar = others(four, leader)[0]!;
-    expectEnded(four, [liar], {
+    const attacker = others(four, leader)[0]!;
+    expectEnded(four, [attacker], {
       // The others hear of the certificate after the next draft, should there be one.
-      delay: ({ to, message }) => (message.type === 'certificate' && to !== liar ? DELTA - 1 : 1),
+      delay: ({ to, message }) => (message.type === 'certificate' && to !== attacker ? DELTA - 1 : 1),
       byzantine: {
-        [liar]: (letter, net) => {
+        [attacker]: (letter, net) => {
           const { message } = letter;
-          if (message.type === 'proposal-notice') return refusalWith(net, liar, leader);
+          if (message.type === 'proposal-notice') return refusalWith(net, attacker, leader);
           return leftOut(letter, net) ?? [letter];
         },
       },
@@ -181,7 +181,7 @@ describe('a liar that has an honest leader propose two things at once', () => {
   });
 });
 
-describe('liars that vote for nothing and show late which slices they hold', () => {
+describe('Byzantine banks that vote for nothing and show late which slices they hold', () => {
   /** Each shows it to the leader alone, in a refusal. */
   const refusing = (letter: Letter, leader: number): Letter[] => {
     const { message } = letter;
@@ -195,7 +195,7 @@ describe('liars that vote for nothing and show late which slices they hold', () 
     ];
   };
 
-  it('have W proposed again for as long as honest banks may refuse it, not one after the other', () => {
+  it('have the agreed slices proposed again for as long as honest banks may refuse it, not one after the other', () => {
     const leader = leaderOf(seven);
     const [first, second] = others(seven, leader) as [number, number];
     const proposed: number[] = [];
@@ -215,7 +215,7 @@ describe('liars that vote for nothing and show late which slices they hold', () 
     expect(proposed.length).toBe(2);
   });
 
-  it('do not lose a vote for the last W of a bank that hears of the one before it later', () => {
+  it('do not lose a vote for the last the agreed slices of a bank that hears of the one before it later', () => {
     const leader = leaderOf(seven);
     const [first, second, slow] = others(seven, leader) as [number, number, number];
     const net = expectEnded(seven, [first, second], {
@@ -232,7 +232,7 @@ describe('liars that vote for nothing and show late which slices they hold', () 
   });
 });
 
-describe('a liar that refuses', () => {
+describe('a Byzantine bank that refuses', () => {
   /** Two votes for two values, which prove their bank faulty. */
   const contradictions = (fixture: Fixture, bank: number, to: number): Letter[] =>
     [1, 2].map((fill) => {
@@ -250,7 +250,7 @@ describe('a liar that refuses', () => {
     const { slot } = vote.message as MessageOf<'vote'>;
     const { commitment } = net.letters('commitment').find(({ from }) => from === about)!.message;
     const signature = new Uint8Array(64);
-    const amendment = {
+    const request = {
       epoch: 0,
       slot,
       commitment,
@@ -266,7 +266,7 @@ describe('a liar that refuses', () => {
         epoch: 0,
         slot,
         certificate: null,
-        inclusionRequests: [amendment],
+        inclusionRequests: [request],
         acknowledgements: [],
       },
     };
@@ -274,18 +274,18 @@ describe('a liar that refuses', () => {
 
   it('in its own name, proven faulty, does not keep its leader waiting for it', () => {
     const leader = leaderOf(four);
-    const liar = others(four, leader)[0]!;
-    const net = expectEnded(four, [liar], {
+    const attacker = others(four, leader)[0]!;
+    const net = expectEnded(four, [attacker], {
       byzantine: {
-        [liar]: (letter, each) =>
+        [attacker]: (letter, each) =>
           isAttestation(letter) && letter.to === leader
-            ? [...contradictions(four, liar, leader), refusal(letter, each, liar)]
+            ? [...contradictions(four, attacker, leader), refusal(letter, each, attacker)]
             : isAttestation(letter)
               ? []
               : [letter],
       },
     });
-    expect(net.output(leader, 'evidence').map(({ evidence }) => evidence.accused)).toEqual([liar]);
+    expect(net.output(leader, 'evidence').map(({ evidence }) => evidence.accused)).toEqual([attacker]);
   });
 
   it('in the name of another that is proven faulty does not keep its leader waiting for either', () => {
@@ -306,7 +306,7 @@ describe('a liar that refuses', () => {
 });
 
 describe('a bank whose records differ much', () => {
-  it('is an input all the same: a thin draft that leaves it out is not attested', () => {
+  it('is an input all the same: a partial draft that leaves it out is not attested', () => {
     const leader = leaderOf(four);
     const victim = others(four, leader)[0]!;
     const net = expectEnded(four, [], {

@@ -62,14 +62,14 @@ function foreignSymbols(seed: number, count: number): Uint8Array {
 describe('a Byzantine leader', () => {
   it('cannot have contents agreed that no input attested, by calling them a repetition', () => {
     for (const view of [0, 1]) {
-      const liar = leaderOf(four, view);
+      const attacker = leaderOf(four, view);
       const lies: string[] = [];
       const net = new Net(four, {
         // View 0 ends without any certificate, so that view 1 opens with nothing to repeat.
         delay: ({ message }) =>
           view === 1 && message.type === 'vote' && message.slot.view === 0 ? null : 100,
         byzantine: {
-          [liar]: (letter) => {
+          [attacker]: (letter) => {
             const { message } = letter;
             if (message.type !== 'draft' || message.draft.header.slot.view !== view) return [letter];
             const lie = forged(message.draft, 0);
@@ -84,8 +84,8 @@ describe('a Byzantine leader', () => {
       net.start().run(8 * viewMs(1));
       expect(lies.length).toBeGreaterThan(0);
       for (const letter of net.letters('vote'))
-        if (letter.from !== liar) expect(lies).not.toContain(toHex(letter.message.value));
-      for (const bank of others(four, liar)) {
+        if (letter.from !== attacker) expect(lies).not.toContain(toHex(letter.message.value));
+      for (const bank of others(four, attacker)) {
         expect(net.output(bank, 'sealed')).toHaveLength(1);
         expect(lies).not.toContain(toHex(net.output(bank, 'agreed')[0]!.value));
         expect(net.output(bank, 'refused').map((r) => r.code)).toContain('not-prepared');
@@ -94,12 +94,12 @@ describe('a Byzantine leader', () => {
   });
 
   it('gets room for one proposal a slot, however many it signs', () => {
-    const liar = leaderOf(four, 0);
+    const attacker = leaderOf(four, 0);
     const refused: string[] = [];
-    const victim = others(four, liar)[0]!;
+    const victim = others(four, attacker)[0]!;
     const net = new Net(four, {
       byzantine: {
-        [liar]: (letter) => {
+        [attacker]: (letter) => {
           if (letter.message.type !== 'draft' || letter.to !== victim) return [letter];
           const { draft } = letter.message;
           const flood = Array.from({ length: 20 }, (_, i): Letter => {
@@ -111,7 +111,7 @@ describe('a Byzantine leader', () => {
                 type: 'draft',
                 draft: lie,
                 inclusionRequests: [],
-                signature: four.sign(liar, statement),
+                signature: four.sign(attacker, statement),
               },
             };
           });
@@ -127,11 +127,11 @@ describe('a Byzantine leader', () => {
   });
 
   it('cannot leave an honest bank out by not hearing it', () => {
-    const liar = leaderOf(four, 0);
-    for (const victim of others(four, liar)) {
+    const attacker = leaderOf(four, 0);
+    for (const victim of others(four, attacker)) {
       const net = new Net(four, {
         delay: ({ from, to, message }) =>
-          from === victim && to === liar && message.type === 'commitment' ? null : 100,
+          from === victim && to === attacker && message.type === 'commitment' ? null : 100,
       });
       net.start().run(8 * viewMs(0));
       expect(net.sealed([0, 1, 2, 3])).toBe(true);
@@ -143,25 +143,25 @@ describe('a Byzantine leader', () => {
   });
 
   it('cannot stop the epoch by leaving an honest bank out and then withholding its own result', () => {
-    const liar = leaderOf(four, 0);
-    const victim = others(four, liar)[0]!;
+    const attacker = leaderOf(four, 0);
+    const victim = others(four, attacker)[0]!;
     // The victim is too slow to say that it was left out. It errs on a record of its own, so that without being an input it lacks what the others hold alike.
     const datasets = [0, 1, 2, 3].map((i) => ledger(i === victim ? { 5: 1 } : {}));
     const net = new Net(four, {
       datasets,
       delay: ({ from, to, message }) =>
-        (from === victim && to === liar && message.type === 'commitment') ||
+        (from === victim && to === attacker && message.type === 'commitment') ||
         (from === victim && message.type === 'inclusion-request') ||
-        (from === liar && (message.type === 'result' || ['seal', 'compact-seal'].includes(message.type)))
+        (from === attacker && (message.type === 'result' || ['seal', 'compact-seal'].includes(message.type)))
           ? null
           : 100,
     });
     net.start().run(8 * viewMs(0));
-    expect(net.sealed(others(four, liar))).toBe(true);
+    expect(net.sealed(others(four, attacker))).toBe(true);
     const [sealed] = net.output(victim, 'sealed');
     expect(sealed!.inputs).not.toContain(victim);
-    expect(sealed!.seal.executors).toEqual(others(four, liar));
-    const [honest] = others(four, liar, victim) as [number];
+    expect(sealed!.seal.executors).toEqual(others(four, attacker));
+    const [honest] = others(four, attacker, victim) as [number];
     expect(sealed!.outcome).toEqual(net.output(honest, 'sealed')[0]!.outcome);
   });
 
@@ -181,17 +181,18 @@ describe('a Byzantine leader', () => {
 
   it('cannot hide a prepare certificate until its voters have dropped the draft it stands for', () => {
     // View 0: the leader shows the certificate to one bank, too late for a decision, and never answers again.
-    const liar = leaderOf(four, 0);
+    const attacker = leaderOf(four, 0);
     const next = leaderOf(four, 1);
-    const [a, b] = others(four, liar, next) as [number, number];
+    const [a, b] = others(four, attacker, next) as [number, number];
     const net = new Net(four, {
       delay: ({ from, to, message }, now) => {
-        if (from === liar && message.type === 'draft' && to === next) return null;
-        if (from === liar && message.type === 'certificate') return to === next ? viewMs(0) - now - 1 : null;
-        if (from === liar && now > 5 * DELTA && message.type !== 'timeout') return null;
+        if (from === attacker && message.type === 'draft' && to === next) return null;
+        if (from === attacker && message.type === 'certificate')
+          return to === next ? viewMs(0) - now - 1 : null;
+        if (from === attacker && now > 5 * DELTA && message.type !== 'timeout') return null;
         // The other two enter view 1 on timeouts that report nothing, the next leader on its own, which reports it.
         if (message.type === 'timeout' && from === next && to !== next) return 3 * LATE;
-        if (message.type === 'timeout' && from === liar && to === next) return 3 * LATE;
+        if (message.type === 'timeout' && from === attacker && to === next) return 3 * LATE;
         return message.type === 'timeout' && to === next ? 2 * LATE : 100;
       },
     });
@@ -247,25 +248,25 @@ describe('a Byzantine leader', () => {
   });
 
   it('cannot set banks against an honest leader by showing one of them a prepare certificate', () => {
-    const liar = leaderOf(four, 0);
+    const attacker = leaderOf(four, 0);
     const next = leaderOf(four, 1);
-    const [shown, third] = others(four, liar, next) as [number, number];
+    const [shown, third] = others(four, attacker, next) as [number, number];
     const net = new Net(four, {
       byzantine: {
-        [liar]: (letter) => {
+        [attacker]: (letter) => {
           const { message } = letter;
           if (message.type !== 'timeout') return [letter];
-          const signature = four.sign(liar, timeoutStatement(0, message.view, null));
+          const signature = four.sign(attacker, timeoutStatement(0, message.view, null));
           return [{ ...letter, message: { ...message, certificate: null, signature } }];
         },
       },
       delay: ({ from, to, message }, now) => {
-        if (from === liar && message.type === 'vote' && message.slot.view === 0) return null;
-        if (from === liar && message.type === 'certificate')
+        if (from === attacker && message.type === 'vote' && message.slot.view === 0) return null;
+        if (from === attacker && message.type === 'certificate')
           return to === shown && message.certificate.phase === 'prepare' ? viewMs(0) - now - 1 : null;
         // The next leader's quorum of timeouts reports nothing, the others' reports the certificate.
         if (message.type === 'timeout' && (from === shown || to === shown)) return to === third ? 50 : 500;
-        return message.type === 'timeout' && from === liar && to === third ? 500 : 100;
+        return message.type === 'timeout' && from === attacker && to === third ? 500 : 100;
       },
     });
     const honest = [next, shown, third];
@@ -280,8 +281,8 @@ describe('a Byzantine leader', () => {
   it('cannot keep an epoch from a bank: the next epoch tells it to ask', () => {
     // A consortium in which the second epoch has another leader than the first.
     const fixture = [four, six, seven].find((each) => secondLeader(each) !== leaderOf(each, 0))!;
-    const liar = leaderOf(fixture, 0);
-    const victim = others(fixture, liar, secondLeader(fixture))[0]!;
+    const attacker = leaderOf(fixture, 0);
+    const victim = others(fixture, attacker, secondLeader(fixture))[0]!;
     const net = new Net(fixture, {
       // Whoever would have sent the victim the seal of the first epoch, it does not arrive: it has to ask.
       delay: ({ to, message }, now) =>
@@ -305,15 +306,15 @@ describe('a Byzantine bank', () => {
   it('cannot spoil timeout certificates with a high slot it has no certificate of', () => {
     for (const epoch of [0, 1]) {
       const silent = leaderOf(four, 0);
-      // The fault to bear is not the leader, which is merely slow: all its messages come after the view.
-      const liar = others(four, silent, leaderOf(four, 1))[0]!;
+      // The fault to tolerate is not the leader, which is merely slow: all its messages come after the view.
+      const attacker = others(four, silent, leaderOf(four, 1))[0]!;
       const net = new Net(four, {
         delay: ({ from, message }, now) => {
-          if (message.type === 'timeout') return from === liar ? 1 : 100;
+          if (message.type === 'timeout') return from === attacker ? 1 : 100;
           return from === silent && now < viewMs(0) ? null : 100;
         },
         byzantine: {
-          [liar]: (letter) => {
+          [attacker]: (letter) => {
             const { message } = letter;
             if (message.type !== 'timeout') return [letter];
             if (message.view > 0) return []; // a later one would take the place of the first
@@ -327,14 +328,14 @@ describe('a Byzantine bank', () => {
               signers: [0, 1, 2],
               signature: message.signature,
             } as const;
-            const signature = four.sign(liar, timeoutStatement(0, message.view, slot));
+            const signature = four.sign(attacker, timeoutStatement(0, message.view, slot));
             return [{ ...letter, message: { ...message, certificate, signature } }];
           },
         },
       });
       net.start().run(8 * viewMs(1));
-      expect(net.sealed(others(four, liar))).toBe(true);
-      for (const bank of others(four, liar))
+      expect(net.sealed(others(four, attacker))).toBe(true);
+      for (const bank of others(four, attacker))
         expect(net.output(bank, 'sealed')[0]!.seal.commit.slot.view).toBe(1);
     }
   });

@@ -1,5 +1,5 @@
 // Key ids have 64 bits: who knows a view's key beforehand finds two keys with one id in 2^32 evaluations, and may bring
-// records with them into honest books. Here the id of one record is made that of another, under the key of view 0 alone.
+// records with them into honest datasets. Here the id of one record is made that of another, under the key of view 0 alone.
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
@@ -12,7 +12,7 @@ import {
   makeInclusionRequest,
   matchesInclusionRequest,
 } from '../../../src/protocol/proposal/inclusion.js';
-import { deskOf, draftOf, openView } from '../fixtures/drafting.js';
+import { draftOf, openView, testBankOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, LEDGER, ledger, Net, RECORDS } from '../fixtures/network.js';
 
 const fixture: Fixture = await consortium(4, 1, { parameters: { statistics: 'none' }, initialSymbols: 64 });
@@ -21,7 +21,7 @@ const full = ledger({}, RECORDS + 8);
 const [first, second] = full.entries.filter(({ values }) => Number(values[0]) >= RECORDS);
 
 /** The common records, and these of the two. */
-const book = (...more: ('first' | 'second')[]): Dataset => {
+const dataset = (...more: ('first' | 'second')[]): Dataset => {
   const kept = full.entries.filter(
     (entry) =>
       Number(entry.values[0]) < RECORDS ||
@@ -68,9 +68,9 @@ function collide(): void {
 
 const BANKS = [0, 1, 2, 3];
 
-/** An epoch of honest banks with these books; what they sealed, and who was accused. */
-function epoch(books: readonly Dataset[]) {
-  const net = new Net(fixture, { datasets: books }).start().run(200_000);
+/** An epoch of honest banks with these datasets; what they sealed, and who was accused. */
+function epoch(datasets: readonly Dataset[]) {
+  const net = new Net(fixture, { datasets: datasets }).start().run(200_000);
   expect(net.sealed(BANKS)).toBe(true);
   const sealed = BANKS.map((bank) => net.output(bank, 'sealed')[0]!);
   expect(new Set(sealed.map(({ seal }) => toHex(seal.root))).size).toBe(1);
@@ -85,13 +85,13 @@ function epoch(books: readonly Dataset[]) {
 
 describe('two records of one bank with one id', () => {
   it('control: are both in the result when their ids differ', () => {
-    const { header, has } = epoch(BANKS.map(() => book('first', 'second')));
+    const { header, has } = epoch(BANKS.map(() => dataset('first', 'second')));
     expect([header.slot.view, has(first), has(second)]).toEqual([0, true, true]);
   });
 
   it('cost the view, and no record, when all banks have them', () => {
     collide();
-    const { header, has } = epoch(BANKS.map(() => book('first', 'second')));
+    const { header, has } = epoch(BANKS.map(() => dataset('first', 'second')));
     expect(header.slot.view).toBe(1);
     expect([header.inputs, has(first), has(second)]).toEqual([BANKS, true, true]);
   });
@@ -103,7 +103,7 @@ describe('two records of one bank with one id', () => {
       const leader = new Net(fixture).leader(0);
       const victim = (leader + 1) % 4;
       const { header, has } = epoch(
-        BANKS.map((bank) => (bank === victim ? book('first', 'second') : book(held))),
+        BANKS.map((bank) => (bank === victim ? dataset('first', 'second') : dataset(held))),
       );
       expect(header.slot.view).toBe(0);
       expect([header.inputs, header.includedByRequest]).toEqual([BANKS, [victim]]);
@@ -113,11 +113,11 @@ describe('two records of one bank with one id', () => {
 
   it('are attested by nobody who has both, whether the table has their id or not', () => {
     collide();
-    for (const liar of [book('first', 'second'), book('first'), book()]) {
-      const books = BANKS.map((bank) => (bank === 0 ? liar : book('first', 'second')));
-      const desks = books.map((each, bank) => deskOf(fixture, bank, each));
-      const { read, forward } = draftOf(fixture, desks, BANKS);
-      for (const { bank, context, commitment } of desks.slice(1)) {
+    for (const attacker of [dataset('first', 'second'), dataset('first'), dataset()]) {
+      const datasets = BANKS.map((bank) => (bank === 0 ? attacker : dataset('first', 'second')));
+      const members = datasets.map((each, bank) => testBankOf(fixture, bank, each));
+      const { read, forward } = draftOf(fixture, members, BANKS);
+      for (const { bank, context, commitment } of members.slice(1)) {
         const { newView: opened } = read;
         const inclusion = new InclusionTracker(context);
         expect(checkDraft(context, forward.draft, opened, read, commitment, inclusion), `${bank}`).toBe(
@@ -128,23 +128,23 @@ describe('two records of one bank with one id', () => {
   });
 
   it.each([
-    ['both lack', book()],
-    ['have the first of', book('first')],
-    ['have the second of', book('second')],
+    ['both lack', dataset()],
+    ['have the first of', dataset('first')],
+    ['have the second of', dataset('second')],
   ])('are no reason to leave their bank out, when the inputs %s them', (_, honest) => {
     collide();
     // The leader, bank 0, has another version of the first: so their id is in the table.
-    for (const liar of [honest, ledger({ [Number(first!.values[0])]: 5 }, RECORDS + 8)]) {
-      const books = [liar, honest, honest, book('first', 'second')];
-      const desks = books.map((each, bank) => deskOf(fixture, bank, each));
-      const { read } = draftOf(fixture, desks, [0, 1, 2]);
-      const victim = desks[3]!;
-      const amendment = makeInclusionRequest(victim.context, read, victim.commitment)!;
-      for (const { context } of desks.slice(1, 3))
-        expect(decodeInclusionRequest(context, read, commonSketch(context, read), amendment)).not.toBeNull();
-      const { read: again, forward } = draftOf(fixture, desks, BANKS, 1, [amendment]);
-      for (const { context } of desks.slice(1, 3))
-        expect(matchesInclusionRequest(context, again, commonSketch(context, again), amendment)).toBe(true);
+    for (const attacker of [honest, ledger({ [Number(first!.values[0])]: 5 }, RECORDS + 8)]) {
+      const datasets = [attacker, honest, honest, dataset('first', 'second')];
+      const members = datasets.map((each, bank) => testBankOf(fixture, bank, each));
+      const { read } = draftOf(fixture, members, [0, 1, 2]);
+      const victim = members[3]!;
+      const request = makeInclusionRequest(victim.context, read, victim.commitment)!;
+      for (const { context } of members.slice(1, 3))
+        expect(decodeInclusionRequest(context, read, commonSketch(context, read), request)).not.toBeNull();
+      const { read: again, forward } = draftOf(fixture, members, BANKS, 1, [request]);
+      for (const { context } of members.slice(1, 3))
+        expect(matchesInclusionRequest(context, again, commonSketch(context, again), request)).toBe(true);
       // It finds the draft right, and so deals and acknowledges.
       const { context, commitment } = victim;
       const inclusion = new InclusionTracker(context);
@@ -155,7 +155,7 @@ describe('two records of one bank with one id', () => {
 
   it('are opened as the one that is held, so that nobody can accuse their bank', () => {
     collide();
-    const { context } = deskOf(fixture, 3, book('first', 'second'));
+    const { context } = testBankOf(fixture, 3, dataset('first', 'second'));
     const keyed = context.own.keyed(key);
     expect(keyed.colliding).toEqual([second]);
     const id = keyed.key.keyId(second!.keyDigest);
@@ -169,7 +169,7 @@ describe('two records of one bank with one id', () => {
 describe('records of two banks with one id', () => {
   it('are taken for versions of one key: that of the fewer is in no result of that view, and nobody is accused', () => {
     collide();
-    const { header, has } = epoch(BANKS.map((bank) => book(bank === 3 ? 'second' : 'first')));
+    const { header, has } = epoch(BANKS.map((bank) => dataset(bank === 3 ? 'second' : 'first')));
     expect([header.slot.view, header.inputs]).toEqual([0, BANKS]);
     expect([has(first), has(second)]).toEqual([true, false]);
   });

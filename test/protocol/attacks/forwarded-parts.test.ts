@@ -3,7 +3,7 @@ import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, Net, type NetOptions, others } from '../fixtures/network.js';
 
 /**
- * What the leader signed of a draft is its header. Its parts, and the amendments that come with it, are not under that
+ * What the leader signed of a draft is its header. Its parts, and the inclusion requests that come with it, are not under that
  * signature: whoever passes a draft on can change them.
  */
 let four: Fixture;
@@ -21,29 +21,31 @@ function changed(forward: Forward, parts: object): Forward {
   return { ...forward, draft: { ...forward.draft, draft: { ...forward.draft.draft, ...parts } } };
 }
 
-/** A liar that shows every draft at once to all but its leader, its parts changed; all within Δ, its own letters fastest. */
+/** A Byzantine bank that shows every draft at once to all but its leader, its parts changed; all within Δ, its own letters fastest. */
 function spoiled(change: (forward: Forward) => Forward) {
   const leader = new Net(four).leader(0);
-  const liar = others(four, leader)[0]!;
+  const attacker = others(four, leader)[0]!;
   let open: MessageOf<'new-view'> | null = null;
   const options: NetOptions = {
-    delay: ({ from, to }) => (from === liar || to === liar ? 1 : 900),
+    delay: ({ from, to }) => (from === attacker || to === attacker ? 1 : 900),
     onStep: (bank, input) => {
-      if (bank !== liar || input.type !== 'message') return;
+      if (bank !== attacker || input.type !== 'message') return;
       const message = four.decode(input.bytes);
       if (message.type === 'new-view') open = message;
       if (message.type !== 'draft' || !open || message.draft.header.slot.view !== open.view) return;
       const [{ type: _, ...opened }, { type: __, ...draft }] = [open, message];
       const forward = change({ type: 'forward', newView: opened, draft, wantsAcknowledgement: false });
-      for (const to of others(four, liar, input.from)) net.post({ from: liar, to, message: forward });
+      for (const to of others(four, attacker, input.from)) net.post({ from: attacker, to, message: forward });
     },
-    byzantine: { [liar]: (letter) => (['new-view', 'draft'].includes(letter.message.type) ? [] : [letter]) },
+    byzantine: {
+      [attacker]: (letter) => (['new-view', 'draft'].includes(letter.message.type) ? [] : [letter]),
+    },
   };
   const net: Net = new Net(four, options);
-  return { net, leader, liar, honest: others(four, liar) };
+  return { net, leader, liar: attacker, honest: others(four, attacker) };
 }
 
-describe("a liar that passes on an honest leader's draft with other parts before the draft comes", () => {
+describe("a Byzantine bank that passes on an honest leader's draft with other parts before the draft comes", () => {
   for (const [what, change] of Object.entries(rubbish))
     it(`cannot keep the others from attesting it: ${what}`, () => {
       const { net, leader, honest } = spoiled(change);
@@ -54,8 +56,8 @@ describe("a liar that passes on an honest leader's draft with other parts before
     });
 });
 
-describe('a leader that shows a bank it takes in the draft without its amendments', () => {
-  it('does not keep what that bank deals out of W', () => {
+describe('a leader that shows a bank it takes in the draft without its inclusion requests', () => {
+  it('does not keep what that bank deals out of the agreed slices', () => {
     const leader = new Net(four).leader(0);
     const victim = others(four, leader)[0]!;
     const net = new Net(four, {

@@ -146,8 +146,8 @@ function scripted(twoOpens = false, late = false) {
       .filter(({ message: vote }) => vote.phase === 'prepare' && Buffer.from(vote.value).equals(value));
     return [...new Set(votes.map(({ from }) => from))];
   };
-  const amend = (index: number): MessageOf<'inclusion-request'> => {
-    const amendment = {
+  const requestInclusion = (index: number): MessageOf<'inclusion-request'> => {
+    const request = {
       epoch: 0,
       slot: { view: 0, index },
       commitment: mine,
@@ -157,11 +157,24 @@ function scripted(twoOpens = false, late = false) {
     };
     return {
       type: 'inclusion-request',
-      ...amendment,
-      signature: fixture.sign(leader, inclusionRequestStatement(amendment)),
+      ...request,
+      signature: fixture.sign(leader, inclusionRequestStatement(request)),
     };
   };
-  return { net, leader, honest, draft, post, attesters, amend, same, open, mine, own, commitments };
+  return {
+    net,
+    leader,
+    honest,
+    draft,
+    post,
+    attesters,
+    amend: requestInclusion,
+    same,
+    open,
+    mine,
+    own,
+    commitments,
+  };
 }
 
 function leaderOfViewZero(): number {
@@ -169,7 +182,7 @@ function leaderOfViewZero(): number {
 }
 
 describe('a Byzantine leader that wants an honest bank left out', () => {
-  it('control: has its thin draft refused when it does nothing else', () => {
+  it('control: has its partial draft refused when it does nothing else', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2] = honest as [number, number, number];
     const without = draft(0, [leader, h1, h2]);
@@ -179,7 +192,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).toEqual([]);
   });
 
-  it('cannot keep its amendment away by proposing another draft of the slot to it', () => {
+  it('cannot keep its inclusion request away by proposing another draft of the slot to it', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     post([victim], draft(0, [leader, h1, h2, victim]));
@@ -219,7 +232,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(shown(h2, forward)).toContainEqual({ to: h2, type: 'evidence' });
   });
 
-  it('cannot keep its amendment away by opening the view to it with another proof', () => {
+  it('cannot keep its inclusion request away by opening the view to it with another proof', () => {
     const { net, leader, honest, draft, post, attesters } = scripted(true);
     const [h1, h2] = honest as [number, number, number];
     const without = draft(0, [leader, h1, h2]);
@@ -228,7 +241,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot keep it from attesting, or its amendment away, by showing it the later slot first', () => {
+  it('cannot keep it from attesting, or its inclusion request away, by showing it the later slot first', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     post([victim], draft(1, [leader, h1, h2, victim]));
@@ -240,10 +253,10 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
   });
 
   it('cannot have it spent by leaving itself out and telling it alone so', () => {
-    const { net, leader, honest, draft, post, attesters, amend } = scripted();
+    const { net, leader, honest, draft, post, attesters, amend: requestInclusion } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     post([h1, h2, victim], draft(0, [h1, h2, victim]));
-    post([victim], amend(0));
+    post([victim], requestInclusion(0));
     net.run(6000);
     const without = draft(1, [leader, h1, h2]);
     post([h1, h2], without);
@@ -265,11 +278,11 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
   });
 
   it('cannot have its refusal come before the draft that it is of', () => {
-    const { net, leader, honest, draft, post, attesters, amend } = scripted();
+    const { net, leader, honest, draft, post, attesters, amend: requestInclusion } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     const back = draft(0, [h1, h2, victim]);
     post([victim], back);
-    post([victim], amend(0));
+    post([victim], requestInclusion(0));
     net.run(2500);
     post([h1, h2], back);
     net.run(5000);
@@ -279,7 +292,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot use up its one amendment, or have it taken for silent, with a first draft that hardly anybody sees', () => {
+  it('cannot use up its one inclusion request, or have it taken for silent, with a first draft that hardly anybody sees', () => {
     for (const shown of [0, 1, 2]) {
       const { net, leader, honest, draft, post, attesters } = scripted();
       const [h1, h2, victim] = honest as [number, number, number];
@@ -296,7 +309,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     const { net, leader, honest, draft, post, attesters, same, open, commitments } = scripted(false, true);
     const [h1, h2, victim] = honest as [number, number, number];
     net.run(100);
-    // The leader gets the Commitments of h1 and h2 only when they begin: it must have its own draft of q inputs for the victim.
+    // The leader gets the commitments of h1 and h2 only when they begin: it must have its own draft of q inputs for the victim.
     for (const b of [h1, h2]) {
       const c = {
         bank: b,
@@ -330,10 +343,10 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
   });
 
   it('cannot have it refuse for a bank that the others take for spent', () => {
-    const { net, leader, honest, draft, post, attesters, amend } = scripted();
+    const { net, leader, honest, draft, post, attesters, amend: requestInclusion } = scripted();
     const [h1, h2] = honest as [number, number, number];
     post(honest, draft(0, honest));
-    post(honest, amend(0));
+    post(honest, requestInclusion(0));
     net.run(6000);
     const without = draft(1, [leader, h1, h2]);
     post([h1, h2], without);
@@ -341,7 +354,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot push out the draft that it amends', () => {
+  it('cannot push out the draft that it requests inclusion', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     const [first, second] = [draft(0, [leader, h1, h2]), draft(1, honest, victim)];

@@ -7,23 +7,23 @@ import { consortium, Net, others } from '../fixtures/network.js';
 it('nobody but the leader of a view says what justifies it', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' }, votes: 'leader' });
   const { manifest, suite } = fixture;
-  const liar = new Net(fixture).leader(0);
+  const attacker = new Net(fixture).leader(0);
   const leader = new Net(fixture).leader(1);
-  const [locked, free] = others(fixture, liar, leader) as [number, number];
+  const [locked, free] = others(fixture, attacker, leader) as [number, number];
   let open: MessageOf<'new-view'> | null = null;
   let draft: MessageOf<'draft'> | null = null;
   let gaveUp = false;
   const net: Net = new Net(fixture, {
-    // What the leader repeats has a table in it, and takes longer than its Open.
-    delay: ({ from, message }) => (from === liar ? 1 : message.type === 'reproposal' ? 900 : 100),
+    // What the leader repeats has a table in it, and takes longer than its new-view message.
+    delay: ({ from, message }) => (from === attacker ? 1 : message.type === 'reproposal' ? 900 : 100),
     onStep: (bank, input) => {
-      if (bank !== liar || input.type !== 'message') return;
+      if (bank !== attacker || input.type !== 'message') return;
       const message = fixture.decode(input.bytes);
       if (message.type === 'new-view' && message.view === 1) open = message;
     },
     byzantine: {
-      // One bank alone gets the prepare certificate of view 0, and nobody the liar's timeout.
-      [liar]: (letter) => {
+      // One bank alone gets the prepare certificate of view 0, and nobody the Byzantine bank's timeout.
+      [attacker]: (letter) => {
         const { message, to } = letter;
         if (message.type === 'draft') draft = message;
         if (message.type === 'certificate')
@@ -37,9 +37,9 @@ it('nobody but the leader of a view says what justifies it', async () => {
   // Another quorum of the same timeouts, which knows of no certificate.
   const collector = new TimeoutCollector(manifest, suite, 0);
   for (const { from, message } of net.letters('timeout')) if (from !== locked) collector.add(from, message);
-  const signature = fixture.sign(liar, timeoutStatement(0, 0, null));
+  const signature = fixture.sign(attacker, timeoutStatement(0, 0, null));
   const own = { epoch: 0, view: 0, certificate: null, proposal: null, justification: null, signature };
-  collector.add(liar, own);
+  collector.add(attacker, own);
   const other = collector.certify(0)!;
   expect(other.certificate).toBeNull();
   expect(open!.justification!.certificate).not.toBeNull();
@@ -51,21 +51,21 @@ it('nobody but the leader of a view says what justifies it', async () => {
     draft: { ...shown, draft: { ...shown.draft, header } },
   };
   for (const to of [leader, locked, free])
-    net.post({ from: liar, to, message: { type: 'forward', ...forward, wantsAcknowledgement: false } });
-  const honest = others(fixture, liar);
+    net.post({ from: attacker, to, message: { type: 'forward', ...forward, wantsAcknowledgement: false } });
+  const honest = others(fixture, attacker);
   net.run(200_000, () => net.sealed(honest));
   expect(net.sealed(honest)).toBe(true);
   expect(honest.map((bank) => net.output(bank, 'agreed')[0]!.slot.view)).toEqual([1, 1, 1]);
 });
 
 /**
- * A liar leads view 0 up to its prepare certificate, and then brings the banks on slow links into view 1 with the next leader's Open
+ * A Byzantine bank leads view 0 up to its prepare certificate, and then brings the banks on slow links into view 1 with the next leader's new-view message
  * and other timeouts than that leader has.
- * @param known whether the next leader knows of the certificate; the liar's timeouts say the opposite
+ * @param known whether the next leader knows of the certificate; the Byzantine bank's timeouts say the opposite
  */
 async function overtaken(known: boolean) {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' }, votes: 'leader' });
-  const [liar, leader, victim] = [0, 1, 2].map((view) => new Net(fixture).leader(view)) as [
+  const [attacker, leader, victim] = [0, 1, 2].map((view) => new Net(fixture).leader(view)) as [
     number,
     number,
     number,
@@ -73,12 +73,12 @@ async function overtaken(known: boolean) {
   let prepared: QuorumCertificate | undefined;
   const net = new Net(fixture, {
     delay: ({ from, to, message }) => {
-      if (from === liar) return 1;
+      if (from === attacker) return 1;
       if (message.type === 'vote' && message.slot.view === 1) return 900;
       return to !== leader && ['timeout', 'new-view'].includes(message.type) ? 900 : 100;
     },
     byzantine: {
-      [liar]: (letter) => {
+      [attacker]: (letter) => {
         if (known && letter.message.type === 'commitment') return [letter];
         if (letter.message.type !== 'certificate') return prepared ? [] : [letter];
         prepared ??= letter.message.certificate;
@@ -91,8 +91,8 @@ async function overtaken(known: boolean) {
   const timeouts = new TimeoutCollector(fixture.manifest, fixture.suite, 0);
   for (const { from, message } of net.letters('timeout')) if (from !== leader) timeouts.add(from, message);
   const certificate = known ? null : prepared!;
-  const signature = fixture.sign(liar, timeoutStatement(0, 0, certificate?.slot ?? null));
-  timeouts.add(liar, { epoch: 0, view: 0, certificate, justification: null, signature });
+  const signature = fixture.sign(attacker, timeoutStatement(0, 0, certificate?.slot ?? null));
+  timeouts.add(attacker, { epoch: 0, view: 0, certificate, justification: null, signature });
   const justification = timeouts.certify(0)!;
   expect([open()!.justification!.certificate !== null, justification.certificate !== null]).toEqual([
     known,
@@ -104,7 +104,7 @@ async function overtaken(known: boolean) {
   // Its own core is told the same, so that the leader hears from all.
   for (const to of others(fixture, leader))
     net.post({
-      from: to === liar ? leader : liar,
+      from: to === attacker ? leader : attacker,
       to,
       message: {
         type: 'forward',
@@ -113,7 +113,7 @@ async function overtaken(known: boolean) {
         wantsAcknowledgement: false,
       },
     });
-  net.run(200_000, () => net.sealed(others(fixture, liar)));
+  net.run(200_000, () => net.sealed(others(fixture, attacker)));
   expect(net.output(leader, 'refused').map(({ code }) => code)).not.toContain('WAL_CONFLICT');
   return { net, victim, seal: net.output(victim, 'sealed')[0]!.seal };
 }
@@ -125,7 +125,7 @@ it('a bank that was told first that a value must be repeated commits all the sam
   expect(shown.map(({ message }) => message.newView.justification!.certificate)).toEqual([null]);
 });
 
-it('a bank that was told first that none must be votes for a repetition that overtook the true Open', async () => {
+it('a bank that was told first that none must be votes for a repetition that overtook the true new-view message', async () => {
   const { seal } = await overtaken(true);
   expect([seal.header.slot.view, seal.commit.slot.view]).toEqual([0, 1]);
 });

@@ -39,15 +39,17 @@ beforeAll(async () => {
   guesses = Array.from({ length: 20 }, (_, i) => ledger({ 5: 40 + i }, 12));
 });
 
-const plainRoot = (book: Dataset): Uint8Array => {
-  const kept = book.entries.filter(({ values }) => values[0] !== 3n);
+const plainRoot = (dataset: Dataset): Uint8Array => {
+  const kept = dataset.entries.filter(({ values }) => values[0] !== 3n);
   return entriesRoot(kept);
 };
 describe('whoever has a seal and the manifest, and all records but one', () => {
   it('finds the one among guesses by no root or digest in the seal, which a bank does that has the salt', () => {
     const { header } = seal;
     const salt = draftSalt(draft.saltProof);
-    const right = guesses.filter((book) => equalBytes(saltedRoot(salt, plainRoot(book)), header.commonRoot));
+    const right = guesses.filter((dataset) =>
+      equalBytes(saltedRoot(salt, plainRoot(dataset)), header.commonRoot),
+    );
     expect(right).toEqual([guesses[10]]);
     // What a seal shows, and what its numbers make a guesser try for salts.
     const shown = [
@@ -61,9 +63,9 @@ describe('whoever has a seal and the manifest, and all records but one', () => {
     ];
     for (const known of shown)
       for (const tried of [known, draftSalt(known), resultSalt(known)]) {
-        for (const book of guesses) {
-          expect(equalBytes(plainRoot(book), header.commonRoot)).toBe(false);
-          expect(equalBytes(saltedRoot(tried, plainRoot(book)), header.commonRoot)).toBe(false);
+        for (const dataset of guesses) {
+          expect(equalBytes(plainRoot(dataset), header.commonRoot)).toBe(false);
+          expect(equalBytes(saltedRoot(tried, plainRoot(dataset)), header.commonRoot)).toBe(false);
         }
         expect(equalBytes(tableDigest(tried, draft.table), header.table)).toBe(false);
         expect(equalBytes(symbolsDigest(tried, draft.symbols), header.symbols)).toBe(false);

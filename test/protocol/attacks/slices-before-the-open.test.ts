@@ -20,7 +20,7 @@ import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, ledger, Net, others } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 
-it('what a bank dealt to others before they had the Open is not lost, whatever else it dealt since', async () => {
+it('what a bank dealt to others before they had the new-view message is not lost, whatever else it dealt since', async () => {
   const fixture = await consortium(7, 2);
   const { manifest, suite, secrets } = fixture;
   const same = ledger();

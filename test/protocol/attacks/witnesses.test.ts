@@ -38,8 +38,10 @@ describe('an epoch under tags', () => {
     const times = [];
     for (const guessing of [undefined, manifest.oprf]) {
       const fixture = await consortium(4, 1, { guessing });
-      const books = [0, 0, 1, 1].map((i) => fixture.datasets[i]!);
-      const net = new Net(fixture, { datasets: guessing ? books.map((book) => tagged(book)) : books });
+      const datasets = [0, 0, 1, 1].map((i) => fixture.datasets[i]!);
+      const net = new Net(fixture, {
+        datasets: guessing ? datasets.map((dataset) => tagged(dataset)) : datasets,
+      });
       expect(
         net
           .start()

@@ -86,19 +86,19 @@ describe('the chain of epochs', () => {
 
   it('has who claimed versions that never opened owe as many records, and an eighth less with each epoch', () => {
     let chain = nextChain(genesisChain(fixture.manifest), link);
-    expect(chain.disclosureDebt).toEqual([0, 3, 0, 0, 40]);
+    expect(chain.disclosurePenalties).toEqual([0, 3, 0, 0, 40]);
     const quiet = { ...link, unopened: [0, 0, 0, 0] };
     const paying = Array.from({ length: 30 }, () => {
       chain = nextChain(chain, quiet);
-      return chain.disclosureDebt[4]!;
+      return chain.disclosurePenalties[4]!;
     });
     expect(paying.slice(0, 4)).toEqual([35, 30, 26, 22]);
     expect(paying.at(-1)).toBe(0);
-    // A liar that claims all it can, whenever it can, gets about a ninth of a quota of 90 in an epoch.
+    // A Byzantine bank that claims all it can, whenever it can, gets about a ninth of a quota of 90 in an epoch.
     let forced = 0;
     let owing = genesisChain(fixture.manifest);
     for (let epoch = 0; epoch < 100; epoch++) {
-      const claimed = Math.max(0, 90 - owing.disclosureDebt[4]!);
+      const claimed = Math.max(0, 90 - owing.disclosurePenalties[4]!);
       forced += epoch < 50 ? 0 : claimed;
       owing = nextChain(owing, { ...link, unopened: [0, 0, 0, claimed] });
     }

@@ -22,12 +22,12 @@ const DRAFT = hash('simulation', utf8('one draft for all'));
 
 interface Use {
   readonly fixture: Fixture;
-  readonly book: Dataset;
+  readonly dataset: Dataset;
   readonly epoch: number;
 }
 
 /** All that one bank derives from its secrets in one use of them, by name: hex, or decimal of a scalar. */
-function derived({ fixture, book, epoch }: Use): Map<string, string> {
+function derived({ fixture, dataset: book, epoch }: Use): Map<string, string> {
   const { manifest, secrets, suite } = fixture;
   const all = new Map<string, string>();
   const note = (name: string, value: Uint8Array | bigint) =>
@@ -66,7 +66,7 @@ function derived({ fixture, book, epoch }: Use): Map<string, string> {
   const slot = { view: 0, index: 0 };
   const dealt = dealSlices({ manifest, own, commitment, draft: DRAFT, slot, key, ids });
   note('slices', fixture.sign(BANK, slicesStatement(dealt.header)));
-  // The first commitment of shared statistics is that of the Commitment.
+  // The first commitment of shared statistics is that of the commitment.
   const points = [...dealt.header.dispersal!.keyCommitments, ...(dealt.header.statistics ?? []).slice(1)];
   for (const [i, point] of points.entries()) note(`point ${i}`, point);
   for (const [bank, { slice, share }] of dealt.fragments.entries()) {
@@ -90,15 +90,15 @@ const banksOf = (
   return known;
 };
 
-it('nothing that a vault derives repeats in another consortium, epoch, mode or book', async () => {
+it('nothing that a vault derives repeats in another consortium, epoch, mode or dataset', async () => {
   const one = await banksOf('one');
   const book = ledger({ 3: -5000 });
   const uses: Use[] = [
-    { fixture: one, book, epoch: 0 },
-    { fixture: one, book, epoch: 1 },
-    { fixture: one, book: ledger({ 3: -5001 }), epoch: 0 },
-    { fixture: await banksOf('two'), book, epoch: 0 },
-    { fixture: await banksOf('one', 'open'), book, epoch: 0 },
+    { fixture: one, dataset: book, epoch: 0 },
+    { fixture: one, dataset: book, epoch: 1 },
+    { fixture: one, dataset: ledger({ 3: -5001 }), epoch: 0 },
+    { fixture: await banksOf('two'), dataset: book, epoch: 0 },
+    { fixture: await banksOf('one', 'open'), dataset: book, epoch: 0 },
   ];
   const where = new Map<string, string>();
   for (const [i, use] of uses.entries())
@@ -113,7 +113,7 @@ it('nothing that a vault derives repeats in another consortium, epoch, mode or b
 
 it('a restart with the same records derives all of it again', async () => {
   const fixture = await banksOf('one');
-  const use = (): Use => ({ fixture, book: ledger({ 3: -5000 }), epoch: 0 });
+  const use = (): Use => ({ fixture, dataset: ledger({ 3: -5000 }), epoch: 0 });
   expect(derived(use())).toEqual(derived(use()));
 });
 
@@ -127,11 +127,11 @@ it('a bank of another place, or with another vault, derives other secrets', asyn
 });
 
 it('two commitments of one bank tell nothing of the difference of what they hold', async () => {
-  const books = [ledger(), ledger({ 3: 31 })];
+  const datasets = [ledger(), ledger({ 3: 31 })];
   const [a, b] = await Promise.all(
     ['one', 'two'].map(async (name, i) => {
       const fixture = await banksOf(name);
-      return new OwnData(books[i]!, fixture.secrets[BANK]!.vault, placeOf(fixture, BANK, 0));
+      return new OwnData(datasets[i]!, fixture.secrets[BANK]!.vault, placeOf(fixture, BANK, 0));
     }),
   );
   const difference = (x: OwnData, y: OwnData): bigint[] =>

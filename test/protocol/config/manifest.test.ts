@@ -146,7 +146,7 @@ describe('a manifest', () => {
     );
   });
 
-  it('is refused when its banks cannot bear its faults', () => {
+  it('is refused when its banks cannot tolerate its faults', () => {
     expect(codeOf(() => assemble({ ...body, faults: 2 }))).toBe('TOO_MANY_FAULTS');
     expect(codeOf(() => assemble({ ...body, banks: body.banks.slice(1) }))).toBe('TOO_MANY_FAULTS');
     expect(codeOf(() => Manifest.assemble({ ...body, faults: 0, banks: [] }, [], fixture.suite))).toBe(

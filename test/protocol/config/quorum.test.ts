@@ -8,7 +8,7 @@ import {
   sealQuorum,
 } from '../../../src/protocol/config/quorum.js';
 
-/** Every consortium of up to 100 banks with every number of faults it can bear. */
+/** Every consortium of up to 100 banks with every number of faults it can tolerate. */
 const sizes: readonly (readonly [n: number, f: number])[] = Array.from(
   { length: 100 },
   (_, i) => i + 1,
@@ -65,7 +65,7 @@ describe('the executors', () => {
 });
 
 describe('a consortium', () => {
-  it('bears every f up to (n − 1)/3', () => {
+  it('tolerates every f up to (n − 1)/3', () => {
     for (const [n, f] of sizes) expect(refuses(n, f), `n = ${n}, f = ${f}`).toBe(false);
   });
 
@@ -85,7 +85,7 @@ describe('a consortium', () => {
     expect(refuses(4, null as unknown as number)).toBe(true);
   });
 
-  it('names the most faults it bears', () => {
+  it('names the most faults it tolerates', () => {
     expect([1, 2, 3, 4, 5, 6, 7, 10, 31, 100].map(maxFaults)).toEqual([0, 0, 0, 1, 1, 1, 2, 3, 10, 33]);
     expect(() => expectTolerance(6, 2)).toThrow(/6 banks tolerate at most 1/);
   });

@@ -37,7 +37,7 @@ describe('the figures of docs/complexity.md', () => {
     expect(prose).toContain(`the least that honest banks had to receive was ${report.lowerBoundBytes} bytes`);
   });
 
-  it('are those of runs whose first leader is silent, or leaves a bank out, and of one whose liar does not lead', async () => {
+  it('are those of runs whose first leader is silent, or leaves a bank out, and of one whose Byzantine bank does not lead', async () => {
     const silent = await withLiar('silent', 2);
     const { timeout, forward, 'release-request': missing } = silent.messages.byStep;
     expect(prose).toContain(
@@ -46,9 +46,9 @@ describe('the figures of docs/complexity.md', () => {
     expect([forward, missing]).toEqual([3, 2]);
 
     const leading = await withLiar('censor', 2);
-    const amendment =
+    const request =
       leading.bytes.byStep['inclusion-request']! / leading.messages.byStep['inclusion-request']!;
-    expect(prose).toContain(`3 amendments of ${(amendment / 1000).toFixed(1)} kB each, 2 refusals`);
+    expect(prose).toContain(`3 amendments of ${(request / 1000).toFixed(1)} kB each, 2 refusals`);
     expect(prose).toContain(`${leading.rounds} delays, ${figure(leading.bytes.total)} bytes.`);
 
     const following = await withLiar('censor', 4);

@@ -31,7 +31,7 @@ for (const restarts of [false, true])
     const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
     const view = 5; // led by the bank that is behind
     const behind = new Net(fixture).leader(1);
-    const liar = others(fixture, behind)[0]!;
+    const attacker = others(fixture, behind)[0]!;
     let cut = true;
     const net = new Net(fixture, {
       delay: ({ from, to, message }) =>
@@ -42,9 +42,9 @@ for (const restarts of [false, true])
     net.run(10_000_000, () => ahead.every((bank) => at(bank) === view));
     expect(at(behind)).toBe(0);
     if (restarts) for (const bank of ahead) net.crash(bank);
-    net.crash(liar); // silent from now on
+    net.crash(attacker); // silent from now on
     cut = false;
-    if (restarts) for (const bank of ahead) if (bank !== liar) net.restart(bank);
+    if (restarts) for (const bank of ahead) if (bank !== attacker) net.restart(bank);
     const from = net.now;
     net.run(10_000_000, () => at(behind) >= view);
     expect(net.now - from).toBeLessThanOrEqual(15 * DELTA);

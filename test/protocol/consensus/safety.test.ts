@@ -25,24 +25,24 @@ beforeAll(async () => {
 /** One bank's rules with its log; `suite` may stand in for real signatures where only the rules matter. */
 class Subject {
   readonly outbox = new Outbox();
-  readonly journal: WriteAheadLog;
+  readonly wal: WriteAheadLog;
   readonly safety: Safety;
   readonly log: Uint8Array[] = [];
 
   constructor(log: readonly Uint8Array[] = [], suite: Suite = fixture.suite) {
     const { manifest, secrets } = fixture;
     const { outbox } = this;
-    this.journal = new WriteAheadLog({
+    this.wal = new WriteAheadLog({
       banks: 4,
       consortiumId: manifest.consortiumId,
       secrets: secrets[0]!,
       suite,
       outbox,
     });
-    this.safety = new Safety(EPOCH, 4, this.journal);
+    this.safety = new Safety(EPOCH, 4, this.wal);
     for (const bytes of log) {
       const entry = decode(logEntryCodec(4), bytes) as LogEntry;
-      this.journal.restore(entry);
+      this.wal.restore(entry);
       this.safety.restore(entry);
       this.log.push(bytes);
     }

@@ -4,18 +4,18 @@ import { consortium, DELTA, Net, others } from '../fixtures/network.js';
 
 it('a bank takes the proof that its leader shows for the end of a view in place of another that it has itself', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
-  const liar = new Net(fixture).leader(0);
+  const attacker = new Net(fixture).leader(0);
   const leader = new Net(fixture).leader(1);
-  const [locked, other] = others(fixture, liar, leader) as [number, number];
+  const [locked, other] = others(fixture, attacker, leader) as [number, number];
   const net = new Net(fixture, {
     // The leader of view 1 is through with view 0 before it hears what was prepared in it; the locked bank reports that.
     delay: ({ from, to, message }) =>
       message.type === 'timeout' && from === locked && to === leader ? 900 : 100,
     byzantine: {
-      [liar]: (letter) => {
+      [attacker]: (letter) => {
         const { message, to } = letter;
         if (message.type === 'timeout') {
-          const signature = fixture.sign(liar, timeoutStatement(0, message.view, null));
+          const signature = fixture.sign(attacker, timeoutStatement(0, message.view, null));
           const said = { ...message, certificate: null, proposal: null, justification: null, signature };
           return message.view === 0 && to === leader ? [{ ...letter, message: said }] : [];
         }

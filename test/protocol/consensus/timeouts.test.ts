@@ -116,20 +116,20 @@ describe('the times of a view', () => {
   });
 
   // The delays that a wait has to cover, in Δ, each as it is documented.
-  const [message, collecting, thin, slices, acknowledged] = [1, 8, 2, 4, 4];
+  const [message, collecting, partial, slices, acknowledged] = [1, 8, 2, 4, 4];
   const attested = message + slices + message;
   const votes = message + acknowledged + message;
 
   it('cover the waits of an honest leader, and of those who wait for it', () => {
     const pace = { faults: 2, delta: 1 };
-    expect(OBJECTION_DELAYS).toBe(message + thin + message);
+    expect(OBJECTION_DELAYS).toBe(message + partial + message);
     expect(attestationTimeout(1)).toBe(attested);
     expect(firstProposalTimeout(pace, 0)).toBeGreaterThanOrEqual(message + collecting + message);
     for (const last of [attested + message, votes + 3 * message, attested + 3 * message])
       expect(slotTimeout(pace, 0)).toBeGreaterThanOrEqual(last);
   });
 
-  it('leave an honest leader all that liars can cost it, until everybody has the certificate of the first phase', () => {
+  it('leave an honest leader all that Byzantine banks can cost it, until everybody has the certificate of the first phase', () => {
     const needed = message + collecting + OBJECTION_DELAYS + attested + votes + 3 * message;
     expect(viewLimit({ faults: 2, delta: 1 }, 0)).toBe(needed);
   });

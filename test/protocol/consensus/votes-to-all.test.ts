@@ -10,11 +10,11 @@ import { consortium, DELTA, type Fixture, type Letter, Net, others } from '../fi
 
 let four: Fixture;
 let leader: number;
-let [liar, confidant, third] = [0, 0, 0];
+let [attacker, confidant, third] = [0, 0, 0];
 beforeAll(async () => {
   four = await consortium(4, 1);
   leader = new Net(four).leader(0);
-  [liar, confidant, third] = others(four, leader) as [number, number, number];
+  [attacker, confidant, third] = others(four, leader) as [number, number, number];
 });
 
 const SLOT = { view: 0, index: 0 };
@@ -65,7 +65,8 @@ describe('a pool of votes', () => {
 });
 
 describe('where votes go to all', () => {
-  const viewsOf = (net: Net) => others(four, liar).map((bank) => net.output(bank, 'agreed')[0]?.slot.view);
+  const viewsOf = (net: Net) =>
+    others(four, attacker).map((bank) => net.output(bank, 'agreed')[0]?.slot.view);
   const toConfidant = (letter: Letter): Letter[] =>
     letter.message.type === 'certificate' || (letter.message.type === 'vote' && letter.to !== confidant)
       ? []
@@ -78,14 +79,14 @@ describe('where votes go to all', () => {
 
   it('banks whose lists differ decide three delays after the last attestation has come: eight in all', () => {
     const delay = ({ from, to, message }: Letter) =>
-      message.type === 'slices' && from === liar && to === third ? null : 100;
+      message.type === 'slices' && from === attacker && to === third ? null : 100;
     const net = new Net(four, { delay }).start();
     net.run(10 * DELTA, () => net.letters('proposal').length > 0);
     expect(viewsOf(net.run(300))).toEqual([0, 0, 0]);
   });
 
-  it('a liar that attests to one bank locks it on the value that the leader goes on to propose', () => {
-    const net = new Net(four, { byzantine: { [liar]: toConfidant } }).start().run();
+  it('a Byzantine bank that attests to one bank locks it on the value that the leader goes on to propose', () => {
+    const net = new Net(four, { byzantine: { [attacker]: toConfidant } }).start().run();
     const second = net
       .letters('vote')
       .filter(({ from, to, message }) => from === confidant && to === leader && message.phase === 'commit');
@@ -94,12 +95,12 @@ describe('where votes go to all', () => {
     expect(viewsOf(net)).toEqual([0, 0, 0]);
   });
 
-  it('a bank that a liar helps to decide before it has voted tells the leader, which tells all', () => {
+  it('a bank that a Byzantine bank helps to decide before it has voted tells the leader, which tells all', () => {
     const net = new Net(four, {
       delay: ({ from, to, message }) => {
         if (message.type === 'release') return null;
-        if (from === liar && message.type === 'certificate') return null;
-        if (from === liar && message.type === 'vote')
+        if (from === attacker && message.type === 'certificate') return null;
+        if (from === attacker && message.type === 'vote')
           return (message.phase === 'commit') === (to === confidant) ? 100 : null;
         return to === confidant && message.type === 'certificate' ? 900 : 100;
       },
@@ -111,8 +112,8 @@ describe('where votes go to all', () => {
     expect(viewsOf(net)).toEqual([0, 0, 0]);
   });
 
-  it('attestations of a thin draft, after which another may come, go to the leader alone', () => {
-    const net = new Net(four, { absent: [liar] }).start().run();
+  it('attestations of a partial draft, after which another may come, go to the leader alone', () => {
+    const net = new Net(four, { absent: [attacker] }).start().run();
     const receivers = (phase: string) =>
       net
         .letters('vote')
@@ -133,7 +134,7 @@ describe('a leader’s sign of life', () => {
     expect([gaveUpAt('new-view'), gaveUpAt('commitment')]).toEqual([3 * DELTA, 12 * DELTA]);
   });
 
-  it('is no Open that it has not signed', () => {
+  it('is no new-view message that it has not signed', () => {
     const { message } = new Net(four).start().letters('new-view')[0]!;
     const net = new Net(four, { absent: [leader] }).start();
     net.post({ from: leader, to: third, message: { ...message, signature: new Uint8Array(64) } });

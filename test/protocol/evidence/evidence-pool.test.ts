@@ -5,7 +5,7 @@ import type { BankContext } from '../../../src/protocol/context.js';
 import { type Evidence, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { EvidencePool } from '../../../src/protocol/evidence/evidence-pool.js';
 import { logEntryCodec, outlivesItsEpoch } from '../../../src/protocol/wire/write-ahead-log.js';
-import { deskOf } from '../fixtures/drafting.js';
+import { testBankOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 import { proofOf } from '../fixtures/slice-evidence-fixture.js';
 import { dealers, lying } from '../fixtures/slice-fixture.js';
@@ -57,7 +57,7 @@ it('a proof that every bank finds by itself is sent to nobody, any other to all,
 
 it('a proof that every bank finds by itself is taken from nobody: its maker would choose what it weighs', async () => {
   const fixture = await dealers(4, 1, 'none');
-  const { context } = deskOf(fixture, 0);
+  const { context } = testBankOf(fixture, 0);
   const accusations = new EvidencePool(context);
   const evidence = await junkDealt(1);
   verifyEvidence(fixture.manifest, evidence, fixture.suite);
@@ -87,7 +87,7 @@ it('a proof that a Byzantine bank shows to one bank goes round to every honest b
       Array.from({ length: f }, (_, i) => n - 1 - i),
       Array.from({ length: f }, (_, i) => n - 1 - 2 * i),
     ]) {
-      const banks = Array.from({ length: n }, (_, self) => deskOf(fixture, self).context);
+      const banks = Array.from({ length: n }, (_, self) => testBankOf(fixture, self).context);
       const accusations = banks.map((context) => new EvidencePool(context));
       const honest = [...banks.keys()].filter((bank) => !byzantineBanks.includes(bank));
       const first = honest[honest.length - 1]!;
@@ -149,4 +149,4 @@ async function junkDealt(accused: number): Promise<Evidence> {
   return { ...proofOf(fixture, lying(fixture, { payload: () => new Uint8Array(50) }))!, accused };
 }
 
-const BANK = (): BankContext => deskOf(fixture, 0).context;
+const BANK = (): BankContext => testBankOf(fixture, 0).context;

@@ -13,24 +13,24 @@ import {
   AWAIT_TIMER,
   ProofDeadlines,
 } from '../../../src/protocol/proposal/waits.js';
-import { acknowledgement, attestation, type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
+import { acknowledgement, attestation, draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
 import { consortium, DELTA, type Fixture, ledger } from '../fixtures/network.js';
 
 const ALL = [0, 1, 2, 3];
 const ELECTORATE = [0, 1, 2];
 const TAKEN_IN = 3;
 let fixture: Fixture;
-let desks: Desk[];
+let members: TestBank[];
 beforeAll(async () => {
   fixture = await consortium(4, 1);
-  desks = ALL.map((bank) => deskOf(fixture, bank, ledger()));
+  members = ALL.map((bank) => testBankOf(fixture, bank, ledger()));
 });
 
 /** A draft that takes bank 3 in. */
 function taking() {
-  const { read: thin } = draftOf(fixture, desks, ELECTORATE, 0);
-  const { context, commitment } = desks[TAKEN_IN]!;
-  return draftOf(fixture, desks, ALL, 1, [makeInclusionRequest(context, thin, commitment)!]);
+  const { read: partial } = draftOf(fixture, members, ELECTORATE, 0);
+  const { context, commitment } = members[TAKEN_IN]!;
+  return draftOf(fixture, members, ALL, 1, [makeInclusionRequest(context, partial, commitment)!]);
 }
 
 describe('a bundle of attestations', () => {
@@ -72,14 +72,14 @@ describe('a bundle of attestations', () => {
   });
 });
 
-function acknowledgingOf(context: Desk['context']): AcknowledgementSender {
+function acknowledgingOf(context: TestBank['context']): AcknowledgementSender {
   const slices = new SliceStore(context);
   return new AcknowledgementSender(context, slices, new ProofDeadlines(context, slices));
 }
 
 describe('the waits of a draft that takes a bank in', () => {
   it('are 2Δ for that bank, until it says which slices it holds', () => {
-    const { context } = desks[TAKEN_IN]!;
+    const { context } = members[TAKEN_IN]!;
     context.outbox.take();
     const { read, forward } = taking();
     acknowledgingOf(context).onDraft(read, forward);
@@ -87,7 +87,7 @@ describe('the waits of a draft that takes a bank in', () => {
   });
 
   it('are 4Δ for those who wait for its word: Δ to show the draft, its 2Δ, and Δ for the word to come', () => {
-    const { context } = desks[1]!;
+    const { context } = members[1]!;
     context.outbox.take();
     new AcknowledgementTracker(context, () => false).begin(taking().read.draft.header, [TAKEN_IN]);
     const [timer, ...none] = context.outbox.take().timers;
@@ -97,17 +97,17 @@ describe('the waits of a draft that takes a bank in', () => {
   });
 
   it('are none where nobody is asked', () => {
-    const { context } = desks[1]!;
+    const { context } = members[1]!;
     context.outbox.take();
     new AcknowledgementTracker(context, () => false).begin(
-      draftOf(fixture, desks, ALL, 0).read.draft.header,
+      draftOf(fixture, members, ALL, 0).read.draft.header,
       [],
     );
     expect(context.outbox.take().timers).toEqual([]);
   });
 
   it('do not begin anew when the draft is seen again, and lose no acknowledgement', () => {
-    const { context } = desks[1]!;
+    const { context } = members[1]!;
     const { header } = taking().read.draft;
     const awaiting = new AcknowledgementTracker(context, () => false);
     awaiting.begin(header, [TAKEN_IN]);
@@ -122,7 +122,7 @@ describe('the waits of a draft that takes a bank in', () => {
 
 describe('an acknowledgement', () => {
   it('stands as it was first said, whatever its bank says later', () => {
-    const { context } = desks[1]!;
+    const { context } = members[1]!;
     const { header } = taking().read.draft;
     const awaiting = new AcknowledgementTracker(context, () => false);
     awaiting.begin(header, [TAKEN_IN]);
@@ -133,11 +133,11 @@ describe('an acknowledgement', () => {
   });
 
   it('is said again to a bank that shows the draft, once, and to none before it was said', () => {
-    const desk = deskOf(fixture, TAKEN_IN, ledger());
+    const member = testBankOf(fixture, TAKEN_IN, ledger());
     const { read, forward } = taking();
-    const acknowledging = acknowledgingOf(desk.context);
+    const acknowledging = acknowledgingOf(member.context);
     const said = () =>
-      desk.sent().flatMap(({ to, message }) => (message.type === 'acknowledgement' ? [to] : []));
+      member.sent().flatMap(({ to, message }) => (message.type === 'acknowledgement' ? [to] : []));
     acknowledging.onDraft(read, forward);
     acknowledging.answer(1, read, forward);
     expect(said()).toEqual([]);

@@ -15,7 +15,7 @@ import {
   symbolsToList,
 } from '../../../src/protocol/proposal/inclusion.js';
 import { symbolCounts } from '../../../src/sim/invariants/sketches.js';
-import { deskOf, draftOf } from '../fixtures/drafting.js';
+import { draftOf, testBankOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, LEDGER, ledger } from '../fixtures/network.js';
 
 const OUT = 3;
@@ -24,26 +24,26 @@ beforeAll(async () => {
   fixture = await consortium(4, 1, { parameters: { maxDifferences: 1 << 12 } });
 });
 
-/** Bank 3 is left out of a thin draft of three equal books, from which its own differs. */
+/** Bank 3 is left out of a partial draft of three equal datasets, from which its own differs. */
 function scene(own: Dataset) {
-  const desks = [ledger({}, 300), ledger({}, 300), ledger({}, 300), own].map((book, bank) =>
-    deskOf(fixture, bank, book),
+  const members = [ledger({}, 300), ledger({}, 300), ledger({}, 300), own].map((dataset, bank) =>
+    testBankOf(fixture, bank, dataset),
   );
-  const { read } = draftOf(fixture, desks, [0, 1, 2]);
-  const amendment = makeInclusionRequest(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
-  const { context } = desks[0]!;
-  const { sketch } = desks[OUT]!.context.own.keyed(read.newView.sketchKey);
+  const { read } = draftOf(fixture, members, [0, 1, 2]);
+  const request = makeInclusionRequest(members[OUT]!.context, read, members[OUT]!.commitment)!;
+  const { context } = members[0]!;
+  const { sketch } = members[OUT]!.context.own.keyed(read.newView.sketchKey);
   const formed = (count: number): boolean => {
-    const padded = { ...amendment, symbols: sketch.symbols(0, count) };
+    const padded = { ...request, symbols: sketch.symbols(0, count) };
     return decodeInclusionRequest(context, read, commonSketch(context, read), padded) !== null;
   };
-  return { read, amendment, formed, count: symbolCounts(amendment.symbols, true)!.length };
+  return { read, amendment: request, formed, count: symbolCounts(request.symbols, true)!.length };
 }
 
 const errors = (count: number): Record<number, number> =>
   Object.fromEntries(Array.from({ length: count }, (_, i) => [i, 1]));
 
-describe('the symbols of an amendment', () => {
+describe('the symbols of an inclusion request', () => {
   it('are as many as its few differences take, and a bank that pads them is not heeded', () => {
     for (const differing of [0, 1, 5, 20]) {
       const { formed, count } = scene(ledger(errors(differing), 300));
@@ -95,23 +95,23 @@ describe('the symbols of an amendment', () => {
   });
 
   it('are bounded in a draft by its table, for a bank that cannot judge them as well', () => {
-    const desks = [0, 1, 2, 3].map((bank) =>
-      deskOf(fixture, bank, ledger(bank === OUT ? { 3: 7 } : {}, 300)),
+    const members = [0, 1, 2, 3].map((bank) =>
+      testBankOf(fixture, bank, ledger(bank === OUT ? { 3: 7 } : {}, 300)),
     );
-    const { read } = draftOf(fixture, desks, [0, 1, 2]);
-    const amendment = makeInclusionRequest(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
-    const { read: again } = draftOf(fixture, desks, [0, 1, 2, 3], 1);
+    const { read } = draftOf(fixture, members, [0, 1, 2]);
+    const request = makeInclusionRequest(members[OUT]!.context, read, members[OUT]!.commitment)!;
+    const { read: again } = draftOf(fixture, members, [0, 1, 2, 3], 1);
     const amended = {
       ...again,
       draft: { ...again.draft, header: { ...again.draft.header, includedByRequest: [OUT] } },
     };
     const bounded = (change: object): boolean =>
-      areInclusionRequestsBounded(amended, [{ ...amendment, ...change }]);
+      areInclusionRequestsBounded(amended, [{ ...request, ...change }]);
     expect(bounded({})).toBe(true);
     expect(bounded({ symbols: new Uint8Array(40 * symbolsForBound(1)) })).toBe(false);
     expect(bounded({ rows: new Array(302).fill(new Uint8Array(24)) })).toBe(false);
     expect(areInclusionRequestsBounded(amended, [])).toBe(false);
-    expect(areInclusionRequestsBounded(again, [amendment])).toBe(
+    expect(areInclusionRequestsBounded(again, [request])).toBe(
       again.draft.header.includedByRequest.length === 1,
     );
   });

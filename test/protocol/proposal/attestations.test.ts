@@ -11,7 +11,7 @@ import {
 import type { DraftHeader } from '../../../src/protocol/proposal/draft.js';
 import { agreedFrom, agreedUnanimously, type Holding } from '../../../src/protocol/proposal/draft.js';
 import type { VoteMessage } from '../../../src/protocol/wire/messages.js';
-import { attestation, type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
+import { attestation, draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 
 const N = 7;
@@ -21,8 +21,8 @@ let header: DraftHeader;
 let full: Holding[];
 beforeAll(async () => {
   fixture = await consortium(N, 2);
-  const desks: Desk[] = fixture.secrets.map((_, bank) => deskOf(fixture, bank));
-  header = draftOf(fixture, desks, C).read.draft.header;
+  const members: TestBank[] = fixture.secrets.map((_, bank) => testBankOf(fixture, bank));
+  header = draftOf(fixture, members, C).read.draft.header;
   full = C.map((dealer) => ({ dealer, root: new Uint8Array(32).fill(dealer) }));
 });
 
@@ -48,7 +48,7 @@ function bundle(): Attestations {
 }
 
 describe('attestations that are alike', () => {
-  it('are a prepare certificate that anybody takes, once all of C attested and not before', () => {
+  it('are a prepare certificate that anybody takes, once all inputs attested and not before', () => {
     const votes = tally();
     for (const bank of C) {
       expect(votes.certify()).toBeNull();
@@ -130,7 +130,7 @@ describe('attestations that differ', () => {
     expect(verifyAttestations(elsewhere.manifest, elsewhere.suite, header, bundle())).toBeNull();
   });
 
-  it('by fewer inputs than a quorum are refused: f liars could attest a draft of their own', () => {
+  it('by fewer inputs than a quorum are refused: f Byzantine banks could attest a draft of their own', () => {
     for (const inputs of [
       [0, 1],
       [0, 1, 2, 4],
@@ -144,7 +144,7 @@ describe('attestations that differ', () => {
     }
   });
 
-  it('fit into one proposal though f liars list a root of their own for every dealer, in the largest consortium', () => {
+  it('fit into one proposal though f Byzantine banks list a root of their own for every dealer, in the largest consortium', () => {
     const banks = 256;
     const faults = 85;
     const pairs = Array.from({ length: banks * (faults + 1) }, (_, i) => ({

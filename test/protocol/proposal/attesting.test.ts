@@ -14,7 +14,7 @@ import { DraftStore } from '../../../src/protocol/proposal/draft-store.js';
 import { makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.js';
 import { ACKNOWLEDGE_TIMER, AWAIT_TIMER } from '../../../src/protocol/proposal/waits.js';
 import type { InclusionRequest, Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { acknowledgement, attestation, type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
+import { acknowledgement, attestation, draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, ledger } from '../fixtures/network.js';
 
 const LEADER = 0;
@@ -25,10 +25,10 @@ beforeAll(async () => {
   dealing = await consortium(4, 1);
 });
 
-/** One bank's attesting in view 0, with everybody's desks around it. */
+/** One bank's attesting in view 0, with everybody's contexts around it. */
 function scene(fixture: Fixture, bank: number) {
-  const desks: Desk[] = [0, 1, 2, 3].map((each) => deskOf(fixture, each, ledger()));
-  const { context, commitment } = desks[bank]!;
+  const members: TestBank[] = [0, 1, 2, 3].map((each) => testBankOf(fixture, each, ledger()));
+  const { context, commitment } = members[bank]!;
   const votes: CheckedProposal<readonly Holding[]>[] = [];
   let lock: QuorumCertificate | null = null;
   let allowed = true;
@@ -42,27 +42,27 @@ function scene(fixture: Fixture, bank: number) {
     },
   };
   const slices = new SliceStore(context);
-  const attesting = new Attester(context, consensus, new DraftStore(), slices, 0);
+  const attester = new Attester(context, consensus, new DraftStore(), slices, 0);
   return {
-    desks,
-    attesting,
+    desks: members,
+    attesting: attester,
     votes,
     slots: () => votes.map(({ ballot }) => ballot.slot.index),
-    see(index: number, inputs: readonly number[], amendments: readonly InclusionRequest[] = []) {
-      const { read, forward } = draftOf(fixture, desks, inputs, index, amendments);
-      attesting.onDraft(read, forward, commitment);
+    see(index: number, inputs: readonly number[], requests: readonly InclusionRequest[] = []) {
+      const { read, forward } = draftOf(fixture, members, inputs, index, requests);
+      attester.onDraft(read, forward, commitment);
       return read;
     },
-    amends(index: number, of: readonly number[], whose = 3) {
-      const { read } = draftOf(fixture, desks, of, index);
-      return makeInclusionRequest(desks[whose]!.context, read, desks[whose]!.commitment)!;
+    requestOf(index: number, of: readonly number[], whose = 3) {
+      const { read } = draftOf(fixture, members, of, index);
+      return makeInclusionRequest(members[whose]!.context, read, members[whose]!.commitment)!;
     },
     forbid(certificate: QuorumCertificate | null) {
       allowed = false;
       lock = certificate;
     },
     sent: <T extends Message['type']>(type: T): (MessageOf<T> & { readonly to: number })[] =>
-      desks[bank]!.sent().flatMap(({ to, message: each }) =>
+      members[bank]!.sent().flatMap(({ to, message: each }) =>
         each.type === type ? [{ ...(each as MessageOf<T>), to }] : [],
       ),
   };
@@ -81,7 +81,7 @@ describe('a bank with a draft that it found right', () => {
   });
 
   it('waits for slices, shows the draft to who has not dealt, waits again, and attests with what it has', () => {
-    const { see, attesting, votes, sent } = scene(dealing, 1);
+    const { see, attesting: attester, votes, sent } = scene(dealing, 1);
     see(0, ALL);
     expect(votes).toEqual([]);
     expect(
@@ -89,36 +89,36 @@ describe('a bank with a draft that it found right', () => {
         .map(({ to }) => to)
         .sort(),
     ).toEqual(ALL);
-    attesting.onTimer(SLICES_TIMER);
+    attester.onTimer(SLICES_TIMER);
     expect(votes).toEqual([]);
     expect(
       sent('forward')
         .map(({ to }) => to)
         .sort(),
     ).toEqual(ALL); // its own slices loop back later
-    attesting.onTimer(SLICES_TIMER);
+    attester.onTimer(SLICES_TIMER);
     expect(votes).toHaveLength(1);
     expect(votes[0]!.attachment).toEqual([]);
   });
 
-  it('waits for the banks that a thin draft leaves out, and then attests', () => {
-    const { see, attesting, slots } = scene(bare, 1);
+  it('waits for the banks that a partial draft leaves out, and then attests', () => {
+    const { see, attesting: attester, slots } = scene(bare, 1);
     see(0, THREE);
     expect(slots()).toEqual([]);
-    attesting.onTimer(INCLUSION_TIMER);
+    attester.onTimer(INCLUSION_TIMER);
     expect(slots()).toEqual([0]);
   });
 
-  it('refuses, once, a thin draft that wrongly leaves a bank out, and shows the leader why', () => {
-    const { see, attesting, slots, sent, amends } = scene(bare, 1);
+  it('refuses, once, a partial draft that wrongly leaves a bank out, and shows the leader why', () => {
+    const { see, attesting: attester, slots, sent, requestOf: amends } = scene(bare, 1);
     see(0, THREE);
-    const amendment = amends(0, THREE);
-    attesting.onInclusionRequest(amendment);
-    for (let i = 0; i < 3; i++) attesting.onTimer(INCLUSION_TIMER);
+    const request = amends(0, THREE);
+    attester.onInclusionRequest(request);
+    for (let i = 0; i < 3; i++) attester.onTimer(INCLUSION_TIMER);
     expect(slots()).toEqual([]);
     const refusals = sent('refusal');
     expect(refusals).toHaveLength(1);
-    expect(refusals[0]).toMatchObject({ to: LEADER, inclusionRequests: [amendment], certificate: null });
+    expect(refusals[0]).toMatchObject({ to: LEADER, inclusionRequests: [request], certificate: null });
   });
 
   it('shows the leader the certificate that its vote would contradict', () => {
@@ -138,61 +138,61 @@ describe('a bank with a draft that it found right', () => {
   });
 
   it('does not go back to a draft of an earlier slot that comes late', () => {
-    const { see, attesting, slots } = scene(bare, 1);
+    const { see, attesting: attester, slots } = scene(bare, 1);
     const later = see(1, THREE);
     see(0, ALL);
     expect(slots()).toEqual([]);
-    expect(attesting.decoded).toBe(later);
-    attesting.onTimer(INCLUSION_TIMER);
+    expect(attester.decoded).toBe(later);
+    attester.onTimer(INCLUSION_TIMER);
     expect(slots()).toEqual([1]);
   });
 });
 
-describe('a bank that a draft takes in by its amendment', () => {
-  const acknowledged = (desk: ReturnType<typeof scene>) =>
-    desk
+describe('a bank that a draft takes in by its inclusion request', () => {
+  const acknowledged = (member: ReturnType<typeof scene>) =>
+    member
       .sent('acknowledgement')
       .map(({ to, bank, slot, holdings }) => [to, bank, slot.index, holdings.length]);
 
   it('does not attest it: deals, shows it to who has not dealt, and two delays later says what it holds, to everybody', () => {
-    const desk = scene(dealing, 3);
-    desk.see(1, ALL, [desk.amends(0, THREE)]);
-    const sent = desk.desks[3]!.sent();
+    const member = scene(dealing, 3);
+    member.see(1, ALL, [member.requestOf(0, THREE)]);
+    const sent = member.desks[3]!.sent();
     const to = (type: string) => sent.filter(({ message }) => message.type === type).map((each) => each.to);
     expect(to('slices').sort()).toEqual(ALL);
     expect(to('forward').sort()).toEqual(ALL); // its own slices loop back later
-    desk.attesting.onTimer(`${ACKNOWLEDGE_TIMER}1`);
-    expect(acknowledged(desk).sort()).toEqual(ALL.map((each) => [each, 3, 1, 0]));
-    expect(desk.votes).toEqual([]);
-    desk.attesting.onTimer(`${ACKNOWLEDGE_TIMER}1`);
-    expect(acknowledged(desk)).toEqual([]);
+    member.attesting.onTimer(`${ACKNOWLEDGE_TIMER}1`);
+    expect(acknowledged(member).sort()).toEqual(ALL.map((each) => [each, 3, 1, 0]));
+    expect(member.votes).toEqual([]);
+    member.attesting.onTimer(`${ACKNOWLEDGE_TIMER}1`);
+    expect(acknowledged(member)).toEqual([]);
   });
 
   it('owes this to every draft, also of a slot before one that it has attested', () => {
-    const desk = scene(dealing, 3);
-    desk.see(4, ALL);
-    for (let i = 0; i < 2; i++) desk.attesting.onTimer(SLICES_TIMER);
-    expect(desk.slots()).toEqual([4]);
-    desk.see(1, ALL, [desk.amends(0, THREE)]);
-    desk.desks[3]!.sent();
-    desk.attesting.onTimer(`${ACKNOWLEDGE_TIMER}1`);
-    expect(acknowledged(desk)).toHaveLength(4);
+    const member = scene(dealing, 3);
+    member.see(4, ALL);
+    for (let i = 0; i < 2; i++) member.attesting.onTimer(SLICES_TIMER);
+    expect(member.slots()).toEqual([4]);
+    member.see(1, ALL, [member.requestOf(0, THREE)]);
+    member.desks[3]!.sent();
+    member.attesting.onTimer(`${ACKNOWLEDGE_TIMER}1`);
+    expect(acknowledged(member)).toHaveLength(4);
   });
 
   it('says nothing when nothing is dealt', () => {
-    const desk = scene(bare, 3);
-    desk.see(1, ALL, [desk.amends(0, THREE)]);
-    desk.attesting.onTimer(`${ACKNOWLEDGE_TIMER}1`);
-    expect(acknowledged(desk)).toEqual([]);
+    const member = scene(bare, 3);
+    member.see(1, ALL, [member.requestOf(0, THREE)]);
+    member.attesting.onTimer(`${ACKNOWLEDGE_TIMER}1`);
+    expect(acknowledged(member)).toEqual([]);
   });
 });
 
-describe('a proposal of W', () => {
+describe('a proposal of the agreed slices', () => {
   /** Bank 1 votes on what is dealt under a draft that takes bank 3 in, of which bank 2 holds less than the others. */
   function proposed(acknowledging: readonly number[]) {
-    const desk = scene(dealing, 1);
-    const amendments = [desk.amends(0, THREE)];
-    const read = desk.see(1, ALL, amendments);
+    const member = scene(dealing, 1);
+    const requests = [member.requestOf(0, THREE)];
+    const read = member.see(1, ALL, requests);
     const { header } = read.draft;
     const root = new Uint8Array(32).fill(1);
     const said = acknowledging.map((bank) => acknowledgement(dealing, bank, header, [{ dealer: 3, root }]));
@@ -204,12 +204,12 @@ describe('a proposal of W', () => {
     const value = agreedValue(read.digest, agreed);
     const slot = { view: 0, index: 2 };
     const message = { type: 'proposal', slot, header, attestations, signature: new Uint8Array(64) } as const;
-    desk.attesting.onProposal(message, value);
-    const voted = () => desk.votes.filter(({ ballot }) => ballot.electorate === null).length;
-    return { ...desk, read, agreed, voted, said: acknowledgement(dealing, 3, header) };
+    member.attesting.onProposal(message, value);
+    const voted = () => member.votes.filter(({ ballot }) => ballot.electorate === null).length;
+    return { ...member, read, agreed, voted, said: acknowledgement(dealing, 3, header) };
   }
 
-  it('that has the acknowledgement of everybody taken in gets a vote at once, and W counts it', () => {
+  it('that has the acknowledgement of everybody taken in gets a vote at once, and the proposal counts it', () => {
     const { voted, agreed, slots } = proposed([3]);
     expect(voted()).toBe(1);
     expect(slots()).toEqual([2]);
@@ -217,24 +217,24 @@ describe('a proposal of W', () => {
   });
 
   it('that lacks one waits for it, four delays at most', () => {
-    const { voted, attesting, agreed, read } = proposed([]);
+    const { voted, attesting: attester, agreed, read } = proposed([]);
     expect(agreed.holdings).toEqual([]);
     expect(voted()).toBe(0);
-    attesting.onTimer(`${AWAIT_TIMER}${toHex(read.digest)}/0`);
+    attester.onTimer(`${AWAIT_TIMER}${toHex(read.digest)}/0`);
     expect(voted()).toBe(1);
   });
 
   it('that lacks one which comes in time is refused with it, to the leader, and gets no vote later', () => {
-    const { voted, attesting, said, sent, read } = proposed([]);
-    expect(attesting.onAcknowledgement(said)).toBeNull();
+    const { voted, attesting: attester, said, sent, read } = proposed([]);
+    expect(attester.onAcknowledgement(said)).toBeNull();
     const refusals = sent('refusal');
     expect(refusals).toMatchObject([{ to: LEADER, slot: { index: 2 }, acknowledgements: [said] }]);
-    attesting.onTimer(`${AWAIT_TIMER}${toHex(read.digest)}/0`);
+    attester.onTimer(`${AWAIT_TIMER}${toHex(read.digest)}/0`);
     expect(voted()).toBe(0);
   });
 
   it('is not held up by what is no acknowledgement of the draft', () => {
-    const { voted, attesting, said, read, desks } = proposed([]);
+    const { voted, attesting: attester, said, read, desks: members } = proposed([]);
     const signed = (change: object) => {
       const changed = { ...said, ...change };
       return { ...changed, signature: dealing.sign(changed.bank, acknowledgementStatement(changed)) };
@@ -254,20 +254,20 @@ describe('a proposal of W', () => {
       ['acknowledgement-invalid', signed({ holdings: [{ dealer: 9, root }] })],
       [null, signed({ draft: root, slot: { view: 0, index: 3 } })],
     ] as const;
-    for (const [code, each] of bad) expect(attesting.onAcknowledgement(each)).toBe(code);
-    attesting.onTimer(`${AWAIT_TIMER}${toHex(read.digest)}/0`);
+    for (const [code, each] of bad) expect(attester.onAcknowledgement(each)).toBe(code);
+    attester.onTimer(`${AWAIT_TIMER}${toHex(read.digest)}/0`);
     expect(voted()).toBe(1);
-    expect(desks[1]!.evidence.every(({ accused }) => accused === 3)).toBe(true);
+    expect(members[1]!.evidence.every(({ accused }) => accused === 3)).toBe(true);
   });
 
   it('counts an acknowledgement that came before the draft', () => {
-    const desk = scene(dealing, 1);
-    const amendments = [desk.amends(0, THREE)];
-    const { read } = draftOf(dealing, desk.desks, ALL, 1, amendments);
+    const member = scene(dealing, 1);
+    const requests = [member.requestOf(0, THREE)];
+    const { read } = draftOf(dealing, member.desks, ALL, 1, requests);
     const said = acknowledgement(dealing, 3, read.draft.header);
-    expect(desk.attesting.onAcknowledgement(said)).toBeNull();
-    expect(desk.attesting.acknowledgements.received(read.draft.header)).toEqual([]);
-    desk.see(1, ALL, amendments);
-    expect(desk.attesting.acknowledgements.received(read.draft.header)).toEqual([said]);
+    expect(member.attesting.onAcknowledgement(said)).toBeNull();
+    expect(member.attesting.acknowledgements.received(read.draft.header)).toEqual([]);
+    member.see(1, ALL, requests);
+    expect(member.attesting.acknowledgements.received(read.draft.header)).toEqual([said]);
   });
 });

@@ -83,7 +83,7 @@ function answers(alter: (draft: DraftProposal) => DraftProposal): { codes: Set<s
 }
 
 describe('a conflict table', () => {
-  it('cannot be filled by f liars that differ as much as an input may, however many banks there are', () => {
+  it('cannot be filled by f Byzantine banks that differ as much as an input may, however many banks there are', () => {
     for (let banks = 1; banks <= 256; banks++) {
       const manifest = { faults: maxFaults(banks), parameters: DEFAULT_PARAMETERS };
       expect(manifest.faults * differenceLimit(manifest)).toBeLessThan(maxTableRows(manifest));
@@ -226,7 +226,7 @@ describe('a draft', () => {
     expect(net.sealed([0, 1, 2, 3])).toBe(true);
     const drafts = net.letters('draft').filter(({ to }) => to === mute);
     expect(drafts.map(({ message }) => message.draft.header.inputs)).toEqual([[0, 1, 2, 3]]);
-    // What it signed before stands in for its attestation, in the proposal of W.
+    // What it signed before stands in for its attestation, in the proposal of the agreed slices.
     const [proposal] = net.letters('proposal');
     expect(proposal!.message.attestations.nonAttesters.map(({ bank }) => bank)).toEqual([mute]);
     expect(net.output(leader, 'sealed')[0]!.inputs).toEqual([0, 1, 2, 3]);

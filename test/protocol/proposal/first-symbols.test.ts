@@ -10,7 +10,7 @@ beforeAll(async () => {
   four = await consortium(4, 1, { parameters: { statistics: 'none' } });
 });
 
-/** Books of 2,400 records, in each of which so many others are wrong. */
+/** Datasets of 2,400 records, in each of which so many others are wrong. */
 const books = (wrong: number): Dataset[] =>
   others(four).map((bank) =>
     ledger(Object.fromEntries(Array.from({ length: wrong }, (_, i) => [4 * i + bank, 1])), 2400),

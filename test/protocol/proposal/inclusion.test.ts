@@ -6,14 +6,14 @@ import type { DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.
 import { InclusionTracker, makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.js';
 import type { InclusionRequest } from '../../../src/protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../src/protocol/wire/statements.js';
-import { type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
+import { draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, ledger } from '../fixtures/network.js';
 
 const N = 7;
 const X = 6;
 const WITHOUT = [0, 1, 2, 3, 4, 5];
 const WITH = [0, 1, 2, 3, 4, 5, 6];
-let fixture: Fixture; // n = 7, f = 2, q = 5: all but seven inputs are thin
+let fixture: Fixture; // n = 7, f = 2, q = 5: all but seven inputs are partial
 beforeAll(async () => {
   fixture = await consortium(N, 2);
 });
@@ -22,10 +22,10 @@ const bookOf = (bank: number): Dataset => ledger({ [bank]: 7 });
 
 /** Bank 0 judges; bank X is left out of the draft of slot 0. */
 function scene(faults: Partial<Record<number, Dataset>> = {}) {
-  const desks: Desk[] = WITH.map((bank) => deskOf(fixture, bank, faults[bank] ?? bookOf(bank)));
-  const judge = desks[0]!;
+  const members: TestBank[] = WITH.map((bank) => testBankOf(fixture, bank, faults[bank] ?? bookOf(bank)));
+  const judge = members[0]!;
   const inclusion = new InclusionTracker(judge.context);
-  const draft = (index: number, inputs: readonly number[]) => draftOf(fixture, desks, inputs, index);
+  const draft = (index: number, inputs: readonly number[]) => draftOf(fixture, members, inputs, index);
   const see = (index: number, inputs: readonly number[]): DecodedDraft => {
     const { read, forward } = draft(index, inputs);
     inclusion.forward(read, forward);
@@ -33,34 +33,33 @@ function scene(faults: Partial<Record<number, Dataset>> = {}) {
     return read;
   };
   /** What X says to the draft of a slot that leaves it out. */
-  const amends = (index: number, inputs = WITHOUT): InclusionRequest => {
+  const requestOf = (index: number, inputs = WITHOUT): InclusionRequest => {
     const { read } = draft(index, inputs);
-    return makeInclusionRequest(desks[X]!.context, read, desks[X]!.commitment)!;
+    return makeInclusionRequest(members[X]!.context, read, members[X]!.commitment)!;
   };
-  const resigned = (amendment: InclusionRequest): InclusionRequest => ({
-    ...amendment,
-    signature: fixture.sign(amendment.commitment.bank, inclusionRequestStatement(amendment)),
+  const resigned = (request: InclusionRequest): InclusionRequest => ({
+    ...request,
+    signature: fixture.sign(request.commitment.bank, inclusionRequestStatement(request)),
   });
-  const wronged = (): number[] =>
-    inclusion.wronglyLeftOut().map(({ request: amendment }) => amendment.commitment.bank);
-  return { desks, judge, inclusion, draft, see, amends, resigned, wronged };
+  const wronged = (): number[] => inclusion.wronglyLeftOut().map(({ request }) => request.commitment.bank);
+  return { desks: members, judge, inclusion, draft, see, amends: requestOf, resigned, wronged };
 }
 
-describe('a bank that a thin draft leaves out', () => {
-  it('is shown the draft, and is wrongly left out once its amendment of it is here', () => {
-    const { judge, inclusion, see, amends, wronged } = scene();
-    expect(inclusion.onRequest(amends(0))).toBeNull();
+describe('a bank that a partial draft leaves out', () => {
+  it('is shown the draft, and is wrongly left out once its inclusion request of it is here', () => {
+    const { judge, inclusion, see, amends: requestOf, wronged } = scene();
+    expect(inclusion.onRequest(requestOf(0))).toBeNull();
     see(0, WITHOUT);
     const shown = judge.sent().filter(({ message }) => message.type === 'forward');
     expect(shown.map(({ to }) => to)).toEqual([X]);
     expect(wronged()).toEqual([]); // one that came before the draft is not kept: it comes again
-    expect(inclusion.onRequest(amends(0))).toBeNull();
+    expect(inclusion.onRequest(requestOf(0))).toBeNull();
     expect(wronged()).toEqual([X]);
   });
 
   it('answers whoever shows it a draft, once a slot and always the same, whatever slot it has seen before', () => {
-    const { desks, draft } = scene();
-    const { context, commitment } = desks[X]!;
+    const { desks: members, draft } = scene();
+    const { context, commitment } = members[X]!;
     const own = new InclusionTracker(context);
     const signatures = new Set<string>();
     for (const [index, from] of [
@@ -72,7 +71,7 @@ describe('a bank that a thin draft leaves out', () => {
       [3, 1],
     ] as const) {
       own.answer(from, draft(index, WITHOUT).read, commitment);
-      for (const { to, message } of desks[X]!.sent()) {
+      for (const { to, message } of members[X]!.sent()) {
         if (message.type !== 'inclusion-request') continue;
         expect([to, message.slot.index]).toEqual([from, index]);
         signatures.add(`${index}/${from}/${toHex(message.signature)}`);
@@ -83,47 +82,47 @@ describe('a bank that a thin draft leaves out', () => {
   });
 
   it('answers nobody about a draft that has it, or has enough without it', async () => {
-    const { desks, draft } = scene();
-    new InclusionTracker(desks[X]!.context).answer(0, draft(0, WITH).read, desks[X]!.commitment);
-    expect(desks[X]!.sent()).toEqual([]);
+    const { desks: members, draft } = scene();
+    new InclusionTracker(members[X]!.context).answer(0, draft(0, WITH).read, members[X]!.commitment);
+    expect(members[X]!.sent()).toEqual([]);
   });
 
   it('is nobody whom a draft with enough inputs leaves out', async () => {
-    const ten = await consortium(10, 1); // q = 6, thin below 7
-    const desks = Array.from({ length: 10 }, (_, bank) => deskOf(ten, bank, ledger()));
-    for (const [inputs, thin] of [
+    const ten = await consortium(10, 1); // q = 6, partial below 7
+    const members = Array.from({ length: 10 }, (_, bank) => testBankOf(ten, bank, ledger()));
+    for (const [inputs, partial] of [
       [[0, 1, 2, 3, 4, 5], true],
       [[0, 1, 2, 3, 4, 5, 6], false],
     ] as const) {
-      const { read, forward } = draftOf(ten, desks, inputs, thin ? 0 : 1);
-      const inclusion = new InclusionTracker(desks[0]!.context);
+      const { read, forward } = draftOf(ten, members, inputs, partial ? 0 : 1);
+      const inclusion = new InclusionTracker(members[0]!.context);
       inclusion.forward(read, forward);
       inclusion.expect(read);
-      expect(desks[0]!.sent().some(({ message }) => message.type === 'forward')).toBe(thin);
-      inclusion.onRequest(makeInclusionRequest(desks[9]!.context, read, desks[9]!.commitment)!);
-      expect(inclusion.wronglyLeftOut().map(({ request: amendment }) => amendment.commitment.bank)).toEqual(
-        thin ? [9] : [],
+      expect(members[0]!.sent().some(({ message }) => message.type === 'forward')).toBe(partial);
+      inclusion.onRequest(makeInclusionRequest(members[9]!.context, read, members[9]!.commitment)!);
+      expect(inclusion.wronglyLeftOut().map(({ request }) => request.commitment.bank)).toEqual(
+        partial ? [9] : [],
       );
     }
   });
 
   it('is not wrongly left out of a draft of another slot than it speaks of', () => {
-    const { inclusion, see, amends, wronged } = scene();
+    const { inclusion, see, amends: requestOf, wronged } = scene();
     see(1, WITHOUT);
-    inclusion.onRequest(amends(0));
+    inclusion.onRequest(requestOf(0));
     expect(wronged()).toEqual([]);
-    inclusion.onRequest(amends(1));
+    inclusion.onRequest(requestOf(1));
     expect(wronged()).toEqual([X]);
     see(2, WITHOUT);
     expect(wronged()).toEqual([]);
   });
 });
 
-describe('an amendment', () => {
+describe('an inclusion request', () => {
   it('is refused unless its bank signed all of it, for this epoch', () => {
-    const { desks, inclusion, see, amends, resigned, wronged } = scene();
+    const { desks: members, inclusion, see, amends: requestOf, resigned, wronged } = scene();
     see(0, WITHOUT);
-    const good = amends(0);
+    const good = requestOf(0);
     const recommitted = (change: object): InclusionRequest => {
       const commitment = { ...good.commitment, ...change };
       return {
@@ -141,8 +140,8 @@ describe('an amendment', () => {
       { ...good, signature: new Uint8Array(64) },
       { ...good, signature: fixture.sign(5, inclusionRequestStatement(good)) },
     ];
-    for (const amendment of bad) expect(inclusion.onRequest(amendment)).toBe('inclusion-request-invalid');
-    for (const bank of [0, 5]) inclusion.onRequest({ ...good, commitment: desks[bank]!.commitment });
+    for (const request of bad) expect(inclusion.onRequest(request)).toBe('inclusion-request-invalid');
+    for (const bank of [0, 5]) inclusion.onRequest({ ...good, commitment: members[bank]!.commitment });
     inclusion.onRequest({ ...good, slot: { view: 0, index: 1 } });
     expect(wronged()).toEqual([]);
     expect(inclusion.onRequest(resigned(good))).toBeNull();
@@ -150,9 +149,9 @@ describe('an amendment', () => {
   });
 
   it('that is not well-formed wrongs nobody, and two of one slot prove their bank faulty', () => {
-    const { judge, inclusion, see, amends, resigned, wronged } = scene();
+    const { judge, inclusion, see, amends: requestOf, resigned, wronged } = scene();
     see(0, WITHOUT);
-    const good = amends(0);
+    const good = requestOf(0);
     const cut = resigned({ ...good, symbols: good.symbols.subarray(0, 64) });
     expect(inclusion.onRequest(cut)).toBe('inclusion-request-malformed');
     expect(wronged()).toEqual([]);
@@ -161,11 +160,11 @@ describe('an amendment', () => {
     expect(judge.evidence.map(({ accused }) => accused)).toEqual([X]);
   });
 
-  it('with another Commitment than the bank made proves it faulty', () => {
-    const { judge, inclusion, see, amends } = scene();
+  it('with another commitment than the bank made proves it faulty', () => {
+    const { judge, inclusion, see, amends: requestOf } = scene();
     see(0, WITHOUT);
-    inclusion.onRequest(amends(0));
-    const other = deskOf(fixture, X, ledger({ 9: 9 }));
+    inclusion.onRequest(requestOf(0));
+    const other = testBankOf(fixture, X, ledger({ 9: 9 }));
     const { read } = draftOf(fixture, scene().desks, WITHOUT, 1);
     see(1, WITHOUT);
     expect(inclusion.onRequest(makeInclusionRequest(other.context, read, other.commitment)!)).toBeNull();
@@ -173,36 +172,36 @@ describe('an amendment', () => {
   });
 });
 
-describe('a draft that takes a bank in by its amendment', () => {
-  it('is shown to the bank, and fits with that amendment and no other', () => {
-    const { desks, judge, inclusion, amends, resigned } = scene();
-    const good = amends(0);
-    const { read, forward } = draftOf(fixture, desks, WITH, 1, [good]);
+describe('a draft that takes a bank in by its inclusion request', () => {
+  it('is shown to the bank, and fits with that inclusion request and no other', () => {
+    const { desks: members, judge, inclusion, amends: requestOf, resigned } = scene();
+    const good = requestOf(0);
+    const { read, forward } = draftOf(fixture, members, WITH, 1, [good]);
     inclusion.forward(read, forward);
     expect(judge.sent().map(({ to, message }) => [to, message.type])).toEqual([[X, 'forward']]);
     expect(inclusion.matchesRequests(read, [good])).toBe(true);
-    const other = deskOf(fixture, X, ledger({ 9: 9 }));
-    const { read: first } = draftOf(fixture, desks, WITHOUT, 0);
+    const other = testBankOf(fixture, X, ledger({ 9: 9 }));
+    const { read: first } = draftOf(fixture, members, WITHOUT, 0);
     const bad: Record<string, readonly InclusionRequest[]> = {
       none: [],
       'one too many': [good, good],
       'of other records': [makeInclusionRequest(other.context, first, other.commitment)!],
       'with the Commitment of other records': [resigned({ ...good, commitment: other.commitment })],
-      'of another bank': [{ ...good, commitment: desks[5]!.commitment }],
+      'of another bank': [{ ...good, commitment: members[5]!.commitment }],
       unsigned: [{ ...good, signature: new Uint8Array(64) }],
       'of another view': [resigned({ ...good, slot: { view: 1, index: 0 } })],
       'of another epoch': [resigned({ ...good, epoch: 1 })],
       'with too few symbols': [resigned({ ...good, symbols: good.symbols.subarray(0, 64) })],
     };
-    for (const [what, amendments] of Object.entries(bad))
-      expect(inclusion.matchesRequests(read, amendments), what).toBe(false);
+    for (const [what, requests] of Object.entries(bad))
+      expect(inclusion.matchesRequests(read, requests), what).toBe(false);
   });
 
-  it('fits in later slots with the same amendment, with rows that came since and without rows that went', () => {
-    const { desks, inclusion, amends } = scene();
-    const good = amends(0, [0, 1, 2, 3, 4]);
+  it('fits in later slots with the same inclusion request, with rows that came since and without rows that went', () => {
+    const { desks: members, inclusion, amends: requestOf } = scene();
+    const good = requestOf(0, [0, 1, 2, 3, 4]);
     for (const inputs of [WITH, [0, 1, 2, 3, 6], [1, 2, 3, 4, 5, 6]]) {
-      const { read } = draftOf(fixture, desks, inputs, 3, [good]);
+      const { read } = draftOf(fixture, members, inputs, 3, [good]);
       expect(inclusion.matchesRequests(read, [good]), `${inputs}`).toBe(inputs.includes(0));
     }
   });

@@ -4,7 +4,7 @@ import { newViewStatement, seedVrfInput } from '../../../src/protocol/proposal/n
 import { consortium, Net, others } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 
-it('a leader that sends two different Opens is proven faulty once a bank sees both', async () => {
+it('a leader that sends two different new-view messages is proven faulty once a bank sees both', async () => {
   const fixture = await consortium(4, 1);
   const leader = new Net(fixture).leader(0);
   const [victim] = others(fixture, leader);

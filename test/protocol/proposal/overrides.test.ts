@@ -23,13 +23,13 @@ const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { manifest, suite, secrets } = fixture;
 const terms = { until: 3, salt: new Uint8Array(32).fill(7) };
 const of = (...cells: (string | null)[]) => ({ cells, exists: true, reason: 'other' });
-const signed = (register: OverrideSet, last: OverrideSet | null = null, under = manifest) =>
+const signed = (overrideSet: OverrideSet, last: OverrideSet | null = null, under = manifest) =>
   [0, 1].reduce(
     (each, bank) =>
       signOverrideSet(under, last, each, bank, (digest) =>
         suite.identity.sign(secrets[bank]!.identity, digest),
       ),
-    register,
+    overrideSet,
   );
 
 describe('overrides', () => {
@@ -44,7 +44,7 @@ describe('overrides', () => {
         ...of(String(key), '9', key === 6 ? null : 'by people'),
         exists: key !== 5,
       }));
-      const register = signed(nextOverrideSet(manifest, null, { ...terms, add }));
+      const overrideSet = signed(nextOverrideSet(manifest, null, { ...terms, add }));
       const net: Net = new Net(fixture, {
         delay: ({ from, message }) =>
           how !== 'as an input' && from === net.leader(3) && message.type === 'commitment' ? null : 100,
@@ -54,7 +54,11 @@ describe('overrides', () => {
           LEDGER,
           amounts.flatMap((row, key) => (row[bank] === '-' ? [] : [[BigInt(key), BigInt(row[bank]!), 'n']])),
         );
-        net.input(bank, { type: 'start', dataset, overrideSets: bank === net.leader(3) ? [register] : [] });
+        net.input(bank, {
+          type: 'start',
+          dataset,
+          overrideSets: bank === net.leader(3) ? [overrideSet] : [],
+        });
       }
       net.run();
       for (const bank of secrets.keys()) {
@@ -80,7 +84,7 @@ describe('overrides', () => {
           expect(shown).not.toContain(toHex(secret));
       }
 
-      // Receipts tell what people decided from what the books did.
+      // Receipts tell what people decided from what the datasets did.
       const { outcome, seal } = net.output(0, 'sealed')[0]!;
       const issuer = new ReceiptIssuer(
         { manifest, seal, rows: outcome!.rows, tree: outcome!.tree! },
@@ -103,12 +107,12 @@ describe('overrides', () => {
   it('are not signed where a number comes back, a key has two, or a value is none', () => {
     const first = nextOverrideSet(manifest, null, { ...terms, add: [of('1', '9', null)] });
     const reversal = nextOverrideSet(manifest, first, { ...terms, reverse: [1] });
-    const edition = {
+    const version = {
       ...nextOverrideSet(manifest, reversal, terms).version,
       standing: [1],
       contents: first.version.contents,
     };
-    expect(() => signed({ ...first, version: edition }, reversal)).toThrow('does not follow');
+    expect(() => signed({ ...first, version: version }, reversal)).toThrow('does not follow');
     expect(() => nextOverrideSet(manifest, first, { ...terms, add: [of('1', '8', null)] })).toThrow(
       'two overrides',
     );
@@ -128,11 +132,11 @@ describe('overrides', () => {
       encode(schemaCodec, buildSchema({ ...LEDGER, breaks: { reasons: ['other'], overrideBanks: 3 } })),
     );
     const strict = (await consortium(4, 1, { schema })).manifest;
-    const { version: edition } = signed(nextOverrideSet(strict, null, terms), null, strict);
+    const { version } = signed(nextOverrideSet(strict, null, terms), null, strict);
     expect([
-      isCertified(strict, suite, edition, 2),
-      isCertified(strict, suite, edition),
-      isCertified(manifest, suite, edition),
+      isCertified(strict, suite, version, 2),
+      isCertified(strict, suite, version),
+      isCertified(manifest, suite, version),
     ]).toEqual([true, false, false]);
     for (const reasons of [[], ['a', 'a'], ['=a']])
       expect(() => buildSchema({ ...LEDGER, breaks: { reasons, overrideBanks: 1 } })).toThrow(

@@ -17,11 +17,11 @@ import { makeSketchPart, SketchCollector } from '../../../src/protocol/proposal/
 import {
   acknowledgement,
   attestation,
-  type Desk,
-  deskOf,
   draftOf,
   openView,
   signDraft,
+  type TestBank,
+  testBankOf,
 } from '../fixtures/drafting.js';
 import { consortium, type Fixture, ledger } from '../fixtures/network.js';
 import { KEY, placeOf } from '../fixtures/slice-fixture.js';
@@ -29,25 +29,25 @@ import { KEY, placeOf } from '../fixtures/slice-fixture.js';
 const ALL = [0, 1, 2, 3];
 const SILENT = 3;
 let fixture: Fixture;
-let desks: Desk[];
+let members: TestBank[];
 let read: DecodedDraft;
 let silent: NonAttester;
 beforeAll(async () => {
   fixture = await consortium(4, 1, { initialSymbols: 64 });
   // Bank 3 errs alone on one record, with bank 2 on another, and has one that nobody else has: of none is its version shown.
-  const books = [ledger(), ledger({ 0: 7 }), ledger({ 5: 7 }), ledger({ 5: 7, 9: 7 }, 25)];
-  desks = ALL.map((bank) => deskOf(fixture, bank, books[bank]!));
-  ({ read } = draftOf(fixture, desks, ALL));
+  const datasets = [ledger(), ledger({ 0: 7 }), ledger({ 5: 7 }), ledger({ 5: 7, 9: 7 }, 25)];
+  members = ALL.map((bank) => testBankOf(fixture, bank, datasets[bank]!));
+  ({ read } = draftOf(fixture, members, ALL));
   silent = standing(0);
 });
 
 /** What a leader shows for the silent bank, having collected its sketch. */
 function standing(leader: number): NonAttester {
   const { opened } = openView(fixture);
-  const own = desks[leader]!.context.own.keyed(opened.sketchKey);
+  const own = members[leader]!.context.own.keyed(opened.sketchKey);
   const collection = new SketchCollector(leader, own, 100);
-  collection.addOwn(desks[leader]!.commitment);
-  const { context, commitment } = desks[SILENT]!;
+  collection.addOwn(members[leader]!.commitment);
+  const { context, commitment } = members[SILENT]!;
   const sketch = makeSketchPart(context, opened, 0, 0, 64);
   expect(collection.add(SILENT, commitment, sketch)).toEqual({ state: 'decoded' });
   return collection.nonAttester(SILENT, read.table.rows, SILENT, () => sketch);
@@ -55,7 +55,7 @@ function standing(leader: number): NonAttester {
 
 describe('the column of an input that attests nothing', () => {
   const fits = (input: NonAttester, of = read) =>
-    [0, 1, 2].map((bank) => matchesSignedColumn(desks[bank]!.context, of, input));
+    [0, 1, 2].map((bank) => matchesSignedColumn(members[bank]!.context, of, input));
 
   it('is what it signed for, as every other input finds, whoever leads', () => {
     expect(silent.versions.length).toBeGreaterThan(0);
@@ -117,7 +117,7 @@ describe('attestations of a quorum', () => {
     expect(verified({ ...bundle, nonAttesters: [] })).toBeNull();
   });
 
-  it('count the list of a silent input as it signed that', () => {
+  it('count the list of a non-attesting bank as it signed that', () => {
     const said = acknowledgement(fixture, SILENT, read.draft.header, []);
     const bundle = tally(0, 1, 2).bundle([said], () => silent)!;
     expect([...verified(bundle)!.lists.keys()]).toEqual(ALL);
@@ -130,7 +130,7 @@ describe('attestations of a quorum', () => {
     ).toBeNull();
   });
 
-  it('are refused with anything altered of what a silent input signed', () => {
+  it('are refused with anything altered of what a non-attesting bank signed', () => {
     const bundle = tally(0, 1, 2).bundle([], () => silent)!;
     const flip = (bytes: Uint8Array) => bytes.map((byte, i) => (i === 3 ? byte ^ 1 : byte));
     const bad: Record<string, readonly NonAttester[]> = {
@@ -150,13 +150,13 @@ describe('the digest of all records of a bank', () => {
   const keyed = (errors: Record<number, number>, records: number) =>
     new OwnData(ledger(errors, records), KEY, placeOf(fixture, 0, 0)).keyed(KEY);
 
-  it('is found from any other book and the differences, and is that of no other records', () => {
-    const book = fc.record({
+  it('is found from any other dataset and the differences, and is that of no other records', () => {
+    const dataset = fc.record({
       errors: fc.dictionary(fc.nat(90).map(String), fc.integer({ min: 1000, max: 1009 }), { maxKeys: 5 }),
       records: fc.integer({ min: 0, max: 90 }),
     });
     fc.assert(
-      fc.property(book, book, (a, b) => {
+      fc.property(dataset, dataset, (a, b) => {
         const [one, other] = [keyed(a.errors, a.records), keyed(b.errors, b.records)];
         const differences = new Map<string, Uint8Array | null>();
         for (const id of new Set([...one.ids, ...other.ids])) {

@@ -79,7 +79,7 @@ describe('what is agreed of lists that differ', () => {
     );
   });
 
-  it('sums nothing when no quorum of attesters shares a quorum of dealers, though every pair is in W', () => {
+  it('sums nothing when no quorum of attesters shares a quorum of dealers, though every pair is in the agreed slices', () => {
     // Each of seven attesters lacks two dealers of its own: every dealer has five listers, no five lists share five.
     const held = Array.from({ length: N }, (_, bank) =>
       all().filter(({ dealer }) => dealer !== bank && dealer !== (bank + 1) % N),
@@ -89,7 +89,7 @@ describe('what is agreed of lists that differ', () => {
     expect(summed).toEqual([]);
   });
 
-  it('does not let f attesters that list nothing, or made-up roots, take a dealer out of W or of the sum', () => {
+  it('does not let f attesters that list nothing, or made-up roots, take a dealer out of the agreed slices or of the sum', () => {
     for (const lie of [[], all(9)]) {
       const held = Array.from({ length: N }, (_, bank) => (bank < 2 ? lie : all()));
       expect(agreedFrom(fixture.manifest, lists(...held))).toEqual({
@@ -134,7 +134,7 @@ describe('what is agreed of lists that are alike', () => {
   it('sums from a quorum of dealers on, and nothing below', () => {
     expect(agreedUnanimously(fixture.manifest, all().slice(0, 5)).summed).toEqual([0, 1, 2, 3, 4]);
     expect(agreedUnanimously(fixture.manifest, all().slice(0, 4)).summed).toEqual([]);
-    // n = 4, f = 1: a quorum is three, and of three one bank with one liar would know the third's own.
+    // n = 4, f = 1: a quorum is three, and of three one bank with one Byzantine bank would know the third's own.
     const few = { statistics: 'aggregate', quorum: 3, faults: 1 } as Manifest;
     expect(agreedUnanimously(few, all().slice(0, 3)).summed).toEqual([]);
     expect(agreedFrom(few, lists(...[0, 1, 2].map(() => all().slice(0, 3)))).summed).toEqual([]);

@@ -17,7 +17,7 @@ beforeAll(async () => {
 
 const banks = 4;
 const network = networkPreset('synchronous', { banks });
-const books = generate({
+const datasets = generate({
   banks,
   records: 300,
   divergence: 0.05,
@@ -25,7 +25,7 @@ const books = generate({
   honest: [0, 1, 2, 3],
 }).datasets;
 
-function build(adversaries: Map<number, Adversary>, parameters = {}, data = books): Simulation {
+function build(adversaries: Map<number, Adversary>, parameters = {}, data = datasets): Simulation {
   const named = data.map((dataset, i) => ({ id: `bank-${i}`, dataset }));
   const options = { schema: data[0]!.schema, banks: named, faults: 1, adversaries, network, suite, seed: 5 };
   return new Simulation({ ...options, parameters });
@@ -42,10 +42,10 @@ describe('a leader that sends its draft again and again', () => {
       attack: (outgoing, { decode }) =>
         outgoing.flatMap((send) => Array(decode(send.bytes).type === 'draft' ? 20 : 1).fill(send)),
     });
-    const liar = leader();
-    const other = (liar + 1) % banks;
+    const attacker = leader();
+    const other = (attacker + 1) % banks;
     const once = build(new Map()).runEpoch();
-    const often = build(new Map([[liar, again]])).runEpoch();
+    const often = build(new Map([[attacker, again]])).runEpoch();
     expect(often.complete).toBe(true);
     expect(work(often, other) - work(once, other)).toBeLessThanOrEqual(19);
   });

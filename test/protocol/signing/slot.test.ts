@@ -41,7 +41,7 @@ describe('slots', () => {
     for (const slot of bad) expect(() => encode(slotCodec, slot)).toThrow(/out of range/);
   });
 
-  it('leave room in a view for two drafts, for W, and for W again for each liar', () => {
+  it('leave room in a view for two drafts, for the agreed slices, and for the agreed slices again for each Byzantine bank', () => {
     expect([0, 1, 3].map(lastSlotIndex)).toEqual([2, 3, 5]);
   });
 });

@@ -80,7 +80,7 @@ it('the default time grows with the proofs that a Byzantine bank can make an hon
 it('lost totals are laid to who lied, and not to the holder of a version that stayed shut', () => {
   const told = (...states: string[]) =>
     totalsWithheldByProofs(
-      { banks: [{ id: 'honest' }, { id: 'liar' }] } as never,
+      { banks: [{ id: 'honest' }, { id: 'byzantine' }] } as never,
       {
         proofs: states.map((state, bank) => ({ bank, state })),
         seal: { agreed: { summed: [0, 1] } },

@@ -458,7 +458,7 @@ describe('a checkpoint', () => {
     alone.hear(1, pruned([chains[2]!], new Uint8Array(16)));
     expect(alone.refused).toEqual(['HISTORY_INVALID']);
     alone.hear(1, pruned([chains[2]!]));
-    alone.hear(2, pruned([{ ...chains[2]!, disclosureDebt: [1, 0, 0, 0] }]));
+    alone.hear(2, pruned([{ ...chains[2]!, disclosurePenalties: [1, 0, 0, 0] }]));
     alone.step({ type: 'timer', id: CHECKPOINT_TIMER });
     expect([alone.bank.next.epoch, alone.asked]).toEqual([0, []]);
   });

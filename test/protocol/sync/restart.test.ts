@@ -7,7 +7,7 @@ import { statementDetector } from '../../../src/protocol/evidence/evidence.js';
 import { draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { deskOf, draftOf, openView, signDraft } from '../fixtures/drafting.js';
+import { draftOf, openView, signDraft, testBankOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';
 import { draftIn, provenBy, type Signed, signedIn } from '../fixtures/signed.js';
 
@@ -112,7 +112,7 @@ describe('a bank that restarts from its log', () => {
   it('does not say another thing to a draft that a leader changed meanwhile', () => {
     const leader = new Net(fixture).leader(0);
     const out = others(fixture, leader)[0]!;
-    const desks = others(fixture).map((bank) => deskOf(fixture, bank));
+    const desks = others(fixture).map((bank) => testBankOf(fixture, bank));
     const { message: open } = openView(fixture);
     const net = new Net(fixture, { absent: others(fixture, out) }).start();
     const deliver = (message: Message) =>

@@ -3,13 +3,13 @@ import { genesisChain } from '../../../src/protocol/config/chain.js';
 import type { Slot } from '../../../src/protocol/signing/slot.js';
 import { EarlyMessages } from '../../../src/protocol/wire/early-messages.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { deskOf, draftOf } from '../fixtures/drafting.js';
+import { draftOf, testBankOf } from '../fixtures/drafting.js';
 import { consortium, ledger } from '../fixtures/network.js';
 
 const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { forward } = draftOf(
   fixture,
-  [0, 1, 2, 3].map((bank) => deskOf(fixture, bank, ledger())),
+  [0, 1, 2, 3].map((bank) => testBankOf(fixture, bank, ledger())),
   [0, 1, 2],
 );
 const shown = (epoch: number, slot: Slot): MessageOf<'forward'> => {

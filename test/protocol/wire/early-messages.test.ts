@@ -72,7 +72,7 @@ it('a message that waits takes as many bytes as it came in, though what is in it
   const fixture = await consortium(4, 1);
   const zeros = (length: number) => new Uint8Array(length);
   const commitment = { bank: 1, epoch: 0, dataRoot: zeros(32), records: 1, statistics: zeros(32) };
-  const amendment: MessageOf<'inclusion-request'> = {
+  const request: MessageOf<'inclusion-request'> = {
     ...{
       type: 'inclusion-request',
       epoch: 0,
@@ -83,14 +83,14 @@ it('a message that waits takes as many bytes as it came in, though what is in it
     ...{ commitment: { ...commitment, signature: zeros(64) }, signature: zeros(64) },
     rows: new Array(500).fill(zeros(24)),
   };
-  const buffer = fixture.encode(amendment);
+  const buffer = fixture.encode(request);
   const kept = new EarlyMessages();
   const chain = genesisChain(fixture.manifest);
-  kept.add({ from: 1, encoded: buffer }, amendment, chain, null);
+  kept.add({ from: 1, encoded: buffer }, request, chain, null);
   expect(kept.bytesOf(1)).toBe(buffer.length);
   buffer.fill(0); // the host reads the next message into it
   const { encoded } = kept.take(chain, { view: 0, phase: 'active' })!;
-  expect(fixture.decode(encoded)).toEqual(amendment);
+  expect(fixture.decode(encoded)).toEqual(request);
 });
 
 it('a second vote that comes before its time does not displace the first, and a sender has one of each phase', async () => {

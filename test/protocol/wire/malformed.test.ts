@@ -8,7 +8,7 @@ beforeAll(async () => {
   fixture = await consortium(4, 1, { initialSymbols: 16 });
   const leader = new Net(fixture).leader(0);
   const [left, unlucky] = others(fixture, leader) as [number, number];
-  // A bank is left out, amends, is brought back; slices are lost, so that lists differ and W is proposed.
+  // A bank is left out, requests inclusion, is brought back; slices are lost, so that lists differ and the agreed slices are proposed.
   net = new Net(fixture, {
     delay: ({ from, to, message }) =>
       (from === left && message.type === 'commitment') ||

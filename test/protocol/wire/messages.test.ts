@@ -69,7 +69,7 @@ beforeAll(async () => {
   // A bank is left out and brought back, slices are lost, and the first releases are.
   const [left, unlucky] = others(fixture, first) as [number, number];
   let releases = 0;
-  const thin = new Net(fixture, {
+  const partial = new Net(fixture, {
     delay: ({ from, to, message }) => {
       if (from === left && message.type === 'commitment') return null;
       if (to === unlucky && from === first && message.type === 'slices') return null;
@@ -82,8 +82,8 @@ beforeAll(async () => {
     delay: ({ from, message }) =>
       from === left && ['commitment', 'inclusion-request'].includes(message.type) ? null : 100,
   });
-  for (const each of [net, plain, thin, behind]) each.start().run();
-  samples = [net, plain, thin, behind].flatMap(({ sent }) => sent.map(({ message }) => message));
+  for (const each of [net, plain, partial, behind]) each.start().run();
+  samples = [net, plain, partial, behind].flatMap(({ sent }) => sent.map(({ message }) => message));
   // What a fault-free epoch has no occasion for.
   const vote = samples.find((message) => message.type === 'vote')!;
   const statement = {

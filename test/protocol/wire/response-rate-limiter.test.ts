@@ -19,44 +19,44 @@ beforeAll(async () => {
 describe('what one bank is given on request', () => {
   it('comes back with time, one at a time, after twice as long each time, and the timer runs only while anything is missing', () => {
     const outbox = new Outbox();
-    const rations = new ResponseRateLimiter(outbox, DELTA);
+    const limiter = new ResponseRateLimiter(outbox, DELTA);
     const takes = (to: number, what: string): number =>
-      Array.from({ length: 20 }, () => rations.take({ to, resource: what })).filter(Boolean).length;
+      Array.from({ length: 20 }, () => limiter.take({ to, resource: what })).filter(Boolean).length;
     expect(takes(1, 'a')).toBe(DEFAULT_BURST);
     expect(takes(1, 'b')).toBe(DEFAULT_BURST);
     expect(takes(2, 'a')).toBe(DEFAULT_BURST);
     expect(outbox.take().timers).toEqual([{ id: RATE_LIMIT_TIMER, after: 4 * DELTA }]);
     const given: number[] = [];
     for (let turn = 1; turn <= 40; turn++) {
-      rations.onTimer();
+      limiter.onTimer();
       if (takes(1, 'a') > 0) given.push(turn);
     }
     expect(given).toEqual([1, 3, 7, 15, 31]);
-    rations.reset();
+    limiter.reset();
     expect(takes(1, 'a')).toBe(DEFAULT_BURST);
     outbox.take();
-    for (let turn = 0; turn < 3; turn++) rations.onTimer();
+    for (let turn = 0; turn < 3; turn++) limiter.onTimer();
     expect(outbox.take().timers).toHaveLength(2);
-    rations.onTimer();
+    limiter.onTimer();
     expect(outbox.take().timers).toEqual([]);
   });
 
   it('comes to some thirty of each thing in a day, where a bank asks without end', () => {
-    const rations = new ResponseRateLimiter(new Outbox(), DELTA);
+    const limiter = new ResponseRateLimiter(new Outbox(), DELTA);
     let given = 0;
     for (let turn = 0; turn < 86_400 / 4; turn++) {
-      while (rations.take({ to: 1, resource: 'seal/0' })) given++;
-      rations.onTimer();
+      while (limiter.take({ to: 1, resource: 'seal/0' })) given++;
+      limiter.onTimer();
     }
     expect(given).toBeLessThan(40);
   });
 
   it('is counted by amount where it has one, and never more than there is', () => {
-    const rations = new ResponseRateLimiter(new Outbox(), DELTA);
+    const limiter = new ResponseRateLimiter(new Outbox(), DELTA);
     const take = (amount: number): boolean =>
-      rations.take({ to: 0, resource: 'symbols', amount, burst: 10, refill: 4 });
+      limiter.take({ to: 0, resource: 'symbols', amount, burst: 10, refill: 4 });
     expect([take(11), take(7), take(4), take(3), take(1)]).toEqual([false, true, false, true, false]);
-    rations.onTimer();
+    limiter.onTimer();
     expect([take(5), take(4), take(1)]).toEqual([false, true, false]);
   });
 });

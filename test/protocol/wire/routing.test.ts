@@ -91,7 +91,7 @@ const RUNS = {
 /** The events that begin the phases. */
 const EVENTS = {
   started: ({ input }: Step) => input.type === 'start',
-  // A leader receives its own Open in the step in which it sends it.
+  // A leader receives its own new-view message in the step in which it sends it.
   opened: ({ input, effects }: Step) =>
     [...(input.type === 'message' ? [input] : []), ...effects.send].some(
       ({ bytes }) => fixture.decode(bytes).type === 'new-view',

@@ -23,7 +23,7 @@ beforeAll(async () => {
 });
 
 const outbox = new Outbox();
-const journal = (log: readonly Uint8Array[] = []): WriteAheadLog => {
+const wal = (log: readonly Uint8Array[] = []): WriteAheadLog => {
   const { manifest, secrets, suite } = fixture;
   const made = new WriteAheadLog({
     banks: 1,
@@ -55,7 +55,7 @@ const refuses = (made: WriteAheadLog, what: Statement): boolean => {
 describe('a signature', () => {
   it('is made in the step that puts its statement into the log', () => {
     for (const type of STATEMENT_TYPES) {
-      const made = journal();
+      const made = wal();
       outbox.take();
       const signed = statement({ type });
       const signature = made.sign(signed);
@@ -71,7 +71,7 @@ describe('a signature', () => {
   });
 
   it('is made again for the same statement, without another entry', () => {
-    const made = journal();
+    const made = wal();
     const first = made.sign(statement());
     outbox.take();
     expect(made.sign(statement())).toEqual(first);
@@ -81,7 +81,7 @@ describe('a signature', () => {
   it('is never made for a second statement in the same place', () => {
     for (const type of STATEMENT_TYPES.filter((each) => !REPEATABLE.has(each)))
       for (const slot of [null, { view: 0, index: 0 }, { view: 7, index: 2 }]) {
-        const made = journal();
+        const made = wal();
         made.sign(statement({ type, slot }));
         outbox.take();
         expect(made.permits(statement({ type, slot, ...other }))).toBe(false);
@@ -92,7 +92,7 @@ describe('a signature', () => {
   });
 
   it('is made for other statements in other places', () => {
-    const made = journal();
+    const made = wal();
     made.sign(statement());
     for (const place of [
       { type: 'commit' },
@@ -104,33 +104,36 @@ describe('a signature', () => {
       expect(refuses(made, statement({ ...other, ...place }))).toBe(false);
   });
 
-  it('of a succession is the last one from its epoch on, and is not made where there is one already', () => {
-    const succession = (epoch: number, body = 1): Statement =>
+  it('of a reconfiguration is the last one from its epoch on, and is not made where there is one already', () => {
+    const reconfiguration = (epoch: number, body = 1): Statement =>
       statement({ type: 'succession', epoch, slot: null, body: Uint8Array.of(body) });
     for (const restarted of [false, true]) {
       outbox.take();
-      let made = journal();
+      let made = wal();
       made.sign(statement({ epoch: 4 }));
       made.write({ type: 'sealed', epoch: 4 });
-      expect(() => made.sign(succession(7))).toThrow(expect.objectContaining({ code: 'WAL_TOO_FAR_AHEAD' }));
-      expect(refuses(made, succession(4))).toBe(true);
-      expect(refuses(made, succession(3))).toBe(true);
-      expect(refuses(made, succession(6))).toBe(false);
+      expect(() => made.sign(reconfiguration(7))).toThrow(
+        expect.objectContaining({ code: 'WAL_TOO_FAR_AHEAD' }),
+      );
+      expect(refuses(made, reconfiguration(4))).toBe(true);
+      expect(refuses(made, reconfiguration(3))).toBe(true);
+      expect(refuses(made, reconfiguration(6))).toBe(false);
       const log = outbox.take().persist;
-      if (restarted) made = journal(log);
+      if (restarted) made = wal(log);
       // Neither other votes from then on, nor another successor of any epoch; what came before goes on.
       for (const epoch of [6, 7, 60])
         for (const type of STATEMENT_TYPES.filter((each) => !REPEATABLE.has(each) && each !== 'succession'))
           expect(refuses(made, statement({ type, epoch }))).toBe(true);
-      for (const other of [succession(6, 2), succession(5)]) expect(refuses(made, other)).toBe(true);
-      expect(refuses(made, succession(6))).toBe(false);
+      for (const other of [reconfiguration(6, 2), reconfiguration(5)])
+        expect(refuses(made, other)).toBe(true);
+      expect(refuses(made, reconfiguration(6))).toBe(false);
       expect(refuses(made, statement({ epoch: 5 }))).toBe(false);
       made.write({ type: 'sealed', epoch: 5 });
       expect(refuses(made, statement({ epoch: 6 }))).toBe(true);
       // Sealed without it: nobody else can have got a quorum for it.
       made.write({ type: 'sealed', epoch: 6 });
       expect(refuses(made, statement({ epoch: 7 }))).toBe(false);
-      for (const epoch of [5, 6]) expect(refuses(made, succession(epoch, 3))).toBe(true);
+      for (const epoch of [5, 6]) expect(refuses(made, reconfiguration(epoch, 3))).toBe(true);
       const kept = log.filter((entry) => outlivesItsEpoch(decode(logEntryCodec(1), entry) as LogEntry));
       expect(kept).toHaveLength(1);
       // A log of the epochs after, which begins with what it still has of those before.
@@ -139,37 +142,37 @@ describe('a signature', () => {
         [6, false],
       ] as const) {
         outbox.take();
-        journal().write({ type: 'sealed', epoch });
-        const later = journal([...outbox.take().persist, ...kept]);
+        wal().write({ type: 'sealed', epoch });
+        const later = wal([...outbox.take().persist, ...kept]);
         expect(refuses(later, statement({ epoch: epoch + 1 }))).toBe(silent);
       }
     }
   });
 
-  it('of a succession is made again only after the epochs for which one may have been lost with a log', () => {
-    const succession = (epoch: number, body: number): Statement =>
+  it('of a reconfiguration is made again only after the epochs for which one may have been lost with a log', () => {
+    const reconfiguration = (epoch: number, body: number): Statement =>
       statement({ type: 'succession', epoch, slot: null, body: Uint8Array.of(body) });
     // Others know that epoch 2 is sealed; the bank itself was in the epoch after the next one.
     const shown = 3;
-    const before = journal();
+    const before = wal();
     before.write({ type: 'sealed', epoch: shown });
-    before.sign(succession(shown + 1 + MAX_RECONFIGURATION_LEAD, 1));
-    const after = journal();
+    before.sign(reconfiguration(shown + 1 + MAX_RECONFIGURATION_LEAD, 1));
+    const after = wal();
     after.beginAt(shown);
     after.write({ type: 'amnesia' });
     const through = shown + 1 + MAX_RECONFIGURATION_LEAD;
     after.write({ type: 'abstained', through });
     for (let epoch = shown; epoch < through; epoch++) {
-      expect(refuses(after, succession(epoch + 1, 2))).toBe(true);
+      expect(refuses(after, reconfiguration(epoch + 1, 2))).toBe(true);
       after.write({ type: 'sealed', epoch });
     }
-    expect(refuses(after, succession(through + 1, 2))).toBe(true);
+    expect(refuses(after, reconfiguration(through + 1, 2))).toBe(true);
     after.write({ type: 'sealed', epoch: through });
-    expect(refuses(after, succession(through + 1, 2))).toBe(false);
+    expect(refuses(after, reconfiguration(through + 1, 2))).toBe(false);
   });
 
   it('of a request is made as often as asked for', () => {
-    const made = journal();
+    const made = wal();
     for (const type of REPEATABLE)
       for (const body of [1, 2, 1, 3])
         expect(refuses(made, statement({ type, body: Uint8Array.of(body) }))).toBe(false);
@@ -178,16 +181,16 @@ describe('a signature', () => {
 
 describe('a log', () => {
   it('refuses after a restart whatever it refused before', () => {
-    const before = journal();
+    const before = wal();
     outbox.take();
     before.write({ type: 'sealed', epoch: 0 });
     const signed = STATEMENT_TYPES.filter((type) => !REPEATABLE.has(type)).map((type, i) =>
       statement({ type, slot: i % 2 === 0 ? null : { view: i, index: 1 } }),
     );
-    // A succession is signed before anything else of its epoch.
+    // A reconfiguration is signed before anything else of its epoch.
     for (const each of signed)
       before.sign(each.type === 'succession' ? Object.assign(each, { epoch: 2 }) : each);
-    const after = journal(outbox.take().persist);
+    const after = wal(outbox.take().persist);
     for (const each of signed) {
       expect(refuses(after, { ...each, ...other })).toBe(true);
       expect(refuses(after, each)).toBe(false);
@@ -198,11 +201,11 @@ describe('a log', () => {
   it('lets nothing be signed in epochs before the last sealed one, since it forgets what was', () => {
     for (const restarted of [false, true]) {
       outbox.take();
-      let made = journal();
+      let made = wal();
       for (const epoch of [1, 2, 3]) made.sign(statement({ epoch }));
       made.write({ type: 'sealed', epoch: 2 });
       const log = outbox.take().persist;
-      if (restarted) made = journal(log);
+      if (restarted) made = wal(log);
       expect(made.signed(statement({ epoch: 1 }))).toBeUndefined();
       expect(refuses(made, statement({ epoch: 1 }))).toBe(true);
       expect(refuses(made, statement({ epoch: 0 }))).toBe(true);
@@ -217,7 +220,7 @@ describe('a log', () => {
 
   it('entry is refused when it is damaged', () => {
     outbox.take();
-    journal().sign(statement());
+    wal().sign(statement());
     const [entry] = outbox.take().persist as [Uint8Array];
     for (let cut = 0; cut < entry.length; cut++)
       expect(() => decode(logEntryCodec(1), entry.subarray(0, cut))).toThrow();

@@ -42,7 +42,7 @@ describe('a bank whose versions never open', () => {
       return {
         unopened: seal.unopened[3],
         named: outcome!.unopened,
-        owed: simulation.chainOf(0).disclosureDebt,
+        owed: simulation.chainOf(0).disclosurePenalties,
       };
     });
     expect(simulation.checker.violations).toEqual([]);

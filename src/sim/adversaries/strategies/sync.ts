@@ -66,7 +66,7 @@ function falseOffer(offer: MessageOf<'pruned'>, { random, manifest }: AttackCont
     .map((chain) =>
       random.chance(0.5)
         ? { ...chain, parent: flipBit(chain.parent) }
-        : { ...chain, disclosureDebt: chain.disclosureDebt.map((debt) => debt + 9) },
+        : { ...chain, disclosurePenalties: chain.disclosurePenalties.map((debt) => debt + 9) },
     );
   const checkpoints = lies.flatMap((chain) => Array(Math.min(manifest.faults + 1, 32)).fill(chain));
   return { ...offer, first: random.pick([offer.epoch + 1, offer.first, 2 ** 30]), checkpoints };
