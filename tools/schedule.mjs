@@ -9,7 +9,7 @@ const { epochs, runs } = parseArgs({
   options: { epochs: { type: 'string', default: '10000' }, runs: { type: 'string', default: '3' } },
 }).values;
 
-const { STRATEGIES, firstPlaces } = await load('test/protocol/fixtures/leading-order.ts');
+const { STRATEGIES, firstPlaces } = await load('test/protocol/fixtures/leader-order.ts');
 
 const row = (cells) => console.log(`| ${cells.join(' | ')} |`);
 const percent = (share) => `${(100 * share).toFixed(1)} %`;

@@ -18,7 +18,7 @@ import type { Suite } from './signing/suite.js';
 import { expectProvable } from './statistics/rows.js';
 import { EPOCH_SYNC_TIMERS, EpochSync, missedEpochOutput } from './sync/epoch-sync.js';
 import type { SyncedEpochs } from './sync/history-sync.js';
-import { EarlyMessages, type ReceivedMessage } from './wire/early-messages.js';
+import { EarlyMessages, type EncodedMessage } from './wire/early-messages.js';
 import { type Effects, type Input, Outbox } from './wire/effects.js';
 import { MessageSender } from './wire/message-sender.js';
 import { epochOf, isEpochMessage, type Message } from './wire/messages.js';
@@ -365,7 +365,7 @@ export class Bank {
     }
   }
 
-  #decodeAndDeliver({ from, encoded }: ReceivedMessage): void {
+  #decodeAndDeliver({ from, encoded }: EncodedMessage): void {
     this.#deliver({ from, message: this.#sender.decode(encoded), encoded });
   }
 

@@ -1,5 +1,5 @@
 import { Node } from '../../src/node/host/node.js';
-import { consortium, ledger } from '../protocol/fixtures/network.js';
+import { consortium, sampleDataset } from '../protocol/fixtures/network.js';
 
 /** What the process of a bank says to the one that started it. */
 export type Said =
@@ -18,7 +18,7 @@ export type Told =
 export const founded = () => consortium(4, 1, { parameters: { statistics: 'none', delta: 200 } });
 
 /** A bank's books in an epoch. */
-export const booksOf = (bank: number, epoch: number) => ledger({ [bank]: 7 + epoch });
+export const booksOf = (bank: number, epoch: number) => sampleDataset({ [bank]: 7 + epoch });
 
 /** Runs one bank, with files, until it is killed. */
 export async function main(directory: string, bank: number, log: 'new' | 'existing'): Promise<void> {

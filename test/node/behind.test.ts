@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { consortium, type Fixture, ledger } from '../protocol/fixtures/network.js';
+import { consortium, type Fixture, sampleDataset } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
 import { Disk } from './storage/disk.js';
 
@@ -29,7 +29,7 @@ async function sealedWithoutIt(): Promise<Cluster> {
   };
   const done = new Set<number>();
   for (const bank of [0, 1, 2, 3])
-    cluster.nodes[bank]!.reconcile(ledger({ [bank]: 7 })).then(
+    cluster.nodes[bank]!.reconcile(sampleDataset({ [bank]: 7 })).then(
       () => done.add(bank),
       () => {},
     );
@@ -51,7 +51,7 @@ describe('a bank that is exactly one epoch behind', () => {
       }
     },
     'were killed in the next one': async (cluster) => {
-      for (const bank of AHEAD) cluster.nodes[bank]!.reconcile(ledger({ [bank]: 8 })).catch(() => {});
+      for (const bank of AHEAD) cluster.nodes[bank]!.reconcile(sampleDataset({ [bank]: 8 })).catch(() => {});
       await cluster.run(() => false, 5_000);
       for (const bank of AHEAD) {
         cluster.kill(bank);
@@ -67,7 +67,7 @@ describe('a bank that is exactly one epoch behind', () => {
       const sealed = new Set<string>();
       const take = (bank: number): void => {
         const { epoch } = cluster.nodes[bank]!;
-        cluster.nodes[bank]!.reconcile(ledger({ [bank]: 7 + epoch })).then(
+        cluster.nodes[bank]!.reconcile(sampleDataset({ [bank]: 7 + epoch })).then(
           (output) => {
             sealed.add(`${bank}:${output.epoch}`);
             if (output.epoch === 0) take(bank);

@@ -15,7 +15,7 @@ import {
 import { REPEATABLE } from '../../src/protocol/signing/statement.js';
 import type { SealedOutput } from '../../src/protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/write-ahead-log.js';
-import { consortium, type Fixture, type Letter, ledger } from '../protocol/fixtures/network.js';
+import { consortium, type Fixture, type Letter, sampleDataset } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';
 import { Cluster } from './cluster.js';
 import { Disk, systemError } from './storage/disk.js';
@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 const ALL = [0, 1, 2, 3];
 /** Books that differ a little, another way in each epoch. */
-const books = (epoch: number) => (bank: number) => ledger({ [bank]: 7 + epoch });
+const books = (epoch: number) => (bank: number) => sampleDataset({ [bank]: 7 + epoch });
 const rootsOf = (sealed: readonly SealedOutput[]): Set<string> =>
   new Set(sealed.map(({ seal, outcome }) => `${toHex(seal.root)}/${outcome ? toHex(outcome.root) : 'none'}`));
 
@@ -110,7 +110,7 @@ describe('a node', () => {
     expect(await codeOf(Node.open({ ...bank0, bank: 'nobody' }))).toBe('NODE_BANK_UNKNOWN');
     const node = await Node.open({ ...bank0, log: 'new' });
     await node.close();
-    expect(await codeOf(node.reconcile(ledger()))).toBe('NODE_CLOSED');
+    expect(await codeOf(node.reconcile(sampleDataset()))).toBe('NODE_CLOSED');
     expect(await codeOf(Node.open({ ...bank0, log: 'new' }))).toBe('LOG_EXISTS');
     expect(await codeOf(Node.open(bank0))).toBe('none');
   });
@@ -220,7 +220,7 @@ describe('a node', () => {
     );
     cluster.kill(leader);
     const node = await cluster.open(leader);
-    expect(await codeOf(node.reconcile(ledger({ 5: 1, 6: 2 })))).toBe('WAL_CONFLICT');
+    expect(await codeOf(node.reconcile(sampleDataset({ 5: 1, 6: 2 })))).toBe('WAL_CONFLICT');
     let again: SealedOutput | null = null;
     void node.reconcile(books(0)(leader)).then((output) => {
       again = output;

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { lingerMs, type WaitOptions } from '../../src/node/host/waiting.js';
 import type { Manifest } from '../../src/protocol/config/manifest.js';
-import { consortium, type Fixture, ledger } from '../protocol/fixtures/network.js';
+import { consortium, type Fixture, sampleDataset } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
 import { Disk } from './storage/disk.js';
 
@@ -23,7 +23,7 @@ const endOf = (wait: Promise<{ readonly epoch: number }>): Promise<unknown> =>
     ({ epoch }) => epoch,
     (error) => (isConcordatError(error) ? error.detail : error),
   );
-const book = (bank: number) => ledger({ [bank]: 7 });
+const book = (bank: number) => sampleDataset({ [bank]: 7 });
 
 it('a node stays up for a message longer than a bank waits that learns that the epoch is sealed', () => {
   const { manifest } = fixture;

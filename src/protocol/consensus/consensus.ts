@@ -54,7 +54,7 @@ import {
   viewLimit,
 } from './pacemaker.js';
 import type { Safety } from './safety.js';
-import { type Tally, VoteCollector, VoteRouter } from './voting.js';
+import { type VoteTally, VoteCollector, VoteRouter } from './voting.js';
 
 /**
  * The consensus state machine of one epoch. It acts on certificates and changes views. {@link Safety} signs
@@ -138,7 +138,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
    * earlier slots. A Byzantine bank could otherwise delay its vote until some banks have voted for the new
    * proposal, and get the rest locked on the old one.
    */
-  propose(slot: Slot, tally: Tally<V>): void {
+  propose(slot: Slot, tally: VoteTally<V>): void {
     this.#voting.propose(slot, tally);
   }
 

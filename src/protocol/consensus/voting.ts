@@ -15,7 +15,7 @@ import {
 import type { ConsensusApplication, ConsensusSender } from './host.js';
 
 /** The leader's count of the votes for one ballot. */
-export interface Tally<V extends SignedBallot = SignedBallot> {
+export interface VoteTally<V extends SignedBallot = SignedBallot> {
   /** Adds a bank's first vote for this ballot, and ignores any other. */
   add(bank: number, vote: V): void;
   /** The members of the electorate that have not voted; empty if any quorum suffices. */
@@ -25,7 +25,7 @@ export interface Tally<V extends SignedBallot = SignedBallot> {
 }
 
 /** The tally of a ballot without an electorate, which any quorum certifies. */
-export class VoteCollector implements Tally {
+export class VoteCollector implements VoteTally {
   readonly #signatures: SignatureCollector;
 
   constructor(
@@ -121,7 +121,7 @@ export class VotePool {
  */
 export class VoteRouter<V extends SignedBallot, A> {
   /** The ballots that this bank is counting as the leader, by round. */
-  readonly #ballots = new Map<string, Round & { readonly tally: Tally<V> }>();
+  readonly #ballots = new Map<string, Round & { readonly tally: VoteTally<V> }>();
   /** Null if votes go only to the leader. */
   readonly #pool: VotePool | null;
   /** The rounds in which this bank has sent its vote to all banks. */
@@ -147,7 +147,7 @@ export class VoteRouter<V extends SignedBallot, A> {
   }
 
   /** As the leader, starts counting prepare votes for a slot, and stops counting for earlier ones. */
-  propose(slot: Slot, tally: Tally<V>): void {
+  propose(slot: Slot, tally: VoteTally<V>): void {
     for (const [name, { phase }] of this.#ballots) if (phase === 'prepare') this.#ballots.delete(name);
     this.#open({ phase: 'prepare', slot }, tally);
   }
@@ -205,7 +205,7 @@ export class VoteRouter<V extends SignedBallot, A> {
     this.#pool?.retain(counts);
   }
 
-  #open({ phase, slot }: Round, tally: Tally<V>): void {
+  #open({ phase, slot }: Round, tally: VoteTally<V>): void {
     this.#ballots.set(roundKey({ phase, slot }), { phase, slot, tally });
   }
 

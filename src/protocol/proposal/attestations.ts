@@ -22,7 +22,7 @@ import {
   type SignedBallot,
 } from '../consensus/certificate.js';
 import type { Consensus } from '../consensus/consensus.js';
-import type { Tally } from '../consensus/voting.js';
+import type { VoteTally } from '../consensus/voting.js';
 import { compareSlots, type Slot } from '../signing/slot.js';
 import { isSignedBy, type Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
@@ -295,7 +295,7 @@ interface ReceivedAttestation {
  * prepare certificate. If the slices differ, or only a quorum attests in time, the leader bundles them into a
  * proposal of the agreed slices.
  */
-export class AttestationTally implements Tally<EpochVote> {
+export class AttestationTally implements VoteTally<EpochVote> {
   readonly #electorate: readonly number[];
   readonly #attested = new Map<number, ReceivedAttestation>();
   readonly #bad = new Set<number>();

@@ -1,16 +1,16 @@
 import { type ChainState, leaderOf } from '../config/chain.js';
 import { compareSlots, LAST_DRAFT_INDEX, type Slot } from '../signing/slot.js';
 import type { Message } from './messages.js';
-import { addressOf, type EpochProgress, type MessageAddress, routeOf } from './routing.js';
+import { addressOf, type EpochPosition, type MessageAddress, routeOf } from './routing.js';
 
 /** An encoded message with its sender. */
-export interface ReceivedMessage {
+export interface EncodedMessage {
   readonly from: number;
   readonly encoded: Uint8Array;
 }
 
 /** A buffered message, with the fields that are needed to route it without decoding it again. */
-interface Buffered extends ReceivedMessage {
+interface Buffered extends EncodedMessage {
   readonly address: MessageAddress;
   /** Whether it counts against the bound on a leader's proposals. */
   readonly isProposal: boolean;
@@ -45,10 +45,10 @@ export class EarlyMessages {
    * @param message the decoded form of `encoded`
    */
   add(
-    { from, encoded }: ReceivedMessage,
+    { from, encoded }: EncodedMessage,
     message: Message,
     chain: ChainState,
-    progress: EpochProgress | null,
+    progress: EpochPosition | null,
   ): void {
     const address = addressOf(message);
     const route = routeOf(address, chain.epoch, progress);
@@ -85,7 +85,7 @@ export class EarlyMessages {
   }
 
   /** Removes and returns the next message that the routing table no longer buffers. */
-  take(chain: ChainState, progress: EpochProgress | null): ReceivedMessage | undefined {
+  take(chain: ChainState, progress: EpochPosition | null): EncodedMessage | undefined {
     for (const [name, { from, encoded, address }] of this.#buffered) {
       if (routeOf(address, chain.epoch, progress).action === 'buffer') continue;
       this.#buffered.delete(name);
@@ -100,7 +100,7 @@ function isFromUpcomingLeader(
   from: number,
   { epoch, view }: MessageAddress,
   chain: ChainState,
-  progress: EpochProgress | null,
+  progress: EpochPosition | null,
 ): boolean {
   return epoch === chain.epoch && view! <= (progress?.view ?? -1) + 1 && from === leaderOf(chain, view!);
 }

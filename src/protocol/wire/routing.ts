@@ -16,7 +16,7 @@ import { epochOf, isEpochMessage, type Message, type MessageType, viewOf } from 
 export type EpochPhase = 'rejoining' | 'awaiting-new-view' | 'active' | 'decided' | 'finalizing' | 'finished';
 
 /** A bank's progress in an epoch that has started. */
-export interface EpochProgress {
+export interface EpochPosition {
   readonly phase: EpochPhase;
   /** The last view that the bank entered; −1 if none. */
   readonly view: number;
@@ -125,11 +125,11 @@ export function addressOf(message: Message): MessageAddress {
  * @param epoch the bank's current epoch
  * @param progress null if the bank has not started that epoch
  */
-export function routeOf(address: MessageAddress, epoch: number, progress: EpochProgress | null): Route {
+export function routeOf(address: MessageAddress, epoch: number, progress: EpochPosition | null): Route {
   return ROUTES[address.type][ROUTING_PHASES.indexOf(phaseFor(address, epoch, progress))]!;
 }
 
-function phaseFor(message: MessageAddress, epoch: number, progress: EpochProgress | null): RoutingPhase {
+function phaseFor(message: MessageAddress, epoch: number, progress: EpochPosition | null): RoutingPhase {
   if (message.epoch !== null && message.epoch < epoch) return 'finished';
   if (message.epoch !== null && message.epoch > epoch) return 'not-started';
   if (!progress) return 'not-started';

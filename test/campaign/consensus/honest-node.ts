@@ -29,7 +29,7 @@ import type { Effects } from '../../../src/protocol/wire/effects.js';
 import { Outbox } from '../../../src/protocol/wire/effects.js';
 import { consensusSender, MessageSender } from '../../../src/protocol/wire/message-sender.js';
 import type { EpochMessage, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { addressOf, type EpochProgress, routeOf } from '../../../src/protocol/wire/routing.js';
+import { addressOf, type EpochPosition, routeOf } from '../../../src/protocol/wire/routing.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 
 export interface EngineOptions {
@@ -186,7 +186,7 @@ export class ConsensusCore implements ConsensusApplication {
 
   // Message handling, as in a bank and its epoch.
 
-  get #progress(): EpochProgress {
+  get #progress(): EpochPosition {
     const { view, decision } = this.#agreement;
     if (decision) return { view, phase: 'decided' };
     if (view < 0) return { view, phase: 'rejoining' };

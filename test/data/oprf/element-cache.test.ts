@@ -5,7 +5,7 @@ import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
 import { oprfEntry } from '../../../src/data/oprf/wire-record.js';
 import { PageWriter, wordsOf } from '../../../src/data/paged/paged-records.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { LEDGER, ledger } from '../../protocol/fixtures/network.js';
+import { LEDGER, sampleDataset } from '../../protocol/fixtures/network.js';
 
 const KEY = new Uint8Array(32).fill(1);
 const witnessOf = (digest: Uint8Array) => hash('simulation', digest);
@@ -18,11 +18,11 @@ function filledCache(plainDataset: Dataset, cache = new OprfElementCache(KEY)): 
   }
   return cache;
 }
-const plainDataset = ledger();
+const plainDataset = sampleDataset();
 
 describe('a cache of OPRF elements', () => {
   it('gives the entries that a receiver computes, sorted by OPRF output, also of a dataset on pages', () => {
-    const large = ledger({}, 600);
+    const large = sampleDataset({}, 600);
     const pages: Uint8Array[] = [];
     const writer = new PageWriter({
       append: (bytes) => pages.push(bytes.slice()) - 1,
@@ -38,16 +38,16 @@ describe('a cache of OPRF elements', () => {
   });
 
   it('lacks one element for a changed record and two for a new one', () =>
-    expect(filledCache(plainDataset).missing(ledger({ 3: 1 }, 25)).total).toBe(3));
+    expect(filledCache(plainDataset).missing(sampleDataset({ 3: 1 }, 25)).total).toBe(3));
 
   it('refuses a dataset in which a record lacks an element', () => {
-    expect(() => filledCache(plainDataset).withOprfOutputs(ledger({ 3: 1 }))).toThrow(
+    expect(() => filledCache(plainDataset).withOprfOutputs(sampleDataset({ 3: 1 }))).toThrow(
       expect.objectContaining({ detail: { code: 'OPRF_ELEMENTS_MISSING', missing: 1 } }),
     );
   });
 
   it('forgets what is of no use but the latest, and leaves earlier datasets as they were', () => {
-    const next = ledger({ 1: 1, 2: 1, 3: 1 });
+    const next = sampleDataset({ 1: 1, 2: 1, 3: 1 });
     const cache = filledCache(next, filledCache(plainDataset));
     const before = cache.withOprfOutputs(plainDataset);
     expect([cache.prune(next, 1), cache.prune(next), cache.missing(next).total]).toEqual([2, 1, 0]);

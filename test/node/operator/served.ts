@@ -5,7 +5,7 @@ import { serveOperator } from '../../../src/node/operator/server.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { writeOutcome } from '../../../src/report/files/outcome-files.js';
 import { Folder } from '../../cli/folder.js';
-import { consortium, ledger, Net } from '../../protocol/fixtures/network.js';
+import { consortium, sampleDataset, Net } from '../../protocol/fixtures/network.js';
 
 export const TOKEN = 'a1'.repeat(32);
 export const HOSTILE = '"><img src=x onerror=alert(1)>';
@@ -15,7 +15,7 @@ export async function served() {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const { manifest } = fixture;
   const datasets = fixture.datasets.map((_, bank) =>
-    ledger({ 2: 500 + bank, ...(bank === 3 && { 4: 987_654 }) }),
+    sampleDataset({ 2: 500 + bank, ...(bank === 3 && { 4: 987_654 }) }),
   );
   const sealed = new Net(fixture, { datasets }).start().run().output(3, 'sealed')[0] as SealedOutput;
   const folder = new Folder();

@@ -10,7 +10,7 @@ import { ballotStatement, certifiedBallot } from '../../../src/protocol/consensu
 import { cosignedDigest } from '../../../src/protocol/seal/cosignatures.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { signaturesIn } from '../../../src/sim/invariants/equivocation.js';
-import { consortium, ledger } from '../../protocol/fixtures/network.js';
+import { consortium, sampleDataset } from '../../protocol/fixtures/network.js';
 import { type Carried, endOf, inWorld, type World } from './world.js';
 
 export const fixture = await consortium(4, 1, { votes: 'leader' });
@@ -54,11 +54,11 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
     await world.openAll();
     world.begin();
     await world.run(1000, () => ofType(world.said(VICTIM), 'commitment').length > 0);
-    same(await endOf(world.hosts[VICTIM]!.reconcile(ledger({ 9: 1 }))), 'NODE_BUSY');
+    same(await endOf(world.hosts[VICTIM]!.reconcile(sampleDataset({ 9: 1 }))), 'NODE_BUSY');
     world.passes = ({ message }) => !message;
     for (const bank of [VICTIM, FIRST]) {
       await world.open(bank);
-      void endOf(world.hosts[bank]!.reconcile(ledger({ 9: 1 }, 20)));
+      void endOf(world.hosts[bank]!.reconcile(sampleDataset({ 9: 1 }, 20)));
       await world.run(50);
       for (const { from, to, bytes } of [...world.carried])
         if (to === bank) world.signers[bank]!.deliver(from, bytes);
@@ -72,7 +72,7 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
     const rival = await inWorld(fixture, async (elsewhere) => {
       await elsewhere.openAll();
       elsewhere.passes = noCommits;
-      elsewhere.begin(fixture.datasets.with(OTHER, ledger({ 11: 3 })));
+      elsewhere.begin(fixture.datasets.with(OTHER, sampleDataset({ 11: 3 })));
       await elsewhere.run(100_000, () => repeats(elsewhere).length > 0);
       return repeats(elsewhere)[0]!;
     });
@@ -192,7 +192,7 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
     for (const bank of [FIRST, SECOND, OTHER]) await world.open(bank);
     const since = world.carried.length;
     for (let life = 0; life < 4; life++) await world.open(VICTIM);
-    const run = endOf(world.hosts[VICTIM]!.reconcile(ledger({ 9: 1 })));
+    const run = endOf(world.hosts[VICTIM]!.reconcile(sampleDataset({ 9: 1 })));
     await world.run(100);
     same(world.failures[VICTIM], 'SIGNER_ROLLED_BACK peer', 'rollback: other banks did not stop it');
     same([await run, world.said(VICTIM, since)], ['SIGNER_ROLLED_BACK peer', []]);

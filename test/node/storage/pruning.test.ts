@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { BankStore, type StoreOptions } from '../../../src/node/storage/store.js';
 import { verifyStore } from '../../../src/node/storage/verify-store.js';
-import { consortium, type Fixture, ledger } from '../../protocol/fixtures/network.js';
+import { consortium, type Fixture, sampleDataset } from '../../protocol/fixtures/network.js';
 import { Cluster } from '../cluster.js';
 import { Disk, systemError } from './disk.js';
 
@@ -15,7 +15,7 @@ beforeAll(async () => {
   fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   cluster = new Cluster(fixture, (bank) => ({ directory: '/bank', fileSystem: disks[bank]! }));
   for (const bank of disks.keys()) await cluster.open(bank, { log: 'new', keepEpochs: bank < 3 ? 2 : 9 });
-  const books = ledger({});
+  const books = sampleDataset({});
   cluster.tamper = (letter) => (letter.to === 3 || letter.from === 3 ? null : letter);
   const waiting = cluster.nodes[3]!.reconcile(books).catch((error) => error.detail);
   for (let epoch = 0; epoch < 4; epoch++) await cluster.epoch(() => books, [0, 1, 2]);

@@ -8,7 +8,7 @@ import {
   DELTA,
   type Fixture,
   type Letter,
-  ledger,
+  sampleDataset,
   Net,
   type NetOptions,
   others,
@@ -310,7 +310,7 @@ describe('a bank whose records differ much', () => {
     const leader = leaderOf(four);
     const victim = others(four, leader)[0]!;
     const net = expectEnded(four, [], {
-      datasets: [0, 1, 2, 3].map((bank) => ledger({}, bank === victim ? 300 : 24)),
+      datasets: [0, 1, 2, 3].map((bank) => sampleDataset({}, bank === victim ? 300 : 24)),
       delay: ({ from, message }) => (from === victim && message.type === 'commitment' ? null : 100),
     });
     expect(net.output(leader, 'sealed')[0]!.inputs).toEqual([0, 1, 2, 3]);

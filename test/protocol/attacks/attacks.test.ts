@@ -15,7 +15,7 @@ import {
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { sketchRequestStatement, wantStatement } from '../../../src/protocol/wire/statements.js';
 import { NOTHING_DEALT } from '../fixtures/holdings.js';
-import { consortium, DELTA, type Fixture, type Letter, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, type Fixture, type Letter, sampleDataset, Net, others } from '../fixtures/network.js';
 
 let four: Fixture;
 let six: Fixture;
@@ -146,7 +146,7 @@ describe('a Byzantine leader', () => {
     const attacker = leaderOf(four, 0);
     const victim = others(four, attacker)[0]!;
     // The victim is too slow to say that it was left out. It errs on a record of its own, so that without being an input it lacks what the others hold alike.
-    const datasets = [0, 1, 2, 3].map((i) => ledger(i === victim ? { 5: 1 } : {}));
+    const datasets = [0, 1, 2, 3].map((i) => sampleDataset(i === victim ? { 5: 1 } : {}));
     const net = new Net(four, {
       datasets,
       delay: ({ from, to, message }) =>
@@ -370,7 +370,7 @@ describe('a slow network', () => {
         if (from === slow && message.type === 'commitment') return null; // left out: the others decide without it
         return late(letter) ? 900 : 100;
       },
-      datasets: [0, 1, 2, 3].map(() => ledger()),
+      datasets: [0, 1, 2, 3].map(() => sampleDataset()),
     });
     net.start().run(viewMs(0));
     expect(net.sealed(others(four, silent))).toBe(true);
@@ -403,7 +403,7 @@ describe('a slow network', () => {
         if (from === left && message.type === 'commitment') return null;
         return to === left && message.type === 'draft' ? 900 : 100; // after its certificate: asked for, then there
       },
-      datasets: [0, 1, 2, 3].map(() => ledger()),
+      datasets: [0, 1, 2, 3].map(() => sampleDataset()),
     });
     net.start().run();
     const { message } = net.letters('draft')[0]!;

@@ -13,11 +13,11 @@ import {
   matchesInclusionRequest,
 } from '../../../src/protocol/proposal/inclusion.js';
 import { draftOf, openView, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture, LEDGER, ledger, Net, RECORDS } from '../fixtures/network.js';
+import { consortium, type Fixture, LEDGER, sampleDataset, Net, RECORDS } from '../fixtures/network.js';
 
 const fixture: Fixture = await consortium(4, 1, { parameters: { statistics: 'none' }, initialSymbols: 64 });
 const key = openView(fixture).opened.sketchKey;
-const full = ledger({}, RECORDS + 8);
+const full = sampleDataset({}, RECORDS + 8);
 const [first, second] = full.entries.filter(({ values }) => Number(values[0]) >= RECORDS);
 
 /** The common records, and these of the two. */
@@ -134,7 +134,7 @@ describe('two records of one bank with one id', () => {
   ])('are no reason to leave their bank out, when the inputs %s them', (_, honest) => {
     collide();
     // The leader, bank 0, has another version of the first: so their id is in the table.
-    for (const attacker of [honest, ledger({ [Number(first!.values[0])]: 5 }, RECORDS + 8)]) {
+    for (const attacker of [honest, sampleDataset({ [Number(first!.values[0])]: 5 }, RECORDS + 8)]) {
       const datasets = [attacker, honest, honest, dataset('first', 'second')];
       const members = datasets.map((each, bank) => testBankOf(fixture, bank, each));
       const { read } = draftOf(fixture, members, [0, 1, 2]);

@@ -27,7 +27,7 @@ import {
 } from '../../../src/protocol/proposal/new-view.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../src/protocol/wire/statements.js';
-import { consortium, type Fixture, ledger, Net } from '../fixtures/network.js';
+import { consortium, type Fixture, sampleDataset, Net } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 
@@ -39,7 +39,7 @@ const EXPECTED_REFUSALS = new Set(['second-proposal', 'wrong-vrf-proof', 'column
 
 /** A leader that is a script: everybody has the same records, so every draft has an empty table. */
 function scripted(twoOpens = false, late = false) {
-  const same = ledger();
+  const same = sampleDataset();
   const net: Net = new Net(fixture, { datasets: [same, same, same, same], absent: [leaderOfViewZero()] });
   const leader = net.leader(0);
   const { chain } = net.banks[0]!;

@@ -19,7 +19,7 @@ import {
 import { seedVrfInput, sketchKeyOf, verifyDraftProofs } from '../../../src/protocol/proposal/new-view.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, type Fixture, sampleDataset, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;
 let seal: Seal;
@@ -31,12 +31,12 @@ let guesses: Dataset[];
 
 beforeAll(async () => {
   fixture = await consortium(4, 1);
-  const datasets = others(fixture).map((bank) => (bank === 3 ? ledger({ 3: 9 }, 12) : ledger({}, 12)));
+  const datasets = others(fixture).map((bank) => (bank === 3 ? sampleDataset({ 3: 9 }, 12) : sampleDataset({}, 12)));
   const net = new Net(fixture, { datasets }).start().run();
   [seal, outcome] = [net.output(0, 'sealed')[0]!.seal, net.output(0, 'sealed')[0]!.outcome!];
   open = net.letters('new-view')[0]!.message;
   draft = net.letters('draft')[0]!.message.draft;
-  guesses = Array.from({ length: 20 }, (_, i) => ledger({ 5: 40 + i }, 12));
+  guesses = Array.from({ length: 20 }, (_, i) => sampleDataset({ 5: 40 + i }, 12));
 });
 
 const plainRoot = (dataset: Dataset): Uint8Array => {
@@ -99,7 +99,7 @@ describe('whoever has a seal and the manifest, and all records but one', () => {
 
 /** The result root as an executor computes it, with any salt. */
 function rootOf(salt: Uint8Array): Uint8Array {
-  const { entries } = ledger({}, 12);
+  const { entries } = sampleDataset({}, 12);
   const statistics = hash(
     'result',
     salt,

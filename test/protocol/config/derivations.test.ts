@@ -14,7 +14,7 @@ import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { seedVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/new-view.js';
-import { consortium, type Fixture, ledger } from '../fixtures/network.js';
+import { consortium, type Fixture, sampleDataset } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 
 const BANK = 1;
@@ -92,11 +92,11 @@ const banksOf = (
 
 it('nothing that a vault derives repeats in another consortium, epoch, mode or dataset', async () => {
   const one = await banksOf('one');
-  const book = ledger({ 3: -5000 });
+  const book = sampleDataset({ 3: -5000 });
   const uses: Use[] = [
     { fixture: one, dataset: book, epoch: 0 },
     { fixture: one, dataset: book, epoch: 1 },
-    { fixture: one, dataset: ledger({ 3: -5001 }), epoch: 0 },
+    { fixture: one, dataset: sampleDataset({ 3: -5001 }), epoch: 0 },
     { fixture: await banksOf('two'), dataset: book, epoch: 0 },
     { fixture: await banksOf('one', 'open'), dataset: book, epoch: 0 },
   ];
@@ -113,7 +113,7 @@ it('nothing that a vault derives repeats in another consortium, epoch, mode or d
 
 it('a restart with the same records derives all of it again', async () => {
   const fixture = await banksOf('one');
-  const use = (): Use => ({ fixture, dataset: ledger({ 3: -5000 }), epoch: 0 });
+  const use = (): Use => ({ fixture, dataset: sampleDataset({ 3: -5000 }), epoch: 0 });
   expect(derived(use())).toEqual(derived(use()));
 });
 
@@ -121,13 +121,13 @@ it('a bank of another place, or with another vault, derives other secrets', asyn
   const { manifest, secrets } = await banksOf('one');
   const place = { consortiumId: manifest.consortiumId, bank: BANK, epoch: 0 };
   const of = (vault: Uint8Array, bank: number) =>
-    new OwnData(ledger(), vault, { ...place, bank }).statistics('aggregate').blinding;
+    new OwnData(sampleDataset(), vault, { ...place, bank }).statistics('aggregate').blinding;
   const blindings = [of(secrets[1]!.vault, 1), of(secrets[1]!.vault, 2), of(secrets[2]!.vault, 1)];
   expect(new Set(blindings).size).toBe(3);
 });
 
 it('two commitments of one bank tell nothing of the difference of what they hold', async () => {
-  const datasets = [ledger(), ledger({ 3: 31 })];
+  const datasets = [sampleDataset(), sampleDataset({ 3: 31 })];
   const [a, b] = await Promise.all(
     ['one', 'two'].map(async (name, i) => {
       const fixture = await banksOf(name);

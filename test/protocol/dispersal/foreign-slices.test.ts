@@ -3,7 +3,7 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import type { DraftProposal } from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, DELTA, type Fixture, type Letter, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, type Fixture, type Letter, sampleDataset, Net, others } from '../fixtures/network.js';
 import { headerUnder } from '../fixtures/signed.js';
 
 const N = 4;
@@ -12,7 +12,7 @@ let datasets: Dataset[];
 beforeAll(async () => {
   fixture = await consortium(N, 1, { parameters: { statistics: 'none' } });
   // Record 20 has two versions, 2 to 2: disputed, so that it is dealt and opened.
-  datasets = Array.from({ length: N }, (_, i) => ledger({ 20: i < 2 ? 1 : 2 }));
+  datasets = Array.from({ length: N }, (_, i) => sampleDataset({ 20: i < 2 ? 1 : 2 }));
 });
 
 const opened = (net: Net, bank: number): boolean => net.output(bank, 'reconcile').length > 0;

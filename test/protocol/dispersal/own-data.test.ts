@@ -6,11 +6,11 @@ import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { columnStatistics } from '../../../src/data/records/statistics.js';
 import { OwnData, type OwnDataScope } from '../../../src/protocol/dispersal/own-data.js';
 import { recordLeaf } from '../../../src/protocol/dispersal/slice-payload.js';
-import { ledger } from '../fixtures/network.js';
+import { sampleDataset } from '../fixtures/network.js';
 import { KEY } from '../fixtures/slice-fixture.js';
 
 const vault = new Uint8Array(32).fill(7);
-const dataset = ledger({ 3: -5000 }, 50);
+const dataset = sampleDataset({ 3: -5000 }, 50);
 const at = (place: Partial<OwnDataScope> = {}): OwnDataScope => ({
   consortiumId: KEY,
   bank: 0,
@@ -73,25 +73,25 @@ describe('openings', () => {
 
 describe('the data root', () => {
   it('is the same each time, and another for another vault, epoch or record', () => {
-    expect(own.dataRoot()).toEqual(new OwnData(ledger({ 3: -5000 }, 50), vault, at()).dataRoot());
+    expect(own.dataRoot()).toEqual(new OwnData(sampleDataset({ 3: -5000 }, 50), vault, at()).dataRoot());
     expect(own.dataRoot()).toEqual(own.dataRoot());
     for (const other of [
       new OwnData(dataset, KEY, at()),
       new OwnData(dataset, vault, at({ epoch: 3 })),
-      new OwnData(ledger({ 3: -5001 }, 50), vault, at()),
-      new OwnData(ledger({ 3: -5000 }, 49), vault, at()),
+      new OwnData(sampleDataset({ 3: -5001 }, 50), vault, at()),
+      new OwnData(sampleDataset({ 3: -5000 }, 49), vault, at()),
     ])
       expect(other.dataRoot()).not.toEqual(own.dataRoot());
   });
 
   it('of no records is that of the empty tree', () => {
-    expect(new OwnData(ledger({}, 0), vault, at()).dataRoot()).toEqual(merkle.root([]));
+    expect(new OwnData(sampleDataset({}, 0), vault, at()).dataRoot()).toEqual(merkle.root([]));
   });
 });
 
 describe('the statistics commitment', () => {
   it('opens to the column statistics, negative sums as scalars', () => {
-    const negative = new OwnData(ledger({ 0: -100_000 }), vault, at());
+    const negative = new OwnData(sampleDataset({ 0: -100_000 }), vault, at());
     const [, sum] = columnStatistics(negative.dataset);
     expect(sum).toBeLessThan(0n);
     const { values, blinding } = negative.statistics('aggregate');
@@ -132,7 +132,7 @@ describe('entropy', () => {
       new OwnData(dataset, KEY, at()).entropy('payload', KEY),
     ].map(String);
     expect(new Set(made).size).toBe(made.length);
-    expect(String(new OwnData(ledger({ 3: -5000 }, 50), vault, at()).entropy('payload', KEY))).toBe(made[0]);
+    expect(String(new OwnData(sampleDataset({ 3: -5000 }, 50), vault, at()).entropy('payload', KEY))).toBe(made[0]);
   });
 });
 

@@ -8,7 +8,7 @@ import {
   DELTA,
   type Fixture,
   type Letter,
-  ledger,
+  sampleDataset,
   Net,
   type NetOptions,
   others,
@@ -22,7 +22,7 @@ let honest: string;
 beforeAll(async () => {
   fixture = await consortium(N, 2);
   // Bank i errs on record i. Record 20 has two versions, 3 to 4: disputed, so that it is dealt and opened.
-  datasets = Array.from({ length: N }, (_, i) => ledger({ [i]: 7, 20: i < 3 ? 1 : 2 }));
+  datasets = Array.from({ length: N }, (_, i) => sampleDataset({ [i]: 7, 20: i < 3 ? 1 : 2 }));
   const net = run();
   leader = net.leader(0);
   expect(net.sealed(others(fixture))).toBe(true);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { consortium, DELTA, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, sampleDataset, Net, others } from '../fixtures/network.js';
 
 // The first leader is honest, gets one commitment of the second leader, and loses its view to the network. The second leader
 // drafts with another commitment and withholds that draft from the first, which is the only bank that can hold both.
@@ -23,7 +23,7 @@ it.each([
       return message.type === 'draft-copy' && to === observer;
     };
     const net = new Net(fixture, {
-      datasets: fixture.secrets.map(() => ledger()),
+      datasets: fixture.secrets.map(() => sampleDataset()),
       delay: ({ to, message }) => (isLost(to, message) ? null : 100),
       byzantine: {
         [byzantine]: (letter) => {

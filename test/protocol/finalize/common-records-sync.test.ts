@@ -13,7 +13,7 @@ import {
   type Fixture,
   LEDGER,
   type Letter,
-  ledger,
+  sampleDataset,
   Net,
   type NetOptions,
   others,
@@ -32,12 +32,12 @@ beforeAll(async () => {
   holder = inputs[behind % inputs.length]!;
   // It lacks two records, has six of its own, and errs on forty.
   const errors = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [i, 1]));
-  const records = ledger(errors, 106).entries.map(({ values }) => values);
+  const records = sampleDataset(errors, 106).entries.map(({ values }) => values);
   const own = Dataset.fromRecords(
     LEDGER,
     records.filter(([id]) => id !== 50n && id !== 51n),
   );
-  datasets = others(fixture).map((bank) => (bank === behind ? own : ledger({}, 100)));
+  datasets = others(fixture).map((bank) => (bank === behind ? own : sampleDataset({}, 100)));
 });
 
 /** An epoch whose inputs are all but one bank: nobody hears it in time. */
@@ -193,7 +193,7 @@ describe('a bank that was left out', () => {
   });
 
   it('asks nobody for symbols where those of the draft list what it lacks', () => {
-    const close = datasets.map((dataset, bank) => (bank === behind ? ledger({ 7: 1 }, 101) : dataset));
+    const close = datasets.map((dataset, bank) => (bank === behind ? sampleDataset({ 7: 1 }, 101) : dataset));
     const net = run({ datasets: close });
     expectCaughtUp(net);
     expect(net.letters('common-sketch-request')).toEqual([]);

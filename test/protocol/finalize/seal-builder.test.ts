@@ -6,7 +6,7 @@ import {
   DELTA,
   type Fixture,
   type Letter,
-  ledger,
+  sampleDataset,
   Net,
   type NetOptions,
   others,
@@ -93,7 +93,7 @@ describe('an executor that was left out and lacks the data', () => {
   function leftOut(options: Pick<NetOptions, 'byzantine'> = {}, silent: readonly number[] = []): Net {
     const out = others(fixture, leader).slice(0, 2);
     return new Net(fixture, {
-      datasets: others(fixture).map((bank) => ledger(out.includes(bank) ? { [bank]: 1 } : {})),
+      datasets: others(fixture).map((bank) => sampleDataset(out.includes(bank) ? { [bank]: 1 } : {})),
       delay: ({ from, message }) =>
         (out.includes(from) && ['commitment', 'inclusion-request'].includes(message.type)) ||
         message.type === 'records' ||

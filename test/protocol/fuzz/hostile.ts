@@ -28,7 +28,7 @@ import {
   consortium,
   type Fixture,
   type Letter,
-  ledger,
+  sampleDataset,
   Net,
   type NetOptions,
   others,
@@ -62,7 +62,7 @@ export async function makeCorpus(): Promise<Corpus> {
   const lives: Life[] = [];
   const nets = EPOCHS.map((epoch) => {
     const inputs: Input[][] = [[], [], [], []];
-    const datasets = [0, 1, 2, 3].map((i) => ledger({ [i]: 1, 20: i % 2 }, 24 + i));
+    const datasets = [0, 1, 2, 3].map((i) => sampleDataset({ [i]: 1, 20: i % 2 }, 24 + i));
     const net = new Net(fixture, {
       datasets,
       ...epoch(fixture),
@@ -137,7 +137,7 @@ const EPOCHS: readonly ((fixture: Fixture) => NetOptions)[] = [
     const errors = Object.fromEntries(Array.from({ length: 20 }, (_, id) => [id, 1]));
     return {
       datasets: [0, 1, 2, 3].map((i) =>
-        ledger(i === left ? errors : { [i]: 1, 20: i % 2 }, i === left ? 24 : 24 + i),
+        sampleDataset(i === left ? errors : { [i]: 1, 20: i % 2 }, i === left ? 24 : 24 + i),
       ),
       delay: ({ from, message }, now) =>
         (from === left && ['commitment', 'inclusion-request'].includes(message.type)) ||

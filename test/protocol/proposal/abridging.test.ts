@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { isAbridged } from '../../../src/data/conflict/abridged.js';
 import { matchesHeader } from '../../../src/protocol/proposal/draft.js';
-import { consortium, type Letter, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, type Letter, sampleDataset, Net, others } from '../fixtures/network.js';
 
 it('a bank that is sent a false part of a table takes the draft from another bank, and attests it in the same slot', async () => {
   const fixture = await consortium(4, 1);
@@ -12,7 +12,7 @@ it('a bank that is sent a false part of a table takes the draft from another ban
     const table = message.draft.table.with(-1, message.draft.table.at(-1)! ^ 1);
     return [{ ...letter, message: { ...message, draft: { ...message.draft, table } } }];
   };
-  const datasets = others(fixture).map((bank) => ledger({ [bank]: 1, [bank + 4]: 1, [bank + 8]: 1 }));
+  const datasets = others(fixture).map((bank) => sampleDataset({ [bank]: 1, [bank + 4]: 1, [bank + 8]: 1 }));
   const net = new Net(fixture, { datasets, byzantine: { [leader]: lie } });
   net.start().run();
   expect(net.letters('draft').map(({ message }) => isAbridged(message.draft.table))).toEqual([

@@ -14,7 +14,7 @@ import {
   ProofDeadlines,
 } from '../../../src/protocol/proposal/waits.js';
 import { acknowledgement, attestation, draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
-import { consortium, DELTA, type Fixture, ledger } from '../fixtures/network.js';
+import { consortium, DELTA, type Fixture, sampleDataset } from '../fixtures/network.js';
 
 const ALL = [0, 1, 2, 3];
 const ELECTORATE = [0, 1, 2];
@@ -23,7 +23,7 @@ let fixture: Fixture;
 let members: TestBank[];
 beforeAll(async () => {
   fixture = await consortium(4, 1);
-  members = ALL.map((bank) => testBankOf(fixture, bank, ledger()));
+  members = ALL.map((bank) => testBankOf(fixture, bank, sampleDataset()));
 });
 
 /** A draft that takes bank 3 in. */
@@ -133,7 +133,7 @@ describe('an acknowledgement', () => {
   });
 
   it('is said again to a bank that shows the draft, once, and to none before it was said', () => {
-    const member = testBankOf(fixture, TAKEN_IN, ledger());
+    const member = testBankOf(fixture, TAKEN_IN, sampleDataset());
     const { read, forward } = taking();
     const acknowledging = acknowledgingOf(member.context);
     const said = () =>

@@ -7,7 +7,7 @@ import { InclusionTracker, makeInclusionRequest } from '../../../src/protocol/pr
 import type { InclusionRequest } from '../../../src/protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../src/protocol/wire/statements.js';
 import { draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture, ledger } from '../fixtures/network.js';
+import { consortium, type Fixture, sampleDataset } from '../fixtures/network.js';
 
 const N = 7;
 const X = 6;
@@ -18,7 +18,7 @@ beforeAll(async () => {
   fixture = await consortium(N, 2);
 });
 
-const bookOf = (bank: number): Dataset => ledger({ [bank]: 7 });
+const bookOf = (bank: number): Dataset => sampleDataset({ [bank]: 7 });
 
 /** Bank 0 judges; bank X is left out of the draft of slot 0. */
 function scene(faults: Partial<Record<number, Dataset>> = {}) {
@@ -89,7 +89,7 @@ describe('a bank that a partial draft leaves out', () => {
 
   it('is nobody whom a draft with enough inputs leaves out', async () => {
     const ten = await consortium(10, 1); // q = 6, partial below 7
-    const members = Array.from({ length: 10 }, (_, bank) => testBankOf(ten, bank, ledger()));
+    const members = Array.from({ length: 10 }, (_, bank) => testBankOf(ten, bank, sampleDataset()));
     for (const [inputs, partial] of [
       [[0, 1, 2, 3, 4, 5], true],
       [[0, 1, 2, 3, 4, 5, 6], false],
@@ -164,7 +164,7 @@ describe('an inclusion request', () => {
     const { judge, inclusion, see, amends: requestOf } = scene();
     see(0, WITHOUT);
     inclusion.onRequest(requestOf(0));
-    const other = testBankOf(fixture, X, ledger({ 9: 9 }));
+    const other = testBankOf(fixture, X, sampleDataset({ 9: 9 }));
     const { read } = draftOf(fixture, scene().desks, WITHOUT, 1);
     see(1, WITHOUT);
     expect(inclusion.onRequest(makeInclusionRequest(other.context, read, other.commitment)!)).toBeNull();
@@ -180,7 +180,7 @@ describe('a draft that takes a bank in by its inclusion request', () => {
     inclusion.forward(read, forward);
     expect(judge.sent().map(({ to, message }) => [to, message.type])).toEqual([[X, 'forward']]);
     expect(inclusion.matchesRequests(read, [good])).toBe(true);
-    const other = testBankOf(fixture, X, ledger({ 9: 9 }));
+    const other = testBankOf(fixture, X, sampleDataset({ 9: 9 }));
     const { read: first } = draftOf(fixture, members, WITHOUT, 0);
     const bad: Record<string, readonly InclusionRequest[]> = {
       none: [],

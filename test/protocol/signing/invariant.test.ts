@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { invariant } from '../../../src/protocol/signing/invariant.js';
-import { consortium, ledger, Net } from '../fixtures/network.js';
+import { consortium, sampleDataset, Net } from '../fixtures/network.js';
 
 it('an invariant that is broken is no message refused: it says what is wrong, and reaches the host', () => {
   expect(() => invariant(true, 'all is well')).not.toThrow();
@@ -17,7 +17,7 @@ it('an invariant that is broken is no message refused: it says what is wrong, an
 
 it('no run of honest banks breaks one', async () => {
   const fixture = await consortium(4, 1);
-  const net = new Net(fixture, { datasets: [0, 1, 2, 3].map(() => ledger()) });
+  const net = new Net(fixture, { datasets: [0, 1, 2, 3].map(() => sampleDataset()) });
   expect(() => net.start().run()).not.toThrow();
   expect(net.sealed([0, 1, 2, 3])).toBe(true);
 });

@@ -5,7 +5,7 @@ import { proofsTable } from '../../../src/report/html/run-tables.js';
 import { proofFacts, uncheckedInWords } from '../../../src/report/text/proof-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
-import { LEDGER, ledger } from '../fixtures/network.js';
+import { LEDGER, sampleDataset } from '../fixtures/network.js';
 
 const run = (adversary: string) =>
   simulate({
@@ -35,12 +35,12 @@ it.each([
 
 it('a false row that too few could tell before agreement leaves no totals', async () => {
   const datasets = {
-    a: ledger(),
-    b: ledger(),
-    c: ledger({ 1: 7 }),
-    d: ledger({ 1: 8 }),
-    e: ledger({ 1: 9 }),
-    f: ledger({ 1: 6 }),
+    a: sampleDataset(),
+    b: sampleDataset(),
+    c: sampleDataset({ 1: 7 }),
+    d: sampleDataset({ 1: 8 }),
+    e: sampleDataset({ 1: 9 }),
+    f: sampleDataset({ 1: 6 }),
   };
   const adversaries = { b: 'false-row-commitment' };
   const { report } = await simulateDatasets({

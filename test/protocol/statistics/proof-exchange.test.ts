@@ -22,7 +22,7 @@ import { flipBit } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { Cluster } from '../../node/cluster.js';
 import { Disk } from '../../node/storage/disk.js';
-import { consortium, type Fixture, LEDGER, ledger, Net } from '../fixtures/network.js';
+import { consortium, type Fixture, LEDGER, sampleDataset, Net } from '../fixtures/network.js';
 import { otherKey, proving } from './proving-fixture.js';
 
 let fixture: Fixture;
@@ -214,7 +214,7 @@ it('a table too long to prove costs the totals, and no dealer its place', async 
 });
 
 it('equal datasets are proven without any work of the host', () => {
-  const net = new Net(fixture, { datasets: Array(4).fill(ledger()) }).start().run();
+  const net = new Net(fixture, { datasets: Array(4).fill(sampleDataset()) }).start().run();
   expect(net.output(0, 'sealed')[0]!.outcome!.statistics?.banks).toHaveLength(4);
 });
 

@@ -5,7 +5,7 @@ import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
 import { recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { ahead, Hosts } from '../fixtures/hosts.js';
-import { consortium, DELTA, type Letter, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, type Letter, sampleDataset, Net, others } from '../fixtures/network.js';
 
 for (const lies of [false, true])
   it(`an honest bank has its result, with a Byzantine bank that ${lies ? 'says early that it is one epoch ahead' : 'says nothing'}`, async () => {
@@ -204,7 +204,7 @@ it('a bank that has recovered from a lost log asks a bank once for what it does 
 for (const silent of [[], [1, 2, 3]] as number[][])
   it(`a bank that is one epoch behind has its result while n − f who sealed it run, ${silent.length} of whom only compare`, async () => {
     const fixture = await consortium(10, 3, { parameters: { statistics: 'none' } });
-    const datasets = fixture.datasets.map((d, i) => (i === 0 ? ledger({ 0: 7, 4: 9, 5: 9 }) : d));
+    const datasets = fixture.datasets.map((d, i) => (i === 0 ? sampleDataset({ 0: 7, 4: 9, 5: 9 }) : d));
     let lying = false;
     // Answers what is compared, late, and what is sealed, and nothing else.
     const mean = (letter: Letter) =>

@@ -8,7 +8,7 @@ import { draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.j
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { draftOf, openView, signDraft, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, type Fixture, sampleDataset, Net, others } from '../fixtures/network.js';
 import { draftIn, provenBy, type Signed, signedIn } from '../fixtures/signed.js';
 
 let fixture: Fixture;
@@ -144,7 +144,7 @@ describe('a bank that restarts from its log', () => {
     const net = new Net(fixture).start();
     net.run(250);
     for (const bank of [0, 1, 2, 3]) {
-      const other = ledger({ 9: 9, 11: 1 });
+      const other = sampleDataset({ 9: 9, 11: 1 });
       if (bank === net.leader(0)) {
         expect(() => net.restart(bank, other)).toThrow(/was signed in this slot/);
         continue;

@@ -4,12 +4,12 @@ import type { Slot } from '../../../src/protocol/signing/slot.js';
 import { EarlyMessages } from '../../../src/protocol/wire/early-messages.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { draftOf, testBankOf } from '../fixtures/drafting.js';
-import { consortium, ledger } from '../fixtures/network.js';
+import { consortium, sampleDataset } from '../fixtures/network.js';
 
 const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { forward } = draftOf(
   fixture,
-  [0, 1, 2, 3].map((bank) => testBankOf(fixture, bank, ledger())),
+  [0, 1, 2, 3].map((bank) => testBankOf(fixture, bank, sampleDataset())),
   [0, 1, 2],
 );
 const shown = (epoch: number, slot: Slot): MessageOf<'forward'> => {

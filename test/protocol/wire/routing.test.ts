@@ -21,11 +21,11 @@ import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { ROUTES, ROUTING_PHASES, type Route, type RoutingPhase } from '../../../src/protocol/wire/routing.js';
 import { textOf } from '../../package/documents.js';
-import { consortium, DELTA, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, sampleDataset, Net, others } from '../fixtures/network.js';
 
 const fixture = await consortium(4, 1);
 const { manifest, secrets, suite } = fixture;
-const datasets = secrets.map(() => ledger({}, 2));
+const datasets = secrets.map(() => sampleDataset({}, 2));
 const LEADERS = [0, 1].map((view) => new Net(fixture).leader(view));
 const [FOLLOWER, PEER] = others(fixture, ...LEADERS) as [number, number];
 const TYPES = Object.keys(ROUTES) as MessageType[];

@@ -8,7 +8,7 @@ import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { type BankResult, outcomeFiles, writeOutcome } from '../../../src/report/files/outcome-files.js';
 import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
 import { codeOf } from '../../code-of.js';
-import { consortium, type Fixture, ledger, Net } from '../../protocol/fixtures/network.js';
+import { consortium, type Fixture, sampleDataset, Net } from '../../protocol/fixtures/network.js';
 
 let directory: string;
 let fixture: Fixture;
@@ -18,7 +18,7 @@ let other: BankResult;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'concordat-outcome-'));
   fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
-  const datasets = fixture.datasets.map((_, bank) => ledger(bank === 3 ? { 4: 987_654 } : {}));
+  const datasets = fixture.datasets.map((_, bank) => sampleDataset(bank === 3 ? { 4: 987_654 } : {}));
   const net = new Net(fixture, { datasets }).start().run();
   const resultOf = (bank: number): BankResult => ({
     manifest: fixture.manifest,

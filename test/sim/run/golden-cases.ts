@@ -7,7 +7,7 @@ import {
   DELTA,
   type Fixture,
   type Letter,
-  ledger,
+  sampleDataset,
   type NetOptions,
 } from '../../protocol/fixtures/network.js';
 import { GoldenTrace } from './golden-trace.js';
@@ -32,7 +32,7 @@ interface Script {
   readonly votes?: VoteRoute;
   readonly initialSymbols?: number;
   /** Records by place; nobody has any when left out. */
-  readonly books?: (place: number) => ReturnType<typeof ledger>;
+  readonly books?: (place: number) => ReturnType<typeof sampleDataset>;
   readonly options?: (cast: Cast) => Omit<NetOptions, 'onStep' | 'datasets'>;
   /** What is done to the banks while it runs. */
   readonly play?: (trace: GoldenTrace, cast: Cast) => void;
@@ -80,7 +80,7 @@ all. Nobody gives back a share before it has seen the commit certificate.`,
 version. What is dealt can be read only after agreement, by k = 2 slices of each. Two against two, the schema's rule, a
 majority, does not decide it either: it stays unresolved, and everybody has both versions.`,
     parameters: NONE,
-    books: (place) => ledger({ 1: place % 2 }, 2),
+    books: (place) => sampleDataset({ 1: place % 2 }, 2),
   },
   {
     name: 'symbols-asked',
@@ -89,7 +89,7 @@ majority, does not decide it either: it stays unresolved, and everybody has both
 which is two delays. Records that one bank alone has never leave it.`,
     parameters: NONE,
     initialSymbols: 8,
-    books: (place) => ledger({}, place === 2 ? 12 : 2),
+    books: (place) => sampleDataset({}, place === 2 ? 12 : 2),
   },
   {
     name: 'silent-leader',
@@ -182,7 +182,7 @@ view ends, and B drafts with all four.`,
 once what was agreed and what the result is. What it does not have is the data: it asks A for symbols of the records that the
 inputs hold alike, finds the two that it lacks, fetches them, and comes to the same root.`,
     parameters: NONE,
-    books: (place) => ledger({}, place === 3 ? 2 : 4),
+    books: (place) => sampleDataset({}, place === 3 ? 2 : 4),
     play: ({ net }, { fixture, bank }) => {
       const late = bank(3);
       for (const each of fixture.secrets.keys())
@@ -270,7 +270,7 @@ export const goldenCases: readonly GoldenCase[] = SCRIPTS.map((script) => ({
   happens: script.happens,
   interesting: script.interesting,
   run: async () => {
-    const { books = () => ledger({}, 0), play } = script;
+    const { books = () => sampleDataset({}, 0), play } = script;
     const fixture = await fixtureOf(script);
     const { schedule } = new GoldenTrace(fixture, {}).net.banks[0]!.chain;
     const cast: Cast = {

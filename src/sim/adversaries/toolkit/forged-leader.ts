@@ -8,7 +8,7 @@ import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { buildConflictTable, type ConflictRow, checkColumn } from '../../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
 import { type Ballot, ballotStatement } from '../../../protocol/consensus/certificate.js';
-import { type Tally, VoteCollector } from '../../../protocol/consensus/voting.js';
+import { type VoteTally, VoteCollector } from '../../../protocol/consensus/voting.js';
 import type { NonAttester } from '../../../protocol/proposal/attestations.js';
 import {
   AttestationTally,
@@ -35,7 +35,7 @@ import { decodeDraft, holdingsOf, ownData, signDraft, withTable } from './drafts
 export interface ForgedBallot {
   readonly view: number;
   readonly header: DraftHeader;
-  tally: Tally<EpochVote>;
+  tally: VoteTally<EpochVote>;
 }
 
 /** Signs an attestation of a draft without checking the bank's column and without holding any slices. */

@@ -16,7 +16,7 @@ import {
 } from '../../../src/protocol/proposal/inclusion.js';
 import { symbolCounts } from '../../../src/sim/invariants/sketches.js';
 import { draftOf, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture, LEDGER, ledger } from '../fixtures/network.js';
+import { consortium, type Fixture, LEDGER, sampleDataset } from '../fixtures/network.js';
 
 const OUT = 3;
 let fixture: Fixture;
@@ -26,7 +26,7 @@ beforeAll(async () => {
 
 /** Bank 3 is left out of a partial draft of three equal datasets, from which its own differs. */
 function scene(own: Dataset) {
-  const members = [ledger({}, 300), ledger({}, 300), ledger({}, 300), own].map((dataset, bank) =>
+  const members = [sampleDataset({}, 300), sampleDataset({}, 300), sampleDataset({}, 300), own].map((dataset, bank) =>
     testBankOf(fixture, bank, dataset),
   );
   const { read } = draftOf(fixture, members, [0, 1, 2]);
@@ -46,7 +46,7 @@ const errors = (count: number): Record<number, number> =>
 describe('the symbols of an inclusion request', () => {
   it('are as many as its few differences take, and a bank that pads them is not heeded', () => {
     for (const differing of [0, 1, 5, 20]) {
-      const { formed, count } = scene(ledger(errors(differing), 300));
+      const { formed, count } = scene(sampleDataset(errors(differing), 300));
       const allowed = maxRequestSymbols(differing);
       expect(count).toBeLessThanOrEqual(8 + 6 * differing);
       expect(formed(count)).toBe(true);
@@ -58,14 +58,14 @@ describe('the symbols of an inclusion request', () => {
 
   it('are as many as the estimate calls for where there are more than the draft’s symbols list', () => {
     for (const more of [250, 1000]) {
-      const { formed, count } = scene(ledger({}, 300 + more));
+      const { formed, count } = scene(sampleDataset({}, 300 + more));
       expect(count).toBeGreaterThan(1.4 * more);
       expect(formed(count)).toBe(true);
       expect(formed(maxRequestSymbols(more) + 1)).toBe(false);
     }
     const stranger = Dataset.fromRecords(
       LEDGER,
-      ledger({}, 300).entries.map(({ values }) => values.with(0, (values[0] as bigint) + 10_000n)),
+      sampleDataset({}, 300).entries.map(({ values }) => values.with(0, (values[0] as bigint) + 10_000n)),
     );
     expect(scene(stranger).formed(scene(stranger).count)).toBe(true);
   });
@@ -96,7 +96,7 @@ describe('the symbols of an inclusion request', () => {
 
   it('are bounded in a draft by its table, for a bank that cannot judge them as well', () => {
     const members = [0, 1, 2, 3].map((bank) =>
-      testBankOf(fixture, bank, ledger(bank === OUT ? { 3: 7 } : {}, 300)),
+      testBankOf(fixture, bank, sampleDataset(bank === OUT ? { 3: 7 } : {}, 300)),
     );
     const { read } = draftOf(fixture, members, [0, 1, 2]);
     const request = makeInclusionRequest(members[OUT]!.context, read, members[OUT]!.commitment)!;

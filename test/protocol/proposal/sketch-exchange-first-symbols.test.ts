@@ -3,7 +3,7 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { symbolCounts } from '../../../src/sim/invariants/sketches.js';
-import { consortium, type Fixture, type Letter, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, type Fixture, type Letter, sampleDataset, Net, others } from '../fixtures/network.js';
 
 let four: Fixture;
 beforeAll(async () => {
@@ -13,7 +13,7 @@ beforeAll(async () => {
 /** Datasets of 2,400 records, in each of which so many others are wrong. */
 const books = (wrong: number): Dataset[] =>
   others(four).map((bank) =>
-    ledger(Object.fromEntries(Array.from({ length: wrong }, (_, i) => [4 * i + bank, 1])), 2400),
+    sampleDataset(Object.fromEntries(Array.from({ length: wrong }, (_, i) => [4 * i + bank, 1])), 2400),
   );
 
 function epoch(net: Net, datasets: readonly Dataset[]) {
@@ -64,7 +64,7 @@ describe('the first sketch', () => {
 
 describe('a bank that has far fewer records than the leader', () => {
   const small = () => new Net(four).leader(1);
-  const uneven = () => books(0).with(small(), ledger({}, 20));
+  const uneven = () => books(0).with(small(), sampleDataset({}, 20));
 
   it('lists its items, where symbols would be more', () => {
     const net = new Net(four);

@@ -17,13 +17,13 @@ import {
 } from '../../../src/protocol/proposal/draft.js';
 import { saltVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/new-view.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, sampleDataset, Net, others } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 
 it('what a bank dealt to others before they had the new-view message is not lost, whatever else it dealt since', async () => {
   const fixture = await consortium(7, 2);
   const { manifest, suite, secrets } = fixture;
-  const same = ledger();
+  const same = sampleDataset();
   const first = new Net(fixture).leader(0);
   const leader = new Net(fixture).leader(1);
   const honest = others(fixture, first, leader);

@@ -4,7 +4,7 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { Cursors } from '../../../src/data/sketch/sketch-mapping.js';
 import { MIN_SYMBOL_LENGTH } from '../../../src/data/sketch/sketch-symbols.js';
 import { draftOf, openView, testBankOf } from '../fixtures/drafting.js';
-import { consortium, LEDGER, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, LEDGER, sampleDataset, Net, others } from '../fixtures/network.js';
 
 /**
  * The leader knows the key of its view before it fixes its own records, and what it lacks stands in the table: so it
@@ -14,7 +14,7 @@ import { consortium, LEDGER, ledger, Net, others } from '../fixtures/network.js'
 it('no two keys that a leader lacks make an honest inclusion request unreadable', async () => {
   const [size, sharedSymbols] = [4000, 128];
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
-  const same = ledger({}, size);
+  const same = sampleDataset({}, size);
   const leader = new Net(fixture).leader(0);
   const [first, second, victim] = others(fixture, leader) as [number, number, number];
   const { opened } = openView(fixture);

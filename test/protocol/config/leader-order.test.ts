@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { firstPlaces, STRATEGIES } from '../fixtures/leading-order.js';
+import { firstPlaces, STRATEGIES } from '../fixtures/leader-order.js';
 
 const EPOCHS = 1500;
 const share = (banks: number, faults: number, strategy: string): number =>

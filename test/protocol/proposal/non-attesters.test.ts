@@ -23,7 +23,7 @@ import {
   type TestBank,
   testBankOf,
 } from '../fixtures/drafting.js';
-import { consortium, type Fixture, ledger } from '../fixtures/network.js';
+import { consortium, type Fixture, sampleDataset } from '../fixtures/network.js';
 import { KEY, placeOf } from '../fixtures/slice-fixture.js';
 
 const ALL = [0, 1, 2, 3];
@@ -35,7 +35,7 @@ let silent: NonAttester;
 beforeAll(async () => {
   fixture = await consortium(4, 1, { initialSymbols: 64 });
   // Bank 3 errs alone on one record, with bank 2 on another, and has one that nobody else has: of none is its version shown.
-  const datasets = [ledger(), ledger({ 0: 7 }), ledger({ 5: 7 }), ledger({ 5: 7, 9: 7 }, 25)];
+  const datasets = [sampleDataset(), sampleDataset({ 0: 7 }), sampleDataset({ 5: 7 }), sampleDataset({ 5: 7, 9: 7 }, 25)];
   members = ALL.map((bank) => testBankOf(fixture, bank, datasets[bank]!));
   ({ read } = draftOf(fixture, members, ALL));
   silent = standing(0);
@@ -148,7 +148,7 @@ describe('attestations of a quorum', () => {
 
 describe('the digest of all records of a bank', () => {
   const keyed = (errors: Record<number, number>, records: number) =>
-    new OwnData(ledger(errors, records), KEY, placeOf(fixture, 0, 0)).keyed(KEY);
+    new OwnData(sampleDataset(errors, records), KEY, placeOf(fixture, 0, 0)).keyed(KEY);
 
   it('is found from any other dataset and the differences, and is that of no other records', () => {
     const dataset = fc.record({

@@ -15,7 +15,7 @@ import { makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.j
 import { ACKNOWLEDGE_TIMER, AWAIT_TIMER } from '../../../src/protocol/proposal/waits.js';
 import type { InclusionRequest, Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { acknowledgement, attestation, draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture, ledger } from '../fixtures/network.js';
+import { consortium, type Fixture, sampleDataset } from '../fixtures/network.js';
 
 const LEADER = 0;
 let bare: Fixture; // n = 4, nothing is dealt
@@ -27,7 +27,7 @@ beforeAll(async () => {
 
 /** One bank's attesting in view 0, with everybody's contexts around it. */
 function scene(fixture: Fixture, bank: number) {
-  const members: TestBank[] = [0, 1, 2, 3].map((each) => testBankOf(fixture, each, ledger()));
+  const members: TestBank[] = [0, 1, 2, 3].map((each) => testBankOf(fixture, each, sampleDataset()));
   const { context, commitment } = members[bank]!;
   const votes: CheckedProposal<readonly Holding[]>[] = [];
   let lock: QuorumCertificate | null = null;

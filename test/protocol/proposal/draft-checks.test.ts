@@ -23,7 +23,7 @@ import {
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';
+import { consortium, type Fixture, sampleDataset, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;
 let leader: number;
@@ -220,7 +220,7 @@ describe('a draft', () => {
     const mute = others(fixture, leader)[0]!;
     const net = new Net(fixture, {
       delay: ({ from, message }) => (from === mute && message.type === 'vote' ? null : 100),
-      datasets: [0, 1, 2, 3].map(() => ledger()),
+      datasets: [0, 1, 2, 3].map(() => sampleDataset()),
     });
     net.start().run();
     expect(net.sealed([0, 1, 2, 3])).toBe(true);

@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { toHex } from '../../src/crypto/encoding/bytes.js';
-import { Manifest, type ManifestBody, manifestDigest } from '../../src/protocol/config/manifest.js';
-import { readRoles } from '../../src/protocol/config/role-documents.js';
-import type { Role } from '../../src/protocol/config/roles.js';
-import { manifestDocument, readManifest } from '../../src/protocol/seal/documents.js';
-import { codeOf } from '../code-of.js';
-import { consortium, type Fixture } from './fixtures/network.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { Manifest, type ManifestBody, manifestDigest } from '../../../src/protocol/config/manifest.js';
+import { readRoles } from '../../../src/protocol/config/role-documents.js';
+import type { Role } from '../../../src/protocol/config/roles.js';
+import { manifestDocument, readManifest } from '../../../src/protocol/seal/documents.js';
+import { codeOf } from '../../code-of.js';
+import { consortium, type Fixture } from '../fixtures/network.js';
 
 let fixture: Fixture;
 beforeAll(async () => {
