@@ -3,7 +3,7 @@ import { decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
 import { Node } from '../../src/node/host/node.js';
 import { encodeSealedEpoch } from '../../src/protocol/sync/history-sync.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
-import { consortium, sampleDataset, Net, others } from '../protocol/fixtures/network.js';
+import { consortium, Net, others, sampleDataset } from '../protocol/fixtures/network.js';
 import { Disk } from './storage/disk.js';
 
 it('a node begins no epoch that its host did not ask for', async () => {

@@ -54,7 +54,7 @@ import {
   viewLimit,
 } from './pacemaker.js';
 import type { Safety } from './safety.js';
-import { type VoteTally, VoteCollector, VoteRouter } from './voting.js';
+import { VoteCollector, VoteRouter, type VoteTally } from './voting.js';
 
 /**
  * The consensus state machine of one epoch. It acts on certificates and changes views. {@link Safety} signs

@@ -1,19 +1,28 @@
 import { bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { concatBytes, equalBytes, joinBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
-import { bytes, type Codec, encode, fixed, list, struct, u16, varint } from '../../crypto/encoding/encoding.js';
+import {
+  bytes,
+  type Codec,
+  encode,
+  fixed,
+  list,
+  struct,
+  u16,
+  varint,
+} from '../../crypto/encoding/encoding.js';
 import { extended } from '../../crypto/encoding/extended.js';
 import { scalar } from '../../crypto/groups/group-codec.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
-import { type TableRule } from '../../data/conflict/conflict.js';
-import { type ClassRule } from '../../data/conflict/key-class.js';
-import { type Entry } from '../../data/records/dataset.js';
+import type { TableRule } from '../../data/conflict/conflict.js';
+import type { ClassRule } from '../../data/conflict/key-class.js';
+import type { Entry } from '../../data/records/dataset.js';
 import { mayAbstain } from '../../data/schema/field.js';
-import { type ChainState } from '../config/chain.js';
+import type { ChainState } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { type OverrideSetVersion, overrideSetVersionCodec } from '../config/override-set.js';
 import { type Slot, shortSlotCodec } from '../signing/slot.js';
-import { type Statement } from '../signing/statement.js';
+import type { Statement } from '../signing/statement.js';
 import { type SignedCommitment, signedCommitmentCodec } from './commitment.js';
 
 /**
@@ -271,7 +280,7 @@ export function tableRule(
   const disclosure = {
     minHolders: profile === 'private' ? 2 * faults + 1 : faults + 1,
     rateLimit: manifest.disclosureRateLimit,
-    penalties: inputs.map((bank) => disclosureDebt[bank]!),
+    penalties: inputs.map((bank) => disclosurePenalties[bank]!),
   };
   return { ...classRule(manifest), disclosure };
 }

@@ -162,7 +162,7 @@ export const disclosure = [
     edits: [
       {
         file: 'protocol/config/chain.ts',
-        find: 'decayed(debt) + (unopened.get(bank) ?? 0)',
+        find: 'decayed(penalty) + (unopened.get(bank) ?? 0)',
         replace: 'decayed(disclosurePenalties) + 0 * (unopened.get(bank) ?? 0)',
       },
     ],

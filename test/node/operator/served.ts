@@ -5,7 +5,7 @@ import { serveOperator } from '../../../src/node/operator/server.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { writeOutcome } from '../../../src/report/files/outcome-files.js';
 import { Folder } from '../../cli/folder.js';
-import { consortium, sampleDataset, Net } from '../../protocol/fixtures/network.js';
+import { consortium, Net, sampleDataset } from '../../protocol/fixtures/network.js';
 
 export const TOKEN = 'a1'.repeat(32);
 export const HOSTILE = '"><img src=x onerror=alert(1)>';

@@ -15,7 +15,15 @@ import {
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { sketchRequestStatement, wantStatement } from '../../../src/protocol/wire/statements.js';
 import { NOTHING_DEALT } from '../fixtures/holdings.js';
-import { consortium, DELTA, type Fixture, type Letter, sampleDataset, Net, others } from '../fixtures/network.js';
+import {
+  consortium,
+  DELTA,
+  type Fixture,
+  type Letter,
+  Net,
+  others,
+  sampleDataset,
+} from '../fixtures/network.js';
 
 let four: Fixture;
 let six: Fixture;

@@ -13,7 +13,7 @@ import {
   matchesInclusionRequest,
 } from '../../../src/protocol/proposal/inclusion.js';
 import { draftOf, openView, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture, LEDGER, sampleDataset, Net, RECORDS } from '../fixtures/network.js';
+import { consortium, type Fixture, LEDGER, Net, RECORDS, sampleDataset } from '../fixtures/network.js';
 
 const fixture: Fixture = await consortium(4, 1, { parameters: { statistics: 'none' }, initialSymbols: 64 });
 const key = openView(fixture).opened.sketchKey;

@@ -27,7 +27,7 @@ import {
 } from '../../../src/protocol/proposal/new-view.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../src/protocol/wire/statements.js';
-import { consortium, type Fixture, sampleDataset, Net } from '../fixtures/network.js';
+import { consortium, type Fixture, Net, sampleDataset } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 

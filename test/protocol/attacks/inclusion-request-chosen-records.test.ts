@@ -4,7 +4,7 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { Cursors } from '../../../src/data/sketch/sketch-mapping.js';
 import { MIN_SYMBOL_LENGTH } from '../../../src/data/sketch/sketch-symbols.js';
 import { draftOf, openView, testBankOf } from '../fixtures/drafting.js';
-import { consortium, LEDGER, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, LEDGER, Net, others, sampleDataset } from '../fixtures/network.js';
 
 /**
  * The leader knows the key of its view before it fixes its own records, and what it lacks stands in the table: so it

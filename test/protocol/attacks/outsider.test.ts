@@ -19,7 +19,7 @@ import {
 import { seedVrfInput, sketchKeyOf, verifyDraftProofs } from '../../../src/protocol/proposal/new-view.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, type Fixture, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
 
 let fixture: Fixture;
 let seal: Seal;
@@ -31,7 +31,9 @@ let guesses: Dataset[];
 
 beforeAll(async () => {
   fixture = await consortium(4, 1);
-  const datasets = others(fixture).map((bank) => (bank === 3 ? sampleDataset({ 3: 9 }, 12) : sampleDataset({}, 12)));
+  const datasets = others(fixture).map((bank) =>
+    bank === 3 ? sampleDataset({ 3: 9 }, 12) : sampleDataset({}, 12),
+  );
   const net = new Net(fixture, { datasets }).start().run();
   [seal, outcome] = [net.output(0, 'sealed')[0]!.seal, net.output(0, 'sealed')[0]!.outcome!];
   open = net.letters('new-view')[0]!.message;

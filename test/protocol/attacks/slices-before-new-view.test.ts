@@ -17,7 +17,7 @@ import {
 } from '../../../src/protocol/proposal/draft.js';
 import { saltVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/new-view.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, Net, others, sampleDataset } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 
 it('what a bank dealt to others before they had the new-view message is not lost, whatever else it dealt since', async () => {

@@ -3,7 +3,15 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import type { DraftProposal } from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, DELTA, type Fixture, type Letter, sampleDataset, Net, others } from '../fixtures/network.js';
+import {
+  consortium,
+  DELTA,
+  type Fixture,
+  type Letter,
+  Net,
+  others,
+  sampleDataset,
+} from '../fixtures/network.js';
 import { headerUnder } from '../fixtures/signed.js';
 
 const N = 4;

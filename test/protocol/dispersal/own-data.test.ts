@@ -132,7 +132,9 @@ describe('entropy', () => {
       new OwnData(dataset, KEY, at()).entropy('payload', KEY),
     ].map(String);
     expect(new Set(made).size).toBe(made.length);
-    expect(String(new OwnData(sampleDataset({ 3: -5000 }, 50), vault, at()).entropy('payload', KEY))).toBe(made[0]);
+    expect(String(new OwnData(sampleDataset({ 3: -5000 }, 50), vault, at()).entropy('payload', KEY))).toBe(
+      made[0],
+    );
   });
 });
 

@@ -8,10 +8,10 @@ import {
   DELTA,
   type Fixture,
   type Letter,
-  sampleDataset,
   Net,
   type NetOptions,
   others,
+  sampleDataset,
 } from '../fixtures/network.js';
 
 const N = 7;

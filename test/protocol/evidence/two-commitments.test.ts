@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { consortium, DELTA, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, Net, others, sampleDataset } from '../fixtures/network.js';
 
 // The first leader is honest, gets one commitment of the second leader, and loses its view to the network. The second leader
 // drafts with another commitment and withholds that draft from the first, which is the only bank that can hold both.

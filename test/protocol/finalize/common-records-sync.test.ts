@@ -13,10 +13,10 @@ import {
   type Fixture,
   LEDGER,
   type Letter,
-  sampleDataset,
   Net,
   type NetOptions,
   others,
+  sampleDataset,
 } from '../fixtures/network.js';
 
 let fixture: Fixture; // n = 4, f = 1

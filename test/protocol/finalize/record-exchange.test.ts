@@ -4,7 +4,7 @@ import { decode } from '../../../src/crypto/encoding/encoding.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
-import { consortium, type Fixture, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
 
 const N = 7;
 let fixture: Fixture;
@@ -12,7 +12,9 @@ let datasets: Dataset[];
 beforeAll(async () => {
   fixture = await consortium(N, 2);
   // Bank i errs on record i. Record 20 has two versions, 3 to 4: disputed. Record 99 is held by bank 6 alone.
-  datasets = Array.from({ length: N }, (_, i) => sampleDataset({ [i]: 7, 20: i < 3 ? 1 : 2 }, i === 6 ? 100 : 99));
+  datasets = Array.from({ length: N }, (_, i) =>
+    sampleDataset({ [i]: 7, 20: i < 3 ? 1 : 2 }, i === 6 ? 100 : 99),
+  );
 });
 
 function agreed(): Net {
@@ -160,7 +162,9 @@ describe('a record that leaves its bank', () => {
 describe('the rate limit on what a bank can be made to disclose', () => {
   // Two banks against three: records 20, 21 and 22 are disputed, and a majority decides them.
   const ownDatasets = (): Dataset[] =>
-    [0, 1, 2, 3, 4].map((i) => sampleDataset({ [i]: 7, 20: i < 2 ? 1 : 2, 21: i < 2 ? 1 : 2, 22: i < 2 ? 1 : 2 }));
+    [0, 1, 2, 3, 4].map((i) =>
+      sampleDataset({ [i]: 7, 20: i < 2 ? 1 : 2, 21: i < 2 ? 1 : 2, 22: i < 2 ? 1 : 2 }),
+    );
   async function epoch(disclosureRateLimit: number): Promise<Net> {
     const bounded = await consortium(5, 1, { parameters: { disclosureRateLimit } });
     return new Net(bounded, { datasets: ownDatasets() }).start().run();

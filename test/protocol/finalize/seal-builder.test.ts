@@ -6,10 +6,10 @@ import {
   DELTA,
   type Fixture,
   type Letter,
-  sampleDataset,
   Net,
   type NetOptions,
   others,
+  sampleDataset,
 } from '../fixtures/network.js';
 
 const N = 7;

@@ -28,10 +28,10 @@ import {
   consortium,
   type Fixture,
   type Letter,
-  sampleDataset,
   Net,
   type NetOptions,
   others,
+  sampleDataset,
 } from '../fixtures/network.js';
 import { draftIn, headerUnder } from '../fixtures/signed.js';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { isAbridged } from '../../../src/data/conflict/abridged.js';
 import { matchesHeader } from '../../../src/protocol/proposal/draft.js';
-import { consortium, type Letter, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, type Letter, Net, others, sampleDataset } from '../fixtures/network.js';
 
 it('a bank that is sent a false part of a table takes the draft from another bank, and attests it in the same slot', async () => {
   const fixture = await consortium(4, 1);

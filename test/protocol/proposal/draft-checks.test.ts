@@ -23,7 +23,7 @@ import {
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, type Fixture, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
 
 let fixture: Fixture;
 let leader: number;

@@ -26,8 +26,8 @@ beforeAll(async () => {
 
 /** Bank 3 is left out of a partial draft of three equal datasets, from which its own differs. */
 function scene(own: Dataset) {
-  const members = [sampleDataset({}, 300), sampleDataset({}, 300), sampleDataset({}, 300), own].map((dataset, bank) =>
-    testBankOf(fixture, bank, dataset),
+  const members = [sampleDataset({}, 300), sampleDataset({}, 300), sampleDataset({}, 300), own].map(
+    (dataset, bank) => testBankOf(fixture, bank, dataset),
   );
   const { read } = draftOf(fixture, members, [0, 1, 2]);
   const request = makeInclusionRequest(members[OUT]!.context, read, members[OUT]!.commitment)!;

@@ -16,7 +16,7 @@ import {
 import { verifyDraftProofs } from '../../../src/protocol/proposal/new-view.js';
 import type { InclusionRequest } from '../../../src/protocol/wire/messages.js';
 import { draftOf, signDraft, type TestBank, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture, sampleDataset, RECORDS } from '../fixtures/network.js';
+import { consortium, type Fixture, RECORDS, sampleDataset } from '../fixtures/network.js';
 
 const N = 4;
 const OUT = 3;
@@ -27,7 +27,12 @@ beforeAll(async () => {
 
 /** Banks 0, 1 and 2 are the inputs of a partial draft, each with records of its own; bank 3 is left out of it. */
 function scene(
-  datasets: readonly Dataset[] = [sampleDataset({ 0: 7 }), sampleDataset({ 1: 7 }), sampleDataset({ 2: 7 }), sampleDataset({ 3: 7 })],
+  datasets: readonly Dataset[] = [
+    sampleDataset({ 0: 7 }),
+    sampleDataset({ 1: 7 }),
+    sampleDataset({ 2: 7 }),
+    sampleDataset({ 3: 7 }),
+  ],
 ) {
   const members: TestBank[] = datasets.map((dataset, bank) => testBankOf(fixture, bank, dataset));
   const { read } = draftOf(fixture, members, [0, 1, 2]);
@@ -60,7 +65,12 @@ describe('an inclusion request', () => {
   it('says what its sender holds, to every holder of the common records alike, whatever else they hold', () => {
     for (const datasets of [
       undefined,
-      [sampleDataset({ 0: 7, 9: 1 }), sampleDataset({ 1: 7 }), sampleDataset({ 9: 2 }, 26), sampleDataset({ 9: 3, 5: 5 }, 23)],
+      [
+        sampleDataset({ 0: 7, 9: 1 }),
+        sampleDataset({ 1: 7 }),
+        sampleDataset({ 9: 2 }, 26),
+        sampleDataset({ 9: 3, 5: 5 }, 23),
+      ],
       [sampleDataset(), sampleDataset(), sampleDataset(), sampleDataset({}, 4)],
       [sampleDataset(), sampleDataset(), sampleDataset({}, 20), sampleDataset({ 1: 1, 2: 2, 22: 3 }, 40)],
     ]) {
@@ -79,7 +89,12 @@ describe('an inclusion request', () => {
   });
 
   it('is not well-formed with fewer symbols than list all differences, or none, or parts of one', () => {
-    const { amendment: request, readBy } = scene([sampleDataset(), sampleDataset(), sampleDataset(), sampleDataset({}, 80)]);
+    const { amendment: request, readBy } = scene([
+      sampleDataset(),
+      sampleDataset(),
+      sampleDataset(),
+      sampleDataset({}, 80),
+    ]);
     expect(readBy(0)).not.toBeNull();
     const { symbols } = request;
     for (const cut of [0, 32, 32 * 20, symbols.length / 2 + 1, symbols.length - 1])
@@ -101,7 +116,12 @@ describe('an inclusion request', () => {
       [most, true],
       [most + 1, false],
     ] as const) {
-      const { readBy } = scene([sampleDataset(), sampleDataset(), sampleDataset(), sampleDataset({}, 24 + more)]);
+      const { readBy } = scene([
+        sampleDataset(),
+        sampleDataset(),
+        sampleDataset(),
+        sampleDataset({}, 24 + more),
+      ]);
       for (const bank of [0, 1, 2]) expect(readBy(bank) !== null, `${bank} ${more}`).toBe(formed);
     }
   });
@@ -175,7 +195,12 @@ describe('a draft that takes a bank in', () => {
 
   it('does not fit when it lists the bank with records it does not have, or lacks a row of its differences', () => {
     const { desks: members, fits } = back();
-    for (const dataset of [sampleDataset(), sampleDataset({ 3: 7 }, 23), sampleDataset({ 3: 7 }, 25), sampleDataset({ 3: 7, 4: 1 })]) {
+    for (const dataset of [
+      sampleDataset(),
+      sampleDataset({ 3: 7 }, 23),
+      sampleDataset({ 3: 7 }, 25),
+      sampleDataset({ 3: 7, 4: 1 }),
+    ]) {
       const lie = [...members];
       lie[OUT] = { ...testBankOf(fixture, OUT, dataset), commitment: members[OUT]!.commitment };
       const { read } = draftOf(fixture, lie, [0, 1, 2, 3], 1);

@@ -35,7 +35,12 @@ let silent: NonAttester;
 beforeAll(async () => {
   fixture = await consortium(4, 1, { initialSymbols: 64 });
   // Bank 3 errs alone on one record, with bank 2 on another, and has one that nobody else has: of none is its version shown.
-  const datasets = [sampleDataset(), sampleDataset({ 0: 7 }), sampleDataset({ 5: 7 }), sampleDataset({ 5: 7, 9: 7 }, 25)];
+  const datasets = [
+    sampleDataset(),
+    sampleDataset({ 0: 7 }),
+    sampleDataset({ 5: 7 }),
+    sampleDataset({ 5: 7, 9: 7 }, 25),
+  ];
   members = ALL.map((bank) => testBankOf(fixture, bank, datasets[bank]!));
   ({ read } = draftOf(fixture, members, ALL));
   silent = standing(0);

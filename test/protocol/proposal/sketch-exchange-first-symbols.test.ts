@@ -3,7 +3,7 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { symbolCounts } from '../../../src/sim/invariants/sketches.js';
-import { consortium, type Fixture, type Letter, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, type Fixture, type Letter, Net, others, sampleDataset } from '../fixtures/network.js';
 
 let four: Fixture;
 beforeAll(async () => {

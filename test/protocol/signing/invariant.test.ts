@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { invariant } from '../../../src/protocol/signing/invariant.js';
-import { consortium, sampleDataset, Net } from '../fixtures/network.js';
+import { consortium, Net, sampleDataset } from '../fixtures/network.js';
 
 it('an invariant that is broken is no message refused: it says what is wrong, and reaches the host', () => {
   expect(() => invariant(true, 'all is well')).not.toThrow();

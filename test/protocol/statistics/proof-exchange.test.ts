@@ -22,7 +22,7 @@ import { flipBit } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { Cluster } from '../../node/cluster.js';
 import { Disk } from '../../node/storage/disk.js';
-import { consortium, type Fixture, LEDGER, sampleDataset, Net } from '../fixtures/network.js';
+import { consortium, type Fixture, LEDGER, Net, sampleDataset } from '../fixtures/network.js';
 import { otherKey, proving } from './proving-fixture.js';
 
 let fixture: Fixture;

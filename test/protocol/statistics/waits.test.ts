@@ -3,7 +3,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { simulateProofs } from '../../../src/crypto/proofs/development-key.js';
 import { PROOF_TIMER } from '../../../src/protocol/proposal/waits.js';
 import type { ProofAnswer, ProofRequest } from '../../../src/protocol/wire/proofs.js';
-import { DELTA, type Fixture, sampleDataset, Net, type NetOptions, others } from '../fixtures/network.js';
+import { DELTA, type Fixture, Net, type NetOptions, others, sampleDataset } from '../fixtures/network.js';
 import { proving } from './proving-fixture.js';
 
 /** So long that no number of Δ-sized waits in these tests adds up to it. */

@@ -5,7 +5,7 @@ import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
 import { recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { ahead, Hosts } from '../fixtures/hosts.js';
-import { consortium, DELTA, type Letter, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, type Letter, Net, others, sampleDataset } from '../fixtures/network.js';
 
 for (const lies of [false, true])
   it(`an honest bank has its result, with a Byzantine bank that ${lies ? 'says early that it is one epoch ahead' : 'says nothing'}`, async () => {

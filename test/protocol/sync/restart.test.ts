@@ -8,7 +8,7 @@ import { draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.j
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { draftOf, openView, signDraft, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
 import { draftIn, provenBy, type Signed, signedIn } from '../fixtures/signed.js';
 
 let fixture: Fixture;

@@ -8,7 +8,7 @@ import { hash } from '../../../src/crypto/hashes/hash.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';
-import { consortium, type Fixture, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
 
 const N = 4;
 const codec = messageCodec(N);
@@ -56,7 +56,9 @@ beforeAll(async () => {
   const [first, next] = [new Net(fixture).leader(0), new Net(fixture).leader(1)];
   const net = new Net(fixture, {
     // So many differences that symbols are asked for.
-    datasets: [0, 1, 2, 3].map((i) => sampleDataset(Object.fromEntries([0, 1, 2, 3, 4].map((k) => [5 * i + k, 1])))),
+    datasets: [0, 1, 2, 3].map((i) =>
+      sampleDataset(Object.fromEntries([0, 1, 2, 3, 4].map((k) => [5 * i + k, 1]))),
+    ),
     // What view 0 prepared is not decided, and the next leader lacks the draft.
     delay: ({ from, to, message }) => {
       if (from === next && ['commitment', 'inclusion-request'].includes(message.type)) return null;

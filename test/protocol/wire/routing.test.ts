@@ -21,7 +21,7 @@ import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { ROUTES, ROUTING_PHASES, type Route, type RoutingPhase } from '../../../src/protocol/wire/routing.js';
 import { textOf } from '../../package/documents.js';
-import { consortium, DELTA, sampleDataset, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, Net, others, sampleDataset } from '../fixtures/network.js';
 
 const fixture = await consortium(4, 1);
 const { manifest, secrets, suite } = fixture;

@@ -8,7 +8,7 @@ import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { type BankResult, outcomeFiles, writeOutcome } from '../../../src/report/files/outcome-files.js';
 import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
 import { codeOf } from '../../code-of.js';
-import { consortium, type Fixture, sampleDataset, Net } from '../../protocol/fixtures/network.js';
+import { consortium, type Fixture, Net, sampleDataset } from '../../protocol/fixtures/network.js';
 
 let directory: string;
 let fixture: Fixture;

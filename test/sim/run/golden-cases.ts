@@ -7,8 +7,8 @@ import {
   DELTA,
   type Fixture,
   type Letter,
-  sampleDataset,
   type NetOptions,
+  sampleDataset,
 } from '../../protocol/fixtures/network.js';
 import { GoldenTrace } from './golden-trace.js';
 

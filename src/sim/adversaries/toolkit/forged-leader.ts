@@ -8,7 +8,7 @@ import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { buildConflictTable, type ConflictRow, checkColumn } from '../../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
 import { type Ballot, ballotStatement } from '../../../protocol/consensus/certificate.js';
-import { type VoteTally, VoteCollector } from '../../../protocol/consensus/voting.js';
+import { VoteCollector, type VoteTally } from '../../../protocol/consensus/voting.js';
 import type { NonAttester } from '../../../protocol/proposal/attestations.js';
 import {
   AttestationTally,
