@@ -57,6 +57,6 @@ describe('help', () => {
 
   it('keeps the names of adversaries apart from what they do', async () => {
     const { stdout } = await concordat(cwd, 'simulate', '--list-adversaries');
-    for (const name of Object.keys(adversaries)) expect(stdout).toMatch(new RegExp(`^  ${name}  +\\S`, 'm'));
+    for (const name of Object.keys(adversaries)) expect(stdout).toMatch(new RegExp(`^${name}  +\\S`, 'm'));
   });
 });
