@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import type { ReconcileOptions } from '../../../src/protocol/local/options.js';
+import { runLocally } from '../../../src/protocol/local/local-run.js';
+import { type ReconcileOptions, setUpReconcile } from '../../../src/protocol/local/options.js';
 import { type Reconcile, reconcileFunctionOf } from '../../../src/protocol/local/result-rules.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
-import { reconcile, simulateDatasets } from '../../sim/remembered.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
+import { reconcile, runConsortium, simulateDatasets } from '../../sim/remembered.js';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -68,6 +70,25 @@ describe('a local run', () => {
     const simulated = await simulateDatasets({ ...options, reconcile: differentEachTime(), baseline: false });
     expect([local.report.agreement, local.seal, local.rows]).toEqual([false, null, []]);
     expect(comparable(local)).toEqual(comparable(simulated));
+  });
+
+  it.each([0, 1, 2, 3])('treats bank %i like the simulator if it differs on too many keys', async (odd) => {
+    const datasets = datasetsOf(4).map((bank, i) => (i === odd ? datasetsOf(4, 400)[i]! : bank));
+    const { banks, ...options } = await setUpReconcile({ schema, datasets, seed: 1, statistics: 'none' });
+    const setup = { ...options, manifestParameters: { ...options.manifestParameters, maxDifferences: 64 } };
+    const { record } = runLocally(setup, banks, () => 0);
+    const network = networkPreset('synchronous', { banks: 4 });
+    const { last } = runConsortium({
+      ...setup,
+      epochs: [banks],
+      truths: [],
+      adversaries: new Map(),
+      network,
+      honestKnown: false,
+      baseline: false,
+    });
+    expect(record.tooDifferent).not.toEqual([]);
+    expect([record.complete, record.roots, record.traffic]).toEqual([true, last.roots, last.traffic]);
   });
 
   it('claims no check and no measurement that it did not make', async () => {
