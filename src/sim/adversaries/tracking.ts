@@ -18,7 +18,7 @@ export function createTrackedAdversary(
   return named.length === 1 ? named[0]! : combineAdversaries(named);
 }
 
-/** Wraps a strategy so that `note` is called whenever it departs from honest behaviour. */
+/** Wraps a strategy so that `onDeviation` is called whenever it departs from honest behaviour. */
 function trackDeviations(
   { records, core, accepts, attack, oprf, ...rest }: Adversary,
   onDeviation: () => void,

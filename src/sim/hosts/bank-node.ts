@@ -10,8 +10,7 @@ import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
 import type { AdversarialSend, Adversary, AttackContext, ByzantineCore } from '../adversaries/adversary.js';
 import { wholeDraft } from '../adversaries/toolkit/drafts.js';
 import { createMessageReader } from '../network/message-reader.js';
-import type { NodeEffects } from '../network/world.js';
-import { NO_EFFECTS } from '../network/world.js';
+import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
 import { type CrashPoint, Host } from './host.js';
 import { SimulatedStore } from './simulated-store.js';
 

@@ -3,16 +3,14 @@ import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import type { OprfCountsSource } from '../../protocol/oprf/budget-counts.js';
 import { OprfClient } from '../../protocol/oprf/client.js';
-import type { OprfEffect } from '../../protocol/oprf/effects.js';
-import { runOprfJob } from '../../protocol/oprf/effects.js';
+import { type OprfEffect, runOprfJob } from '../../protocol/oprf/effects.js';
 import { isOprfRequest, type OprfMessageBody } from '../../protocol/oprf/messages.js';
 import type { OprfParty } from '../../protocol/oprf/oprf.js';
 import { OprfServer } from '../../protocol/oprf/server.js';
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../adversaries/adversary.js';
 import type { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
-import type { NodeEffects } from '../network/world.js';
-import { NO_EFFECTS } from '../network/world.js';
+import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
 import { completedBeforeCrash, Host } from './host.js';
 import type { OprfCrashPoint } from './simulation-options.js';
 

@@ -1,8 +1,7 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { oprfElementBytes } from '../../data/oprf/wire-record.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { BankOptions } from '../../protocol/bank.js';
-import { Bank } from '../../protocol/bank.js';
+import { Bank, type BankOptions } from '../../protocol/bank.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { type Consortium, createConsortium } from '../../protocol/local/consortium.js';

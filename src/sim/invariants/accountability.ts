@@ -1,24 +1,19 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { commitmentStatement, type SignedCommitment } from '../../protocol/proposal/commitment.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import type { Alarm, CheckerFacts } from './facts.js';
+import { GuaranteeChecker } from './facts.js';
 
 /**
  * Checks that a bank that signs two commitments is accused. An honest bank whose drafts contain two different
  * commitments of one bank for one epoch holds the evidence. The check applies only if nothing crashed,
  * because a bank forgets received messages in a crash.
  */
-export class AccountabilityChecker {
+export class AccountabilityChecker extends GuaranteeChecker {
   /** The first commitment seen in an honest bank's drafts, by sender, epoch and committing bank. */
   readonly #shown = new Map<string, Uint8Array>();
   /** The banks that committed twice, each with an honest bank that knows it. */
   readonly #proven = new Map<number, number>();
   readonly #accused = new Set<number>();
-
-  constructor(
-    private readonly facts: CheckerFacts,
-    private readonly alarm: Alarm,
-  ) {}
 
   /** Records a message that an honest bank sends. */
   onMessage(from: number, message: Message): void {
@@ -61,14 +56,9 @@ function commitmentsIn(message: Message): readonly SignedCommitment[] {
  * evidence by the end of the epoch. The check applies only if Δ held and nothing crashed, because evidence is
  * broadcast only once.
  */
-export class EvidenceChecker {
+export class EvidenceChecker extends GuaranteeChecker {
   /** The honest banks that hold evidence, by accused bank. */
   readonly #holders = new Map<number, Set<number>>();
-
-  constructor(
-    private readonly facts: CheckerFacts,
-    private readonly alarm: Alarm,
-  ) {}
 
   /** Records that an honest bank has found or received evidence. */
   onEvidence(bank: number, accused: number): void {

@@ -3,9 +3,14 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { evidenceCodec } from '../../protocol/evidence/evidence.js';
 import { slotKey } from '../../protocol/signing/slot.js';
-import type { InclusionRequest } from '../../protocol/wire/messages.js';
-import { epochOf, type Message, type MessageOf, type MessageType } from '../../protocol/wire/messages.js';
-import type { Alarm, CheckerFacts } from './facts.js';
+import {
+  epochOf,
+  type InclusionRequest,
+  type Message,
+  type MessageOf,
+  type MessageType,
+} from '../../protocol/wire/messages.js';
+import { type Alarm, type CheckerFacts, GuaranteeChecker } from './facts.js';
 import { ITEM_BYTES, symbolCounts } from './sketches.js';
 
 /**
@@ -33,14 +38,9 @@ const MAX_FORWARDS = 3;
  * immediately, and then once more after each doubling of the waiting time. The check applies only if nothing
  * crashed, because a restarted bank has forgotten what it sent.
  */
-export class ResponseRateChecker {
+export class ResponseRateChecker extends GuaranteeChecker {
   readonly #responses = new Map<string, { readonly since: number; count: number; isReported: boolean }>();
   readonly #forwards = new Map<string, number>();
-
-  constructor(
-    private readonly facts: CheckerFacts,
-    private readonly alarm: Alarm,
-  ) {}
 
   /** Checks a message that an honest bank sends. */
   onMessage(from: number, to: number, message: Message): void {

@@ -1,7 +1,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Slot } from '../../protocol/signing/slot.js';
 import { epochOf, type Message, type MessageOf } from '../../protocol/wire/messages.js';
-import type { Alarm, CheckerFacts } from './facts.js';
+import { type CheckerFacts, GuaranteeChecker } from './facts.js';
 
 /**
  * A signature that a bank sent. `place` names the statement, which an honest bank signs in only one version.
@@ -17,16 +17,9 @@ interface SentSignature {
  * once, across all receivers, epochs and restarts. The protocol's own evidence requires one bank to receive
  * both versions, whereas this checker sees every message.
  */
-export class EquivocationChecker {
+export class EquivocationChecker extends GuaranteeChecker<Pick<CheckerFacts, 'ids'>> {
   readonly #signatures = new Map<string, Uint8Array>();
-  readonly #order: VoteOrderChecker;
-
-  constructor(
-    private readonly facts: Pick<CheckerFacts, 'ids'>,
-    private readonly alarm: Alarm,
-  ) {
-    this.#order = new VoteOrderChecker(facts, alarm);
-  }
+  readonly #order = new VoteOrderChecker(this.facts, this.alarm);
 
   /** Checks a message that an honest bank sends. */
   onMessage(from: number, message: Message): void {
@@ -99,13 +92,8 @@ interface VotingHistory {
  * in which it timed out. A bank can break these rules long before two values are decided, so they are checked
  * directly. A retransmitted vote is ignored.
  */
-export class VoteOrderChecker {
+export class VoteOrderChecker extends GuaranteeChecker<Pick<CheckerFacts, 'ids'>> {
   readonly #histories = new Map<string, VotingHistory>();
-
-  constructor(
-    private readonly facts: Pick<CheckerFacts, 'ids'>,
-    private readonly alarm: Alarm,
-  ) {}
 
   /** Checks a message that an honest bank sends. */
   onMessage(from: number, message: Message): void {

@@ -63,3 +63,16 @@ export type Alarm = (guarantee: string, what: string) => void;
 
 /** Returns the short name of a key for messages, given its digest in hex. */
 export const nameKey = (key: string): string => `key ${key.slice(0, 8)}`;
+
+/** The base class of the checkers for single guarantees. */
+export abstract class GuaranteeChecker<Facts extends Pick<CheckerFacts, 'ids'> = CheckerFacts> {
+  constructor(
+    protected readonly facts: Facts,
+    protected readonly alarm: Alarm,
+  ) {}
+
+  /** Returns the name of a bank for messages. */
+  protected nameOf(bank: number): string {
+    return this.facts.ids[bank] ?? `#${bank}`;
+  }
+}

@@ -3,7 +3,7 @@ import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Slot } from '../../protocol/signing/slot.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import { type Alarm, type CheckerFacts, nameKey } from './facts.js';
+import { type Alarm, type CheckerFacts, GuaranteeChecker, nameKey } from './facts.js';
 import { type GroundTruth, isOpenable } from './ground-truth.js';
 
 /**
@@ -118,13 +118,8 @@ export function checkVersions(
 }
 
 /** Checks how many slots honest leaders use in one epoch. */
-export class SlotChecker {
+export class SlotChecker extends GuaranteeChecker {
   readonly #used = new Map<string, Set<number>>();
-
-  constructor(
-    private readonly facts: CheckerFacts,
-    private readonly alarm: Alarm,
-  ) {}
 
   /** Records a message that an honest bank sends. */
   onMessage(from: number, message: Message): void {

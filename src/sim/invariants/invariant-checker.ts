@@ -61,7 +61,10 @@ export class InvariantChecker {
   /** The violations found so far, each in the form `guarantee: epoch N: description`. */
   readonly violations: string[] = [];
   readonly #honest: ReadonlySet<number>;
-  readonly #alarm = (guarantee: string, what: string): void => this.#violated(guarantee, what);
+  readonly #alarm = (guarantee: string, what: string): void => {
+    if (this.violations.length < MAX_VIOLATIONS)
+      this.violations.push(`${guarantee}: epoch ${this.#epoch}: ${what}`);
+  };
   #epoch = 0;
   #datasets: readonly Dataset[] = [];
   #values = new Map<number, string>();
@@ -213,7 +216,7 @@ export class InvariantChecker {
   /** Checks how many unverified bytes an honest bank buffers from the bank `of`. */
   onBuffered(bank: number, of: number, bytes: number): void {
     if (bytes > MAX_BUFFERED_BYTES)
-      this.#violated('memory', `${this.#name(bank)} keeps ${bytes} bytes that ${this.#name(of)} sent early`);
+      this.#alarm('memory', `${this.#name(bank)} keeps ${bytes} bytes that ${this.#name(of)} sent early`);
   }
 
   /** Runs the end-of-epoch checks. */
@@ -260,12 +263,9 @@ export class InvariantChecker {
       this.#evidence.onEvidence(bank, output.evidence.accused);
     }
     if (output.type === 'evidence' && this.#honest.has(output.evidence.accused))
-      this.#violated(
-        'integrity',
-        `${this.#name(bank)} accuses honest ${this.#name(output.evidence.accused)}`,
-      );
+      this.#alarm('integrity', `${this.#name(bank)} accuses honest ${this.#name(output.evidence.accused)}`);
     if (output.type === 'suspected' && this.#honest.has(output.bank))
-      this.#violated('integrity', `${this.#name(bank)} suspects honest ${this.#name(output.bank)}`);
+      this.#alarm('integrity', `${this.#name(bank)} suspects honest ${this.#name(output.bank)}`);
   }
 
   /** Checks an output about an ended epoch, from a bank that was down or is behind. */
@@ -286,7 +286,7 @@ export class InvariantChecker {
   /** Checks that a bank that learns a decision late learns the same one as the others. */
   #checkDecided(bank: number, epoch: number, what: 'value' | 'root', bytes: Uint8Array): void {
     if (this.#noteDecided(epoch, what, bytes) !== toHex(bytes))
-      this.#violated('agreement', `${this.#name(bank)} learnt of another ${what} of epoch ${epoch}`);
+      this.#alarm('agreement', `${this.#name(bank)} learnt of another ${what} of epoch ${epoch}`);
   }
 
   /** Records a decision unless one is known, and returns the first one (hex). */
@@ -300,10 +300,7 @@ export class InvariantChecker {
   #onAgreed(bank: number, { value, slot }: Extract<Output, { type: 'agreed' }>): void {
     for (const [other, earlier] of this.#values)
       if (earlier !== toHex(value)) {
-        this.#violated(
-          'agreement',
-          `${this.#name(bank)} and ${this.#name(other)} agreed on different inputs`,
-        );
+        this.#alarm('agreement', `${this.#name(bank)} and ${this.#name(other)} agreed on different inputs`);
         break;
       }
     this.#values.set(bank, toHex(value));
@@ -316,7 +313,7 @@ export class InvariantChecker {
     const root = toHex(seal.root);
     for (const [other, earlier] of this.#sealed)
       if (earlier.root !== root) {
-        this.#violated('agreement', `${this.#name(bank)} and ${this.#name(other)} sealed different results`);
+        this.#alarm('agreement', `${this.#name(bank)} and ${this.#name(other)} sealed different results`);
         break;
       }
     this.#checkSigners(bank, seal);
@@ -333,15 +330,12 @@ export class InvariantChecker {
   #checkSigners(bank: number, { executors, commit }: Seal): void {
     const { faults, ids } = this.facts;
     if (executors.length < 2 * faults + 1)
-      this.#violated(
+      this.#alarm(
         'integrity',
         `${this.#name(bank)} accepted a seal that ${executors.length} executors signed`,
       );
     if (2 * commit.signers.length <= ids.length + faults)
-      this.#violated(
-        'integrity',
-        `${this.#name(bank)} accepted a decision of ${commit.signers.length} banks`,
-      );
+      this.#alarm('integrity', `${this.#name(bank)} accepted a decision of ${commit.signers.length} banks`);
   }
 
   #checkTermination(): void {
@@ -350,15 +344,15 @@ export class InvariantChecker {
     const { honest, ids, faults } = this.facts;
     if (this.#outliers.size > 0 && 2 * (honest.length - this.#outliers.size) <= ids.length + faults) return;
     const open = honest.filter((bank) => !this.#sealed.has(bank) && !this.isExcused(bank));
-    if (open.length > 0) this.#violated('termination', `${names(open)} did not seal`);
+    if (open.length > 0) this.#alarm('termination', `${names(open)} did not seal`);
     if (!this.facts.timely) return;
     const behind = [...this.#sealed.keys()].filter(
       (bank) => !this.#sealed.get(bank)!.outcome && !this.#outliers.has(bank),
     );
-    if (behind.length > 0) this.#violated('termination', `${names(behind)} sealed without the result`);
+    if (behind.length > 0) this.#alarm('termination', `${names(behind)} sealed without the result`);
     // Each Byzantine bank and each outlier may waste one view before another bank leads.
     const bound = ids.length - honest.length + this.#outliers.size + 1;
-    if (this.#views > bound) this.#violated('termination', `${this.#views} views, where ${bound} suffice`);
+    if (this.#views > bound) this.#alarm('termination', `${this.#views} views, where ${bound} suffice`);
   }
 
   /**
@@ -366,14 +360,14 @@ export class InvariantChecker {
    */
   #checkResults(epoch: EpochFacts, truth: GroundTruth): void {
     const { inputs, requests } = epoch;
-    for (const fault of truth.faults) this.#violated('result', fault);
+    for (const fault of truth.faults) this.#alarm('result', fault);
     for (const [key, { class: keyClass, held, winner }] of truth.keys) {
       const voices = held.filter(
         (own, i) => this.#honest.has(inputs[i]!) && (this.facts.schema.absence === 'vote' || own !== null),
       );
       const support = voices.filter((own) => own === winner).length;
       if (keyClass === 'settled' && 2 * support <= voices.length)
-        this.#violated('result', `${nameKey(key)} settled without most of its honest holders`);
+        this.#alarm('result', `${nameKey(key)} settled without most of its honest holders`);
     }
     const distinct = new DistinctRows();
     for (const [bank, { outcome }] of this.#sealed) {
@@ -381,14 +375,14 @@ export class InvariantChecker {
       const whole = request && checkVersions(this.facts, truth, bank, request, this.#alarm);
       if (request)
         for (const fault of checkStatistics(this.facts, this.#datasets, request))
-          this.#violated('result', `${this.#name(bank)} ${fault}`);
+          this.#alarm('result', `${this.#name(bank)} ${fault}`);
       if (!outcome || this.facts.decides === 'host') continue;
       const rows = distinct.canonical(outcome.rows);
       const judge = () => checkRows(this.facts, truth.keys, inputs, rows, whole === true);
       for (const fault of distinct.checkOnce(rows, whole === true, judge))
-        this.#violated('result', `${this.#name(bank)} ${fault}`);
+        this.#alarm('result', `${this.#name(bank)} ${fault}`);
       for (const fault of request ? checkBreaks(this.facts, truth, request, { ...outcome, rows }) : [])
-        this.#violated('breaks', `${this.#name(bank)} ${fault}`);
+        this.#alarm('breaks', `${this.#name(bank)} ${fault}`);
     }
     if (!this.facts.decides || this.facts.decides === 'schema') this.#checkSameDecisions(truth);
   }
@@ -409,16 +403,11 @@ export class InvariantChecker {
       const rows = disputed.sort().join('\n');
       first ??= { bank, rows };
       if (first.rows !== rows)
-        this.#violated('result', `${this.#name(bank)} and ${this.#name(first.bank)} decided differently`);
+        this.#alarm('result', `${this.#name(bank)} and ${this.#name(first.bank)} decided differently`);
     }
   }
 
   #name(bank: number): string {
     return this.facts.ids[bank] ?? `#${bank}`;
-  }
-
-  #violated(guarantee: string, what: string): void {
-    if (this.violations.length < MAX_VIOLATIONS)
-      this.violations.push(`${guarantee}: epoch ${this.#epoch}: ${what}`);
   }
 }

@@ -2,21 +2,16 @@ import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { ell2 } from '../../crypto/hashes/vrf.js';
 import type { Seal } from '../../protocol/seal/seal.js';
-import type { Alarm, CheckerFacts } from './facts.js';
+import { GuaranteeChecker } from './facts.js';
 
 /**
  * Checks that each epoch's order of leaders follows from the previous seal. The order is drawn from the VRF
  * output of the leader whose draft was agreed, and the leaders of the failed views before it come last. This
  * rule is implemented here independently of the protocol's chain.
  */
-export class ScheduleChecker {
+export class ScheduleChecker extends GuaranteeChecker {
   /** The expected order of each epoch, derived from the first honest seal of the previous epoch. */
   readonly #expected = new Map<number, string>();
-
-  constructor(
-    private readonly facts: CheckerFacts,
-    private readonly alarm: Alarm,
-  ) {}
 
   /** Checks a seal that an honest bank has made or received. */
   onSealed(bank: number, { header }: Seal): void {

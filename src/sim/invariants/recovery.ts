@@ -1,7 +1,7 @@
 import type { Output } from '../../protocol/wire/effects.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { signaturesIn } from './equivocation.js';
-import type { Alarm, CheckerFacts } from './facts.js';
+import { GuaranteeChecker } from './facts.js';
 
 /** The state of a bank that lost its storage. */
 interface StorageLoss {
@@ -18,13 +18,8 @@ interface StorageLoss {
  * nothing until enough banks have answered it, and then nothing through the epoch that it reports. Until then
  * it counts towards f.
  */
-export class RecoveryChecker {
+export class RecoveryChecker extends GuaranteeChecker {
   readonly #losses = new Map<number, StorageLoss>();
-
-  constructor(
-    private readonly facts: CheckerFacts,
-    private readonly alarm: Alarm,
-  ) {}
 
   /** Records that an honest bank lost its storage in this epoch. */
   onStorageLoss(bank: number, epoch: number): void {
@@ -41,12 +36,12 @@ export class RecoveryChecker {
   onOutput(bank: number, output: Output): void {
     const loss = this.#losses.get(bank);
     if (output.type === 'amnesia' && !loss)
-      this.alarm('integrity', `${this.#name(bank)} finds signatures that its log does not have`);
+      this.alarm('integrity', `${this.nameOf(bank)} finds signatures that its log does not have`);
     if (output.type !== 'recovered' || !loss) return;
     loss.through = output.through;
     // The bank may have signed in the epoch in which it lost its storage, but in no later one.
     if (output.through < loss.epoch)
-      this.alarm('integrity', `${this.#name(bank)} signs again from epoch ${output.through + 1} on`);
+      this.alarm('integrity', `${this.nameOf(bank)} signs again from epoch ${output.through + 1} on`);
   }
 
   /** Checks a message that an honest bank sends. */
@@ -55,7 +50,7 @@ export class RecoveryChecker {
     if (!loss?.restarted) return;
     for (const { place, epoch } of signaturesIn(message))
       if (loss.through === null || epoch <= loss.through)
-        this.alarm('integrity', `${this.#name(from)} lost its log and signs: ${place}`);
+        this.alarm('integrity', `${this.nameOf(from)} lost its log and signs: ${place}`);
   }
 
   /** Returns whether a bank is still recovering, and so need not finish this epoch. */
@@ -65,9 +60,5 @@ export class RecoveryChecker {
     // One epoch is enough to query the other banks. After that, the simulation waits until the bank has
     // recovered.
     return loss.through === null ? epoch <= loss.epoch : epoch <= loss.through;
-  }
-
-  #name(bank: number): string {
-    return this.facts.ids[bank] ?? `#${bank}`;
   }
 }

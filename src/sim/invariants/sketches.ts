@@ -2,7 +2,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { estimateDifferences } from '../../data/sketch/sketch-estimate.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../data/sketch/sketch-symbols.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import type { Alarm, CheckerFacts } from './facts.js';
+import { GuaranteeChecker } from './facts.js';
 
 /** The further symbols that a bank may send for each estimated difference: 3, with two margins of a quarter. */
 const SYMBOLS_PER_DIFFERENCE = 5;
@@ -37,13 +37,8 @@ interface SymbolExchange {
  * the differences that the leader's own symbols indicate, and a multiple of the symbols that the leader has
  * sent. The check uses only the item counts on the wire, and nothing that the bank computed.
  */
-export class SketchChecker {
+export class SketchChecker extends GuaranteeChecker {
   readonly #exchanges = new Map<string, SymbolExchange>();
-
-  constructor(
-    private readonly facts: CheckerFacts,
-    private readonly alarm: Alarm,
-  ) {}
 
   /** Checks a message that any bank sends. */
   onMessage(from: number, to: number, message: Message): void {

@@ -26,7 +26,7 @@ import {
   wantStatement,
 } from '../../../protocol/wire/statements.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
-import { otherBanks, rewriteMessages } from '../toolkit/attack-steps.js';
+import { decidedValue, otherBanks, rewriteMessages } from '../toolkit/attack-steps.js';
 import { type DealtFragment, dealFrom, replaceDealing } from '../toolkit/dealing.js';
 import { decodeDraft, ownData, trackDrafts } from '../toolkit/drafts.js';
 
@@ -215,15 +215,14 @@ export const straggler = defineAdversary({
   name: 'straggler',
   description: 'stays out of every draft, then repeatedly requests all common records from each input',
   attack: (outgoing, context) => {
-    const { received, memory, manifest, bank, decode } = context;
+    const { memory, manifest, bank, decode } = context;
     const drafts = trackDrafts(outgoing, context);
     const kept = outgoing.filter(({ bytes }) => !INCLUSION_MESSAGES.has(decode(bytes).type));
-    const decided =
-      received?.type === 'certificate' || received?.type === 'release' ? received.certificate : null;
+    const value = decidedValue(context);
     const draft = [...drafts.values()].at(-1);
-    if (decided?.phase !== 'commit' || !draft || memory.get('strayed') === bank.chain.epoch) return kept;
+    if (!value || !draft || memory.get('strayed') === bank.chain.epoch) return kept;
     memory.set('strayed', bank.chain.epoch);
-    const requests = stragglerRequests(decided.value, draft, context);
+    const requests = stragglerRequests(value, draft, context);
     // The other banks may receive the commit certificate slightly later than this one.
     const after = manifest.parameters.delta;
     return [

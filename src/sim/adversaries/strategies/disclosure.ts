@@ -22,7 +22,7 @@ import {
 import { falsifyRecord } from '../../datasets/falsify.js';
 import { symbolCounts } from '../../invariants/sketches.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
-import { honestBanks, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
+import { decidedValue, honestBanks, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
 import { decodeDraft, ownData, trackDrafts } from '../toolkit/drafts.js';
 import { forgeDrafts, type SeenVersions, withHoldings } from '../toolkit/forged-leader.js';
 
@@ -240,14 +240,12 @@ export const feignedLack = defineAdversary({
     );
   },
   attack: (outgoing, context) => {
-    const { bank, received, sign, memory } = context;
+    const { bank, sign, memory } = context;
     const drafts = trackDrafts(outgoing, context);
-    const decided =
-      received?.type === 'certificate' || received?.type === 'release' ? received.certificate : null;
-    if (decided?.phase !== 'commit' || memory.has('asked')) return outgoing;
+    const value = decidedValue(context);
+    if (!value || memory.has('asked')) return outgoing;
     memory.set('asked', true);
     const { epoch } = bank.chain;
-    const { value } = decided;
     const requests = [...drafts.values()].flatMap((draft) => {
       const ids = decodeDraft(context, draft)?.table.rows.map(({ id }) => id) ?? [];
       const fetch = { epoch, value, ids };

@@ -25,6 +25,13 @@ export function remember<T>({ memory }: Pick<AttackContext, 'memory'>, key: stri
   return memory.get(key) as T;
 }
 
+/** Returns the value that was decided, if the received message carries a commit certificate. */
+export function decidedValue({ received }: AttackContext): Uint8Array | null {
+  const certificate =
+    received?.type === 'certificate' || received?.type === 'release' ? received.certificate : null;
+  return certificate?.phase === 'commit' ? certificate.value : null;
+}
+
 /** Addresses a message to all other banks. */
 export function toOthers(message: Message, context: AttackContext): AdversarialSend[] {
   const bytes = context.encode(message);

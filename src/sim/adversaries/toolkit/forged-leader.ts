@@ -9,11 +9,11 @@ import { buildConflictTable, type ConflictRow, checkColumn } from '../../../data
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
 import { type Ballot, ballotStatement } from '../../../protocol/consensus/certificate.js';
 import { VoteCollector, type VoteTally } from '../../../protocol/consensus/voting.js';
-import type { NonAttester } from '../../../protocol/proposal/attestations.js';
 import {
   AttestationTally,
   attestationBallot,
   type EpochVote,
+  type NonAttester,
   verifyAttestations,
 } from '../../../protocol/proposal/attestations.js';
 import {
