@@ -4,7 +4,13 @@ import { AttestationTally } from '../../../src/protocol/proposal/attestations.js
 import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
 import { hashSymbols } from '../../../src/protocol/wire/statements.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { holdingsOf, signDraft, withTable } from '../../../src/sim/adversaries/toolkit/drafts.js';
+import {
+  falsifyDraft,
+  holdingsOf,
+  signDraft,
+  withTable,
+} from '../../../src/sim/adversaries/toolkit/drafts.js';
+import { blindAttestation, countForgedVote } from '../../../src/sim/adversaries/toolkit/forged-leader.js';
 
 /** Strategies of leaders that bend the rules of thin drafts. */
 export function leading() {

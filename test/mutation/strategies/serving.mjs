@@ -5,7 +5,7 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
+import { decodeDraft, ownData, trackDrafts } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { misstateField } from '../../../src/sim/datasets/falsify.js';
 
 /** Strategies after the decision: of who serves records, asks for them, or collects results. */

@@ -8,7 +8,7 @@ import { resultStatement } from '../../../src/protocol/seal/seal.js';
 import { compareSlots } from '../../../src/protocol/signing/slot.js';
 import { sketchRequestStatement, sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
+import { decodeDraft, trackDrafts } from '../../../src/sim/adversaries/toolkit/drafts.js';
 
 /** Strategies that accuse honest banks. */
 export function slandering() {
