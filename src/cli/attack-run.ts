@@ -14,7 +14,7 @@ import { nodeClock } from '../node/host/transport.js';
 import { readRecords } from '../node/service/data-source.js';
 import { decodeBarrierStatus, encodeBarrierStatus, StartBarrier } from '../node/service/start-barrier.js';
 import type { NodeSetup } from '../node/service/types.js';
-import type { LinkOptions, PeerTransport } from '../node/transport/contract.js';
+import type { LinkOptions, PeerTransport } from '../node/transport/types.js';
 import { Bank } from '../protocol/bank.js';
 import type { ChainState } from '../protocol/config/chain.js';
 import type { Manifest } from '../protocol/config/manifest.js';

@@ -5,16 +5,21 @@
  */
 
 export type { SealedOutput } from '../protocol/wire/effects.js';
-export { type BookError, type ReadBook, type ReadBookOptions, readBook } from './datasets/book.js';
 export { StorageFault } from './datasets/page-file.js';
+export {
+  type DatasetStorageError,
+  type ReadDatasetOptions,
+  type ReadDatasetResult,
+  readDataset,
+} from './datasets/read-dataset.js';
 export { nodeKeyDerivation } from './host/key-derivation.js';
-export { KeylessNode, type KeylessNodeOptions } from './host/keyless-node.js';
 export { Node, type NodeOptions } from './host/node.js';
 export type { NodeError } from './host/node-error.js';
+export { RemoteSignerNode, type RemoteSignerNodeOptions } from './host/remote-signer-node.js';
 export type { Signer, SignerError, SignerListener } from './host/signer.js';
 export type { VoteRequest } from './host/signer-requests.js';
 export { type Clock, nodeClock, type Transport } from './host/transport.js';
-export { lingerMs, type WaitEnd, type WaitOptions } from './host/waiting.js';
+export { lingerMs, type WaitEnd, type WaitOptions } from './host/wait.js';
 export type {
   BreakLedger,
   LedgerAction,
@@ -29,14 +34,14 @@ export type {
 } from './ledger/contract.js';
 export { openLedger } from './ledger/ledger.js';
 export type {
-  NodeTags,
-  TagEvent,
-  TagHostError,
-  TagOptions,
-  TagReport,
-  TagStanding,
-  TagWait,
-} from './oprf/contract.js';
+  NodeOprf,
+  OprfEvaluationResult,
+  OprfEvent,
+  OprfHostError,
+  OprfOptions,
+  OprfStatus,
+  OprfWait,
+} from './oprf/types.js';
 export { Cosigner } from './post-quantum/cosigner.js';
 export { loadPostQuantum } from './post-quantum/schemes.js';
 export { localTransports } from './replication/local-transports.js';
@@ -58,10 +63,13 @@ export type { RunningService, ServiceContext, SignerService } from './signer/ser
 export { type FileSystem, nodeFileSystem, type OpenFile } from './storage/file-system.js';
 export type { LogError } from './storage/log-error.js';
 export { type DroppedTail, LogFile, type LogIdentity } from './storage/log-file.js';
-export { nodeProcesses, type Processes, type ProcessName } from './storage/processes.js';
+export { nodeProcesses, type Processes, type ProcessIdentity } from './storage/processes.js';
 export { BankStore, type LogState, type StoreOptions } from './storage/store.js';
 export { type StoreReport, verifyStore } from './storage/verify-store.js';
 export { type ConformanceCase, transportConformance } from './transport/conformance/conformance.js';
+export { type LinkLimits, linkLimits } from './transport/limits.js';
+export type { LinkError } from './transport/link-error.js';
+export { tlsTransport } from './transport/tls.js';
 export {
   LINK_REFUSALS,
   type LinkEvent,
@@ -72,7 +80,4 @@ export {
   type Membership,
   type PeerStatus,
   type PeerTransport,
-} from './transport/contract.js';
-export { type LinkLimits, linkLimits } from './transport/limits.js';
-export type { LinkError } from './transport/link-error.js';
-export { tlsTransport } from './transport/tls.js';
+} from './transport/types.js';

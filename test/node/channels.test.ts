@@ -1,7 +1,7 @@
 import { beforeAll, expect, it, vi } from 'vitest';
 import { CHANNELS, decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
-import { KeylessNode } from '../../src/node/host/keyless-node.js';
 import { Node } from '../../src/node/host/node.js';
+import { RemoteSignerNode } from '../../src/node/host/remote-signer-node.js';
 import type { Signer } from '../../src/node/host/signer.js';
 import type { Transport } from '../../src/node/host/transport.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
@@ -90,7 +90,7 @@ it('a node answers on the channel of epochs only, and reports every other frame 
 it('a host without keys passes only the channel of signers to its signer', async () => {
   const { transport, onOutput, refusals, deliver } = wire();
   const signer = { attach() {}, deliver: vi.fn() };
-  await KeylessNode.open({
+  await RemoteSignerNode.open({
     manifest: fixture.manifest,
     signer: signer as unknown as Signer,
     transport,

@@ -4,7 +4,7 @@ import { decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
 import { Node, type NodeOptions } from '../../src/node/host/node.js';
 import type { Clock, Transport } from '../../src/node/host/transport.js';
 import type { FileSystem } from '../../src/node/storage/file-system.js';
-import type { ProcessName } from '../../src/node/storage/processes.js';
+import type { ProcessIdentity } from '../../src/node/storage/processes.js';
 import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
@@ -54,7 +54,7 @@ export class Cluster {
       clock: this.#clock(pid),
       processes: {
         self: { host: 'here', pid, started: '' },
-        isRunning: ({ pid: other }: ProcessName) => this.#running.has(other),
+        isRunning: ({ pid: other }: ProcessIdentity) => this.#running.has(other),
       },
       onOutput: (output) => this.outputs[bank]!.push(output),
       ...options,

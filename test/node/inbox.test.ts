@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { Inbox, MAX_WAITING, MESSAGE_COST, type Waiting } from '../../src/node/host/inbox.js';
-import { Recalls } from '../../src/node/host/recalls.js';
+import { Inbox, MAX_QUEUED_BYTES, MESSAGE_COST, type QueuedInput } from '../../src/node/host/inbox.js';
+import { HistoryRequestQueue } from '../../src/node/host/recalls.js';
 
 const EMPTY = new Uint8Array(0);
 /** Who sent what is taken, or the id of a timer. */
-const taken = (batch: readonly Waiting[]): (number | string)[] =>
+const taken = (batch: readonly QueuedInput[]): (number | string)[] =>
   batch.map(({ input }) => (input.type === 'message' ? input.from : input.type === 'timer' ? input.id : '?'));
 
 describe('an inbox', () => {
@@ -69,17 +69,17 @@ describe('an inbox', () => {
     const inbox = new Inbox(4);
     let count = 0;
     while (inbox.receive(1, EMPTY) === 'taken') count++;
-    expect(count).toBe(MAX_WAITING / MESSAGE_COST);
+    expect(count).toBe(MAX_QUEUED_BYTES / MESSAGE_COST);
     expect(inbox.receive(1, EMPTY)).toBe('dropped');
     expect(inbox.receive(2, EMPTY)).toBe('taken');
     inbox.take();
     expect(inbox.receive(1, EMPTY)).toBe('taken');
     // It is said again once everything that waited is done.
     while (!inbox.isEmpty) inbox.take();
-    const long = new Uint8Array(MAX_WAITING - MESSAGE_COST);
+    const long = new Uint8Array(MAX_QUEUED_BYTES - MESSAGE_COST);
     expect(inbox.receive(1, long)).toBe('taken');
     expect(inbox.receive(1, EMPTY)).toBe('full');
-    expect(inbox.receive(3, new Uint8Array(MAX_WAITING))).toBe('full');
+    expect(inbox.receive(3, new Uint8Array(MAX_QUEUED_BYTES))).toBe('full');
   });
 
   it('takes the longest message that can be read of whoever has nothing waiting', () => {
@@ -92,7 +92,7 @@ describe('an inbox', () => {
     const pool = Buffer.alloc(1 << 16, 7);
     inbox.receive(1, pool.subarray(10, 13));
     pool.fill(0);
-    const [{ input }] = inbox.take() as [Waiting];
+    const [{ input }] = inbox.take() as [QueuedInput];
     expect(input).toEqual({ type: 'message', from: 1, bytes: new Uint8Array([7, 7, 7]) });
     expect(input.type === 'message' && input.bytes.buffer.byteLength).toBe(3);
   });
@@ -109,7 +109,7 @@ describe('requests for sealed epochs', () => {
     ({ type: 'history-request', to, epoch, incarnation: EMPTY }) as const;
 
   it('are answered one at a time, of each bank the latest, banks in turn', () => {
-    const recalls = new Recalls();
+    const recalls = new HistoryRequestQueue();
     for (const [to, epoch] of [
       [1, 0],
       [1, 5],

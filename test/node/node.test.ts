@@ -323,13 +323,13 @@ describe('a node', () => {
     await cluster.epoch(books(0));
     const successor = await consortium(5, 1, { parameters: { statistics: 'none' } });
     const other = await consortium(4, 1, { parameters: { statistics: 'none' }, name: 'another' });
-    const calls = [0, 1, 2].map((bank) => cluster.nodes[bank]!.succeed(successor.manifest, 1));
+    const calls = [0, 1, 2].map((bank) => cluster.nodes[bank]!.signReconfiguration(successor.manifest, 1));
     await cluster.run(() =>
       ALL.every((bank) => !cluster.nodes[bank] || cluster.output(0, 'reconfiguration-signed').length > 0),
     );
     const signatures = await Promise.all(calls);
-    expect(await codeOf(cluster.nodes[0]!.succeed(other.manifest, 1))).toBe('WAL_CONFLICT');
-    expect(await codeOf(cluster.nodes[3]!.succeed(other.manifest, 0))).toBe('WAL_CONFLICT');
+    expect(await codeOf(cluster.nodes[0]!.signReconfiguration(other.manifest, 1))).toBe('WAL_CONFLICT');
+    expect(await codeOf(cluster.nodes[3]!.signReconfiguration(other.manifest, 0))).toBe('WAL_CONFLICT');
     const { manifest, suite } = fixture;
     const succession = assembleReconfiguration(manifest, successor.manifest, 1, signatures, suite);
     const lineage = new ConfigurationHistory(manifest, suite, cluster.nodes[0]!.next);
@@ -338,7 +338,7 @@ describe('a node', () => {
     await cluster.nodes[0]!.close();
     cluster.kill(0);
     await cluster.open(0);
-    expect(await codeOf(cluster.nodes[0]!.succeed(other.manifest, 2))).toBe('WAL_CONFLICT');
+    expect(await codeOf(cluster.nodes[0]!.signReconfiguration(other.manifest, 2))).toBe('WAL_CONFLICT');
     await cluster.close();
     const disks = successor.secrets.map(() => new Disk());
     const after = new Cluster(successor, (bank) => ({ directory: '/bank', fileSystem: disks[bank]! }));

@@ -5,7 +5,7 @@ import { readFileSync, writeSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { decodeFrame } from '../../dist/node/host/channels.js';
-import { WitnessFile } from '../../dist/node/oprf/witness-file.js';
+import { OprfElementFile } from '../../dist/node/oprf/element-file.js';
 import { nodeFileSystem } from '../../dist/node/storage/file-system.js';
 import { FrameReader, frameHeader } from '../../dist/node/transport/frames.js';
 import { Link } from '../../dist/node/transport/link.js';
@@ -90,9 +90,9 @@ const orders = {
   },
   /** When it is about to keep the tags of so many batches. */
   dieWithTags(batches) {
-    const { add } = WitnessFile.prototype;
+    const { add } = OprfElementFile.prototype;
     let left = batches;
-    WitnessFile.prototype.add = function (tags) {
+    OprfElementFile.prototype.add = function (tags) {
       return --left === 0 ? die() : add.call(this, tags);
     };
   },

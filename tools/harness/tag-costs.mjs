@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util';
 import { loadBls } from '../../dist/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { nodeClock } from '../../dist/node/host/transport.js';
-import { TagHost } from '../../dist/node/oprf/tag-host.js';
+import { OprfHost } from '../../dist/node/oprf/host.js';
 import { createConsortium } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
 import { defaultSuite } from '../../dist/protocol/signing/suite.js';
@@ -51,8 +51,8 @@ async function open(send, onEvent) {
     threads,
     onEvent,
   };
-  const node = { manifest, suite, directory, tags, bank: ids[index], secrets: secrets[index] };
-  const host = new TagHost(
+  const node = { manifest, suite, directory, oprf: tags, bank: ids[index], secrets: secrets[index] };
+  const host = new OprfHost(
     { ...node, clock: nodeClock, transport: { send } },
     { next: { epoch: 0 } },
     (failure) => {
@@ -103,9 +103,9 @@ async function measure() {
     const before = await count();
     host ??= await open(send, onEvent);
     // As a node does it: for the roll call, and when the epoch begins.
-    const { bought } = await host.buy(book);
+    const { obtained: bought } = await host.evaluate(book);
     await host.prepare(book);
-    await host.take(book);
+    await host.withOutputs(book);
     const [client, served, wall, sent] = (await count()).map((now, i) => now - before[i]);
     const cells = [client, served / 3, wall, (client + served) / wall].map((each) => each.toFixed(2));
     console.log(`| ${[records, name, bought, ...cells, sent].join(' | ')} |`);
@@ -125,7 +125,7 @@ async function measure() {
   );
   console.log('|--:|---|--:|--:|--:|--:|--:|--:|');
   await row('the first time');
-  const { backend, threads: used } = await host.standing();
+  const { backend, threads: used } = await host.status();
   const { size } = statSync(join(directory, 'tags/witnesses'));
   change();
   await row('1 % changed');

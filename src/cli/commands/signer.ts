@@ -4,8 +4,8 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { UnlockOptions } from '../../node/keys/keystore.js';
-import type { TagOptions } from '../../node/oprf/contract.js';
 import { readShareIfPresent, sharesBeside } from '../../node/oprf/share-file.js';
+import type { OprfOptions } from '../../node/oprf/types.js';
 import { Token } from '../../node/pkcs11/token.js';
 import { epochService } from '../../node/signer/epoch-service.js';
 import { LocalSigner } from '../../node/signer/local-signer.js';
@@ -161,7 +161,7 @@ async function serve(
         : [epochService({ keepEpochs: flags.keepEpochs })],
       anchor: flags.anchor === false ? null : flags.anchor!,
       onNotice: (notice) => print(noticeLine(manifest, notice)),
-      tags: manifest.oprf ? oprfOptionsOf(flags, manifest, keys.secrets) : undefined,
+      oprf: manifest.oprf ? oprfOptionsOf(flags, manifest, keys.secrets) : undefined,
       onFailure: end,
     });
     // At most one line a second, so that a compromised node cannot fill the disk with errors.
@@ -189,7 +189,7 @@ async function serve(
   }
 }
 
-function oprfOptionsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets): TagOptions {
+function oprfOptionsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets): OprfOptions {
   const { bank, oprf: directory, shares = sharesBeside(flags.keystore ?? flags.wrapped!) } = flags;
   if (!directory) usageError('this manifest has the private profile, so --oprf is required');
   expectPermissions(directory, 'secret');
@@ -198,7 +198,7 @@ function oprfOptionsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets
     print(`no OPRF evaluations are served: ${reason}`),
   );
   secrets.alsoErase({ erase: () => void share?.fill(0) });
-  const onEvent: TagOptions['onEvent'] = (event) => {
+  const onEvent: OprfOptions['onEvent'] = (event) => {
     if (event.type === 'counts-lost') print(`OPRF counts lost: ${event.reason}; see docs/guides/tags.md`);
   };
   return { share, directory, isFirstShare: flags.firstShare, onEvent };

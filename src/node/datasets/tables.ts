@@ -10,7 +10,7 @@ import { openSource } from '../../sources/open.js';
 import type { ReadTable } from '../../sources/table/table-loader.js';
 import { formatPosition, type InputOutputError, usageError } from '../../system/errors.js';
 import { sizeOfInput } from '../../system/input.js';
-import { readBook } from './book.js';
+import { readDataset } from './read-dataset.js';
 
 /** The result of reading one bank's file: its table, or the error. */
 export type TableReadResult = TableFile &
@@ -39,7 +39,7 @@ export async function readTableFiles(
     try {
       if (!isUrl(file)) sizeOfInput(splitName(file).from);
       const state = folder === undefined ? undefined : join(folder, `${encodeURIComponent(each.bank)}.book`);
-      const table = await readBook(schema, () => openSource(file, { dialect, schema }), {
+      const table = await readDataset(schema, () => openSource(file, { dialect, schema }), {
         skipBadRows: true,
         state,
       });

@@ -10,7 +10,7 @@ export class Timers {
 
   constructor(
     private readonly clock: Clock,
-    private readonly ring: (id: string) => void,
+    private readonly onExpiry: (id: string) => void,
   ) {}
 
   /** Replaces the timer of this name; null cancels it. */
@@ -20,7 +20,7 @@ export class Timers {
     if (after === null) return;
     const cancel = this.clock.after(after, () => {
       this.#cancels.delete(id);
-      this.ring(id);
+      this.onExpiry(id);
     });
     this.#cancels.set(id, cancel);
   }
@@ -31,42 +31,45 @@ export class Timers {
 }
 
 /** Those who wait for the bank's signature under a succession. */
-export class Successions {
-  readonly #calls = new Set<{
+export class ReconfigurationWaiters {
+  readonly #waiters = new Set<{
     readonly epoch: number;
     readonly resolve: (signed: ReconfigurationSignature) => void;
     readonly reject: (error: unknown) => void;
   }>();
 
   /** @param put hands the request to the bank, with whom to tell of a refusal */
-  ask(epoch: number, put: (refused: (error: unknown) => void) => void): Promise<ReconfigurationSignature> {
+  request(
+    epoch: number,
+    put: (refused: (error: unknown) => void) => void,
+  ): Promise<ReconfigurationSignature> {
     return new Promise((resolve, reject) => {
       const call = { epoch, resolve, reject };
-      this.#calls.add(call);
+      this.#waiters.add(call);
       put((error) => {
-        this.#calls.delete(call);
+        this.#waiters.delete(call);
         reject(error);
       });
     });
   }
 
-  signed({ epoch, signed }: { readonly epoch: number; readonly signed: ReconfigurationSignature }): void {
-    for (const call of this.#calls)
-      if (call.epoch === epoch && this.#calls.delete(call)) call.resolve(signed);
+  resolve({ epoch, signed }: { readonly epoch: number; readonly signed: ReconfigurationSignature }): void {
+    for (const call of this.#waiters)
+      if (call.epoch === epoch && this.#waiters.delete(call)) call.resolve(signed);
   }
 
   fail(failure: unknown): void {
-    for (const { reject } of this.#calls) reject(failure);
-    this.#calls.clear();
+    for (const { reject } of this.#waiters) reject(failure);
+    this.#waiters.clear();
   }
 }
 
 /** Whoever waits for the seal of an epoch. */
-export interface Run {
-  readonly registers: readonly OverrideSet[] | undefined;
+export interface PendingEpoch {
+  readonly overrideSets: readonly OverrideSet[] | undefined;
   readonly resolve: (sealed: SealedOutput) => void;
   readonly reject: (error: unknown) => void;
   readonly dataset: Dataset;
-  readonly only: number | undefined;
+  readonly expectedEpoch: number | undefined;
   epoch: number | null;
 }

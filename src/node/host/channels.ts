@@ -18,7 +18,7 @@ export const CHANNELS = [
 export type Channel = (typeof CHANNELS)[number];
 
 /** A frame, split into its channel and its message. */
-export interface Frame {
+export interface ChannelFrame {
   /** Null if the frame is empty, or its first byte names no channel. */
   readonly channel: Channel | null;
   /** A view of the bytes after the first. */
@@ -30,7 +30,7 @@ export const encodeFrame = (channel: Channel, message: Uint8Array): Uint8Array =
   joinBytes([Uint8Array.of(CHANNELS.indexOf(channel)), message]);
 
 /** Splits a frame. Never throws. */
-export const decodeFrame = (bytes: Uint8Array): Frame => ({
+export const decodeFrame = (bytes: Uint8Array): ChannelFrame => ({
   channel: CHANNELS[bytes[0] ?? -1] ?? null,
   message: bytes.subarray(1),
 });

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import type { KeyDerivation } from '../../crypto/keys/keystore-derivation.js';
 
 /** What scrypt takes for each step of its cost n, with r = 8. */
-const BYTES_A_STEP = 1024;
+const SCRYPT_BLOCK_BYTES = 1024;
 
 /**
  * Derives the keys of keystores in threads of Node: a process goes on with its timers and links meanwhile. For
@@ -29,7 +29,7 @@ export const nodeKeyDerivation: KeyDerivation = async (request) => {
           r: 8,
           p: 1,
           // As much as it takes, and a little for what OpenSSL adds.
-          maxmem: (request.n + 64) * BYTES_A_STEP,
+          maxmem: (request.n + 64) * SCRYPT_BLOCK_BYTES,
         })
       : await promisify(pbkdf2)(password, salt, request.iterations, length, 'sha256');
   // Not a view of Node's pool, which others share.

@@ -5,7 +5,7 @@ import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import type { TagOptions } from '../oprf/contract.js';
+import type { OprfOptions } from '../oprf/types.js';
 import type { StoreOptions } from '../storage/store.js';
 import { nodeError } from './node-error.js';
 import type { Clock, Transport } from './transport.js';
@@ -29,7 +29,7 @@ export interface NodeOptions extends StoreOptions {
     readonly key: VerificationKey;
   };
   /** Needed where the profile is `private`. */
-  readonly tags?: TagOptions | undefined;
+  readonly oprf?: OprfOptions | undefined;
   /** Hears, while this bank proves, how many of the proofs for a draft are done. */
   readonly onProving?: (done: number, total: number) => void;
   /** Computes a result; deterministic, the same at every bank. The built-in rules by default. */
@@ -41,7 +41,7 @@ export interface NodeOptions extends StoreOptions {
 }
 
 /** Tells the listener. @throws `NODE_LISTENER_FAILED` */
-export function tell(options: NodeOptions, event: Output): void {
+export function emitOutput(options: NodeOptions, event: Output): void {
   try {
     options.onOutput?.(event);
   } catch (cause) {

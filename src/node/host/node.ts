@@ -13,20 +13,20 @@ import type { ReconfigurationSignature } from '../../protocol/reconfiguration/re
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import type { Effects, Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/statements.js';
-import type { NodeTags } from '../oprf/contract.js';
-import { expectTagOptions, TagHost } from '../oprf/tag-host.js';
-import { Durable } from '../storage/durable.js';
+import { expectOprfOptions, OprfHost } from '../oprf/host.js';
+import type { NodeOprf } from '../oprf/types.js';
+import { DurableEffects } from '../storage/durable-effects.js';
 import { BankStore } from '../storage/store.js';
-import { type Run, Successions, Timers } from './awaited.js';
+import { type PendingEpoch, ReconfigurationWaiters, Timers } from './awaited.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
-import { Inbox, type Waiting } from './inbox.js';
+import { Inbox, type QueuedInput } from './inbox.js';
 import { nodeError, skippedError } from './node-error.js';
-import { type NodeOptions, tell } from './node-options.js';
+import { emitOutput, type NodeOptions } from './node-options.js';
 import { ownIndex } from './own-keys.js';
-import { expectProver, ProofWork } from './proof-work.js';
-import { Recalls, recalled } from './recalls.js';
+import { expectProver, ProofRunner } from './proof-runner.js';
+import { HistoryRequestQueue, readHistoryResponse } from './recalls.js';
 import { type Clock, nodeClock } from './transport.js';
-import { expectEpoch, expectWait, type WaitEnd, type WaitOptions, waitFor } from './waiting.js';
+import { expectEpoch, expectWait, type WaitEnd, type WaitOptions, waitFor } from './wait.js';
 
 export type { NodeOptions };
 
@@ -42,19 +42,19 @@ export type { NodeOptions };
  */
 export class Node {
   readonly #inbox: Inbox;
-  readonly #recalls = new Recalls();
+  readonly #historyRequests = new HistoryRequestQueue();
   readonly #timers: Timers;
   readonly #tasks = new Set<Promise<void>>();
-  readonly #successions = new Successions();
+  readonly #reconfigurations = new ReconfigurationWaiters();
   readonly #clock: Clock;
-  readonly #proofs: ProofWork;
-  #tags: TagHost | null = null;
-  #run: Run | null = null;
+  readonly #proofs: ProofRunner;
+  #oprf: OprfHost | null = null;
+  #run: PendingEpoch | null = null;
   #working: Promise<void> | null = null;
   #failure: unknown = null;
   #closing: Promise<void> | null = null;
   /** A dataset that waits until this bank may begin. */
-  #pending: Dataset | null = null;
+  #readyDataset: Dataset | null = null;
 
   private constructor(
     private readonly options: NodeOptions,
@@ -63,24 +63,24 @@ export class Node {
   ) {
     this.#inbox = new Inbox(options.manifest.size);
     this.#clock = options.clock ?? nodeClock;
-    this.#timers = new Timers(this.#clock, (id) => this.#put({ input: { type: 'timer', id } }));
-    this.#proofs = new ProofWork(options, (news) =>
-      news.type === 'refused' ? tell(this.options, news) : this.#put({ input: news }),
+    this.#timers = new Timers(this.#clock, (id) => this.#enqueue({ input: { type: 'timer', id } }));
+    this.#proofs = new ProofRunner(options, (result) =>
+      result.type === 'refused' ? emitOutput(this.options, result) : this.#enqueue({ input: result }),
     );
   }
 
   /**
    * Opens the store, restores the bank from it, begins to listen, and asks the other banks what was sealed meanwhile.
-   * @throws {@link NodeError}, `LogError`, `TagHostError` or `OprfProtocolError`
+   * @throws {@link NodeError}, `LogError`, `OprfHostError` or `OprfProtocolError`
    */
   static async open(options: NodeOptions): Promise<Node> {
     const { manifest, bank, secrets } = options;
     const suite = options.suite ?? defaultSuite(await loadBls());
     const index = ownIndex(manifest, bank, secrets, suite);
     expectProver(options);
-    expectTagOptions(options);
+    expectOprfOptions(options);
     const store = await BankStore.open(options);
-    let tags: TagHost | null = null;
+    let oprf: OprfHost | null = null;
     try {
       const { chain, entries: log } = store;
       const incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));
@@ -89,17 +89,17 @@ export class Node {
       if (manifest.oprf) {
         const send = (to: number, message: Uint8Array) =>
           options.transport.send(to, encodeFrame('oprf', message));
-        tags = new TagHost({ ...options, suite, transport: { send }, clock: node.#clock }, core, (error) =>
+        oprf = new OprfHost({ ...options, suite, transport: { send }, clock: node.#clock }, core, (error) =>
           node.#stop(error),
         );
-        node.#tags = tags;
-        await tags.open();
+        node.#oprf = oprf;
+        await oprf.open();
       }
       await options.transport.start((from, bytes) => node.#receive(from, bytes));
-      node.#put({ input: { type: 'catch-up' } });
+      node.#enqueue({ input: { type: 'catch-up' } });
       return node;
     } catch (error) {
-      await Promise.all([tags?.close(error), store.close()]);
+      await Promise.all([oprf?.close(error), store.close()]);
       throw error;
     }
   }
@@ -125,8 +125,8 @@ export class Node {
   }
 
   /** Null where the profile is `shared`. */
-  get tags(): NodeTags | null {
-    return this.#tags;
+  get oprf(): NodeOprf | null {
+    return this.#oprf;
   }
 
   /** @internal Grows with all that its log makes durable: a signer knows an older copy by it. */
@@ -136,7 +136,7 @@ export class Node {
 
   /** @internal Evaluations in its counts on disk: the same for those. */
   get granted(): number {
-    return this.#tags?.granted ?? 0;
+    return this.#oprf?.granted ?? 0;
   }
 
   /** Why the node stopped by itself; null while it has not. */
@@ -146,8 +146,8 @@ export class Node {
 
   /** Waits until everything that has reached this node so far was handled and is durable. */
   async settled(): Promise<void> {
-    while (this.#working || this.#tasks.size > 0 || this.#tags?.work.tasks.size)
-      await Promise.all([this.#working, ...this.#tasks, this.#tags?.work.settled()]);
+    while (this.#working || this.#tasks.size > 0 || this.#oprf?.tracker.tasks.size)
+      await Promise.all([this.#working, ...this.#tasks, this.#oprf?.tracker.settled()]);
   }
 
   /**
@@ -171,17 +171,24 @@ export class Node {
     if (this.#run) throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is under way');
     if (wait.signal?.aborted) throw this.#abandon('aborted');
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
-      this.#run = { resolve, reject, dataset, only: wait.epoch, registers: wait.registers, epoch: null };
+      this.#run = {
+        resolve,
+        reject,
+        dataset,
+        expectedEpoch: wait.epoch,
+        overrideSets: wait.overrideSets,
+        epoch: null,
+      };
     });
     void this.#prepare(this.#run!);
     return waitFor(sealed, wait, this.#clock, (by) => this.#abandon(by));
   }
 
-  async #prepare(run: Run): Promise<void> {
+  async #prepare(run: PendingEpoch): Promise<void> {
     try {
-      if (this.#tags) await this.#tags.prepare(run.dataset);
-      if (this.#run === run) this.#pending = run.dataset;
-      this.#work();
+      if (this.#oprf) await this.#oprf.prepare(run.dataset);
+      if (this.#run === run) this.#readyDataset = run.dataset;
+      this.#wake();
     } catch (error) {
       if (this.#run === run) this.#run = null;
       run.reject(error);
@@ -191,8 +198,8 @@ export class Node {
   /** Nobody waits for the run any more: forgotten if it has not begun. */
   #abandon(by: WaitEnd): unknown {
     const began = typeof this.#run?.epoch === 'number';
-    if (!began) [this.#run, this.#pending] = [null, null];
-    this.#tags?.abandon();
+    if (!began) [this.#run, this.#readyDataset] = [null, null];
+    this.#oprf?.abandon();
     const text = began ? 'the epoch goes on' : 'the epoch had not begun, and is not begun';
     return nodeError({ code: 'NODE_WAIT_OVER', epoch: this.epoch, by, began }, `the wait is over: ${text}`);
   }
@@ -203,16 +210,16 @@ export class Node {
    * @throws `WAL_CONFLICT` when this bank has signed something of that epoch or later, or another successor;
    * `WAL_TOO_FAR_AHEAD` when that epoch is later than the one after the next to be sealed
    */
-  succeed(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
+  signReconfiguration(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
     if (this.#failure) return Promise.reject(this.#failure);
-    return this.#successions.ask(epoch, (refused) =>
-      this.#put({ input: { type: 'reconfigure', epoch, successor }, refused }),
+    return this.#reconfigurations.request(epoch, (refused) =>
+      this.#enqueue({ input: { type: 'reconfigure', epoch, successor }, onRefused: refused }),
     );
   }
 
   /** Asks the others again what was sealed: for a host that knows it was cut off. */
   catchUp(): void {
-    this.#put({ input: { type: 'catch-up' } });
+    this.#enqueue({ input: { type: 'catch-up' } });
   }
 
   /** A page of encoded sealed epochs from `epoch` on; null where the store begins later. @throws `LogError` */
@@ -228,7 +235,7 @@ export class Node {
 
   async #close(): Promise<void> {
     const closed = nodeError({ code: 'NODE_CLOSED' }, 'the node is closed');
-    this.#tags?.rest();
+    this.#oprf?.drain();
     this.#proofs.close();
     if (!this.#failure) await this.options.transport.stop();
     await this.settled();
@@ -239,7 +246,7 @@ export class Node {
       if (clean && this.core.next.epoch > this.store.chain.epoch)
         await this.store.advance(this.core.next, []);
     } finally {
-      await Promise.all([this.#tags?.close(closed), this.store.close()]);
+      await Promise.all([this.#oprf?.close(closed), this.store.close()]);
     }
   }
 
@@ -247,28 +254,28 @@ export class Node {
     if (this.#failure || !this.options.manifest.banks[from]) return;
     try {
       const { channel, message } = decodeFrame(bytes);
-      if (channel === 'oprf' && this.#tags) this.#tags.receive(from, message);
-      else if (channel !== 'epochs') tell(this.options, channelRefusal(from, channel));
+      if (channel === 'oprf' && this.#oprf) this.#oprf.receive(from, message);
+      else if (channel !== 'epochs') emitOutput(this.options, channelRefusal(from, channel));
       else if (this.#inbox.receive(from, message) === 'full')
-        tell(this.options, { type: 'refused', from, code: 'NODE_INBOX_FULL' });
+        emitOutput(this.options, { type: 'refused', from, code: 'NODE_INBOX_FULL' });
     } catch (error) {
       this.#stop(error);
     }
-    this.#work();
+    this.#wake();
   }
 
-  #put(waiting: Waiting): void {
+  #enqueue(queued: QueuedInput): void {
     if (this.#failure) return;
-    this.#inbox.add(waiting);
-    this.#work();
+    this.#inbox.add(queued);
+    this.#wake();
   }
 
   /** One loop at a time: a step's effects are carried out before the next step's. */
-  #work(): void {
+  #wake(): void {
     if (this.#working || this.#failure) return;
     this.#working = this.#loop().finally(() => {
       this.#working = null;
-      if (this.#busy) this.#work();
+      if (this.#busy) this.#wake();
     });
   }
 
@@ -277,7 +284,7 @@ export class Node {
   }
 
   get #startable(): boolean {
-    return this.#pending !== null && !this.core.hasAmnesia;
+    return this.#readyDataset !== null && !this.core.hasAmnesia;
   }
 
   async #loop(): Promise<void> {
@@ -285,14 +292,14 @@ export class Node {
       await Promise.resolve(); // so that what comes in at one moment becomes durable at one go
       while (this.#busy) {
         const batch = this.#inbox.take();
-        const steps = batch.flatMap((waiting) => this.#step(waiting));
-        const book = this.#startable ? this.#pending : null;
-        const dataset = book && this.#tags ? await this.#tags.take(book) : book;
-        if (dataset && book === this.#pending) steps.push(...this.#start(dataset));
-        if (this.#tags) await this.#tags.follow();
-        this.#carryOut(await Durable.after(this.store, this.core, steps));
-        if (batch.some(({ input }) => 'request' in input)) this.#recalls.answered();
-        this.#answer();
+        const steps = batch.flatMap((queued) => this.#step(queued));
+        const plain = this.#startable ? this.#readyDataset : null;
+        const dataset = plain && this.#oprf ? await this.#oprf.withOutputs(plain) : plain;
+        if (dataset && plain === this.#readyDataset) steps.push(...this.#start(dataset));
+        if (this.#oprf) await this.#oprf.recordProgress();
+        this.#perform(await DurableEffects.persist(this.store, this.core, steps));
+        if (batch.some(({ input }) => 'request' in input)) this.#historyRequests.answered();
+        this.#answerHistoryRequest();
         // Steps that ask for nothing to be kept wait for nothing: timers and links would, for as long as messages come.
         if (this.#busy) await setImmediate();
       }
@@ -301,7 +308,7 @@ export class Node {
     }
   }
 
-  #step({ input, refused }: Waiting): Effects[] {
+  #step({ input, onRefused: refused }: QueuedInput): Effects[] {
     try {
       return [this.core.step(input)];
     } catch (error) {
@@ -313,10 +320,10 @@ export class Node {
 
   /** Only what contradicts the log throws, and then nothing was signed. */
   #start(dataset: Dataset): Effects[] {
-    this.#pending = null;
+    this.#readyDataset = null;
     try {
-      expectEpoch(this.#run?.only, this.core.next.epoch);
-      const steps = [this.core.step({ type: 'start', dataset, overrideSets: this.#run?.registers })];
+      expectEpoch(this.#run?.expectedEpoch, this.core.next.epoch);
+      const steps = [this.core.step({ type: 'start', dataset, overrideSets: this.#run?.overrideSets })];
       if (this.#run) this.#run.epoch = this.core.chain.epoch;
       return steps;
     } catch (error) {
@@ -326,7 +333,7 @@ export class Node {
     }
   }
 
-  #carryOut({ send, timers, output }: Durable): void {
+  #perform({ send, timers, output }: DurableEffects): void {
     if (this.#failure) return;
     const { transport } = this.options;
     // A broadcast names the same bytes for every receiver, and is copied only once.
@@ -341,30 +348,31 @@ export class Node {
   }
 
   #onOutput(event: Output): void {
-    const work = this.#proofs.hear(event);
-    if (work) this.#beside(work);
+    const work = this.#proofs.onOutput(event);
+    if (work) this.#inBackground(work);
     if (event.type === 'prove') return; // its witnesses are not for a listener, which may log them
-    if (event.type === 'reconcile') this.#beside(this.#reconcile(event.epoch, event.request));
-    if (event.type === 'history-request') this.#recalls.add(event.request);
+    if (event.type === 'reconcile') this.#inBackground(this.#reconcile(event.epoch, event.request));
+    if (event.type === 'history-request') this.#historyRequests.add(event.request);
     // What was under way was dropped: it begins again, without signatures, once other banks have been heard.
-    if (event.type === 'amnesia' && typeof this.#run?.epoch === 'number') this.#pending = this.#run.dataset;
-    tell(this.options, event);
-    if (event.type === 'sealed') this.#tags?.learn(event.outcome);
-    if (event.type === 'reconfiguration-signed') this.#successions.signed(event);
+    if (event.type === 'amnesia' && typeof this.#run?.epoch === 'number')
+      this.#readyDataset = this.#run.dataset;
+    emitOutput(this.options, event);
+    if (event.type === 'sealed') this.#oprf?.learn(event.outcome);
+    if (event.type === 'reconfiguration-signed') this.#reconfigurations.resolve(event);
     if (event.type === 'skipped' && this.#run && (this.#run.epoch ?? Infinity) < event.chain.epoch) {
       this.#run.reject(skippedError(this.#run.epoch!, event.chain.epoch));
-      [this.#run, this.#pending] = [null, null];
+      [this.#run, this.#readyDataset] = [null, null];
     }
     if (event.type === 'sealed' && this.#run?.epoch === event.epoch) {
       const { resolve } = this.#run;
       this.#run = null;
-      this.#pending = null;
+      this.#readyDataset = null;
       resolve(event);
     }
   }
 
   /** Goes on beside the steps. A failure stops the node. */
-  #beside(task: Promise<void>): void {
+  #inBackground(task: Promise<void>): void {
     const done = task.catch((error) => this.#stop(error)).finally(() => this.#tasks.delete(done));
     this.#tasks.add(done);
   }
@@ -372,7 +380,7 @@ export class Node {
   async #reconcile(epoch: number, request: ReconcileRequest): Promise<void> {
     try {
       const compute = this.options.reconcile ?? reconcileOutcome;
-      this.#put({ input: { type: 'reconciled', epoch, outcome: await compute(request) } });
+      this.#enqueue({ input: { type: 'reconciled', epoch, outcome: await compute(request) } });
     } catch (cause) {
       const text = `the result of epoch ${epoch} was not computed: ${String(cause)}`;
       this.#run?.reject(nodeError({ code: 'NODE_RECONCILE_FAILED', epoch }, text, cause));
@@ -381,9 +389,10 @@ export class Node {
   }
 
   /** Begins to answer the next bank that asked for sealed epochs, unless one is being answered. */
-  #answer(): void {
-    const request = this.#failure ? null : this.#recalls.next();
-    if (request) this.#beside(recalled(this.store, request).then((input) => this.#put({ input })));
+  #answerHistoryRequest(): void {
+    const request = this.#failure ? null : this.#historyRequests.next();
+    if (request)
+      this.#inBackground(readHistoryResponse(this.store, request).then((input) => this.#enqueue({ input })));
   }
 
   /** Sends nothing any more. */
@@ -392,12 +401,12 @@ export class Node {
     this.#failure = failure;
     this.#inbox.clear();
     this.#proofs.close();
-    this.#tags?.stop(failure);
+    this.#oprf?.stop(failure);
     this.#timers.clear();
-    this.#successions.fail(failure);
+    this.#reconfigurations.fail(failure);
     this.#run?.reject(failure);
     this.#run = null;
-    this.#pending = null;
+    this.#readyDataset = null;
     if (isConcordatError(failure, 'NODE_CLOSED')) return;
     void this.options.transport.stop();
     this.options.onFailure?.(failure);

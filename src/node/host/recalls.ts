@@ -5,7 +5,7 @@ import type { BankStore } from '../storage/store.js';
  * Requests for sealed epochs that wait for their answer: of each bank the latest, since whoever asks again has given up on
  * the answer before. One answer, of up to 4 MiB, is in memory at a time; the banks take turns.
  */
-export class Recalls {
+export class HistoryRequestQueue {
   readonly #waiting = new Map<number, HistoryRequest>();
   #answering = false;
 
@@ -14,7 +14,7 @@ export class Recalls {
     this.#waiting.set(request.to, request);
   }
 
-  /** The next one to answer, until {@link Recalls.answered}; null when there is none, or one is being answered. */
+  /** The next one to answer, until {@link HistoryRequestQueue.answered}; null when there is none, or one is being answered. */
   next(): HistoryRequest | null {
     if (this.#answering) return null;
     for (const request of this.#waiting.values()) {
@@ -32,7 +32,7 @@ export class Recalls {
 }
 
 /** What a store has for a request. @throws `LogError` */
-export async function recalled(store: BankStore, request: HistoryRequest): Promise<Input> {
+export async function readHistoryResponse(store: BankStore, request: HistoryRequest): Promise<Input> {
   const epochs = await store.page(request.epoch);
   return epochs
     ? { type: 'history-response', request, epochs }

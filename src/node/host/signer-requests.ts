@@ -47,10 +47,10 @@ export const epochRequestCodec = (schema: Schema) =>
     history: { readonly epoch: number };
     cosign: { readonly epoch: number };
     'sign-root': { readonly epoch: number };
-    bring: { readonly dataset: Dataset; readonly epoch: number | null; readonly registers: OverrideSet[] };
-    'tags-buy': { readonly dataset: Dataset };
-    'tags-transcript': { readonly keyDigest: Uint8Array };
-    'tags-standing': object;
+    bring: { readonly dataset: Dataset; readonly epoch: number | null; readonly overrideSets: OverrideSet[] };
+    'oprf-evaluate': { readonly dataset: Dataset };
+    'oprf-transcript': { readonly keyDigest: Uint8Array };
+    'oprf-status': object;
   }>({
     status: struct({}),
     reconcile: struct({ dataset: datasetCodec(schema) }),
@@ -64,11 +64,11 @@ export const epochRequestCodec = (schema: Schema) =>
     bring: struct({
       dataset: datasetCodec(schema),
       epoch: nullable(u53),
-      registers: list(overrideSetCodec, 64, 'registers'),
+      overrideSets: list(overrideSetCodec, 64, 'overrideSets'),
     }),
-    'tags-buy': struct({ dataset: datasetCodec(schema) }),
-    'tags-transcript': struct({ keyDigest: fixed(32, 'key digest') }),
-    'tags-standing': struct({}),
+    'oprf-evaluate': struct({ dataset: datasetCodec(schema) }),
+    'oprf-transcript': struct({ keyDigest: fixed(32, 'key digest') }),
+    'oprf-status': struct({}),
   });
 
 /** What a host may ask of a replica. */

@@ -1,7 +1,7 @@
-import type { OpenCarrier } from '../transport/carrier.js';
-import type { LinkOptions, PeerTransport } from '../transport/contract.js';
+import type { OpenProvider } from '../transport/connection-provider.js';
 import { linkError } from '../transport/link-error.js';
 import { linkTransport } from '../transport/link-transport.js';
+import type { LinkOptions, PeerTransport } from '../transport/types.js';
 
 const INSTALL =
   'npm install libp2p@3.5.2 @libp2p/tcp@11.0.30 @chainsafe/libp2p-noise@17.0.0 @chainsafe/libp2p-yamux@8.0.1 @multiformats/multiaddr@13.0.3';
@@ -16,15 +16,15 @@ const INSTALL =
 export function libp2pTransport(options: LinkOptions): PeerTransport {
   return linkTransport(
     'libp2p',
-    async (listen, knock) => (await loadLibp2p()).openLibp2p(listen, knock),
+    async (listen, accept) => (await loadLibp2p()).openLibp2p(listen, accept),
     options,
   );
 }
 
 /** @internal Loads the optional packages. @throws `LINK_PACKAGES` */
-export async function loadLibp2p(): Promise<{ readonly openLibp2p: OpenCarrier }> {
+export async function loadLibp2p(): Promise<{ readonly openLibp2p: OpenProvider }> {
   try {
-    return await import('./carrier.js');
+    return await import('./provider.js');
   } catch (cause) {
     if ((cause as { code?: unknown }).code !== 'ERR_MODULE_NOT_FOUND') throw cause;
     throw linkError({ code: 'LINK_PACKAGES', install: INSTALL }, `links over libp2p need: ${INSTALL}`, cause);

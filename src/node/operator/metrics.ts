@@ -34,7 +34,7 @@ function oprfMetrics({ manifest: { oprf: terms }, oprf }: NodeStatus): Metric[] 
   if (!terms || !oprf?.status) return [];
   const { status, progress, wait } = oprf;
   const byClient = (name: string, help: string, member: Exclude<keyof OprfUsage, 'bank'>): Metric => {
-    const values = status.meters.map((usage) => [usage.bank, usage[member]] as const);
+    const values = status.usage.map((usage) => [usage.bank, usage[member]] as const);
     return labelled(name, help, 'client', values);
   };
   const pending = progress ? progress.total - progress.done : 0;
@@ -49,9 +49,9 @@ function oprfMetrics({ manifest: { oprf: terms }, oprf }: NodeStatus): Metric[] 
     byClient('concordat_oprf_evaluations_total', 'Evaluations granted under this key.', 'total'),
     byClient('concordat_oprf_repeated_requests_total', 'Repeated requests, which are free.', 'repeated'),
     byClient('concordat_oprf_refused_requests_total', 'Refused requests.', 'refused'),
-    single('concordat_oprf_share_held', '1 if the node has its key share.', status.meters.length > 0),
+    single('concordat_oprf_share_held', '1 if the node has its key share.', status.usage.length > 0),
     single('concordat_oprf_counts_lost', '1 if the usage counts of this key were lost.', status.countsLost),
-    single('concordat_oprf_outputs_cached', 'OPRF outputs that this bank has on disk.', status.kept),
+    single('concordat_oprf_outputs_cached', 'OPRF outputs that this bank has on disk.', status.cached),
     single('concordat_oprf_outputs_pending', 'OPRF outputs that this bank is requesting.', pending),
     single(
       'concordat_oprf_waiting',

@@ -9,8 +9,8 @@ import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/numbers.js';
 import { readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
-import type { NodeTags, TagEvent, TagStanding, TagWait } from '../oprf/contract.js';
 import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
+import type { NodeOprf, OprfEvent, OprfStatus, OprfWait } from '../oprf/types.js';
 import type { LogFields } from '../service/logger.js';
 import { nextAttemptAt } from '../service/schedule.js';
 
@@ -52,7 +52,7 @@ export const COUNTS_LOST_ADVICE =
 const timeText = (time: number | null): string | null => (time === null ? null : new Date(time).toJSON());
 
 /** Describes for the operator how many OPRF outputs are missing, and when they are expected. */
-export function describeWait({ lacking, renewsAt, completeAt }: TagWait): string {
+export function describeWait({ lacking, renewsAt, completeAt }: OprfWait): string {
   const missing = `it lacks ${counted(lacking, 'OPRF output')}`;
   if (renewsAt === null) return `${missing}, which too few banks grant; it keeps asking`;
   const rest = completeAt === renewsAt ? 'covers them' : `covers the last of them at ${timeText(completeAt)}`;
@@ -64,11 +64,11 @@ export function describeWait({ lacking, renewsAt, completeAt }: TagWait): string
  * manifest.
  */
 export class OprfStatusTracker {
-  status: TagStanding | null = null;
+  status: OprfStatus | null = null;
   /** The progress of the running request. */
   progress: { readonly done: number; readonly total: number } | null = null;
   /** The wait for a budget renewal, while the servers refuse the evaluations that this bank lacks. */
-  wait: TagWait | null = null;
+  wait: OprfWait | null = null;
   /** The servers that have failed to reply since the last seal. */
   readonly silent = new Set<string>();
   /** The servers that are proven to have answered falsely, by bank index. */
@@ -106,8 +106,8 @@ export class OprfStatusTracker {
    */
   allowedWaitMs(banks: readonly number[]): number {
     if (banks.length === 0) return 0;
-    if (!this.status?.meters.length || this.status.countsLost) return Number.POSITIVE_INFINITY;
-    const { meters } = this.status;
+    if (!this.status?.usage.length || this.status.countsLost) return Number.POSITIVE_INFINITY;
+    const { usage: meters } = this.status;
     // The default grows with n, because a node's threads evaluate for all n banks.
     const { evaluationMs = 5 * this.manifest.size } = this.dependencies.config.epochs;
     const granted = banks.map((bank) => meters[bank]!.total - this.#grantedBefore![bank]!);
@@ -116,21 +116,21 @@ export class OprfStatusTracker {
 
   /** Resets the baseline, so that evaluations granted so far add no waiting time in the next epoch. */
   onEpochSealed(): void {
-    this.#grantedBefore = this.status?.meters.map(({ total }) => total);
+    this.#grantedBefore = this.status?.usage.map(({ total }) => total);
   }
 
   /**
    * Returns whether every record of the dataset has its OPRF outputs. The first call for a dataset starts
    * requesting them.
    */
-  ensureOutputs(host: NodeTags, dataset: Dataset): boolean {
+  ensureOutputs(host: NodeOprf, dataset: Dataset): boolean {
     if (this.#request?.dataset.deref() === dataset) return this.#request.isOver;
     const { log, wake, fail } = this.dependencies;
     const request = { dataset: new WeakRef(dataset), isOver: false };
     const start = performance.now();
     this.#request = request;
     this.wait = null;
-    host.buy(dataset).then(
+    host.evaluate(dataset).then(
       (report) => {
         if (this.#request !== request) return;
         request.isOver = true;
@@ -145,7 +145,7 @@ export class OprfStatusTracker {
       },
       (error) => {
         // The remote signer is still requesting evaluations for an earlier process.
-        if (isConcordatError(error, 'TAGS_UNAVAILABLE')) this.#request = null;
+        if (isConcordatError(error, 'OPRF_UNAVAILABLE')) this.#request = null;
         else fail(error);
       },
     );
@@ -156,7 +156,7 @@ export class OprfStatusTracker {
    * Requests OPRF outputs before an epoch is wanted, as `epochs.oprfPrefetch` directs. An unreadable export
    * is ignored, because it need not exist yet.
    */
-  async prefetch(host: NodeTags, epoch: number, read: () => Promise<ExportSnapshot>): Promise<void> {
+  async prefetch(host: NodeOprf, epoch: number, read: () => Promise<ExportSnapshot>): Promise<void> {
     const start = performance.now();
     if (start < this.#readAt) return;
     const { oprfPrefetch = 'first' } = this.dependencies.config.epochs;
@@ -173,11 +173,11 @@ export class OprfStatusTracker {
   }
 
   /** Reads the usage counters, and retries writing any unwritten evidence. */
-  async poll(host: NodeTags): Promise<void> {
+  async poll(host: NodeOprf): Promise<void> {
     if (performance.now() < this.#pollAt) return;
     this.#pollAt = performance.now() + POLL_MS;
-    this.status = await host.standing();
-    this.#grantedBefore ??= this.status.meters.map(({ total, used }) => total - used);
+    this.status = await host.status();
+    this.#grantedBefore ??= this.status.usage.map(({ total, used }) => total - used);
     for (const server of this.#unwritten.keys()) this.#syncEvidence(server);
   }
 
@@ -188,7 +188,7 @@ export class OprfStatusTracker {
     return { tags };
   }
 
-  onEvent(event: Exclude<TagEvent, { type: 'refused' }>): void {
+  onEvent(event: Exclude<OprfEvent, { type: 'refused' }>): void {
     const { log } = this.dependencies;
     const peer = 'server' in event ? this.manifest.banks[event.server]!.id : '';
     switch (event.type) {

@@ -193,7 +193,7 @@ export function oprfSection(monitor: Monitor): Html {
   const terms = manifest.oprf;
   if (!terms || !oprf?.status) return remark('The node is starting.');
   const { status, progress, wait, silent } = oprf;
-  const { meters, backend, threads } = status;
+  const { usage: meters, backend, threads } = status;
   const callouts = [
     wait && `This bank takes no part in epochs: ${describeWait(wait)}`,
     status.countsLost && `The usage counts were lost. From then on ${COUNTS_LOST_ADVICE}`,
@@ -201,7 +201,7 @@ export function oprfSection(monitor: Monitor): Html {
   ].flatMap((text) => (text ? html`<p class="callout">${text}.</p>` : []));
   const activity = progress
     ? html`<label>Requesting OPRF outputs: ${grouped(progress.done)} of ${grouped(progress.total)} <progress value="${progress.done}" max="${progress.total}"></progress></label>`
-    : `This bank has ${counted(status.kept, 'OPRF output')} cached, and is requesting none.`;
+    : `This bank has ${counted(status.cached, 'OPRF output')} cached, and is requesting none.`;
   const rows = meters.map(({ bank, used, drawn, left, total, refused }) => ({
     cells: [
       html`<strong>${bank}</strong> ${silent.has(bank) ? badge('odd', 'did not reply') : ''}`,

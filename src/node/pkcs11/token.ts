@@ -99,7 +99,7 @@ function fail(detail: TokenError, message: string, cause?: unknown): never {
   throw new ConcordatError<TokenError>(detail, message, { cause });
 }
 
-function trying<T>(operation: string, action: () => T): T {
+function tokenOperation<T>(operation: string, action: () => T): T {
   try {
     return action();
   } catch (error) {
@@ -133,12 +133,12 @@ export class Token {
       fail({ code: 'TOKEN_PACKAGE_MISSING', install: INSTALL }, `a token needs a package: ${INSTALL}`, cause),
     )) as { default: { PKCS11: new () => Library; CK_PARAMS_AES_GCM_v240: number } };
     const library = new binding.PKCS11();
-    trying('load', () => {
+    tokenOperation('load', () => {
       library.load(module);
       library.C_Initialize();
     });
     try {
-      return trying('log in', () => {
+      return tokenOperation('log in', () => {
         const slots = library
           .C_GetSlotList(true)
           .filter((slot) => library.C_GetTokenInfo(slot).label.trimEnd() === label);
@@ -174,7 +174,7 @@ export class Token {
     };
     const plain = new Uint8Array(WRAPPED.length * KEY);
     try {
-      return trying('take the keys', () => {
+      return tokenOperation('take the keys', () => {
         const signing = {
           ...kept,
           class: CKO.privateKey,
@@ -214,7 +214,7 @@ export class Token {
     const { library, session } = this;
     const plain = Buffer.alloc(WRAPPED_LENGTH);
     try {
-      return trying('unwrap the keys', () => {
+      return tokenOperation('unwrap the keys', () => {
         if (wrapped.length !== WRAPPED_LENGTH) throw new Error(`they are not ${WRAPPED_LENGTH} bytes`);
         const id = Buffer.from(wrapped.subarray(0, KEY));
         const key = this.#key(CKO.privateKey, id);
@@ -244,12 +244,12 @@ export class Token {
 
   /** Ends the session. */
   close(): void {
-    trying('close', () => this.library.C_Finalize());
+    tokenOperation('close', () => this.library.C_Finalize());
   }
 
   #sign(key: Handle, id: Uint8Array, message: Uint8Array): Uint8Array {
     const { library, session } = this;
-    return trying('sign', () => {
+    return tokenOperation('sign', () => {
       library.C_SignInit(session, { mechanism: CKM.eddsa }, key);
       const signature = new Uint8Array(library.C_Sign(session, view(message), Buffer.alloc(64)));
       // A faulty Ed25519 signature beside the right one can give the key away.

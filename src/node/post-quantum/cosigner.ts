@@ -32,10 +32,10 @@ export class Cosigner {
 
   /**
    * This bank's post-quantum signature on the seal of an epoch.
-   * @param founding id of the consortium's first manifest, 32 bytes
+   * @param genesisId id of the consortium's first manifest, 32 bytes
    * @throws `COSIGNING_FAILED` with `epoch` and `reason`, `POST_QUANTUM_PACKAGE_MISSING`
    */
-  async sign(epoch: number, founding: Uint8Array): Promise<Uint8Array> {
+  async sign(epoch: number, genesisId: Uint8Array): Promise<Uint8Array> {
     const { manifest } = this;
     const failure = (reason: string) =>
       new ConcordatError(
@@ -51,7 +51,7 @@ export class Cosigner {
     const task = {
       ...locateScheme(own.scheme),
       key: own.key,
-      digest: cosignedDigest({ manifest, seal, genesisId: founding }),
+      digest: cosignedDigest({ manifest, seal, genesisId: genesisId }),
     };
     const seed = postQuantumSeed(this.secrets, own.scheme);
     const thread = new Worker(THREAD, {

@@ -10,14 +10,14 @@ import {
 import { checkCrossSignatures, type KeyOwner, schemeOf } from '../../protocol/config/post-quantum-keys.js';
 
 const PACKAGE = '@noble/post-quantum';
-const PLACES = {
+const MODULES = {
   'ml-dsa-65': ['ml-dsa.js', 'ml_dsa65'],
   'slh-dsa-128s': ['slh-dsa.js', 'slh_dsa_sha2_128s'],
 } as const;
 
 /** Module and export of a scheme. @throws `POST_QUANTUM_PACKAGE_MISSING` */
 export function locateScheme(name: PostQuantumName): { url: string; member: string } {
-  const [file, member] = PLACES[name];
+  const [file, member] = MODULES[name];
   try {
     return { url: pathToFileURL(createRequire(import.meta.url).resolve(`${PACKAGE}/${file}`)).href, member };
   } catch (cause) {

@@ -60,9 +60,9 @@ interface Waiter {
 }
 
 /** The client of this replica, by the name under which it is one. */
-const OWN = '';
+const LOCAL_CLIENT = '';
 /** Entries after which the log of a client that is never idle is compacted all the same. */
-const CLIENT_LOG = 256;
+const MAX_CLIENT_LOG = 256;
 
 /**
  * One replica as a process: its core, its store, its links, its timers, and a client for the bank's own operations.
@@ -122,9 +122,9 @@ export class ReplicaHost {
    */
   static async open(options: ReplicaHostOptions): Promise<ReplicaHost> {
     const host = new ReplicaHost(options);
-    host.#put({ type: 'start' });
-    await options.transport.start((from, bytes) => host.#put({ type: 'message', from, bytes }));
-    host.#ask({ type: 'start' });
+    host.#enqueue({ type: 'start' });
+    await options.transport.start((from, bytes) => host.#enqueue({ type: 'message', from, bytes }));
+    host.#stepClient({ type: 'start' });
     return host;
   }
 
@@ -177,7 +177,7 @@ export class ReplicaHost {
       const ticket = ++this.#ticket;
       this.#waiters.set(ticket, { resolve, reject });
       try {
-        this.#ask({ type: 'submit', ticket, operations, atomic });
+        this.#stepClient({ type: 'submit', ticket, operations, atomic });
       } catch (error) {
         this.#waiters.delete(ticket);
         reject(error);
@@ -191,7 +191,7 @@ export class ReplicaHost {
    * @param client any name but the empty one
    */
   request(client: string, bytes: Uint8Array): void {
-    this.#put({ type: 'request', client, bytes });
+    this.#enqueue({ type: 'request', client, bytes });
   }
 
   /** How many replicas may lie on its engine. */
@@ -201,7 +201,7 @@ export class ReplicaHost {
 
   /** Gives leadership to another replica, before maintenance: if this one leads, and its engine lets it choose. */
   transfer(to: number): void {
-    this.#put({ type: 'transfer', to });
+    this.#enqueue({ type: 'transfer', to });
   }
 
   /** Stops listening. What is durable goes on when the replica is opened again; the store stays open. */
@@ -210,19 +210,19 @@ export class ReplicaHost {
     await this.options.transport.stop();
   }
 
-  #put(input: ReplicaInput): void {
+  #enqueue(input: ReplicaInput): void {
     if (this.#stopped) return;
     this.#inbox.push(input);
     if (this.#scheduled) return;
     this.#scheduled = true;
     setImmediate(() => {
       this.#scheduled = false;
-      this.#guard(() => this.#work());
+      this.#guard(() => this.#stepReplica());
     });
   }
 
   /** Steps all that has come, makes it durable at one go, and then does what the steps ask for. */
-  #work(): void {
+  #stepReplica(): void {
     const inputs = this.#inbox;
     this.#inbox = [];
     const steps = inputs.map((input) => this.#replica.step(input));
@@ -231,12 +231,13 @@ export class ReplicaHost {
     this.#metrics.observe(performance.now(), output);
     for (const { to, bytes } of steps.flatMap(({ send }) => send)) this.options.transport.send(to, bytes);
     for (const { id, after } of steps.flatMap(({ timers }) => timers))
-      this.#setTimer(id, after, () => this.#put({ type: 'timer', id }));
+      this.#setTimer(id, after, () => this.#enqueue({ type: 'timer', id }));
     if (output.some(({ type }) => type === 'stable')) this.#logs.replica.replace(this.#replica.compact());
     for (const event of output) {
-      if (event.type === 'task') this.#put({ type: 'answer', answer: this.#executor.perform(event.task) });
-      if (event.type === 'reply' && event.client === OWN)
-        this.#ask({ type: 'reply', from: this.options.index, bytes: event.bytes });
+      if (event.type === 'task')
+        this.#enqueue({ type: 'answer', answer: this.#executor.perform(event.task) });
+      if (event.type === 'reply' && event.client === LOCAL_CLIENT)
+        this.#stepClient({ type: 'reply', from: this.options.index, bytes: event.bytes });
     }
     this.options.onOutput?.(output);
   }
@@ -245,24 +246,25 @@ export class ReplicaHost {
    * A step of the client: its requests go to the replica beside it.
    * @throws `ClientError`, and then nothing has happened
    */
-  #ask(input: ClientInput): void {
+  #stepClient(input: ClientInput): void {
     const { persist, send, timers, output } = this.#client.step(input);
     this.#guard(() => {
       this.#logs.client.append(persist);
       this.#logged += persist.length;
-      if (this.#logged > (this.#client.waiting === 0 ? 0 : CLIENT_LOG)) {
+      if (this.#logged > (this.#client.waiting === 0 ? 0 : MAX_CLIENT_LOG)) {
         this.#logs.client.replace(this.#client.compact());
         this.#logged = 0;
       }
       for (const { to, bytes } of send) this.#request(to, bytes);
-      for (const { id, after } of timers) this.#setTimer(id, after, () => this.#ask({ type: 'timer', id }));
+      for (const { id, after } of timers)
+        this.#setTimer(id, after, () => this.#stepClient({ type: 'timer', id }));
       for (const event of output) this.#settle(event);
     });
   }
 
   /** What has waited too long goes to the others too: one replica alone cannot replace a leader that passes it over. */
   #request(to: number, bytes: Uint8Array): void {
-    if (to === this.options.index) this.#put({ type: 'request', client: OWN, bytes });
+    if (to === this.options.index) this.#enqueue({ type: 'request', client: LOCAL_CLIENT, bytes });
     else {
       const relay = relayOf(bytes);
       if (relay) this.options.transport.send(to, relay);

@@ -14,24 +14,19 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { decodeFrame, encodeFrame } from '../host/channels.js';
-import { KeylessNode } from '../host/keyless-node.js';
 import { Node } from '../host/node.js';
+import { RemoteSignerNode } from '../host/remote-signer-node.js';
 import { signStoredRoot } from '../host/stored-root.js';
 import type { Transport } from '../host/transport.js';
 import { OverrideSetStore } from '../ledger/override-sets.js';
 import { libp2pTransport, loadLibp2p } from '../libp2p/transport.js';
-import type { TagEvent, TagOptions } from '../oprf/contract.js';
+import type { OprfEvent, OprfOptions } from '../oprf/types.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
 import { connectSigner } from '../signer/connect.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
-import {
-  LINK_REFUSALS,
-  type LinkEvent,
-  type LinkOptions,
-  type PeerTransport,
-} from '../transport/contract.js';
 import { tlsTransport } from '../transport/tls.js';
+import { LINK_REFUSALS, type LinkEvent, type LinkOptions, type PeerTransport } from '../transport/types.js';
 import type { NodeConfig } from './config.js';
 import { hasLog, storeFolder } from './config.js';
 import { errorFields, type NodeLog } from './logger.js';
@@ -140,7 +135,7 @@ export async function openConnectedBank(
     }
     const signRoot = (epoch: number): Promise<Uint8Array> =>
       'endorse' in identity
-        ? (node as KeylessNode).signRoot(epoch)
+        ? (node as RemoteSignerNode).signRoot(epoch)
         : signStoredRoot(node, { manifest, index: host.index, secrets: identity, suite: setup.suite }, epoch);
     collectors.push(
       new SealSignatureCollector(rootTopic(manifest, setup.suite, config.results, signRoot), host),
@@ -166,23 +161,23 @@ export async function openConnectedBank(
         dependencies.results.progress.published,
         setup.suite,
       );
-    const onTags = (event: TagEvent): void =>
+    const onOprf = (event: OprfEvent): void =>
       event.type === 'refused' ? session.onOutput(event) : session.oprf!.onEvent(event);
-    const tags =
+    const oprf =
       manifest.oprf && !keys.signer
-        ? { ...(await oprfOptionsOf(setup, session.consortium, dependencies)), onEvent: onTags }
+        ? { ...(await oprfOptionsOf(setup, session.consortium, dependencies)), onEvent: onOprf }
         : undefined;
     const node =
       'endorse' in identity
-        ? await KeylessNode.open({ ...common, signer: identity, onTags })
+        ? await RemoteSignerNode.open({ ...common, signer: identity, onOprf })
         : await Node.open({
             ...common,
             ...store,
             ...setup.proving,
             suite: setup.suite,
             secrets: identity,
-            tags,
-          }).finally(() => tags?.share?.fill(0));
+            oprf,
+          }).finally(() => oprf?.share?.fill(0));
     const { previous } = session.consortium;
     let forwarding: PeerTransport | undefined;
     try {
@@ -204,15 +199,16 @@ export async function openConnectedBank(
     };
     return {
       collectors,
-      tags: node.tags,
+      oprf: node.oprf,
       stopForwarding,
       linked,
       announce(bytes) {
         for (const to of linked()) transport.send(to, encodeFrame('start-barrier', bytes));
       },
       status: async () => (node instanceof Node ? node : node.status()),
-      reconcile: (dataset, options) => node.reconcile(dataset, { ...options, registers: overrides.offers() }),
-      succeed: (successor, epoch) => node.succeed(successor, epoch),
+      reconcile: (dataset, options) =>
+        node.reconcile(dataset, { ...options, overrideSets: overrides.offers() }),
+      signReconfiguration: (successor, epoch) => node.signReconfiguration(successor, epoch),
       catchUp: async () => node.catchUp(),
       history,
       close: () =>
@@ -228,7 +224,7 @@ async function oprfOptionsOf(
   { keyring }: NodeSetup,
   consortium: ConsortiumConfiguration,
   { config, log }: SessionDependencies,
-): Promise<TagOptions> {
+): Promise<OprfOptions> {
   const before = consortium.previous?.manifest;
   return {
     share: await keyring.shareOf(consortium, (reason) =>

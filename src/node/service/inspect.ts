@@ -13,7 +13,7 @@ import { defaultSuite } from '../../protocol/signing/suite.js';
 import { formatPosition } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
 import { expectDirectory, expectFile } from '../../system/output.js';
-import { expectProver } from '../host/proof-work.js';
+import { expectProver } from '../host/proof-runner.js';
 import { expectKeystore, type KeystoreTerminal } from '../keys/keystore.js';
 import { readToken } from '../operator/access.js';
 import { checkedScheme } from '../post-quantum/schemes.js';

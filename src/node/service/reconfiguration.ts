@@ -29,8 +29,8 @@ import { asInput, inputError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import { encodeFrame } from '../host/channels.js';
-import type { KeylessNode } from '../host/keyless-node.js';
-import type { PeerTransport } from '../transport/contract.js';
+import type { RemoteSignerNode } from '../host/remote-signer-node.js';
+import type { PeerTransport } from '../transport/types.js';
 import type { ReconfigurationConsent, StartBarrier } from './start-barrier.js';
 
 /**
@@ -187,13 +187,13 @@ export class ReconfigurationRound {
    */
   async advance(
     barrier: StartBarrier,
-    node: Pick<KeylessNode, 'succeed' | 'history'>,
+    node: Pick<RemoteSignerNode, 'signReconfiguration' | 'history'>,
     folder: string,
   ): Promise<void> {
     const { current, successor, epoch, suite } = this;
     const consents = this.matchingConsents(barrier);
     if (consents.length >= current.quorum)
-      this.#signature ??= (await node.succeed(successor, epoch)).signature;
+      this.#signature ??= (await node.signReconfiguration(successor, epoch)).signature;
     const digest = statementDigest(current.consortiumId, reconfigurationStatement(epoch, successor));
     for (const [bank, consent] of consents) {
       if (!consent.signature || this.#signed.has(bank) || this.#checked.has(consent)) continue;

@@ -14,11 +14,11 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { expectCompatibleSuccessor } from '../../protocol/reconfiguration/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
-import { expectProver } from '../host/proof-work.js';
-import { lingerMs } from '../host/waiting.js';
+import { expectProver } from '../host/proof-runner.js';
+import { lingerMs } from '../host/wait.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
-import { tagHostError } from '../oprf/contract.js';
-import { expectTags } from '../oprf/tag-host.js';
+import { expectOprf } from '../oprf/host.js';
+import { oprfHostError } from '../oprf/types.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
 import type { LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
@@ -122,9 +122,9 @@ export class NodeService {
    */
   async transcript(keyDigest: Uint8Array): Promise<Uint8Array> {
     if (!this.#bank || !this.#isResumed)
-      throw tagHostError('TAGS_UNAVAILABLE', 'the node is starting or stopping');
+      throw oprfHostError('OPRF_UNAVAILABLE', 'the node is starting or stopping');
     this.log.write('info', 'transcript requested');
-    return expectTags(this.#bank.tags).transcript(keyDigest);
+    return expectOprf(this.#bank.oprf).transcript(keyDigest);
   }
 
   /**

@@ -11,7 +11,7 @@ import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { asInput } from '../../system/errors.js';
 import { replaceFile } from '../../system/output.js';
 import { datasetCodec } from '../host/signer-requests.js';
-import { lingerMs } from '../host/waiting.js';
+import { lingerMs } from '../host/wait.js';
 import { describeWait, OprfStatusTracker } from '../operator/oprf-status.js';
 import { readRecords } from './data-source.js';
 import { errorFields } from './logger.js';
@@ -199,7 +199,7 @@ export class Session {
       this.#statusEpoch = epoch;
       ({ abstains: this.#abstains, evidence: this.evidence } = await connected.status());
     }
-    if (connected.tags) await this.oprf!.poll(connected.tags);
+    if (connected.oprf) await this.oprf!.poll(connected.oprf);
     const { faults, parameters } = this.consortium.manifest;
     if (barrier.epoch <= epoch) this.#catchUpAt = performance.now() + parameters.delta;
     else if (performance.now() >= this.#catchUpAt) {
@@ -236,12 +236,12 @@ export class Session {
       entry.due = own;
       this.#announce(connected);
       if (entry.stage === 'requested') monitor.phase(epoch, 'asked');
-      if (connected.tags && !barrier.isWanted(epoch))
-        await this.oprf!.prefetch(connected.tags, epoch, () => this.#readRecords(epoch, own));
+      if (connected.oprf && !barrier.isWanted(epoch))
+        await this.oprf!.prefetch(connected.oprf, epoch, () => this.#readRecords(epoch, own));
       if (!barrier.isWanted(epoch) || !(await this.#loadRecords(entry)) || epoch !== this.epoch) return;
       monitor.phase(epoch, 'gathering');
     }
-    if (!connected.tags || this.oprf!.ensureOutputs(connected.tags, entry.dataset!)) entry.stage = 'ready';
+    if (!connected.oprf || this.oprf!.ensureOutputs(connected.oprf, entry.dataset!)) entry.stage = 'ready';
     else entry.stage = this.oprf!.isOutOfBudget ? 'out-of-budget' : 'evaluating';
     if (entry.stage === 'ready') entry.due = Math.max(own, entry.due, barrier.due(epoch));
     this.#announce(connected);

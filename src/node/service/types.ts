@@ -1,6 +1,6 @@
 import type { Suite } from '../../protocol/signing/suite.js';
-import type { KeylessNode } from '../host/keyless-node.js';
 import type { NodeOptions } from '../host/node-options.js';
+import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { Monitor } from '../operator/monitor.js';
 import type { NodeConfig } from './config.js';
 import type { Keyring } from './keyring.js';
@@ -23,7 +23,10 @@ export interface NodeSetup {
 
 /** A running bank with its links, whether it holds its keys or uses a remote signer. */
 export interface ConnectedBank
-  extends Pick<KeylessNode, 'status' | 'reconcile' | 'succeed' | 'catchUp' | 'history' | 'tags' | 'close'> {
+  extends Pick<
+    RemoteSignerNode,
+    'status' | 'reconcile' | 'signReconfiguration' | 'catchUp' | 'history' | 'oprf' | 'close'
+  > {
   /** One collector for each kind of signature that executors add after a seal. */
   readonly collectors: readonly SealSignatureCollector[];
   /** Closes the links under the previous manifest. */

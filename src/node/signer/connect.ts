@@ -8,12 +8,12 @@ import { systemCode } from '../storage/log-error.js';
 import {
   frameWriter,
   hostFrameCodec,
-  MAX_ANSWER,
   MAX_REQUEST,
+  MAX_RESPONSE,
   readFrames,
+  type SerializedError,
   type SignerFrame,
   SOCKET_VERSION,
-  type Told,
 } from './socket-frames.js';
 
 type HostFrame = Decoded<typeof hostFrameCodec>;
@@ -21,7 +21,7 @@ type HostFrame = Decoded<typeof hostFrameCodec>;
 /** How long the signer is given to notice that its host leaves, so that the next one finds the place free. */
 const CLOSING_MS = 5000;
 
-const errorOf = ({ detail, message }: Told): Error => new ConcordatError(detail, message);
+const errorOf = ({ detail, message }: SerializedError): Error => new ConcordatError(detail, message);
 
 /**
  * The signer that listens on a Unix socket. When the connection ends, all that waits is rejected and the listener is told; it is not
@@ -31,26 +31,26 @@ const errorOf = ({ detail, message }: Told): Error => new ConcordatError(detail,
 export async function connectSigner(path: string): Promise<Signer> {
   const socket = connect({ path });
   const write = frameWriter(socket);
-  const waiting = new Map<number, { resolve: (value: unknown) => void; reject: (error: unknown) => void }>();
+  const pending = new Map<number, { resolve: (value: unknown) => void; reject: (error: unknown) => void }>();
   let listener: SignerListener | null = null;
   let failure: unknown = null;
-  let last = 0;
+  let lastId = 0;
   const unreachable = (why: string, cause?: unknown) =>
     signerError({ code: 'SIGNER_UNREACHABLE', path }, `${path}: ${why}`, cause);
   const end = (error: unknown): void => {
     if (failure) return;
     failure = error;
     socket.end();
-    for (const { reject } of waiting.values()) reject(error);
-    waiting.clear();
+    for (const { reject } of pending.values()) reject(error);
+    pending.clear();
     listener?.failed(error);
   };
-  const say = (frame: HostFrame): void => write(encode(hostFrameCodec, frame));
-  const answerTo = (id: number) => new Promise((resolve, reject) => waiting.set(id, { resolve, reject }));
-  const ask = async (frame: Extract<HostFrame, { id: number }>): Promise<unknown> => {
+  const send = (frame: HostFrame): void => write(encode(hostFrameCodec, frame));
+  const responseTo = (id: number) => new Promise((resolve, reject) => pending.set(id, { resolve, reject }));
+  const exchange = async (frame: Extract<HostFrame, { id: number }>): Promise<unknown> => {
     if (failure) throw failure;
-    say(frame);
-    return answerTo(frame.id).finally(() => waiting.delete(frame.id));
+    send(frame);
+    return responseTo(frame.id).finally(() => pending.delete(frame.id));
   };
   socket.on('error', (error) =>
     end(
@@ -61,32 +61,33 @@ export async function connectSigner(path: string): Promise<Signer> {
   );
   socket.on('close', () => end(unreachable('the signer has ended the connection')));
   const closed = new Promise<void>((resolve) => socket.on('close', () => resolve()));
-  readFrames(socket, MAX_ANSWER, (bytes) => {
+  readFrames(socket, MAX_RESPONSE, (bytes) => {
     const frame = deserialize(bytes) as SignerFrame;
     if (frame.type === 'send') listener?.send(frame.to, frame.bytes);
     else if (frame.type === 'event') listener?.event(frame.service, frame.event);
-    else if (frame.type === 'answer') waiting.get(frame.id)?.resolve(frame.value);
-    else if (frame.type === 'refusal') waiting.get(frame.id)?.reject(errorOf(frame.error));
+    else if (frame.type === 'answer') pending.get(frame.id)?.resolve(frame.value);
+    else if (frame.type === 'refusal') pending.get(frame.id)?.reject(errorOf(frame.error));
     else if (frame.type === 'failed') end(errorOf(frame.error));
-    else if (frame.version === SOCKET_VERSION) waiting.get(0)?.resolve(null);
+    else if (frame.version === SOCKET_VERSION) pending.get(0)?.resolve(null);
     else end(unreachable('the signer is of another version'));
   });
-  await answerTo(0);
+  await responseTo(0);
   return {
     attach(next) {
       listener = next;
       if (failure) next?.failed(failure);
-      else say({ type: next ? 'attach' : 'detach' });
+      else send({ type: next ? 'attach' : 'detach' });
     },
     // What no frame has room for is no envelope: the signer is given an empty one, and says so.
     deliver: (from, bytes) =>
-      say({
+      send({
         type: 'deliver',
         from: from & 0xffff,
         bytes: bytes.length < MAX_REQUEST - 8 ? bytes : new Uint8Array(0),
       }),
-    call: (service, request) => ask({ type: 'call', id: ++last, service, request }),
-    endorse: (transport, key) => ask({ type: 'endorse', id: ++last, transport, key }) as Promise<Uint8Array>,
+    call: (service, request) => exchange({ type: 'call', id: ++lastId, service, request }),
+    endorse: (transport, key) =>
+      exchange({ type: 'endorse', id: ++lastId, transport, key }) as Promise<Uint8Array>,
     close() {
       listener = null;
       end(signerError({ code: 'SIGNER_CLOSED' }, 'the connection to the signer is closed'));

@@ -15,7 +15,7 @@ import type { DecisionInput, DecisionOptions, DecisionOutput } from '../../repli
 import { signerError } from '../host/signer.js';
 import { decisionRequestCodec, type VoteRequest } from '../host/signer-requests.js';
 import { LogFile } from '../storage/log-file.js';
-import { expectMemory } from './replica-service.js';
+import { expectRecordIntact } from './replica-service.js';
 import type { RunningService, ServiceContext, SignerService } from './service.js';
 
 /** What the signer's operator says of decisions. Rule and rounds are those of new ones, and the same at all banks. */
@@ -25,12 +25,12 @@ export interface DecisionServiceOptions extends Pick<DecisionOptions, 'rule' | '
 }
 
 /** Messages of each bank that are kept for decisions not yet put here, and bytes of each. Banks repeat what is dropped. */
-const [MAX_EARLY, EARLY_BYTES] = [64, 1 << 14];
+const [MAX_EARLY, MAX_EARLY_BYTES] = [64, 1 << 14];
 
 const recordCodec = struct({ terms: termsCodec, entries: list(bytes(1 << 24, 'entry'), 1 << 16) });
 
 /** A decision that this bank has voted in. It is restored from its log when somebody first speaks of it. */
-interface Matter {
+interface DecisionState {
   readonly terms: DecisionTerms;
   readonly log: Uint8Array[];
   decision?: Decision;
@@ -44,7 +44,7 @@ export function decisionService(options: DecisionServiceOptions): SignerService 
   return {
     name: 'decisions',
     async open(context) {
-      expectMemory(context, 'decisions');
+      expectRecordIntact(context, 'decisions');
       const { fileSystem: fs, manifest, bank } = context;
       const path = join(context.directory, 'log');
       const identity = { kind: 'log', consortiumId: manifest.consortiumId, bank } as const;
@@ -54,7 +54,7 @@ export function decisionService(options: DecisionServiceOptions): SignerService 
         : await LogFile.create(fs, path, identity);
       try {
         context.resume(file.size);
-        const service = new Decisions(options, context, file, records);
+        const service = new DecisionService(options, context, file, records);
         await context.transport.start((from, message) => service.receive(from, message));
         return service;
       } catch (error) {
@@ -65,10 +65,10 @@ export function decisionService(options: DecisionServiceOptions): SignerService 
   };
 }
 
-class Decisions implements RunningService {
-  readonly #seat: DecisionVoter;
-  readonly #byId = new Map<string, Matter>();
-  readonly #byDigest = new Map<string, Matter>();
+class DecisionService implements RunningService {
+  readonly #voter: DecisionVoter;
+  readonly #byId = new Map<string, DecisionState>();
+  readonly #byDigest = new Map<string, DecisionState>();
   readonly #timers = new Map<string, () => void>();
   readonly #early: Uint8Array[][];
   #done: Promise<void> = Promise.resolve();
@@ -83,7 +83,7 @@ class Decisions implements RunningService {
     const { manifest, index, secrets, suite } = context;
     const sign = (statement: Uint8Array) =>
       secrets.use('identity', (key) => suite.identity.sign(key, hash('decision', statement)));
-    this.#seat = { ...committeeOf(manifest), bank: index, sign };
+    this.#voter = { ...committeeOf(manifest), bank: index, sign };
     this.#early = manifest.banks.map(() => []);
     for (const record of records) {
       const { terms, entries } = decode(recordCodec, record);
@@ -98,18 +98,18 @@ class Decisions implements RunningService {
   async call(bytes: Uint8Array): Promise<unknown> {
     const request = decode(decisionRequestCodec, bytes);
     if (request.type === 'vote') this.#vote(request);
-    const matter = this.#byId.get(request.id);
+    const state = this.#byId.get(request.id);
     // Taken first: a later one may have votes that are not durable yet.
-    const result = matter ? this.#restored(matter).result : null;
+    const result = state ? this.#restored(state).result : null;
     await this.#done;
     return result;
   }
 
   receive(from: number, bytes: Uint8Array): void {
-    const matter = this.#byDigest.get(toHex(bytes.subarray(0, 32)));
+    const state = this.#byDigest.get(toHex(bytes.subarray(0, 32)));
     const early = this.#early[from]!;
-    if (matter) this.#step(matter, { type: 'message', from, bytes });
-    else if (bytes.length <= EARLY_BYTES && early.push(bytes) > MAX_EARLY) early.shift();
+    if (state) this.#step(state, { type: 'message', from, bytes });
+    else if (bytes.length <= MAX_EARLY_BYTES && early.push(bytes) > MAX_EARLY) early.shift();
   }
 
   settled(): Promise<void> {
@@ -132,41 +132,41 @@ class Decisions implements RunningService {
       throw signerError({ code: 'SIGNER_REFUSED', what: 'subject' }, 'this id names another question');
     const decision = known
       ? this.#restored(known)
-      : proposeDecision(this.#seat, { ...this.options, id, subject });
+      : proposeDecision(this.#voter, { ...this.options, id, subject });
     const effects = decision.step({ ...vote, type: 'vote' });
-    this.#carryOut(known ?? this.#add({ terms: decision.result.terms, log: [], decision }), effects);
+    this.#perform(known ?? this.#add({ terms: decision.result.terms, log: [], decision }), effects);
     for (const [from, early] of this.#early.entries())
       for (const bytes of early.splice(0)) this.receive(from, bytes);
   }
 
-  #add(matter: Matter): Matter {
-    this.#byId.set(matter.terms.id, matter);
-    this.#byDigest.set(toHex(termsDigest(this.#seat, matter.terms)), matter);
-    return matter;
+  #add(state: DecisionState): DecisionState {
+    this.#byId.set(state.terms.id, state);
+    this.#byDigest.set(toHex(termsDigest(this.#voter, state.terms)), state);
+    return state;
   }
 
-  #restored(matter: Matter): Decision {
-    if (!matter.decision) {
-      const { terms, log } = matter;
+  #restored(state: DecisionState): Decision {
+    if (!state.decision) {
+      const { terms, log } = state;
       const rule = { name: terms.rule, threshold: () => terms.threshold };
-      matter.decision = proposeDecision(this.#seat, { ...this.options, ...terms, rule, log });
-      this.#step(matter, { type: 'resume' });
+      state.decision = proposeDecision(this.#voter, { ...this.options, ...terms, rule, log });
+      this.#step(state, { type: 'resume' });
     }
-    return matter.decision;
+    return state.decision;
   }
 
-  #step(matter: Matter, input: DecisionInput): void {
+  #step(state: DecisionState, input: DecisionInput): void {
     try {
-      this.#carryOut(matter, this.#restored(matter).step(input));
+      this.#perform(state, this.#restored(state).step(input));
     } catch (error) {
       this.context.onFailure(error);
     }
   }
 
-  #carryOut(matter: Matter, { persist, send, timers, output }: StepEffects<DecisionOutput>): void {
-    const { transport, clock, tell, onFailure } = this.context;
-    const { terms } = matter;
-    const carryOut = async (): Promise<void> => {
+  #perform(state: DecisionState, { persist, send, timers, output }: StepEffects<DecisionOutput>): void {
+    const { transport, clock, emit: tell, onFailure } = this.context;
+    const { terms } = state;
+    const perform = async (): Promise<void> => {
       if (persist.length > 0) await this.file.append(encode(recordCodec, { terms, entries: [...persist] }));
       if (this.#isClosed) return;
       for (const { to, bytes } of send) transport.send(to, bytes);
@@ -175,11 +175,11 @@ class Decisions implements RunningService {
         if (after !== null)
           this.#timers.set(
             id,
-            clock.after(after, () => this.#step(matter, { type: 'timer', id })),
+            clock.after(after, () => this.#step(state, { type: 'timer', id })),
           );
       }
       for (const event of output) tell({ ...event, id: terms.id });
     };
-    this.#done = this.#done.then(carryOut).catch(onFailure);
+    this.#done = this.#done.then(perform).catch(onFailure);
   }
 }

@@ -19,31 +19,31 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 
 /** Bytes that name one run of a signer. */
-export const LIFE_LENGTH = 16;
-const TAG_LENGTH = 16;
+export const INCARNATION_BYTES = 16;
+const MAC_LENGTH = 16;
 
-/** How far a signer's record was when it said something. Only that signer can make or check the tag. */
+/** How far a signer's record was when it said something. Only that signer can make or check the mac. */
 export interface Stamp {
   readonly count: number;
-  readonly life: Uint8Array;
-  readonly tag: Uint8Array;
+  readonly incarnation: Uint8Array;
+  readonly mac: Uint8Array;
 }
 
-const life = fixed(LIFE_LENGTH, 'life');
-export const stampCodec = struct<Stamp>({ count: u53, life, tag: fixed(TAG_LENGTH, 'tag') });
+const incarnation = fixed(INCARNATION_BYTES, 'incarnation');
+export const stampCodec = struct<Stamp>({ count: u53, incarnation, mac: fixed(MAC_LENGTH, 'mac') });
 
 /** What signers say to each other. */
 export const envelopeCodec = union<{
   /** Of a service. */
   message: { readonly stamp: Stamp; readonly service: string; readonly bytes: Uint8Array };
   /** Which stamp of mine is the highest that you have seen? */
-  ask: { readonly life: Uint8Array };
-  /** The answer to that life. */
-  seen: { readonly life: Uint8Array; readonly stamp: Stamp | null };
+  ask: { readonly incarnation: Uint8Array };
+  /** The answer to that incarnation. */
+  seen: { readonly incarnation: Uint8Array; readonly stamp: Stamp | null };
 }>({
   message: struct({ stamp: stampCodec, service: text(32, 'service'), bytes: bytes(1 << 27, 'message') }),
-  ask: struct({ life }),
-  seen: struct({ life, stamp: nullable(stampCodec) }),
+  ask: struct({ incarnation }),
+  seen: struct({ incarnation, stamp: nullable(stampCodec) }),
 });
 
 export type Envelope = Decoded<typeof envelopeCodec>;
@@ -52,7 +52,7 @@ export type Envelope = Decoded<typeof envelopeCodec>;
  * Authenticates from signer to signer, past both hosts: HMAC-SHA-256 cut to 128 bits, under a key for each direction that follows
  * from the X25519 keys of the manifest. Not guaranteed: secrecy, order, or that an envelope comes once.
  */
-export class Envelopes {
+export class EnvelopeAuthenticator {
   readonly #keys = new Map<number, { readonly out: Uint8Array; readonly into: Uint8Array }>();
 
   constructor(
@@ -65,28 +65,28 @@ export class Envelopes {
 
   seal(to: number, envelope: Envelope): Uint8Array {
     const body = encode(envelopeCodec, envelope);
-    return joinBytes([tagOf(this.#keysWith(to).out, body), body]);
+    return joinBytes([macOf(this.#keysWith(to).out, body), body]);
   }
 
   /** Null for all that the signer of bank `from` did not make for this one. */
   open(from: number, sealed: Uint8Array): Envelope | null {
     if (from === this.self || !this.manifest.banks[from]) return null;
-    const body = sealed.subarray(TAG_LENGTH);
-    const tag = tagOf(this.#keysWith(from).into, body);
-    if (!equalSecrets(tag, sealed.subarray(0, TAG_LENGTH))) return null;
+    const body = sealed.subarray(MAC_LENGTH);
+    const mac = macOf(this.#keysWith(from).into, body);
+    if (!equalSecrets(mac, sealed.subarray(0, MAC_LENGTH))) return null;
     return unlessRefused(() => decode(envelopeCodec, body));
   }
 
-  stamp(count: number, life: Uint8Array): Stamp {
-    const tag = this.secrets.use('vault', (key) =>
-      keyedHash('signer-stamp', key, this.manifest.consortiumId, uint64(count), life),
+  stamp(count: number, incarnation: Uint8Array): Stamp {
+    const mac = this.secrets.use('vault', (key) =>
+      keyedHash('signer-stamp', key, this.manifest.consortiumId, uint64(count), incarnation),
     );
-    return { count, life, tag: tag.subarray(0, TAG_LENGTH) };
+    return { count, incarnation, mac: mac.subarray(0, MAC_LENGTH) };
   }
 
   /** Whether a signer with this bank's keys made it. */
-  isOwn({ count, life, tag }: Stamp): boolean {
-    return equalSecrets(tag, this.stamp(count, life).tag);
+  isOwn({ count, incarnation, mac }: Stamp): boolean {
+    return equalSecrets(mac, this.stamp(count, incarnation).mac);
   }
 
   erase(): void {
@@ -109,5 +109,5 @@ export class Envelopes {
   }
 }
 
-const tagOf = (key: Uint8Array, body: Uint8Array): Uint8Array =>
-  createHmac('sha256', key).update(body).digest().subarray(0, TAG_LENGTH);
+const macOf = (key: Uint8Array, body: Uint8Array): Uint8Array =>
+  createHmac('sha256', key).update(body).digest().subarray(0, MAC_LENGTH);

@@ -9,7 +9,7 @@ import type { NodeOptions } from '../host/node-options.js';
 import { signerError } from '../host/signer.js';
 import { epochRequestCodec } from '../host/signer-requests.js';
 import { signStoredRoot } from '../host/stored-root.js';
-import { expectTags } from '../oprf/tag-host.js';
+import { expectOprf } from '../oprf/host.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
 import type { SignerService } from './service.js';
 
@@ -26,7 +26,7 @@ export interface EpochServiceOptions
 }
 
 /** Outputs that ask for work, which is done here. */
-const WORK: ReadonlySet<string> = new Set(['reconcile', 'prove', 'verify', 'history-request']);
+const WORK_OUTPUTS: ReadonlySet<string> = new Set(['reconcile', 'prove', 'verify', 'history-request']);
 
 /** Reconciliation as the service `epochs` of a signer: a {@link Node}, with its journal, its lock and its certificates. */
 export function epochService({
@@ -48,17 +48,17 @@ export function epochService({
       const node = await Node.open({
         ...options,
         ...context,
-        tags: context.tags && {
-          ...context.tags,
+        oprf: context.oprf && {
+          ...context.oprf,
           onEvent: (event) => {
-            context.tags!.onEvent?.(event);
-            context.tell({ type: 'tags', event });
+            context.oprf!.onEvent?.(event);
+            context.emit({ type: 'oprf', event });
           },
         },
         // A log that is missing is made, and then found to be behind the record.
         log: context.lost ? 'lost' : 'init',
         onOutput: (output) => {
-          if (!WORK.has(output.type)) context.tell(output);
+          if (!WORK_OUTPUTS.has(output.type)) context.emit(output);
         },
       });
       try {
@@ -88,12 +88,12 @@ export function epochService({
             return signStoredRoot(node, context, request.epoch);
           case 'cosign':
             return cosigner.sign(request.epoch, firstId);
-          case 'tags-buy':
-            return expectTags(node.tags).buy(request.dataset);
-          case 'tags-transcript':
-            return expectTags(node.tags).transcript(request.keyDigest);
-          case 'tags-standing':
-            return expectTags(node.tags).standing();
+          case 'oprf-evaluate':
+            return expectOprf(node.oprf).evaluate(request.dataset);
+          case 'oprf-transcript':
+            return expectOprf(node.oprf).transcript(request.keyDigest);
+          case 'oprf-status':
+            return expectOprf(node.oprf).status();
           case 'begin':
           case 'bring':
           case 'reconcile':
@@ -102,7 +102,7 @@ export function epochService({
             latest = node
               .reconcile(request.dataset, {
                 ...('epoch' in request && request.epoch !== null && { epoch: request.epoch }),
-                ...('registers' in request && { registers: request.registers }),
+                ...('overrideSets' in request && { overrideSets: request.overrideSets }),
               })
               .finally(() => {
                 busy = false;
@@ -110,7 +110,7 @@ export function epochService({
             return latest;
           case 'succeed': {
             const successor = successors.find((each) => equalBytes(each.consortiumId, request.successor));
-            if (successor) return node.succeed(successor, request.epoch);
+            if (successor) return node.signReconfiguration(successor, request.epoch);
             throw signerError(
               { code: 'SIGNER_REFUSED', what: 'successor' },
               'the signer was not told of this successor',
@@ -121,7 +121,7 @@ export function epochService({
       return {
         call,
         position: () => node.position,
-        ...(node.tags && { granted: () => node.granted }),
+        ...(node.oprf && { granted: () => node.granted }),
         settled: () => node.settled(),
         close: () => node.close().finally(() => cosigner.close()),
       };

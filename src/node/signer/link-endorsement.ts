@@ -17,8 +17,8 @@ export interface LinkEndorsement {
 }
 
 /** What a host names of an endorsement. */
-export const LINK_KEY = { transport: text(64, 'transport'), key: bytes(1024, 'link key') };
-const bodyCodec = struct<LinkEndorsement>({ bank: u16, ...LINK_KEY, expires: u53 });
+export const LINK_KEY_FIELDS = { transport: text(64, 'transport'), key: bytes(1024, 'link key') };
+const bodyCodec = struct<LinkEndorsement>({ bank: u16, ...LINK_KEY_FIELDS, expires: u53 });
 const signedCodec = struct({ body: bodyCodec, signature: fixed(64, 'signature') });
 
 const digestOf = (manifest: Manifest, body: LinkEndorsement): Uint8Array =>

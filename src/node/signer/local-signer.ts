@@ -4,14 +4,14 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
-import { MAX_WAITING, MESSAGE_COST } from '../host/inbox.js';
+import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../host/inbox.js';
 import { ownIndex } from '../host/own-keys.js';
 import { type Signer, type SignerListener, signerError } from '../host/signer.js';
 import { nodeClock } from '../host/transport.js';
 import { nodeFileSystem } from '../storage/file-system.js';
-import { attempt } from '../storage/log-error.js';
+import { fileOperation } from '../storage/log-error.js';
 import { nodeProcesses } from '../storage/processes.js';
-import { type Envelope, Envelopes, LIFE_LENGTH, type Stamp } from './envelopes.js';
+import { type Envelope, EnvelopeAuthenticator, INCARNATION_BYTES, type Stamp } from './envelopes.js';
 import { epochService } from './epoch-service.js';
 import { endorseLink } from './link-endorsement.js';
 import type { SignerNotice, SignerOptions } from './options.js';
@@ -20,43 +20,43 @@ import type { RunningService, SignerService } from './service.js';
 
 const DAY = 86_400_000;
 /** What requests that have no answer yet may count for together, and each besides its bytes. */
-const MAX_CALLS = 1 << 29;
+const MAX_CALL_BYTES = 1 << 29;
 const CALL_COST = 1 << 19;
 /** Counts of tags among the positions, under no service's name. In a sum, a log that is ahead of the record would hide older counts. */
 const GRANTED = 'tags-granted';
 
 /** What a service said, until the record has it. */
-interface Held {
+interface HeldOutput {
   readonly cost: number;
   readonly release: (listener: SignerListener, stamp: Stamp) => void;
 }
 
 /**
- * A {@link Signer} in this process. Given to a `KeylessNode` it is a bank with a local keystore; behind `serveSigner` it is out of
+ * A {@link Signer} in this process. Given to a `RemoteSignerNode` it is a bank with a local keystore; behind `serveSigner` it is out of
  * its host's reach.
  *
  * Nothing that a service says leaves before n − f − 1 other signers have said, to this run, that they know of nothing later than
  * the record, nor before log, record and anchor are durable. It stops at the first failure of a file, a service or a token.
  */
 export class LocalSigner implements Signer {
-  readonly #life = new Uint8Array(randomBytes(LIFE_LENGTH));
+  readonly #incarnation = new Uint8Array(randomBytes(INCARNATION_BYTES));
   /** The count that this run found. It stays until the record is confirmed: restarts must not carry an old copy forward. */
-  readonly #found: number;
+  readonly #initialCount: number;
   readonly #suite: Suite;
-  readonly #envelopes: Envelopes;
+  readonly #envelopes: EnvelopeAuthenticator;
   readonly #services = new Map<string, RunningService>();
   readonly #receivers = new Map<string, (from: number, bytes: Uint8Array) => void>();
-  readonly #witnesses = new Set<number>();
-  readonly #noticed = new Set<string>();
+  readonly #confirmers = new Set<number>();
+  readonly #reportedNotices = new Set<string>();
   /** Requests and timers that wait for confirmation. */
   readonly #waiting = new Set<() => void>();
   #listener: SignerListener | null = null;
-  #held: Held[] = [];
+  #held: HeldOutput[] = [];
   #heldCost = 0;
   #callCost = 0;
   #writing: Promise<void> = Promise.resolve();
-  #isDue = false;
-  #cancelAsking = (): void => {};
+  #isFlushScheduled = false;
+  #cancelQuery = (): void => {};
   #failure: unknown = null;
   #closing: Promise<void> | null = null;
 
@@ -66,8 +66,8 @@ export class LocalSigner implements Signer {
     private readonly index: number,
     private readonly record: SignerRecord,
   ) {
-    this.#found = record.count;
-    this.#envelopes = new Envelopes(options.manifest, index, options.secrets);
+    this.#initialCount = record.count;
+    this.#envelopes = new EnvelopeAuthenticator(options.manifest, index, options.secrets);
     // A machine would take the failure of a token for a bad message, and go on from the middle of a step.
     const sign: Suite['identity']['sign'] = (key, message) => {
       try {
@@ -102,7 +102,7 @@ export class LocalSigner implements Signer {
     const signer = new LocalSigner(options, suite, index, await SignerRecord.open(options));
     try {
       for (const service of services) await signer.#start(service);
-      signer.#notePositions();
+      signer.#recordPositions();
       await signer.record.save();
       signer.#expectRunning();
       return signer;
@@ -116,27 +116,27 @@ export class LocalSigner implements Signer {
   /** Whether enough other banks have confirmed the record. */
   get confirmed(): boolean {
     const { size, faults } = this.options.manifest;
-    return this.#witnesses.size >= size - faults - 1;
+    return this.#confirmers.size >= size - faults - 1;
   }
 
   attach(listener: SignerListener | null): void {
     this.#listener = listener;
     if (this.#failure) listener?.failed(this.#failure);
-    this.#guard(() => this.#ask());
+    this.#guard(() => this.#queryPeers());
     void this.#flush();
   }
 
   deliver(from: number, bytes: Uint8Array): void {
     this.#guard(() => {
       const envelope = this.#envelopes.open(from, bytes);
-      if (!envelope) this.#notice({ type: 'forged', from: this.options.manifest.banks[from] ? from : -1 });
-      else if (envelope.type === 'ask') this.#testify(from, envelope.life);
-      else if (envelope.type === 'seen') this.#onSeen(from, envelope.life, envelope.stamp);
+      if (!envelope) this.#notify({ type: 'forged', from: this.options.manifest.banks[from] ? from : -1 });
+      else if (envelope.type === 'ask') this.#reportSeen(from, envelope.incarnation);
+      else if (envelope.type === 'seen') this.#onSeen(from, envelope.incarnation, envelope.stamp);
       else {
         this.#onStamp(from, envelope.stamp);
         const receive = this.#receivers.get(envelope.service);
         if (receive) receive(from, envelope.bytes);
-        else this.#notice({ type: 'unserved', from });
+        else this.#notify({ type: 'unserved', from });
       }
     });
   }
@@ -147,7 +147,7 @@ export class LocalSigner implements Signer {
     if (!service)
       throw signerError({ code: 'SIGNER_REFUSED', what: 'service' }, 'the signer runs no such service');
     const cost = request.length + CALL_COST;
-    if (this.#callCost + cost > MAX_CALLS)
+    if (this.#callCost + cost > MAX_CALL_BYTES)
       throw signerError({ code: 'SIGNER_BUSY' }, 'too many requests wait');
     this.#callCost += cost;
     try {
@@ -203,12 +203,12 @@ export class LocalSigner implements Signer {
     const { manifest, bank, secrets } = this.options;
     const { fileSystem = nodeFileSystem, processes = nodeProcesses } = this.options;
     const directory = join(this.options.directory, service);
-    await attempt(directory, 'mkdir', () => fileSystem.makeDirectory(directory));
+    await fileOperation(directory, 'mkdir', () => fileSystem.makeDirectory(directory));
     const recorded = this.record.positions.get(service);
     const running = await definition.open({
       ...{ manifest, bank, secrets, fileSystem, processes, directory },
-      clock: { after: (milliseconds, ring) => this.#after(milliseconds, ring) },
-      tags: this.options.tags,
+      clock: { after: (milliseconds, callback) => this.#after(milliseconds, callback) },
+      oprf: this.options.oprf,
       index: this.index,
       suite: this.#suite,
       lost: this.record.lost && recorded === undefined,
@@ -222,61 +222,61 @@ export class LocalSigner implements Signer {
         if (granted < (this.record.positions.get(GRANTED) ?? 0)) throw rolledBack('log');
         if (position < (recorded ?? 0)) throw rolledBack('log');
       },
-      tell: (event) => this.#hold(0, (listener) => listener.event(service, event)),
+      emit: (event) => this.#hold(0, (listener) => listener.event(service, event)),
       onFailure: (failure) => this.#stop(failure),
     });
     this.#services.set(service, running);
   }
 
   /** Time stands still for services until they can be heard: they would give up on banks that were never asked. */
-  #after(milliseconds: number, ring: () => void): () => void {
+  #after(milliseconds: number, callback: () => void): () => void {
     const { clock = nodeClock } = this.options;
     let cancel = (): void => void this.#waiting.delete(begin);
     const begin = (): void => {
-      if (!this.#failure) cancel = clock.after(milliseconds, ring);
+      if (!this.#failure) cancel = clock.after(milliseconds, callback);
     };
     if (this.confirmed) begin();
     else this.#waiting.add(begin);
     return () => cancel();
   }
 
-  #hold(bytes: number, release: Held['release']): void {
+  #hold(bytes: number, release: HeldOutput['release']): void {
     if (this.#failure) return;
     this.#held.push({ cost: bytes + MESSAGE_COST, release });
     this.#heldCost += bytes + MESSAGE_COST;
     if (this.confirmed && this.#listener) void this.#flush();
     else
-      while (this.#heldCost > MAX_WAITING) {
+      while (this.#heldCost > MAX_QUEUED_BYTES) {
         this.#heldCost -= this.#held.shift()!.cost;
-        this.#notice({ type: 'overflow' });
+        this.#notify({ type: 'overflow' });
       }
   }
 
   /** The only way out for what services say. All that comes while one write is under way shares the next. Never rejects. */
   #flush(): Promise<void> {
-    if (this.#isDue) return this.#writing;
-    this.#isDue = true;
+    if (this.#isFlushScheduled) return this.#writing;
+    this.#isFlushScheduled = true;
     this.#writing = this.#writing.then(() => this.#release()).catch((error) => this.#stop(error));
     return this.#writing;
   }
 
   async #release(): Promise<void> {
-    this.#isDue = false;
+    this.#isFlushScheduled = false;
     if (this.#failure || !this.confirmed) return;
     const held = this.#held;
     [this.#held, this.#heldCost] = [[], 0];
-    if (this.#notePositions() || this.record.count === this.#found) {
+    if (this.#recordPositions() || this.record.count === this.#initialCount) {
       this.record.count++;
       await this.record.save();
     }
-    const stamp = this.#envelopes.stamp(this.record.count, this.#life);
+    const stamp = this.#envelopes.stamp(this.record.count, this.#incarnation);
     for (const { cost, release } of held)
       if (this.#listener && !this.#failure) release(this.#listener, stamp);
       else this.#hold(cost - MESSAGE_COST, release);
   }
 
   /** @returns whether a log has grown */
-  #notePositions(): boolean {
+  #recordPositions(): boolean {
     let grown = false;
     const note = (name: string, position: number): void => {
       grown ||= position !== this.record.positions.get(name);
@@ -289,48 +289,52 @@ export class LocalSigner implements Signer {
     return grown;
   }
 
-  #ask(): void {
-    this.#cancelAsking();
+  #queryPeers(): void {
+    this.#cancelQuery();
     if (this.confirmed || !this.#listener) return;
     const { manifest, clock = nodeClock } = this.options;
-    this.#cancelAsking = clock.after(manifest.parameters.delta, () => this.#guard(() => this.#ask()));
+    this.#cancelQuery = clock.after(manifest.parameters.delta, () => this.#guard(() => this.#queryPeers()));
     for (const bank of manifest.banks.keys())
-      if (bank !== this.index && !this.#witnesses.has(bank))
-        this.#send(bank, { type: 'ask', life: this.#life });
+      if (bank !== this.index && !this.#confirmers.has(bank))
+        this.#send(bank, { type: 'ask', incarnation: this.#incarnation });
   }
 
   /** Also before this signer is confirmed itself: all may start at once. */
-  #testify(to: number, life: Uint8Array): void {
-    this.#send(to, { type: 'seen', life, stamp: this.record.seen[to] ?? null });
+  #reportSeen(to: number, incarnation: Uint8Array): void {
+    this.#send(to, { type: 'seen', incarnation, stamp: this.record.seen[to] ?? null });
   }
 
   #onStamp(from: number, stamp: Stamp): void {
     const highest = this.record.seen[from];
     if (!highest || stamp.count > highest.count)
-      this.record.seen[from] = { count: stamp.count, life: stamp.life.slice(), tag: stamp.tag.slice() };
-    else if (!equalBytes(stamp.life, highest.life)) this.#testify(from, stamp.life);
+      this.record.seen[from] = {
+        count: stamp.count,
+        incarnation: stamp.incarnation.slice(),
+        mac: stamp.mac.slice(),
+      };
+    else if (!equalBytes(stamp.incarnation, highest.incarnation)) this.#reportSeen(from, stamp.incarnation);
   }
 
-  #onSeen(from: number, life: Uint8Array, stamp: Stamp | null): void {
-    if (!equalBytes(life, this.#life)) return;
+  #onSeen(from: number, incarnation: Uint8Array, stamp: Stamp | null): void {
+    if (!equalBytes(incarnation, this.#incarnation)) return;
     if (stamp && !this.#envelopes.isOwn(stamp)) {
-      this.#notice({ type: 'forged', from });
+      this.#notify({ type: 'forged', from });
       return;
     }
-    if (stamp && stamp.count > this.#found && !equalBytes(stamp.life, this.#life)) {
+    if (stamp && stamp.count > this.#initialCount && !equalBytes(stamp.incarnation, this.#incarnation)) {
       this.record.superseded = true;
       throw rolledBack('peer');
     }
-    this.#witnesses.add(from);
+    this.#confirmers.add(from);
     if (!this.confirmed) return;
-    this.#notice({ type: 'confirmed' });
+    this.#notify({ type: 'confirmed' });
     this.#wake();
     void this.#flush();
   }
 
   #wake(): void {
-    this.#cancelAsking();
-    for (const go of this.#waiting) go();
+    this.#cancelQuery();
+    for (const resume of this.#waiting) resume();
     this.#waiting.clear();
   }
 
@@ -338,10 +342,10 @@ export class LocalSigner implements Signer {
     this.#listener?.send(to, this.#envelopes.seal(to, envelope));
   }
 
-  #notice(notice: SignerNotice): void {
+  #notify(notice: SignerNotice): void {
     const name = JSON.stringify(notice);
-    if (this.#noticed.has(name)) return;
-    this.#noticed.add(name);
+    if (this.#reportedNotices.has(name)) return;
+    this.#reportedNotices.add(name);
     this.options.onNotice?.(notice);
   }
 

@@ -1,7 +1,7 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Clock } from '../host/transport.js';
-import type { TagOptions } from '../oprf/contract.js';
+import type { OprfOptions } from '../oprf/types.js';
 import type { StoreOptions } from '../storage/store.js';
 import type { SignerService } from './service.js';
 
@@ -23,7 +23,7 @@ export interface SignerOptions
    */
   readonly anchor: string | null;
   /** For the service of epochs, where the profile is `private`. */
-  readonly tags?: TagOptions | undefined;
+  readonly oprf?: OprfOptions | undefined;
   /** The machines that sign; `[epochService()]` by default. */
   readonly services?: readonly SignerService[];
   /** Milliseconds for which an endorsement of a link key holds; a day by default. */

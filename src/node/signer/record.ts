@@ -2,8 +2,8 @@ import { join, resolve, sep } from 'node:path';
 import { bool, decode, encode, list, nullable, struct, text, u53 } from '../../crypto/encoding/encoding.js';
 import { signerError } from '../host/signer.js';
 import { nodeFileSystem } from '../storage/file-system.js';
-import { Lock } from '../storage/lock.js';
-import { attempt, refuse } from '../storage/log-error.js';
+import { FileLock } from '../storage/lock.js';
+import { fileOperation, throwLogError } from '../storage/log-error.js';
 import { LogFile } from '../storage/log-file.js';
 import { type Stamp, stampCodec } from './envelopes.js';
 import type { SignerOptions } from './options.js';
@@ -21,46 +21,50 @@ const stateCodec = struct({
   seen: list(nullable(stampCodec), 1 << 16),
 });
 
-const SHOWN_BY = {
+const ROLLBACK_REASONS = {
   anchor: 'the record is older than its anchor, or the anchor is missing',
   log: 'the log of a service is older than the record, or missing',
   peer: 'another bank has heard more of this one than the record has: it is an old copy, or a second signer runs',
 } as const;
 
 /** The error of a signer whose memory is not all that it has said. */
-export const rolledBack = (by: keyof typeof SHOWN_BY): Error =>
+export const rolledBack = (by: keyof typeof ROLLBACK_REASONS): Error =>
   signerError(
     { code: 'SIGNER_ROLLED_BACK', by },
-    `${SHOWN_BY[by]}; bring back the latest files, or declare the record lost`,
+    `${ROLLBACK_REASONS[by]}; bring back the latest files, or declare the record lost`,
   );
 
 /** One durable value, in a folder that one process has. */
-interface Register {
-  readonly found: Uint8Array | null;
+interface DurableValue {
+  readonly initial: Uint8Array | null;
   write(value: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
 
-async function openRegister(
+async function openDurableValue(
   options: SignerOptions,
   directory: string,
   kind: 'record' | 'anchor',
-): Promise<Register> {
+): Promise<DurableValue> {
   const { fileSystem: fs = nodeFileSystem, manifest, bank } = options;
   const identity = { kind, consortiumId: manifest.consortiumId, bank };
   const path = join(directory, `signer.${kind}`);
-  await attempt(directory, 'mkdir', () => fs.makeDirectory(directory));
-  const lock = await Lock.take(fs, `${path}.lock`, options.processes);
+  await fileOperation(directory, 'mkdir', () => fs.makeDirectory(directory));
+  const lock = await FileLock.acquire(fs, `${path}.lock`, options.processes);
   let [file, found]: [LogFile | null, Uint8Array | null] = [null, null];
   try {
     // A start as lost may have failed after it put record and anchor aside: that is no clean slate.
-    if (options.record === 'new' && (await attempt(path, 'look', () => fs.exists(`${path}.lost`))))
-      refuse({ code: 'LOG_EXISTS', path: directory }, 'a record was declared lost here, so it is not new');
-    if (await attempt(path, 'look', () => fs.exists(path))) {
+    if (options.record === 'new' && (await fileOperation(path, 'look', () => fs.exists(`${path}.lost`))))
+      throwLogError(
+        { code: 'LOG_EXISTS', path: directory },
+        'a record was declared lost here, so it is not new',
+      );
+    if (await fileOperation(path, 'look', () => fs.exists(path))) {
       const take = (value: Uint8Array): void => {
         found = value;
       };
-      if (options.record === 'lost') await attempt(path, 'rename', () => fs.rename(path, `${path}.lost`));
+      if (options.record === 'lost')
+        await fileOperation(path, 'rename', () => fs.rename(path, `${path}.lost`));
       else file = (await LogFile.open(fs, path, identity, take)).log;
     }
   } catch (error) {
@@ -68,7 +72,7 @@ async function openRegister(
     throw error;
   }
   return {
-    found,
+    initial: found,
     async write(value) {
       if (!file) file = await LogFile.create(fs, path, identity, [value]);
       else if (file.size < COMPACT_AT) await file.append(value);
@@ -90,8 +94,8 @@ export class SignerRecord {
   seen: (Stamp | null)[] = [];
 
   private constructor(
-    private readonly file: Register,
-    private readonly anchor: Register | null,
+    private readonly file: DurableValue,
+    private readonly anchor: DurableValue | null,
   ) {}
 
   /** @throws `LogError`, `SIGNER_OPTION` or `SIGNER_ROLLED_BACK` */
@@ -104,17 +108,17 @@ export class SignerRecord {
         { code: 'SIGNER_OPTION', option: 'anchor' },
         'the anchor is a folder outside that of the record',
       );
-    const file = await openRegister(options, directory, 'record');
-    let anchor: Register | null = null;
+    const file = await openDurableValue(options, directory, 'record');
+    let anchor: DurableValue | null = null;
     try {
-      if (place !== null) anchor = await openRegister(options, place, 'anchor');
-      if (state === 'existing' && !file.found)
-        refuse(
+      if (place !== null) anchor = await openDurableValue(options, place, 'anchor');
+      if (state === 'existing' && !file.initial)
+        throwLogError(
           { code: 'LOG_MISSING', path: directory },
           'there is no record of a signer: say whether it is new or lost',
         );
-      if (state === 'new' && file.found)
-        refuse({ code: 'LOG_EXISTS', path: directory }, 'there is a record already');
+      if (state === 'new' && file.initial)
+        throwLogError({ code: 'LOG_EXISTS', path: directory }, 'there is a record already');
       const record = new SignerRecord(file, anchor);
       record.#restore(options);
       return record;
@@ -127,8 +131,8 @@ export class SignerRecord {
   #restore({ manifest, record }: SignerOptions): void {
     const { file, anchor } = this;
     this.seen = manifest.banks.map(() => null);
-    if (file.found) {
-      const { positions, ...rest } = decode(stateCodec, file.found);
+    if (file.initial) {
+      const { positions, ...rest } = decode(stateCodec, file.initial);
       Object.assign(this, rest);
       for (const { service, position } of positions) this.positions.set(service, position);
     }
@@ -139,8 +143,8 @@ export class SignerRecord {
       return;
     }
     if (this.superseded) throw rolledBack('peer');
-    if (anchor?.found && decode(u53, anchor.found) > this.count) throw rolledBack('anchor');
-    if (anchor && !anchor.found && this.count > 0) throw rolledBack('anchor');
+    if (anchor?.initial && decode(u53, anchor.initial) > this.count) throw rolledBack('anchor');
+    if (anchor && !anchor.initial && this.count > 0) throw rolledBack('anchor');
   }
 
   /** Makes it durable as it is now; one call at a time. */

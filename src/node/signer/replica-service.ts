@@ -18,7 +18,7 @@ export interface ReplicaServiceOptions
 }
 
 /** @throws `SIGNER_CANNOT_RESUME` for a machine that cannot find out what it has voted for */
-export function expectMemory({ lost }: ServiceContext, service: string): void {
+export function expectRecordIntact({ lost }: ServiceContext, service: string): void {
   if (lost)
     throw signerError(
       { code: 'SIGNER_CANNOT_RESUME', service },
@@ -37,10 +37,10 @@ export function replicaService(
   return {
     name: 'replica',
     async open(context) {
-      expectMemory(context, 'replica');
+      expectRecordIntact(context, 'replica');
       const { manifest, index, transport, clock, onFailure } = context;
       const options = await setUp(context);
-      const { store, found, position } = counted(options.store);
+      const { store, found, position } = withPosition(options.store);
       context.resume(found);
       const host = await ReplicaHost.open({
         ...options,
@@ -53,7 +53,7 @@ export function replicaService(
         consortium: manifest.consortiumId,
         onOutput: (output) => {
           for (const event of output)
-            if (event.type !== 'task' && event.type !== 'reply') context.tell(event);
+            if (event.type !== 'task' && event.type !== 'reply') context.emit(event);
         },
       });
       const call = async (bytes: Uint8Array): Promise<unknown> => {
@@ -76,7 +76,7 @@ export function replicaService(
 }
 
 /** The same store, with a number in it that has grown whenever one of its logs has: an older copy has a lower one. */
-function counted(inner: ReplicaStore): { store: ReplicaStore; found: number; position: () => number } {
+function withPosition(inner: ReplicaStore): { store: ReplicaStore; found: number; position: () => number } {
   const mark = inner.log('position');
   let count = mark.entries[0] ? decode(u53, mark.entries[0]) : 0;
   // An earlier process may have died between an entry and its mark.

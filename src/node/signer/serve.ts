@@ -12,9 +12,9 @@ import {
   hostFrameCodec,
   MAX_REQUEST,
   readFrames,
+  type SerializedError,
   type SignerFrame,
   SOCKET_VERSION,
-  type Told,
 } from './socket-frames.js';
 
 /** Longer paths are cut by some systems, in silence. */
@@ -23,29 +23,29 @@ const MAX_PATH = 103;
 /**
  * Offers a signer to one host at a time on a Unix socket, for its owner and its group. The socket's folder must be closed to others
  * and not writable by the group (0750 at most). A host that sends nonsense is disconnected, and the signer goes on.
- * @param onTrouble hears why a connection was refused or ended, and errors whose text the host is not told
+ * @param onError hears why a connection was refused or ended, and errors whose text the host is not told
  * @returns what stops listening; the signer stays open
  * @throws `SIGNER_OPTION` for an unfit place, `SIGNER_UNREACHABLE` where the socket cannot be made or is in use
  */
 export async function serveSigner(
   signer: Signer,
   path: string,
-  onTrouble: (error: unknown) => void = () => {},
+  onError: (error: unknown) => void = () => {},
 ): Promise<() => Promise<void>> {
   let host: Socket | null = null;
-  const told = (error: unknown): Told => {
+  const serializeError = (error: unknown): SerializedError => {
     if (isConcordatError(error)) return { detail: error.detail, message: error.message };
-    onTrouble(error);
+    onError(error);
     return { detail: { code: 'SIGNER_FAILED' }, message: 'the signer failed; see what it told its operator' };
   };
   const server = createServer((socket) => {
     const write = frameWriter(socket);
-    const say = (frame: SignerFrame): void => write(serialize(frame));
-    socket.on('error', onTrouble);
+    const send = (frame: SignerFrame): void => write(serialize(frame));
+    socket.on('error', onError);
     if (host) {
       const busy = signerError({ code: 'SIGNER_BUSY' }, 'another host is connected to the signer');
-      onTrouble(busy);
-      say({ type: 'failed', error: told(busy) });
+      onError(busy);
+      send({ type: 'failed', error: serializeError(busy) });
       socket.destroySoon();
       return;
     }
@@ -61,14 +61,14 @@ export async function serveSigner(
       .on('error', leave)
       .on('close', leave);
     const listener: SignerListener = {
-      send: (to, bytes) => say({ type: 'send', to, bytes }),
-      event: (service, event) => say({ type: 'event', service, event }),
-      failed: (failure) => say({ type: 'failed', error: told(failure) }),
+      send: (to, bytes) => send({ type: 'send', to, bytes }),
+      event: (service, event) => send({ type: 'event', service, event }),
+      failed: (failure) => send({ type: 'failed', error: serializeError(failure) }),
     };
     const answer = (id: number, result: Promise<unknown>): void =>
       void result
-        .then((value) => say({ type: 'answer', id, value }))
-        .catch((error) => say({ type: 'refusal', id, error: told(error) }));
+        .then((value) => send({ type: 'answer', id, value }))
+        .catch((error) => send({ type: 'refusal', id, error: serializeError(error) }));
     readFrames(socket, MAX_REQUEST, (bytes) => {
       const frame = decode(hostFrameCodec, bytes);
       if (frame.type === 'deliver') signer.deliver(frame.from, frame.bytes);
@@ -76,10 +76,10 @@ export async function serveSigner(
       else if (frame.type === 'endorse') answer(frame.id, signer.endorse(frame.transport, frame.key));
       else signer.attach(frame.type === 'attach' ? listener : null);
     });
-    say({ type: 'hello', version: SOCKET_VERSION });
+    send({ type: 'hello', version: SOCKET_VERSION });
   });
   try {
-    await prepare(path);
+    await prepareSocketPath(path);
     await once(server.listen({ path }), 'listening');
     await chmod(path, 0o660);
   } catch (error) {
@@ -91,7 +91,7 @@ export async function serveSigner(
       error,
     );
   }
-  server.on('error', onTrouble);
+  server.on('error', onError);
   return () =>
     new Promise((resolve) => {
       server.close(() => resolve());
@@ -100,11 +100,12 @@ export async function serveSigner(
 }
 
 /** Checks the place, and takes away the socket of a signer that was killed: no other file, and none that somebody listens on. */
-async function prepare(path: string): Promise<void> {
-  const unfit = (why: string) => signerError({ code: 'SIGNER_OPTION', option: 'socket' }, `${path}: ${why}`);
-  if (Buffer.byteLength(path) > MAX_PATH) throw unfit(`the path of a socket has at most ${MAX_PATH} bytes`);
+async function prepareSocketPath(path: string): Promise<void> {
+  const invalid = (why: string) =>
+    signerError({ code: 'SIGNER_OPTION', option: 'socket' }, `${path}: ${why}`);
+  if (Buffer.byteLength(path) > MAX_PATH) throw invalid(`the path of a socket has at most ${MAX_PATH} bytes`);
   if ((await stat(dirname(path))).mode & 0o027)
-    throw unfit('its folder is open to others; give it mode 0750 or 0700');
+    throw invalid('its folder is open to others; give it mode 0750 or 0700');
   if (!(await lstat(path).catch(() => null))?.isSocket()) return;
   const probe = connect({ path });
   const found = await once(probe, 'connect').then(() => 'listening', systemCode);

@@ -2,7 +2,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Clock, Transport } from '../host/transport.js';
-import type { TagOptions } from '../oprf/contract.js';
+import type { OprfOptions } from '../oprf/types.js';
 import type { FileSystem } from '../storage/file-system.js';
 import type { Processes } from '../storage/processes.js';
 
@@ -21,7 +21,7 @@ export interface ServiceContext {
   /** This service's own folder, which exists. */
   readonly directory: string;
   /** For the service of epochs, where the profile is `private`. */
-  readonly tags?: TagOptions | undefined;
+  readonly oprf?: OprfOptions | undefined;
   /** Where files are. */
   readonly fileSystem: FileSystem;
   /** How locks find out who holds them. */
@@ -35,7 +35,7 @@ export interface ServiceContext {
   /** To be told the position of the log as it was found, and what was `granted`, before anything is added. @throws `SIGNER_ROLLED_BACK` */
   resume(position: number, granted?: number): void;
   /** Tells the host what happened: plain data without secrets. */
-  tell(event: unknown): void;
+  emit(event: unknown): void;
   /** Stops the signer. */
   onFailure(failure: unknown): void;
 }

@@ -2,12 +2,12 @@ import type { Socket } from 'node:net';
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, struct, text, u16, u32, u53, union } from '../../crypto/encoding/encoding.js';
 import { signerError } from '../host/signer.js';
-import { LINK_KEY } from './link-endorsement.js';
+import { LINK_KEY_FIELDS } from './link-endorsement.js';
 
 /** Bytes in a frame from a host, at most. */
 export const MAX_REQUEST = 1 << 28;
 /** Bytes in a frame from a signer, and that may wait for either end to read, at most. */
-export const MAX_ANSWER = 1 << 30;
+export const MAX_RESPONSE = 1 << 30;
 /** Of what follows on the socket. */
 export const SOCKET_VERSION = 1;
 
@@ -21,13 +21,13 @@ export const hostFrameCodec = union<{
 }>({
   deliver: struct({ from: u16, bytes: bytes(MAX_REQUEST) }),
   call: struct({ id: u53, service: text(32, 'service'), request: bytes(MAX_REQUEST) }),
-  endorse: struct({ id: u53, ...LINK_KEY }),
+  endorse: struct({ id: u53, ...LINK_KEY_FIELDS }),
   attach: struct({}),
   detach: struct({}),
 });
 
 /** An error as it travels. */
-export interface Told {
+export interface SerializedError {
   readonly detail: { readonly code: string };
   readonly message: string;
 }
@@ -38,8 +38,8 @@ export type SignerFrame =
   | { readonly type: 'send'; readonly to: number; readonly bytes: Uint8Array }
   | { readonly type: 'event'; readonly service: string; readonly event: unknown }
   | { readonly type: 'answer'; readonly id: number; readonly value: unknown }
-  | { readonly type: 'refusal'; readonly id: number; readonly error: Told }
-  | { readonly type: 'failed'; readonly error: Told };
+  | { readonly type: 'refusal'; readonly id: number; readonly error: SerializedError }
+  | { readonly type: 'failed'; readonly error: SerializedError };
 
 const tooLarge = (limit: number): Error =>
   signerError({ code: 'SIGNER_TOO_LARGE', limit }, `more than ${limit} bytes on the signer's socket`);
@@ -52,8 +52,8 @@ export function frameWriter(socket: Socket): (frame: Uint8Array) => void {
   let unwritten = 0;
   return (frame) => {
     if (!socket.writable) return;
-    if (++unwritten > MAX_UNWRITTEN || socket.writableLength + frame.length > MAX_ANSWER)
-      socket.destroy(tooLarge(MAX_ANSWER));
+    if (++unwritten > MAX_UNWRITTEN || socket.writableLength + frame.length > MAX_RESPONSE)
+      socket.destroy(tooLarge(MAX_RESPONSE));
     else socket.write(joinBytes([encode(u32, frame.length), frame]), () => unwritten--);
   };
 }

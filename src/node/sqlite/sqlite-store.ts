@@ -26,10 +26,10 @@ interface Statement {
 
 const INSTALL = 'npm install better-sqlite3@12';
 /** "CcdR": tells the file from databases of others. */
-const APPLICATION = 0x43636452;
+const APPLICATION_ID = 0x43636452;
 const VERSION = 2;
 
-const plain = (bytes: unknown): Uint8Array => {
+const toUint8Array = (bytes: unknown): Uint8Array => {
   const { buffer, byteOffset, length } = bytes as Uint8Array;
   return new Uint8Array(buffer, byteOffset, length);
 };
@@ -74,7 +74,7 @@ export class SqliteStore implements ReplicaStore {
 
   get(name: string): Uint8Array | null {
     const value = this.#get.get(name);
-    return value === undefined ? null : plain(value);
+    return value === undefined ? null : toUint8Array(value);
   }
 
   names(from: string, to: string, limit: number): readonly string[] {
@@ -82,7 +82,7 @@ export class SqliteStore implements ReplicaStore {
   }
 
   transact(changes: ReadonlyMap<string, Uint8Array | null>): void {
-    this.#atOnce(() => {
+    this.#inTransaction(() => {
       for (const [name, value] of changes)
         if (value === null) this.#remove.run(name);
         else this.#put.run(name, value);
@@ -98,13 +98,13 @@ export class SqliteStore implements ReplicaStore {
     };
     return {
       get entries() {
-        return read.all(name).map(plain);
+        return read.all(name).map(toUint8Array);
       },
       append: (entries) => {
-        if (entries.length > 0) this.#atOnce(() => append(entries));
+        if (entries.length > 0) this.#inTransaction(() => append(entries));
       },
       replace: (entries) =>
-        this.#atOnce(() => {
+        this.#inTransaction(() => {
           clear.run(name);
           append(entries);
         }),
@@ -122,7 +122,7 @@ export class SqliteStore implements ReplicaStore {
     this.database.close();
   }
 
-  #atOnce(action: () => void): void {
+  #inTransaction(action: () => void): void {
     this.database.transaction(action).immediate();
   }
 }
@@ -154,7 +154,7 @@ function prepare(database: Database, path: string): void {
   const [application, version] = ['application_id', 'user_version'].map((name) =>
     database.pragma(name, { simple: true }),
   );
-  if (tables !== 0 && (application !== APPLICATION || version !== VERSION))
+  if (tables !== 0 && (application !== APPLICATION_ID || version !== VERSION))
     throw sqliteError({ code: 'SQLITE_FOREIGN', path }, `${path} is no store of this version of concordat`);
   if (tables === 0)
     database
@@ -165,7 +165,7 @@ function prepare(database: Database, path: string): void {
         database
           .prepare('CREATE TABLE log (number INTEGER PRIMARY KEY, name TEXT NOT NULL, entry BLOB NOT NULL)')
           .run();
-        database.pragma(`application_id = ${APPLICATION}`);
+        database.pragma(`application_id = ${APPLICATION_ID}`);
         database.pragma(`user_version = ${VERSION}`);
       })
       .immediate();

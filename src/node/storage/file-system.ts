@@ -29,7 +29,7 @@ export interface FileSystem {
    */
   makeDirectory(path: string): Promise<void>;
   /** Opens a file that must exist, or makes an empty one for its owner only (0600), over an earlier one of that name. */
-  open(path: string, how: 'existing' | 'empty'): Promise<OpenFile>;
+  open(path: string, mode: 'existing' | 'empty'): Promise<OpenFile>;
   /** Whether there is a file or a directory of that name. */
   exists(path: string): Promise<boolean>;
   /** Replaces `to`, in one step for whoever looks. */
@@ -43,7 +43,7 @@ export interface FileSystem {
 }
 
 /** How a directory refuses to be synced in which no process of this bank can have made anything. */
-const NOT_OURS: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EINVAL']);
+const FOREIGN_DIRECTORY_CODES: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EINVAL']);
 
 /** The file system of the machine. */
 export const nodeFileSystem: FileSystem = {
@@ -53,15 +53,15 @@ export const nodeFileSystem: FileSystem = {
     let isMade = top !== null;
     for (let level = dirname(resolve(path)); ; level = dirname(level)) {
       await nodeFileSystem.syncDirectory(level).catch((error: NodeJS.ErrnoException) => {
-        if (isMade || !NOT_OURS.has(error.code ?? '')) throw error;
+        if (isMade || !FOREIGN_DIRECTORY_CODES.has(error.code ?? '')) throw error;
       });
       if (level === top) isMade = false;
       if (level === dirname(level)) return;
     }
   },
-  async open(path, how) {
+  async open(path, mode) {
     const flags =
-      how === 'existing' ? constants.O_RDWR : constants.O_RDWR | constants.O_CREAT | constants.O_TRUNC;
+      mode === 'existing' ? constants.O_RDWR : constants.O_RDWR | constants.O_CREAT | constants.O_TRUNC;
     const file = await fs.open(path, flags, 0o600);
     return {
       size: async () => (await file.stat()).size,

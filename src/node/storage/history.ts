@@ -2,10 +2,10 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { historyPageOf } from '../../protocol/sync/history-sync.js';
 import type { FileSystem } from './file-system.js';
 import { type DroppedTail, LogFile, type LogIdentity } from './log-file.js';
-import { corrupt, historyRecordCodec, readable } from './records.js';
+import { decodeOrCorrupt, historyRecordCodec, throwCorrupt } from './records.js';
 
 /** The file `history` of a store: sealed epochs, each followed by why records were disclosed in it. Throws `LogError`. */
-export class History {
+export class HistoryFile {
   /** Pages are read beside the bank's steps; pruning moves what they read. So they take turns. */
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -13,40 +13,45 @@ export class History {
     readonly file: LogFile,
     readonly dropped: DroppedTail | null,
     /** Where each seal stands in the file, also those before epochs that were skipped. */
-    private places: number[],
+    private offsets: number[],
     /** The last of them are those of the epochs from `first` up to `next`, without a gap. */
     readonly span: { first: number; next: number },
   ) {}
 
   /** @param begin the epoch that an empty history begins with */
-  static async open(fs: FileSystem, path: string, identity: LogIdentity, begin: number): Promise<History> {
-    const places: number[] = [];
-    let span: History['span'] | undefined;
+  static async open(
+    fs: FileSystem,
+    path: string,
+    identity: LogIdentity,
+    begin: number,
+  ): Promise<HistoryFile> {
+    const offsets: number[] = [];
+    let span: HistoryFile['span'] | undefined;
     const take = (bytes: Uint8Array, offset: number): void => {
       const record = decode(historyRecordCodec, bytes);
       if (record.type === 'disclosed') return;
       const { type, epoch } = record;
       if (!span || (type === 'skipped' && epoch > span.next)) span = { first: epoch, next: epoch };
-      if (epoch !== span.next) corrupt(path, offset, 'order');
+      if (epoch !== span.next) throwCorrupt(path, offset, 'order');
       if (type === 'skipped') return;
-      places.push(offset);
+      offsets.push(offset);
       span.next++;
     };
     const { log, dropped } = await LogFile.open(fs, path, identity, (record, offset) =>
-      readable(path, offset, () => take(record, offset)),
+      decodeOrCorrupt(path, offset, () => take(record, offset)),
     );
-    return new History(log, dropped, places, span ?? { first: begin, next: begin });
+    return new HistoryFile(log, dropped, offsets, span ?? { first: begin, next: begin });
   }
 
   /** Seals in the file. */
   get sealed(): number {
-    return this.places.length;
+    return this.offsets.length;
   }
 
   /** Keeps an encoded sealed epoch, if it is the next one. */
-  async keep(epoch: number, sealed: Uint8Array): Promise<void> {
+  async append(epoch: number, sealed: Uint8Array): Promise<void> {
     if (epoch !== this.span.next) return;
-    this.places.push(await this.file.append(encode(historyRecordCodec, { type: 'sealed', epoch, sealed })));
+    this.offsets.push(await this.file.append(encode(historyRecordCodec, { type: 'sealed', epoch, sealed })));
     this.span.next++;
   }
 
@@ -59,27 +64,27 @@ export class History {
 
   /** Drops all that stands before the last `keep` seals, in one step whenever the machine stops. */
   prune(keep: number): Promise<void> {
-    return this.#inTurn(async () => {
-      if (this.places.length <= keep) return;
+    return this.#serialized(async () => {
+      if (this.offsets.length <= keep) return;
       const { file, span } = this;
-      const [kept, before] = [this.places.slice(-keep), file.size];
+      const [kept, before] = [this.offsets.slice(-keep), file.size];
       await file.replace(file.records(kept[0]!));
-      this.places = kept.map((place) => place - (before - file.size));
+      this.offsets = kept.map((offset) => offset - (before - file.size));
       span.first = Math.max(span.first, span.next - keep);
     });
   }
 
   /** As `BankStore.page`. */
   page(epoch: number): Promise<Uint8Array[] | null> {
-    return this.#inTurn(async () => {
-      const { file, span, places } = this;
+    return this.#serialized(async () => {
+      const { file, span, offsets: places } = this;
       if (epoch < span.first) return null;
       const epochs: Uint8Array[] = [];
-      for (const place of places.slice(places.length - (span.next - epoch))) {
-        const bytes = await file.read(place);
-        readable(file.path, place, () => {
+      for (const offset of places.slice(places.length - (span.next - epoch))) {
+        const bytes = await file.read(offset);
+        decodeOrCorrupt(file.path, offset, () => {
           const record = decode(historyRecordCodec, bytes);
-          if (record.type !== 'sealed') corrupt(file.path, place, 'order');
+          if (record.type !== 'sealed') throwCorrupt(file.path, offset, 'order');
           else epochs.push(record.sealed);
         });
         if (historyPageOf(epochs).length < epochs.length) break;
@@ -88,7 +93,7 @@ export class History {
     });
   }
 
-  #inTurn<T>(action: () => Promise<T>): Promise<T> {
+  #serialized<T>(action: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(action);
     this.#turn = done.then(
       () => {},

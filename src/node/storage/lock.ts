@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { FileSystem } from './file-system.js';
-import { attempt, refuse, systemCode } from './log-error.js';
-import { nodeProcesses, type Processes, type ProcessName } from './processes.js';
+import { fileOperation, systemCode, throwLogError } from './log-error.js';
+import { nodeProcesses, type Processes, type ProcessIdentity } from './processes.js';
 
 /** Bytes of a lock at most: more of a file than that is not read. */
 const MAX_LOCK = 1024;
@@ -16,7 +16,7 @@ const MAX_GUARDS = 16;
  * more is taken away, by one process at a time. One that cannot be known to have ended, as of another machine, stays: its
  * operator has to. The lock keeps out mistakes; it does not replace giving each bank one place to run.
  */
-export class Lock {
+export class FileLock {
   private constructor(
     private readonly fs: FileSystem,
     private readonly path: string,
@@ -25,7 +25,11 @@ export class Lock {
   ) {}
 
   /** @throws `LogError` `LOG_LOCKED` or `LOG_FAILED` */
-  static async take(fs: FileSystem, path: string, processes: Processes = nodeProcesses): Promise<Lock> {
+  static async acquire(
+    fs: FileSystem,
+    path: string,
+    processes: Processes = nodeProcesses,
+  ): Promise<FileLock> {
     const nonce = randomBytes(16).toString('hex');
     const own = `${path}.${processes.self.pid}.${nonce}`;
     const text = JSON.stringify({ ...processes.self, nonce });
@@ -35,19 +39,19 @@ export class Lock {
       throw error;
     });
     try {
-      if (await tryLink(fs, own, path)) return new Lock(fs, path, text);
-      await new Clearing(fs, own, path, processes).clear(path);
-      if (await tryLink(fs, own, path)) return new Lock(fs, path, text);
+      if (await tryLink(fs, own, path)) return new FileLock(fs, path, text);
+      await new StaleLockRemover(fs, own, path, processes).clear(path);
+      if (await tryLink(fs, own, path)) return new FileLock(fs, path, text);
       return locked(path, 'another process');
     } finally {
-      await attempt(own, 'remove', () => fs.remove(own));
+      await fileOperation(own, 'remove', () => fs.remove(own));
     }
   }
 
   /** Lets go of the store, unless the lock was taken away meanwhile: another process may have it then. */
   async release(): Promise<void> {
     if ((await read(this.fs, this.path)) === this.text)
-      await attempt(this.path, 'remove', () => this.fs.remove(this.path));
+      await fileOperation(this.path, 'remove', () => this.fs.remove(this.path));
   }
 }
 
@@ -56,7 +60,7 @@ export class Lock {
  * may take that lock away, after a second look: otherwise two that found the same old lock would each take away the
  * other's new one. A guard is a lock as well, and what a process left of it that died there is taken away in the same way.
  */
-class Clearing {
+class StaleLockRemover {
   constructor(
     private readonly fs: FileSystem,
     private readonly own: string,
@@ -66,7 +70,7 @@ class Clearing {
 
   async clear(path: string, guards = 0): Promise<void> {
     const { fs, own } = this;
-    const text = await this.#abandoned(path);
+    const text = await this.#readIfStale(path);
     if (text === null) return;
     const guard = `${this.base}.clearing-${createHash('sha256').update(text).digest('hex').slice(0, 32)}`;
     if (!(await tryLink(fs, own, guard))) {
@@ -74,14 +78,14 @@ class Clearing {
       if (!(await tryLink(fs, own, guard))) locked(guard, 'a process that takes an old lock away');
     }
     try {
-      if ((await read(fs, path)) === text) await attempt(path, 'remove', () => fs.remove(path));
+      if ((await read(fs, path)) === text) await fileOperation(path, 'remove', () => fs.remove(path));
     } finally {
-      await attempt(guard, 'remove', () => fs.remove(guard));
+      await fileOperation(guard, 'remove', () => fs.remove(guard));
     }
   }
 
   /** What stands in a lock whose process runs no more; null when there is none any more. */
-  async #abandoned(path: string): Promise<string | null> {
+  async #readIfStale(path: string): Promise<string | null> {
     const text = await read(this.fs, path);
     if (text === null) return null;
     const owner = ownerOf(text);
@@ -91,7 +95,7 @@ class Clearing {
   }
 }
 
-function ownerOf(text: string): ProcessName | null {
+function ownerOf(text: string): ProcessIdentity | null {
   try {
     const {
       host,
@@ -116,19 +120,19 @@ async function tryLink(fs: FileSystem, own: string, path: string): Promise<boole
     return true;
   } catch (error) {
     if (systemCode(error) === 'EEXIST') return false;
-    return attempt(path, 'link', () => Promise.reject(error));
+    return fileOperation(path, 'link', () => Promise.reject(error));
   }
 }
 
 async function write(fs: FileSystem, path: string, text: string): Promise<void> {
-  const file = await attempt(path, 'create', () => fs.open(path, 'empty'));
+  const file = await fileOperation(path, 'create', () => fs.open(path, 'empty'));
   try {
     const bytes = Buffer.from(text);
-    const written = await attempt(path, 'write', () => file.write(bytes, 0));
+    const written = await fileOperation(path, 'write', () => file.write(bytes, 0));
     if (written !== bytes.length)
-      refuse({ code: 'LOG_FAILED', path, operation: 'write', cause: 'short' }, 'written in part');
+      throwLogError({ code: 'LOG_FAILED', path, operation: 'write', cause: 'short' }, 'written in part');
     // After the machine stopped, an empty lock would be nobody's, and nobody could take it away.
-    await attempt(path, 'fsync', () => file.sync());
+    await fileOperation(path, 'fsync', () => file.sync());
   } finally {
     await file.close();
   }
@@ -137,10 +141,10 @@ async function write(fs: FileSystem, path: string, text: string): Promise<void> 
 /** Its text, null when it is gone. */
 async function read(fs: FileSystem, path: string): Promise<string | null> {
   try {
-    const file = await attempt(path, 'open', () => fs.open(path, 'existing'));
+    const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
     try {
       const bytes = new Uint8Array(MAX_LOCK);
-      const got = await attempt(path, 'read', () => file.read(bytes, 0));
+      const got = await fileOperation(path, 'read', () => file.read(bytes, 0));
       return Buffer.from(bytes.subarray(0, got)).toString();
     } finally {
       await file.close();
@@ -152,7 +156,7 @@ async function read(fs: FileSystem, path: string): Promise<string | null> {
 }
 
 function locked(path: string, owner: string): never {
-  return refuse(
+  return throwLogError(
     { code: 'LOG_LOCKED', path, owner },
     `${owner} has this store open; if not, remove this file`,
   );

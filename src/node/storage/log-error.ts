@@ -32,10 +32,10 @@ export type LogError =
   | { readonly code: 'LOG_CLOSED'; readonly path: string };
 
 /** What to do about a log that does not have all that was signed. */
-export const ADVICE = "go on with log: 'lost', never with an older copy";
+export const RECOVERY_ADVICE = "go on with log: 'lost', never with an older copy";
 
 /** Throws a {@link LogError}. */
-export function refuse(detail: LogError, message: string, cause?: unknown): never {
+export function throwLogError(detail: LogError, message: string, cause?: unknown): never {
   throw new ConcordatError<LogError>(detail, `${detail.path}: ${message}`, { cause });
 }
 
@@ -46,12 +46,20 @@ export function systemCode(error: unknown): string {
 }
 
 /** Carries out one operation of the file system; what it throws becomes `LOG_FAILED`. */
-export async function attempt<T>(path: string, operation: string, action: () => Promise<T>): Promise<T> {
+export async function fileOperation<T>(
+  path: string,
+  operation: string,
+  action: () => Promise<T>,
+): Promise<T> {
   try {
     return await action();
   } catch (error) {
     if (error instanceof ConcordatError) throw error;
     const cause = systemCode(error);
-    return refuse({ code: 'LOG_FAILED', path, operation, cause }, `${operation} failed (${cause})`, error);
+    return throwLogError(
+      { code: 'LOG_FAILED', path, operation, cause },
+      `${operation} failed (${cause})`,
+      error,
+    );
   }
 }

@@ -4,7 +4,7 @@ import { decode, encode, fixed, struct, text, u8, u16 } from '../../crypto/encod
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { FileSystem, OpenFile } from './file-system.js';
 import { FrameChain, HEAD, isZero, MAX_FRAME, TAIL, wasNeverWritten } from './frames.js';
-import { ADVICE, attempt, type LogError, refuse } from './log-error.js';
+import { fileOperation, type LogError, RECOVERY_ADVICE, throwLogError } from './log-error.js';
 
 /** Version of the file format; another one is refused. */
 const FORMAT_VERSION = 1;
@@ -41,7 +41,7 @@ const headerCodec = struct<{ version: number; kind: number; consortiumId: Uint8A
   bank: text(64, 'bank'),
 });
 
-function headerOf({ kind, consortiumId, bank }: LogIdentity): Uint8Array {
+function encodeHeader({ kind, consortiumId, bank }: LogIdentity): Uint8Array {
   const fields = { version: FORMAT_VERSION, kind: KINDS.indexOf(kind), consortiumId, bank };
   return encode(headerCodec, fields);
 }
@@ -84,8 +84,8 @@ export class LogFile {
     identity: LogIdentity,
     records: readonly Uint8Array[] = [],
   ): Promise<LogFile> {
-    if (await attempt(path, 'look', () => fs.exists(path)))
-      refuse({ code: 'LOG_EXISTS', path }, 'there is a log already');
+    if (await fileOperation(path, 'look', () => fs.exists(path)))
+      throwLogError({ code: 'LOG_EXISTS', path }, 'there is a log already');
     return LogFile.overwrite(fs, path, identity, records);
   }
 
@@ -110,14 +110,14 @@ export class LogFile {
     identity: LogIdentity,
     onRecord: (record: Uint8Array, offset: number) => void,
   ): Promise<{ readonly log: LogFile; readonly dropped: DroppedTail | null }> {
-    if (!(await attempt(path, 'look', () => fs.exists(path))))
-      refuse(
+    if (!(await fileOperation(path, 'look', () => fs.exists(path))))
+      throwLogError(
         { code: 'LOG_MISSING', path },
         `there is no ${identity.kind}; a bank that never signed under this manifest begins with log: 'new', any other with log: 'lost'`,
       );
-    const file = await attempt(path, 'open', () => fs.open(path, 'existing'));
+    const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
     try {
-      const size = await attempt(path, 'stat', () => file.size());
+      const size = await fileOperation(path, 'stat', () => file.size());
       const chain = new FrameChain(MAGIC);
       const first = await LogFile.#readHeader(path, file, size, chain, identity);
       let end = first;
@@ -129,11 +129,11 @@ export class LogFile {
         end += HEAD + record.length + TAIL;
       }
       const dropped = end < size ? { offset: end, bytes: size - end } : null;
-      if (dropped) await attempt(path, 'truncate', () => file.truncate(end));
+      if (dropped) await fileOperation(path, 'truncate', () => file.truncate(end));
       // What an earlier process wrote may still be in memory only, and this one is about to build on it.
-      await attempt(path, 'fsync', () => file.sync());
+      await fileOperation(path, 'fsync', () => file.sync());
       // So may its name: a process that was killed after a rename has not made the new file the one of that name for good.
-      await attempt(path, 'fsync', () => fs.syncDirectory(dirname(path)));
+      await fileOperation(path, 'fsync', () => fs.syncDirectory(dirname(path)));
       return { log: new LogFile(fs, path, identity, file, chain, end), dropped };
     } catch (error) {
       await file.close();
@@ -156,13 +156,13 @@ export class LogFile {
       const offset = this.end;
       const { path } = this;
       if (record.length > MAX_FRAME)
-        refuse(
+        throwLogError(
           { code: 'LOG_FAILED', path, operation: 'append', cause: 'too long' },
           'the record is too long',
         );
       const frame = this.chain.frame(record);
       await writeAll(this.path, this.file, frame, offset);
-      await attempt(this.path, 'fsync', () => this.file.sync());
+      await fileOperation(this.path, 'fsync', () => this.file.sync());
       this.chain.advance(record);
       this.end += frame.length;
       return offset;
@@ -177,7 +177,7 @@ export class LogFile {
       this.file = written.file;
       this.chain = written.chain;
       this.end = written.end;
-      await attempt(this.path, 'close', () => old.close());
+      await fileOperation(this.path, 'close', () => old.close());
     });
   }
 
@@ -192,7 +192,7 @@ export class LogFile {
     for (let offset = await LogFile.#readHeader(path, file, end, chain, this.identity); offset < end; ) {
       const record = await readFrame(path, file, end, chain, offset);
       if (!record)
-        refuse({ code: 'LOG_CORRUPT', path, offset, reason: 'length' }, `no record at byte ${offset}`);
+        throwLogError({ code: 'LOG_CORRUPT', path, offset, reason: 'length' }, `no record at byte ${offset}`);
       if (offset >= from) yield record;
       chain.advance(record);
       offset += HEAD + record.length + TAIL;
@@ -207,10 +207,13 @@ export class LogFile {
     const { path } = this;
     const read = async (position: number, length: number): Promise<Uint8Array> => {
       const bytes = new Uint8Array(length);
-      const got = await attempt(path, 'read', () => this.file.read(bytes, position));
+      const got = await fileOperation(path, 'read', () => this.file.read(bytes, position));
       return got === length
         ? bytes
-        : refuse({ code: 'LOG_CORRUPT', path, offset, reason: 'length' }, `no record at byte ${offset}`);
+        : throwLogError(
+            { code: 'LOG_CORRUPT', path, offset, reason: 'length' },
+            `no record at byte ${offset}`,
+          );
     };
     const length = new DataView((await read(offset, HEAD)).buffer).getUint32(0);
     return read(offset + HEAD, Math.min(length, this.end)); // no more than there is, whatever stands there now
@@ -220,7 +223,7 @@ export class LogFile {
   async close(): Promise<void> {
     const { path } = this;
     this.#failure ??= closed(path);
-    await attempt(path, 'close', () => this.file.close());
+    await fileOperation(path, 'close', () => this.file.close());
   }
 
   async #exclusively<T>(action: () => Promise<T>): Promise<T> {
@@ -244,7 +247,7 @@ export class LogFile {
     records: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): Promise<{ file: OpenFile; chain: FrameChain; end: number }> {
     const next = `${path}.next`;
-    const file = await attempt(next, 'create', () => fs.open(next, 'empty'));
+    const file = await fileOperation(next, 'create', () => fs.open(next, 'empty'));
     try {
       const chain = new FrameChain(MAGIC);
       await writeAll(next, file, MAGIC, 0);
@@ -255,11 +258,11 @@ export class LogFile {
         chain.advance(record);
         end += frame.length;
       };
-      await write(headerOf(identity));
+      await write(encodeHeader(identity));
       for await (const record of records) await write(record);
-      await attempt(next, 'fsync', () => file.sync());
-      await attempt(path, 'rename', () => fs.rename(next, path));
-      await attempt(path, 'fsync', () => fs.syncDirectory(dirname(path)));
+      await fileOperation(next, 'fsync', () => file.sync());
+      await fileOperation(path, 'rename', () => fs.rename(next, path));
+      await fileOperation(path, 'fsync', () => fs.syncDirectory(dirname(path)));
       return { file, chain, end };
     } catch (error) {
       await file.close();
@@ -276,31 +279,34 @@ export class LogFile {
     identity: LogIdentity,
   ): Promise<number> {
     const foreign = (what: string): never =>
-      refuse({ code: 'LOG_FOREIGN', path, what }, `this is not the log of ${identity.bank}: ${what}`);
+      throwLogError({ code: 'LOG_FOREIGN', path, what }, `this is not the log of ${identity.bank}: ${what}`);
     const magic = new Uint8Array(MAGIC.length);
-    await attempt(path, 'read', () => file.read(magic, 0));
+    await fileOperation(path, 'read', () => file.read(magic, 0));
     // Emptied by a copy that failed or a disk that was full, or never written: whose it was cannot be told any more.
     if (isZero(magic))
-      refuse({ code: 'LOG_CORRUPT', path, offset: 0, reason: 'empty' }, `the file is empty; ${ADVICE}`);
+      throwLogError(
+        { code: 'LOG_CORRUPT', path, offset: 0, reason: 'empty' },
+        `the file is empty; ${RECOVERY_ADVICE}`,
+      );
     if (!equalBytes(magic, MAGIC)) foreign('it begins otherwise');
     const header = await readFrame(path, file, size, chain, MAGIC.length);
     if (!header || header.length > MAX_HEADER)
-      return refuse(
+      return throwLogError(
         { code: 'LOG_CORRUPT', path, offset: MAGIC.length, reason: 'header' },
-        `its header is not whole; ${ADVICE}`,
+        `its header is not whole; ${RECOVERY_ADVICE}`,
       );
     const version = (header[0]! << 8) | header[1]!;
     if (version !== FORMAT_VERSION) foreign(`format version ${version}`);
-    const found = readHeader(header) ?? foreign('header');
+    const found = decodeHeader(header) ?? foreign('header');
     if (!equalBytes(found.consortiumId, identity.consortiumId)) foreign('of another consortium');
     if (found.bank !== identity.bank) foreign(`of ${JSON.stringify(found.bank)}`);
-    if (!equalBytes(header, headerOf(identity))) foreign('of another kind');
+    if (!equalBytes(header, encodeHeader(identity))) foreign('of another kind');
     chain.advance(header);
     return MAGIC.length + HEAD + header.length + TAIL;
   }
 }
 
-function readHeader(header: Uint8Array) {
+function decodeHeader(header: Uint8Array) {
   try {
     return decode(headerCodec, header);
   } catch (error) {
@@ -318,13 +324,13 @@ async function readFrame(
   offset: number,
 ): Promise<Uint8Array | null> {
   const corrupt = (reason: string): never =>
-    refuse(
+    throwLogError(
       { code: 'LOG_CORRUPT', path, offset, reason },
-      `the record at byte ${offset} is not what was written; ${ADVICE}`,
+      `the record at byte ${offset} is not what was written; ${RECOVERY_ADVICE}`,
     );
   const read = async (position: number, length: number): Promise<Uint8Array> => {
     const bytes = new Uint8Array(length);
-    const got = await attempt(path, 'read', () => file.read(bytes, position));
+    const got = await fileOperation(path, 'read', () => file.read(bytes, position));
     return got === length ? bytes : corrupt('the file became shorter while it was read');
   };
   if (size - offset < HEAD) return null;
@@ -350,9 +356,11 @@ async function isZeroFrom(file: OpenFile, offset: number, size: number): Promise
 
 async function writeAll(path: string, file: OpenFile, bytes: Uint8Array, position: number): Promise<void> {
   for (let written = 0; written < bytes.length; ) {
-    const count = await attempt(path, 'write', () => file.write(bytes.subarray(written), position + written));
+    const count = await fileOperation(path, 'write', () =>
+      file.write(bytes.subarray(written), position + written),
+    );
     if (!(count > 0))
-      refuse(
+      throwLogError(
         { code: 'LOG_FAILED', path, operation: 'write', cause: 'nothing was written' },
         'nothing was written',
       );
@@ -362,7 +370,7 @@ async function writeAll(path: string, file: OpenFile, bytes: Uint8Array, positio
 
 function closed(path: string): unknown {
   try {
-    return refuse({ code: 'LOG_CLOSED', path } satisfies LogError, 'the log is closed');
+    return throwLogError({ code: 'LOG_CLOSED', path } satisfies LogError, 'the log is closed');
   } catch (error) {
     return error;
   }

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { systemCode } from './log-error.js';
 
 /** Names a process so that no other, before or after it, has the same name. */
-export interface ProcessName {
+export interface ProcessIdentity {
   /** The machine's name. */
   readonly host: string;
   /** The process's number, unique on the machine while it runs. */
@@ -21,13 +21,13 @@ export interface ProcessName {
 /** What a lock has to know of processes. */
 export interface Processes {
   /** The process that this code runs in. */
-  readonly self: ProcessName;
+  readonly self: ProcessIdentity;
   /** Whether a process that had this name is running still; null when that cannot be found out from here. */
-  isRunning(name: ProcessName): boolean | null;
+  isRunning(name: ProcessIdentity): boolean | null;
 }
 
 /** What an operating system tells of itself. */
-export interface System {
+export interface OperatingSystem {
   /** As `process.platform` names it. */
   readonly platform: string;
   readonly host: string;
@@ -43,7 +43,7 @@ export interface System {
 }
 
 /** Linux gives this number to the processes' namespace of the machine itself, which containers are not in. */
-const WHOLE_MACHINE = 'pid:[4026531836]';
+const ROOT_PID_NAMESPACE = 'pid:[4026531836]';
 
 /**
  * The processes of a system. Only of one that this process could see, if it ran, can be said that it does not: on Linux one
@@ -54,7 +54,7 @@ const WHOLE_MACHINE = 'pid:[4026531836]';
  * One that cannot be seen has ended if this process has the exclusive `flock` that it had: a kernel gives that to one at a time, whatever
  * their containers, and takes it from none that lives, even paused. That it is held is read from the kernel, by `proc_pid_fdinfo(5)`.
  */
-export function processesOf(system: System): Processes {
+export function processesOf(system: OperatingSystem): Processes {
   const { platform, host, pid } = system;
   /** By `proc_pid_stat(5)` in ticks since the boot; elsewhere a process's number has to do. */
   const startOf = (pid: number): string => {
@@ -67,11 +67,11 @@ export function processesOf(system: System): Processes {
   const described = system.flockFd ? system.read(`/proc/self/fdinfo/${system.flockFd}`) : '';
   const file = /^lock:\s+\d+: FLOCK\s+ADVISORY\s+WRITE\s+\d+ (\S+) /m.exec(described)?.[1];
   const flock = file && started ? `${bootOf(started)}/${file}` : '';
-  const isSeenRunning = (name: ProcessName): boolean | null => {
+  const isSeenRunning = (name: ProcessIdentity): boolean | null => {
     if (name.host !== host || (name.machine ?? '') !== machine) return null;
     if ((name.namespace ?? '') !== namespace || (platform === 'linux' && namespace === '')) return null;
     if (bootOf(name.started) !== bootOf(started))
-      return machine !== '' && namespace === WHOLE_MACHINE ? false : null;
+      return machine !== '' && namespace === ROOT_PID_NAMESPACE ? false : null;
     try {
       system.probe(name.pid);
     } catch (error) {

@@ -1,7 +1,7 @@
 import { bytes, type Codec, list, struct, u53, union } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainState, chainCodec, checkpointsCodec } from '../../protocol/config/chain.js';
-import { ADVICE, refuse } from './log-error.js';
+import { RECOVERY_ADVICE, throwLogError } from './log-error.js';
 
 const MAX_ENTRY = 1 << 29;
 /** Entries in a record. */
@@ -35,7 +35,7 @@ export const historyRecordCodec = union<{
 });
 
 /** Entries in order, as many to a record as it takes. */
-export function inRecords(entries: readonly Uint8Array[]): Uint8Array[][] {
+export function splitIntoRecords(entries: readonly Uint8Array[]): Uint8Array[][] {
   const records: Uint8Array[][] = [];
   let [part, bytes]: [Uint8Array[], number] = [[], 0];
   for (const entry of entries) {
@@ -48,19 +48,19 @@ export function inRecords(entries: readonly Uint8Array[]): Uint8Array[][] {
 }
 
 /** A record that verifies and does not decode was written by something else than this version. */
-export function readable(path: string, offset: number, read: () => void): void {
+export function decodeOrCorrupt(path: string, offset: number, read: () => void): void {
   try {
     read();
   } catch (error) {
     if (!isConcordatError(error) || error.code.startsWith('LOG_')) throw error;
-    corrupt(path, offset, error.code);
+    throwCorrupt(path, offset, error.code);
   }
 }
 
 /** Throws `LOG_CORRUPT` for a record that is as it was written, and cannot be right. */
-export function corrupt(path: string, offset: number, reason: string): never {
-  return refuse(
+export function throwCorrupt(path: string, offset: number, reason: string): never {
+  return throwLogError(
     { code: 'LOG_CORRUPT', path, offset, reason },
-    `the record at byte ${offset} makes no sense (${reason}); ${ADVICE}`,
+    `the record at byte ${offset} makes no sense (${reason}); ${RECOVERY_ADVICE}`,
   );
 }

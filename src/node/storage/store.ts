@@ -13,12 +13,18 @@ import {
   recoveryLog,
 } from '../../protocol/wire/write-ahead-log.js';
 import { type FileSystem, nodeFileSystem } from './file-system.js';
-import { History } from './history.js';
-import { Lock } from './lock.js';
-import { attempt, refuse } from './log-error.js';
+import { HistoryFile } from './history.js';
+import { FileLock } from './lock.js';
+import { fileOperation, throwLogError } from './log-error.js';
 import { type DroppedTail, LogFile, type LogIdentity } from './log-file.js';
 import { nodeProcesses, type Processes } from './processes.js';
-import { corrupt, historyRecordCodec, inRecords, logRecordCodec, readable } from './records.js';
+import {
+  decodeOrCorrupt,
+  historyRecordCodec,
+  logRecordCodec,
+  splitIntoRecords,
+  throwCorrupt,
+} from './records.js';
 
 /**
  * What the store is to find. `existing`: the log of this bank, which it goes on with. `new`: none, since this bank has
@@ -66,9 +72,9 @@ export class BankStore {
 
   private constructor(
     private readonly manifest: Manifest,
-    private readonly lock: Lock,
+    private readonly lock: FileLock,
     private readonly log: OpenLog,
-    private readonly history: History,
+    private readonly history: HistoryFile,
     private readonly keepEpochs: number,
   ) {
     this.#entryCodec = logEntryCodec(manifest.size) as Codec<LogEntry>;
@@ -89,20 +95,20 @@ export class BankStore {
     const { directory, manifest, log: state = 'existing', keepEpochs = Infinity } = options;
     const { fileSystem: fs = nodeFileSystem, processes = nodeProcesses } = options;
     if (!LOG_STATES.includes(state))
-      refuse(
+      throwLogError(
         { code: 'LOG_STATE_UNKNOWN', path: directory, state },
         `log is ${JSON.stringify(state)}, not one of ${LOG_STATES.join(', ')}`,
       );
     if (!(keepEpochs >= MIN_KEPT_EPOCHS && Math.floor(keepEpochs) === keepEpochs))
-      refuse(
+      throwLogError(
         { code: 'LOG_KEEP_INVALID', path: directory, keepEpochs },
         `keepEpochs is ${keepEpochs}, not a whole number from ${MIN_KEPT_EPOCHS}`,
       );
-    await attempt(directory, 'mkdir', () => fs.makeDirectory(directory));
-    const lock = await Lock.take(fs, join(directory, 'lock'), processes);
+    await fileOperation(directory, 'mkdir', () => fs.makeDirectory(directory));
+    const lock = await FileLock.acquire(fs, join(directory, 'lock'), processes);
     try {
       if (state === 'lost') await setAside(fs, directory);
-      const isMissing = state === 'init' && !(await has(fs, join(directory, 'log')));
+      const isMissing = state === 'init' && !(await exists(fs, join(directory, 'log')));
       if (state === 'lost' || state === 'new' || isMissing) await create(fs, directory, options);
       const log = await openLog(fs, directory, options);
       try {
@@ -138,7 +144,7 @@ export class BankStore {
    * @throws `LogError`, and then ever after
    */
   async append(entries: readonly Uint8Array[]): Promise<void> {
-    for (const part of inRecords(entries)) {
+    for (const part of splitIntoRecords(entries)) {
       await this.log.file.append(encode(logRecordCodec, { type: 'step', entries: part }));
       this.#entries.push(...part);
     }
@@ -153,7 +159,7 @@ export class BankStore {
     const disclosed = decoded
       .filter(({ entry }) => entry.type === 'disclosed' || entry.type === 'pushed')
       .map(({ bytes }) => bytes);
-    for (const part of inRecords(disclosed))
+    for (const part of splitIntoRecords(disclosed))
       await this.history.file.append(encode(historyRecordCodec, { type: 'disclosed', entries: part }));
     const floor = encode(this.#entryCodec, { type: 'sealed', epoch: Math.max(0, chain.epoch - 1) });
     const kept = decoded.filter(({ entry }) => outlivesItsEpoch(entry)).map(({ bytes }) => bytes);
@@ -162,7 +168,7 @@ export class BankStore {
     await this.log.file.replace([
       encode(logRecordCodec, { type: 'chain', chain }),
       encode(logRecordCodec, { type: 'checkpoints', checkpoints }),
-      ...inRecords(all).map((part) => encode(logRecordCodec, { type: 'step', entries: part })),
+      ...splitIntoRecords(all).map((part) => encode(logRecordCodec, { type: 'step', entries: part })),
     ]);
     this.#entries = all;
     this.#chain = chain;
@@ -171,8 +177,8 @@ export class BankStore {
   }
 
   /** Keeps a sealed epoch, unless it is kept already. @throws `LogError`, and then ever after */
-  async keep({ epoch, seal }: SealedOutput): Promise<void> {
-    await this.history.keep(epoch, encodeSealedEpoch(this.manifest, { seal }));
+  async appendSeal({ epoch, seal }: SealedOutput): Promise<void> {
+    await this.history.append(epoch, encodeSealedEpoch(this.manifest, { seal }));
   }
 
   /** The bank goes on at the checkpoint of this epoch, without the seals before it. @throws `LogError`, and then ever after */
@@ -227,10 +233,10 @@ function identityOf({ manifest, bank }: StoreOptions, kind: (typeof FILES)[numbe
 /** The log is made last: without it the store is as good as not there, and is made again. */
 async function create(fs: FileSystem, directory: string, options: StoreOptions): Promise<void> {
   const path = join(directory, 'log');
-  if (await has(fs, path))
-    refuse({ code: 'LOG_EXISTS', path }, "there is a log already: open it without log: 'new'");
+  if (await exists(fs, path))
+    throwLogError({ code: 'LOG_EXISTS', path }, "there is a log already: open it without log: 'new'");
   const history = join(directory, 'history');
-  if (await has(fs, history)) await removeEmpty(fs, history, identityOf(options, 'history'));
+  if (await exists(fs, history)) await removeEmpty(fs, history, identityOf(options, 'history'));
   const made = await LogFile.create(fs, history, identityOf(options, 'history'));
   await made.close();
   const begin = options.chain ?? genesisChain(options.manifest);
@@ -247,23 +253,24 @@ async function removeEmpty(fs: FileSystem, path: string, identity: LogIdentity):
   const { log } = await LogFile.open(fs, path, identity, () => records++);
   await log.close();
   if (records > 0)
-    refuse(
+    throwLogError(
       { code: 'LOG_EXISTS', path },
       `it has ${records} records of a bank whose log is gone: go on with log: 'lost'`,
     );
-  await attempt(path, 'remove', () => fs.remove(path));
+  await fileOperation(path, 'remove', () => fs.remove(path));
 }
 
-const has = (fs: FileSystem, path: string): Promise<boolean> => attempt(path, 'look', () => fs.exists(path));
+const exists = (fs: FileSystem, path: string): Promise<boolean> =>
+  fileOperation(path, 'look', () => fs.exists(path));
 
 /** Puts what there is beside its place, where a person may look at it. */
 async function setAside(fs: FileSystem, directory: string): Promise<void> {
   for (const name of FILES) {
     const path = join(directory, name);
-    if (!(await has(fs, path))) continue;
+    if (!(await exists(fs, path))) continue;
     let aside = 1;
-    while (await has(fs, `${path}.lost-${aside}`)) aside++;
-    await attempt(path, 'rename', () => fs.rename(path, `${path}.lost-${aside}`));
+    while (await exists(fs, `${path}.lost-${aside}`)) aside++;
+    await fileOperation(path, 'rename', () => fs.rename(path, `${path}.lost-${aside}`));
   }
 }
 
@@ -275,7 +282,7 @@ export async function openLog(fs: FileSystem, directory: string, options: StoreO
   let chain: ChainState | null = null;
   let checkpoints: readonly ChainState[] = [];
   const take = (record: LogRecord, offset: number): void => {
-    if ((record.type === 'chain') !== (chain === null)) corrupt(path, offset, 'order');
+    if ((record.type === 'chain') !== (chain === null)) throwCorrupt(path, offset, 'order');
     if (record.type === 'chain') [chain, checkpoints] = [record.chain, [record.chain]];
     else if (record.type === 'checkpoints') checkpoints = record.checkpoints;
     else
@@ -285,13 +292,13 @@ export async function openLog(fs: FileSystem, directory: string, options: StoreO
       }
   };
   const { log, dropped } = await LogFile.open(fs, path, identityOf(options, 'log'), (record, offset) =>
-    readable(path, offset, () => take(decode(logRecordCodec, record), offset)),
+    decodeOrCorrupt(path, offset, () => take(decode(logRecordCodec, record), offset)),
   );
-  return { file: log, chain: chain ?? corrupt(path, 0, 'no chain'), entries, checkpoints, dropped };
+  return { file: log, chain: chain ?? throwCorrupt(path, 0, 'no chain'), entries, checkpoints, dropped };
 }
 
 /** Reads the history of a store whose log is at `chain`. Takes no lock. */
-export const openHistory = (fs: FileSystem, options: StoreOptions, chain: ChainState): Promise<History> =>
-  History.open(fs, join(options.directory, 'history'), identityOf(options, 'history'), chain.epoch);
+export const openHistory = (fs: FileSystem, options: StoreOptions, chain: ChainState): Promise<HistoryFile> =>
+  HistoryFile.open(fs, join(options.directory, 'history'), identityOf(options, 'history'), chain.epoch);
 
 type LogRecord = Decoded<typeof logRecordCodec>;

@@ -39,7 +39,7 @@ export interface StoreReport {
  */
 export async function verifyStore(options: StoreOptions, suite: Suite): Promise<StoreReport> {
   const { manifest, directory, fileSystem = nodeFileSystem } = options;
-  const fs = unchanging(fileSystem);
+  const fs = readOnly(fileSystem);
   // In this order: a running node writes its history first.
   const log = await openLog(fs, directory, options);
   await log.file.close();
@@ -98,7 +98,7 @@ export async function verifyStore(options: StoreOptions, suite: Suite): Promise<
 }
 
 /** Opening a file drops an unfinished end; on this file system that has no effect. */
-function unchanging(fs: FileSystem): FileSystem {
+function readOnly(fs: FileSystem): FileSystem {
   const nothing = async (): Promise<void> => {};
   return {
     makeDirectory: nothing,

@@ -18,18 +18,18 @@ export const rawKey = (key: KeyObject | undefined): Uint8Array | null =>
  * A fresh Ed25519 key in a self-signed certificate (RFC 5280, RFC 8410), both as PEM. Node's TLS has no raw public keys
  * (RFC 7250); nothing in the certificate but the key is looked at.
  */
-export function freshCertificate(): { key: string; cert: string; publicKey: Uint8Array } {
+export function generateCertificate(): { key: string; cert: string; publicKey: Uint8Array } {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
   const ed25519 = der(SEQUENCE, der(OID, Uint8Array.of(43, 101, 112)));
   const commonName = der(SEQUENCE, der(OID, Uint8Array.of(85, 4, 3)), der(TEXT, Buffer.from('concordat')));
   const name = der(SEQUENCE, der(SET, commonName));
-  const always = der(
+  const validity = der(
     SEQUENCE,
     der(UTC_TIME, Buffer.from('700101000000Z')),
     der(TIME, Buffer.from('99991231235959Z')),
   );
   const spki = publicKey.export({ type: 'spki', format: 'der' });
-  const body = der(SEQUENCE, der(INTEGER, Uint8Array.of(1)), ed25519, name, always, name, spki);
+  const body = der(SEQUENCE, der(INTEGER, Uint8Array.of(1)), ed25519, name, validity, name, spki);
   const signed = der(SEQUENCE, body, ed25519, der(BITS, Uint8Array.of(0), sign(null, body, privateKey)));
   return {
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),

@@ -1,18 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { identity } from '../../crypto/keys/identity.js';
 import { endorseLink, verifyLinkEndorsement } from '../signer/link-endorsement.js';
-import type { LinkRefusal, Membership } from './contract.js';
-import { type Greeting, greetingFrame } from './link.js';
+import { type Hello, helloFrame } from './link.js';
 import { badOption, linkError } from './link-error.js';
-import type { Proven } from './peer.js';
+import type { VerifiedPeer } from './peer.js';
+import type { LinkRefusal, Membership } from './types.js';
 
 /** Ties link keys to the identity keys of a manifest: this bank's, and those of others. */
 export class Credentials {
   /** This bank's index. */
   readonly self: number;
   /** The frame that says who this bank is; null before the first `renew`. */
-  greeting: Uint8Array | null = null;
-  readonly #run = new Uint8Array(randomBytes(16));
+  hello: Uint8Array | null = null;
+  readonly #incarnation = new Uint8Array(randomBytes(16));
   #renewAt = Number.POSITIVE_INFINITY;
   #renewing = false;
 
@@ -25,7 +25,7 @@ export class Credentials {
   }
 
   /** Whether half of the endorsement's time is over. */
-  get due(): boolean {
+  get isRenewalDue(): boolean {
     return !this.#renewing && Date.now() >= this.#renewAt;
   }
 
@@ -36,18 +36,18 @@ export class Credentials {
     try {
       const greeting = {
         consortium: manifest.consortiumId,
-        run: this.#run,
+        incarnation: this.#incarnation,
         endorsement: await this.#endorse(key),
       };
-      const proven = this.prove(greeting, key, this.self);
-      if (typeof proven === 'string')
+      const peer = this.verify(greeting, key, this.self);
+      if (typeof peer === 'string')
         throw linkError(
           { code: 'LINK_IDENTITY', bank },
-          `these keys do not vouch for ${bank} under this manifest (${proven})`,
+          `these keys do not vouch for ${bank} under this manifest (${peer})`,
         );
-      this.#renewAt = (Date.now() + proven.expires) / 2;
-      this.greeting = greetingFrame(greeting);
-      return this.greeting;
+      this.#renewAt = (Date.now() + peer.expires) / 2;
+      this.hello = helloFrame(greeting);
+      return this.hello;
     } finally {
       this.#renewing = false;
     }
@@ -58,12 +58,21 @@ export class Credentials {
    * @param key what the handshake proved
    * @param expected the bank that it must be; any other than this one if left out
    */
-  prove({ endorsement, run }: Greeting, key: Uint8Array, expected?: number): Proven | LinkRefusal {
-    const said = verifyLinkEndorsement(this.membership.manifest, this.transport, endorsement, 0);
-    if (!said || Buffer.compare(said.key, key) !== 0) return 'stranger';
-    if (expected === undefined ? said.bank === this.self : said.bank !== expected) return 'wrong-bank';
-    if (Date.now() >= said.expires) return 'expired';
-    return { bank: said.bank, expires: said.expires, run: Buffer.from(run).toString('hex') };
+  verify(
+    { endorsement, incarnation }: Hello,
+    key: Uint8Array,
+    expected?: number,
+  ): VerifiedPeer | LinkRefusal {
+    const endorsed = verifyLinkEndorsement(this.membership.manifest, this.transport, endorsement, 0);
+    if (!endorsed || Buffer.compare(endorsed.key, key) !== 0) return 'stranger';
+    if (expected === undefined ? endorsed.bank === this.self : endorsed.bank !== expected)
+      return 'wrong-bank';
+    if (Date.now() >= endorsed.expires) return 'expired';
+    return {
+      bank: endorsed.bank,
+      expires: endorsed.expires,
+      incarnation: Buffer.from(incarnation).toString('hex'),
+    };
   }
 
   async #endorse(key: Uint8Array): Promise<Uint8Array> {

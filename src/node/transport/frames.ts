@@ -6,7 +6,7 @@ const KINDS = ['message', 'greeting', 'ack', 'next'] as const;
 export type FrameKind = (typeof KINDS)[number];
 
 const MAX_HEADER_BYTES = 7;
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 export function frameHeader(kind: FrameKind, value: number): Uint8Array {
   const bytes: number[] = [];
@@ -15,13 +15,13 @@ export function frameHeader(kind: FrameKind, value: number): Uint8Array {
   return Uint8Array.of(...bytes, rest);
 }
 
-export interface Frame {
+export interface LinkFrame {
   readonly kind: FrameKind;
   readonly value: number;
   readonly body: Uint8Array;
 }
 
-type Fault = 'malformed' | 'too-large';
+type FrameError = 'malformed' | 'too-large';
 
 /** Cuts a stream into frames. Holds at most twice what has come of one frame, whatever length it announces. */
 export class FrameReader {
@@ -30,10 +30,10 @@ export class FrameReader {
   #open: { kind: FrameKind; value: number; body: Uint8Array; filled: number } | null = null;
 
   /** @param check judges a header before any of its body is kept */
-  constructor(private readonly check: (kind: FrameKind, value: number) => Fault | null) {}
+  constructor(private readonly check: (kind: FrameKind, value: number) => FrameError | null) {}
 
   /** The frames that end in this chunk. Nothing more may be read after a fault. */
-  *read(chunk: Uint8Array): Generator<Frame | Fault, unknown> {
+  *read(chunk: Uint8Array): Generator<LinkFrame | FrameError, unknown> {
     for (let at = 0; at < chunk.length; ) {
       if (!this.#open) {
         const byte = chunk[at++]!;
@@ -45,7 +45,7 @@ export class FrameReader {
         this.#header = this.#digits = 0;
         const fault = this.check(kind, value);
         if (fault) return yield fault;
-        this.#open = { kind, value, body: NOTHING, filled: 0 };
+        this.#open = { kind, value, body: EMPTY, filled: 0 };
       }
       const open = this.#open;
       const length = open.kind === 'ack' || open.kind === 'next' ? 0 : open.value;

@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { addressText, type OpenCarrier, parseAddress } from './carrier.js';
-import type { LinkOptions, LinkStatus, Membership, PeerTransport } from './contract.js';
+import { formatAddress, type OpenProvider, parseAddress } from './connection-provider.js';
 import { Credentials } from './credentials.js';
-import { Dialler } from './dialler.js';
+import { Dialer } from './dialer.js';
 import { linkLimits } from './limits.js';
-import type { Greeting, Link, LinkEnd } from './link.js';
+import type { Hello, Link, LinkEndReason } from './link.js';
 import { badOption, linkError } from './link-error.js';
 import { Peer } from './peer.js';
-import { Port, type Tenant } from './port.js';
-import { Reports } from './reports.js';
+import { type PortUser, SharedPort } from './port.js';
+import { LinkReporter } from './reporter.js';
+import type { LinkOptions, LinkStatus, Membership, PeerTransport } from './types.js';
 
 type Receive = (from: number, bytes: Uint8Array) => void;
 
@@ -17,25 +17,25 @@ type Receive = (from: number, bytes: Uint8Array) => void;
  * @param kind names the carrier in endorsements
  * @throws `LINK_OPTION`
  */
-export function linkTransport(kind: string, open: OpenCarrier, options: LinkOptions): PeerTransport {
+export function linkTransport(kind: string, open: OpenProvider, options: LinkOptions): PeerTransport {
   const listen = parseAddress(options.listen, 'listen', 0);
   return new LinkTransport(
-    new Port(kind, open, listen, linkLimits(options.limits), new Reports(options.onEvent)),
+    new SharedPort(kind, open, listen, linkLimits(options.limits), new LinkReporter(options.onEvent)),
     options,
   );
 }
 
-class LinkTransport implements PeerTransport, Tenant {
+class LinkTransport implements PeerTransport, PortUser {
   readonly consortium: Uint8Array;
   readonly #credentials: Credentials;
-  readonly #others = new Map<number, Dialler>();
-  readonly #port: Port;
+  readonly #dialers = new Map<number, Dialer>();
+  readonly #port: SharedPort;
   readonly #manifest: Membership['manifest'];
   #receive: Receive | null = null;
   #started = false;
   #stopping: Promise<void> | null = null;
 
-  constructor(port: Port, membership: Membership) {
+  constructor(port: SharedPort, membership: Membership) {
     const credentials = new Credentials(membership, port.kind);
     this.#port = port;
     this.#manifest = membership.manifest;
@@ -45,12 +45,12 @@ class LinkTransport implements PeerTransport, Tenant {
       if (index === credentials.self) continue;
       const peer = new Peer(id, index, {
         limits: port.limits,
-        reports: port.reports,
+        reporter: port.reporter,
         receiver: () => this.#receive,
-        prove: (greeting, link) => credentials.prove(greeting, link.pipe.key, index),
-        down: (lasted) => this.#others.get(index)!.again(lasted),
+        verify: (greeting, link) => credentials.verify(greeting, link.stream.key, index),
+        down: (lasted) => this.#dialers.get(index)!.scheduleDial(lasted),
       });
-      this.#others.set(index, new Dialler(peer, port, credentials));
+      this.#dialers.set(index, new Dialer(peer, port, credentials));
     }
     this.setPeers(membership.peers);
   }
@@ -60,19 +60,19 @@ class LinkTransport implements PeerTransport, Tenant {
     this.#started = true;
     try {
       await this.#port.join(this);
-      if (!this.#stopping) await this.#credentials.renew(this.#port.carrier!.key);
+      if (!this.#stopping) await this.#credentials.renew(this.#port.provider!.key);
     } catch (error) {
       await this.stop();
       throw error;
     }
     if (this.#stopping) return;
     this.#receive = receive;
-    for (const dialler of this.#others.values()) dialler.start();
+    for (const dialer of this.#dialers.values()) dialer.start();
   }
 
   send(to: number, bytes: Uint8Array): void {
     if (this.#stopping) return;
-    const other = this.#others.get(to);
+    const other = this.#dialers.get(to);
     if (other) other.peer.send(bytes);
     else if (to === this.#credentials.self && this.#receive) setImmediate(() => this.#receive?.(to, bytes));
     else throw badOption('to', 'is no other bank of the manifest');
@@ -84,14 +84,14 @@ class LinkTransport implements PeerTransport, Tenant {
   }
 
   status(): LinkStatus {
-    const { carrier, handshakes, reports } = this.#port;
+    const { provider: carrier, handshakes, reporter: reports } = this.#port;
     return {
-      listening: carrier && addressText(carrier.bound),
+      listening: carrier && formatAddress(carrier.bound),
       handshakes,
       refusals: { ...reports.counts },
-      peers: [...this.#others.values()].map(({ peer, address, dialling }) => ({
+      peers: [...this.#dialers.values()].map(({ peer, address, isDialing: dialling }) => ({
         ...peer.status(),
-        address: address && addressText(address),
+        address: address && formatAddress(address),
         state: peer.up ? 'up' : dialling ? 'connecting' : 'down',
       })),
     };
@@ -104,40 +104,40 @@ class LinkTransport implements PeerTransport, Tenant {
         return [bank, parseAddress(address, `peers.${bank}`)];
       }),
     );
-    for (const dialler of this.#others.values()) dialler.moveTo(addresses.get(dialler.peer.bank) ?? null);
+    for (const dialer of this.#dialers.values()) dialer.setAddress(addresses.get(dialer.peer.bank) ?? null);
   }
 
   beside(membership: Membership): PeerTransport {
     return new LinkTransport(this.#port, membership);
   }
 
-  admit(greeting: Greeting, link: Link): LinkEnd | null {
+  admit(greeting: Hello, link: Link): LinkEndReason | null {
     if (!this.#receive) return 'closed';
-    const proven = this.#credentials.prove(greeting, link.pipe.key);
-    if (typeof proven === 'string') return proven;
-    link.write(this.#credentials.greeting!);
-    this.#others.get(proven.bank)!.peer.adopt(link, proven, proven.bank < this.#credentials.self);
+    const verified = this.#credentials.verify(greeting, link.stream.key);
+    if (typeof verified === 'string') return verified;
+    link.write(this.#credentials.hello!);
+    this.#dialers.get(verified.bank)!.peer.adopt(link, verified, verified.bank < this.#credentials.self);
     return null;
   }
 
-  beat(): void {
-    for (const peer of this.#peers) peer.beat();
-    if (!this.#receive || !this.#credentials.due) return;
-    this.#credentials.renew(this.#port.carrier!.key).then(
+  heartbeat(): void {
+    for (const peer of this.#peers) peer.heartbeat();
+    if (!this.#receive || !this.#credentials.isRenewalDue) return;
+    this.#credentials.renew(this.#port.provider!.key).then(
       (greeting) => {
         for (const peer of this.#peers) peer.renew(greeting);
       },
-      () => this.#port.reports.refuse('not-renewed', null, null),
+      () => this.#port.reporter.refuse('not-renewed', null, null),
     );
   }
 
   get #peers(): Peer[] {
-    return [...this.#others.values()].map(({ peer }) => peer);
+    return [...this.#dialers.values()].map(({ peer }) => peer);
   }
 
   async #stop(): Promise<void> {
     this.#receive = null;
-    for (const dialler of this.#others.values()) dialler.stop();
+    for (const dialer of this.#dialers.values()) dialer.stop();
     for (const peer of this.#peers) peer.flush();
     const end = performance.now() + this.#port.limits.lingerMs;
     do await sleep(5);

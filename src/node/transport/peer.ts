@@ -1,8 +1,8 @@
-import type { LinkRefusal, PeerStatus } from './contract.js';
-import { type Frame, frameHeader } from './frames.js';
+import { frameHeader, type LinkFrame } from './frames.js';
 import type { LinkLimits } from './limits.js';
-import type { Greeting, Link, LinkEnd } from './link.js';
-import type { Reports } from './reports.js';
+import type { Hello, Link, LinkEndReason } from './link.js';
+import type { LinkReporter } from './reporter.js';
+import type { LinkRefusal, PeerStatus } from './types.js';
 
 /** Written at one go; other peers have their turn after it. */
 const BATCH_BYTES = 1 << 18;
@@ -12,42 +12,42 @@ const ACK_DELAY_MS = 1000;
 const MAX_RENEWALS = 16;
 
 /** What a greeting proved. */
-export interface Proven {
+export interface VerifiedPeer {
   readonly bank: number;
-  readonly run: string;
+  readonly incarnation: string;
   readonly expires: number;
 }
 
 export interface PeerContext {
   readonly limits: LinkLimits;
-  readonly reports: Reports;
+  readonly reporter: LinkReporter;
   /** Null once the transport stops. */
   receiver(): ((from: number, bytes: Uint8Array) => void) | null;
-  prove(greeting: Greeting, link: Link): Proven | LinkRefusal;
+  verify(greeting: Hello, link: Link): VerifiedPeer | LinkRefusal;
   /** The link has ended; `lasted` if it had seen a whole heartbeat. */
   down(lasted: boolean): void;
 }
 
 /** What begins anew with each connection. */
-interface Current {
+interface Connection {
   readonly link: Link;
   readonly preferred: boolean;
   expires: number;
   /** Numbers of the next message, out and in. */
-  writing: number;
-  reading: number;
+  nextOutgoing: number;
+  nextIncoming: number;
   /** What is left to write of a message. */
-  rest: Uint8Array | null;
+  unwritten: Uint8Array | null;
   renewal: Uint8Array | null;
   renewals: number;
   beats: number;
   /** Whether anything was written since the last heartbeat was due. */
-  spoke: boolean;
+  hasWritten: boolean;
 }
 
 /** All between this bank and one other that outlasts a connection: the queue, the numbers of messages, the counters. */
 export class Peer {
-  reason: LinkEnd | null = null;
+  reason: LinkEndReason | null = null;
   /** Messages by number, from `#first` on without a gap. */
   readonly #queue = new Map<number, Uint8Array>();
   readonly #sent = { messages: 0, bytes: 0, framedBytes: 0 };
@@ -56,11 +56,11 @@ export class Peer {
   #first = 0;
   /** No message from this number on was ever written. */
   #written = 0;
-  /** The peer's run, and the number below which its messages were delivered. */
-  #run = '';
+  /** The peer's incarnation, and the number below which its messages were delivered. */
+  #incarnation = '';
   #delivered = 0;
-  #owed: { messages: number; bytes: number; timer: NodeJS.Timeout } | null = null;
-  #current: Current | null = null;
+  #pendingAck: { messages: number; bytes: number; timer: NodeJS.Timeout } | null = null;
+  #current: Connection | null = null;
   #scheduled = false;
 
   constructor(
@@ -75,7 +75,7 @@ export class Peer {
 
   /** Whether a stop has something to wait for. */
   get busy(): boolean {
-    return this.up && (this.#queue.size > 0 || this.#owed !== null);
+    return this.up && (this.#queue.size > 0 || this.#pendingAck !== null);
   }
 
   status(): Omit<PeerStatus, 'address' | 'state'> {
@@ -103,45 +103,45 @@ export class Peer {
    * Takes a link in place of the one that there is. When two banks dial each other at once, both keep the `preferred` one,
    * which the lower index dialled.
    */
-  adopt(link: Link, { run, expires }: Proven, preferred: boolean): void {
+  adopt(link: Link, { incarnation, expires }: VerifiedPeer, preferred: boolean): void {
     const old = this.#current;
-    const current: Current = {
+    const current: Connection = {
       link,
       preferred,
       expires,
-      writing: 0,
-      reading: 0,
-      rest: null,
+      nextOutgoing: 0,
+      nextIncoming: 0,
+      unwritten: null,
       renewal: null,
       renewals: 0,
       beats: 0,
-      spoke: false,
+      hasWritten: false,
     };
-    link.owner = {
-      greeting: (greeting) => this.#renewed(current, greeting),
-      frame: (frame) => this.#take(current, frame),
+    link.handler = {
+      hello: (greeting) => this.#onRenewal(current, greeting),
+      frame: (frame) => this.#onFrame(current, frame),
       drain: () => this.#schedule(setImmediate),
-      ended: (reason) => this.#ended(current, reason),
+      ended: (reason) => this.#onEnded(current, reason),
     };
     if (link.ended) {
       if (!old) this.context.down(false);
       return;
     }
-    if (old?.preferred && !preferred && run === this.#run) {
+    if (old?.preferred && !preferred && incarnation === this.#incarnation) {
       link.end('closed');
       return;
     }
-    const isNewRun = run !== this.#run;
-    if (isNewRun) [this.#run, this.#delivered] = [run, 0];
+    const hasRestarted = incarnation !== this.#incarnation;
+    if (hasRestarted) [this.#incarnation, this.#delivered] = [incarnation, 0];
     this.#current = current;
     old?.link.end('closed');
     this.#schedule(queueMicrotask);
     // A bank that restarted behind a half-open link has forgotten what it was told: its host has to hear of that.
-    if (old && !isNewRun) return;
+    if (old && !hasRestarted) return;
     this.reason = null;
     this.#counts.connects++;
     this.#counts.since = Date.now();
-    this.context.reports.tell({ type: 'up', bank: this.bank, address: link.address });
+    this.context.reporter.emit({ type: 'up', bank: this.bank, address: link.address });
   }
 
   /** Sends this greeting between two messages. */
@@ -150,15 +150,15 @@ export class Peer {
     this.flush();
   }
 
-  beat(): void {
+  heartbeat(): void {
     const current = this.#current;
     if (!current) return;
     current.beats++;
     current.renewals = 0;
     if (Date.now() >= current.expires) current.link.end('expired');
-    current.link.beat();
-    this.flush(!current.spoke);
-    current.spoke = false;
+    current.link.heartbeat();
+    this.flush(!current.hasWritten);
+    current.hasWritten = false;
   }
 
   close(): void {
@@ -178,33 +178,33 @@ export class Peer {
       size += part.length;
     };
     while (size < BATCH_BYTES) {
-      if (current.rest) {
+      if (current.unwritten) {
         const room = BATCH_BYTES - size;
-        put(current.rest.subarray(0, room));
-        current.rest = current.rest.length > room ? current.rest.subarray(room) : null;
-      } else if (this.#owed || (heartbeat && size === 0)) {
+        put(current.unwritten.subarray(0, room));
+        current.unwritten = current.unwritten.length > room ? current.unwritten.subarray(room) : null;
+      } else if (this.#pendingAck || (heartbeat && size === 0)) {
         put(frameHeader('ack', this.#delivered));
-        this.#oweNothing();
+        this.#clearPendingAck();
       } else if (current.renewal) {
         put(current.renewal);
         current.renewal = null;
-      } else if (!this.#begin(current, put)) break;
+      } else if (!this.#beginMessage(current, put)) break;
     }
     this.#sent.framedBytes += size;
-    current.spoke ||= size > 0;
+    current.hasWritten ||= size > 0;
     if (size > 0) current.link.write(Buffer.concat(parts, size));
     if (size >= BATCH_BYTES) this.#schedule(setImmediate);
   }
 
   /** Begins the next message; false if there is none. */
-  #begin(current: Current, put: (part: Uint8Array) => void): boolean {
-    const number = Math.max(current.writing, this.#first);
+  #beginMessage(current: Connection, put: (part: Uint8Array) => void): boolean {
+    const number = Math.max(current.nextOutgoing, this.#first);
     const message = this.#queue.get(number);
     if (!message) return false;
-    if (number !== current.writing) put(frameHeader('next', number));
+    if (number !== current.nextOutgoing) put(frameHeader('next', number));
     put(frameHeader('message', message.length));
-    current.rest = message;
-    current.writing = number + 1;
+    current.unwritten = message;
+    current.nextOutgoing = number + 1;
     if (number >= this.#written) {
       this.#written = number + 1;
       this.#sent.messages++;
@@ -222,10 +222,10 @@ export class Peer {
     });
   }
 
-  #take(current: Current, { kind, value, body }: Frame): void {
+  #onFrame(current: Connection, { kind, value, body }: LinkFrame): void {
     this.#received.framedBytes += frameHeader(kind, value).length + body.length;
-    if (kind === 'message') this.#deliver(current.reading++, body);
-    else if (kind === 'next' && value > current.reading) current.reading = value;
+    if (kind === 'message') this.#deliver(current.nextIncoming++, body);
+    else if (kind === 'next' && value > current.nextIncoming) current.nextIncoming = value;
     else if (kind === 'ack' && value <= this.#written) while (this.#first < value) this.#shift();
     else if (kind !== 'greeting') current.link.end('malformed');
   }
@@ -234,9 +234,12 @@ export class Peer {
     const receive = this.context.receiver();
     if (!receive) return; // and not acknowledged: the next run gets it
     const { maxQueuedMessages, maxQueuedBytes } = this.context.limits;
-    this.#owed ??= { messages: 0, bytes: 0, timer: setTimeout(() => this.flush(), ACK_DELAY_MS) };
-    this.#owed.bytes += body.length;
-    if (++this.#owed.messages >= maxQueuedMessages / 64 || this.#owed.bytes >= maxQueuedBytes / 64)
+    this.#pendingAck ??= { messages: 0, bytes: 0, timer: setTimeout(() => this.flush(), ACK_DELAY_MS) };
+    this.#pendingAck.bytes += body.length;
+    if (
+      ++this.#pendingAck.messages >= maxQueuedMessages / 64 ||
+      this.#pendingAck.bytes >= maxQueuedBytes / 64
+    )
       this.#schedule(queueMicrotask);
     if (number < this.#delivered) return;
     this.#delivered = number + 1;
@@ -245,27 +248,27 @@ export class Peer {
     receive(this.index, body);
   }
 
-  #renewed(current: Current, greeting: Greeting): void {
-    const proven =
-      ++current.renewals > MAX_RENEWALS ? 'malformed' : this.context.prove(greeting, current.link);
-    if (typeof proven === 'string') current.link.end(proven);
-    else current.expires = proven.expires;
+  #onRenewal(current: Connection, greeting: Hello): void {
+    const verified =
+      ++current.renewals > MAX_RENEWALS ? 'malformed' : this.context.verify(greeting, current.link);
+    if (typeof verified === 'string') current.link.end(verified);
+    else current.expires = verified.expires;
   }
 
-  #ended(current: Current, reason: LinkEnd): void {
+  #onEnded(current: Connection, reason: LinkEndReason): void {
     if (current !== this.#current) return;
     this.#current = null;
-    this.#oweNothing();
+    this.#clearPendingAck();
     this.reason = reason;
     this.#counts.since = Date.now();
-    if (reason !== 'closed') this.context.reports.refuse(reason, this.bank, current.link.address);
-    this.context.reports.tell({ type: 'down', bank: this.bank, reason });
+    if (reason !== 'closed') this.context.reporter.refuse(reason, this.bank, current.link.address);
+    this.context.reporter.emit({ type: 'down', bank: this.bank, reason });
     this.context.down(current.beats > 1);
   }
 
-  #oweNothing(): void {
-    clearTimeout(this.#owed?.timer);
-    this.#owed = null;
+  #clearPendingAck(): void {
+    clearTimeout(this.#pendingAck?.timer);
+    this.#pendingAck = null;
   }
 
   #shift(): void {
@@ -275,6 +278,6 @@ export class Peer {
 
   #drop(reason: LinkRefusal): void {
     this.#counts.dropped++;
-    this.context.reports.refuse(reason, this.bank, null);
+    this.context.reporter.refuse(reason, this.bank, null);
   }
 }

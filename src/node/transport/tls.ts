@@ -2,11 +2,11 @@ import { constants } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
 import { connect, createSecureContext, createServer, type TLSSocket } from 'node:tls';
-import type { Caller, OpenCarrier, Pipe } from './carrier.js';
-import { BACKLOG } from './carrier.js';
-import { freshCertificate, rawKey } from './certificate.js';
-import type { LinkOptions, PeerTransport } from './contract.js';
+import { generateCertificate, rawKey } from './certificate.js';
+import type { InboundConnection, OpenProvider, SecureStream } from './connection-provider.js';
+import { BACKLOG } from './connection-provider.js';
 import { linkTransport } from './link-transport.js';
+import type { LinkOptions, PeerTransport } from './types.js';
 
 const ALPN = 'concordat/1';
 
@@ -21,8 +21,8 @@ export function tlsTransport(options: LinkOptions): PeerTransport {
 }
 
 /** TLS 1.3 with a certificate at both ends, and no resumption. */
-export const openTls: OpenCarrier = async (listen, knock) => {
-  const { key, cert, publicKey } = freshCertificate();
+export const openTls: OpenProvider = async (listen, accept) => {
+  const { key, cert, publicKey } = generateCertificate();
   const context = {
     key,
     cert,
@@ -33,29 +33,29 @@ export const openTls: OpenCarrier = async (listen, knock) => {
   // No chain is asked for. The handshake still proves the key, and the link layer admits only keys that the manifest vouches for.
   const terms = { rejectUnauthorized: false, ALPNProtocols: [ALPN] };
   const secureContext = createSecureContext(context);
-  const callers = new Map<string, Caller>();
+  const inbound = new Map<string, InboundConnection>();
   const nameOf = (socket: Socket) => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`;
 
   const server = createServer({ ...context, ...terms, requestCert: true }, (socket) => {
-    const [caller, pipe] = [callers.get(nameOf(socket)), pipeOf(socket)];
-    if (caller && pipe) caller.secured(pipe);
+    const [connection, pipe] = [inbound.get(nameOf(socket)), secureStreamOf(socket)];
+    if (connection && pipe) connection.secured(pipe);
     else socket.destroy();
   });
   server.on('connection', (socket: Socket) => {
     const name = nameOf(socket);
-    const caller = knock({ host: socket.remoteAddress ?? 'unknown', port: socket.remotePort ?? 0 }, () =>
+    const connection = accept({ host: socket.remoteAddress ?? 'unknown', port: socket.remotePort ?? 0 }, () =>
       socket.destroy(),
     );
-    callers.set(name, caller);
+    inbound.set(name, connection);
     socket.on('close', () => {
-      if (callers.get(name) === caller) callers.delete(name);
-      caller.left();
+      if (inbound.get(name) === connection) inbound.delete(name);
+      connection.closed();
     });
   });
   server.on('tlsClientError', (_, socket) => socket.destroy());
   await once(server.listen({ ...listen, backlog: BACKLOG }), 'listening');
   // A connection that could not be accepted, for want of descriptors perhaps; the port stays open.
-  server.on('error', () => knock({ host: 'unknown', port: 0 }, () => {}).left());
+  server.on('error', () => accept({ host: 'unknown', port: 0 }, () => {}).closed());
   const { address: host, port } = server.address() as AddressInfo;
 
   return {
@@ -66,7 +66,7 @@ export const openTls: OpenCarrier = async (listen, knock) => {
       socket.on('error', () => socket.destroy());
       try {
         await once(socket, 'secureConnect', { signal });
-        const pipe = pipeOf(socket);
+        const pipe = secureStreamOf(socket);
         if (!pipe) throw new Error('another protocol, or no Ed25519 key');
         return pipe;
       } catch (error) {
@@ -86,7 +86,7 @@ function provenKey(socket: TLSSocket): Uint8Array | null {
   }
 }
 
-function pipeOf(socket: TLSSocket): Pipe | null {
+function secureStreamOf(socket: TLSSocket): SecureStream | null {
   socket.on('error', () => socket.destroy());
   const key = provenKey(socket);
   if (!key || socket.alpnProtocol !== ALPN) return null;

@@ -1,5 +1,5 @@
-import type { ColumnBatch, DecodedCell } from '../apart.js';
 import type { SourceRow } from '../table/source-row.js';
+import type { ColumnBatch, DecodedCell } from './open.js';
 
 /**
  * A binary file that is open in the decoder process. It needs no closing, because the process exits. Any

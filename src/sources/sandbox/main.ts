@@ -7,11 +7,11 @@
 import { on, once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { ConcordatError } from '../../crypto/encoding/error.js';
-import type { DecoderReply, DecoderTask } from '../apart.js';
 import { MAX_CELLS } from '../readers/csv/parser.js';
 import { importOptional, type SourceError, sourceError, sourceFailed } from '../source-error.js';
 import { SourceFile } from '../source-file.js';
 import { type Decoder, expectAtMost, LimitExceeded } from './decoder.js';
+import type { DecoderReply, DecoderTask } from './open.js';
 
 type Decode = (file: SourceFile, task: DecoderTask) => Promise<Decoder>;
 

@@ -16,7 +16,7 @@ it('a store is verified while it is open, and compacted only when it is closed a
   const net = new Net(fixture);
   for (let epoch = 0; epoch < 3; epoch++) net.start().run();
   const store = await BankStore.open({ directory: cwd, manifest, bank: 'bank-0', log: 'new' });
-  for (const sealed of net.output(0, 'sealed')) await store.keep(sealed);
+  for (const sealed of net.output(0, 'sealed')) await store.appendSeal(sealed);
   await store.advance(net.banks[0]!.next, []);
   const log = (verb: string, ...more: string[]) =>
     concordat(cwd, 'log', verb, '.', '--manifest=manifest.json', '--bank=bank-0', ...more);

@@ -48,7 +48,7 @@ export const signer = [
     edits: [
       {
         file: 'node/signer/envelopes.ts',
-        find: '!equalSecrets(tag, sealed.subarray(0, TAG_LENGTH))',
+        find: '!equalSecrets(tag, sealed.subarray(0, MAC_LENGTH))',
         replace: 'false',
       },
     ],
@@ -74,7 +74,7 @@ export const signer = [
     edits: [
       {
         file: 'node/signer/local-signer.ts',
-        find: 'if (!equalBytes(life, this.#life)) return;',
+        find: 'if (!equalBytes(incarnation, this.#incarnation)) return;',
         replace: '',
       },
     ],
@@ -114,7 +114,7 @@ export const signer = [
     campaign: 'signer',
     settings: { attack: 'old or wiped files' },
     edits: [
-      { file: 'node/signer/record.ts', find: 'decode(u53, anchor.found) > this.count', replace: 'false' },
+      { file: 'node/signer/record.ts', find: 'decode(u53, anchor.initial) > this.count', replace: 'false' },
     ],
     rings: /^rollback:/,
   },
@@ -160,7 +160,11 @@ export const signer = [
     campaign: 'signer',
     settings: { attack: 'a second signer' },
     edits: [
-      { file: 'node/signer/local-signer.ts', find: 'this.#testify(from, stamp.life)', replace: 'void 0' },
+      {
+        file: 'node/signer/local-signer.ts',
+        find: 'this.#reportSeen(from, stamp.incarnation)',
+        replace: 'void 0',
+      },
     ],
     rings: /^twin:/,
   },

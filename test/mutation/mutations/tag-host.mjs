@@ -6,7 +6,7 @@ export const tagHost = [
     breaks: 'a restart refills budgets',
     campaign: 'tag-host',
     settings: { attack: 'a power' },
-    edits: [{ file: 'node/oprf/serving.ts', find: 'this.#saved.counts = effect.counts;', replace: '' }],
+    edits: [{ file: 'node/oprf/server-host.ts', find: 'this.#saved.counts = effect.counts;', replace: '' }],
     rings: /^budget:/,
   },
   {
@@ -17,17 +17,17 @@ export const tagHost = [
     settings: { attack: 'a day on which' },
     edits: [
       {
-        file: 'node/oprf/serving.ts',
-        find: 'this.#server?.advance(this.context.now());\n      return this.#carryOut',
-        replace: 'return this.#carryOut',
+        file: 'node/oprf/server-host.ts',
+        find: 'this.#server?.advance(this.context.now());\n      return this.#perform',
+        replace: 'return this.#perform',
       },
       {
-        file: 'node/oprf/serving.ts',
+        file: 'node/oprf/server-host.ts',
         find: 'this.#server?.advance(this.context.now());\n    return this.#server?.usage()',
         replace: 'return this.#server?.usage()',
       },
       {
-        file: 'node/oprf/serving.ts',
+        file: 'node/oprf/server-host.ts',
         find: 'this.#saved.reached = Math.max(epoch, this.#saved.reached);',
         replace:
           'this.#saved.reached = Math.max(epoch, this.#saved.reached); this.#server?.advance(this.context.now());',
@@ -43,7 +43,7 @@ export const tagHost = [
     settings: { attack: 'seals renew' },
     edits: [
       {
-        file: 'node/oprf/serving.ts',
+        file: 'node/oprf/server-host.ts',
         find: 'this.#saved.reached = Math.max(epoch, this.#saved.reached);',
         replace:
           'this.#saved.reached = Math.max(epoch, this.#saved.reached); this.#server?.advance(this.#server.renewsAt);',
@@ -57,7 +57,7 @@ export const tagHost = [
     breaks: 'a liar holds a bank up tag by tag',
     campaign: 'tag-host',
     settings: { attack: 'a liar that grants' },
-    edits: [{ file: 'node/oprf/buying.ts', find: '!effect.isPartial', replace: 'true' }],
+    edits: [{ file: 'node/oprf/client-host.ts', find: '!effect.isPartial', replace: 'true' }],
     rings: /^termination:/,
   },
   {
@@ -68,7 +68,7 @@ export const tagHost = [
     settings: { attack: 'a power' },
     edits: [
       {
-        file: 'node/oprf/serving.ts',
+        file: 'node/oprf/server-host.ts',
         find: 'effect.counts;\n        await this.#save();',
         replace: 'effect.counts; this.#save().catch(() => {});',
       },
@@ -81,7 +81,9 @@ export const tagHost = [
     breaks: 'deleting a file refills all',
     campaign: 'tag-host',
     settings: { attack: 'lost counts' },
-    edits: [{ file: 'node/oprf/serving.ts', find: 'hasServed || !isFirstShare', replace: '!isFirstShare' }],
+    edits: [
+      { file: 'node/oprf/server-host.ts', find: 'hasServed || !isFirstShare', replace: '!isFirstShare' },
+    ],
     rings: /^budget:/,
   },
   {
@@ -90,7 +92,7 @@ export const tagHost = [
     breaks: 'a succession refills all',
     campaign: 'tag-host',
     settings: { attack: 'a succession' },
-    edits: [{ file: 'node/oprf/serving.ts', find: 'hasServed || !isFirstShare', replace: 'hasServed' }],
+    edits: [{ file: 'node/oprf/server-host.ts', find: 'hasServed || !isFirstShare', replace: 'hasServed' }],
     rings: /^budget:/,
   },
   {
@@ -99,7 +101,7 @@ export const tagHost = [
     breaks: 'a backup refills the allowance',
     campaign: 'tag-host',
     settings: { attack: 'lost counts' },
-    edits: [{ file: 'node/oprf/serving.ts', find: 'found.reached < epoch', replace: 'false' }],
+    edits: [{ file: 'node/oprf/server-host.ts', find: 'found.reached < epoch', replace: 'false' }],
     rings: /^budget:/,
   },
   {
@@ -108,7 +110,7 @@ export const tagHost = [
     breaks: 'a restored folder refills all',
     campaign: 'tag-host',
     settings: { attack: 'a bank that' },
-    edits: [{ file: 'node/oprf/serving.ts', find: 'forgotten && !this.#isForgotten', replace: 'false' }],
+    edits: [{ file: 'node/oprf/server-host.ts', find: 'forgotten && !this.#hasAmnesia', replace: 'false' }],
     rings: /^budget:/,
   },
   {
@@ -117,7 +119,9 @@ export const tagHost = [
     breaks: 'a restored folder refills all',
     campaign: 'tag-host',
     settings: { attack: 'a bank that' },
-    edits: [{ file: 'node/oprf/serving.ts', find: 'if (bank.forgotten) this', replace: 'if (false) this' }],
+    edits: [
+      { file: 'node/oprf/server-host.ts', find: 'if (bank.forgotten) this', replace: 'if (false) this' },
+    ],
     rings: /^budget:/,
   },
   {
@@ -126,7 +130,7 @@ export const tagHost = [
     breaks: 'a change back and forth refills all',
     campaign: 'tag-host',
     settings: { attack: 'a succession' },
-    edits: [{ file: 'node/oprf/serving.ts', find: 'found.version > version', replace: 'false' }],
+    edits: [{ file: 'node/oprf/server-host.ts', find: 'found.version > version', replace: 'false' }],
     rings: /^budget:/,
   },
   {
@@ -137,7 +141,7 @@ export const tagHost = [
     settings: { attack: 'a succession' },
     edits: [
       {
-        file: 'node/oprf/tag-host.ts',
+        file: 'node/oprf/host.ts',
         find: "join(directory, 'lock')",
         replace: "join(this.node.directory, 'tags-lock')",
       },
@@ -150,7 +154,7 @@ export const tagHost = [
     breaks: 'a backup refills a signer',
     campaign: 'tag-host',
     settings: { attack: 'a signer' },
-    edits: [{ file: 'node/host/node.ts', find: 'this.#tags?.granted ?? 0', replace: '0' }],
+    edits: [{ file: 'node/host/node.ts', find: 'this.#oprf?.granted ?? 0', replace: '0' }],
     rings: /^budget:/,
   },
   {
@@ -159,7 +163,7 @@ export const tagHost = [
     breaks: 'a kill costs budget',
     campaign: 'tag-host',
     settings: { attack: 'a kill' },
-    edits: [{ file: 'node/oprf/buying.ts', find: 'await this.file.note(effect);', replace: ';' }],
+    edits: [{ file: 'node/oprf/client-host.ts', find: 'await this.file.record(effect);', replace: ';' }],
     rings: /^waste:/,
   },
   {
@@ -170,8 +174,8 @@ export const tagHost = [
     settings: { attack: 'a kill' },
     edits: [
       {
-        file: 'node/oprf/tag-host.ts',
-        find: '!equalBytes(book.schema.digest, this.node.manifest.schema.digest)',
+        file: 'node/oprf/host.ts',
+        find: '!equalBytes(dataset.schema.digest, this.node.manifest.schema.digest)',
         replace: 'false',
       },
     ],
@@ -183,7 +187,7 @@ export const tagHost = [
     breaks: 'an empty export costs all tags',
     campaign: 'tag-host',
     settings: { attack: 'the cache' },
-    edits: [{ file: 'node/oprf/witness-file.ts', find: 'isUsual ? 3 : 6', replace: '3' }],
+    edits: [{ file: 'node/oprf/element-file.ts', find: 'isUsual ? 3 : 6', replace: '3' }],
     rings: /^waste:/,
   },
   {
@@ -194,8 +198,8 @@ export const tagHost = [
     settings: { attack: 'the cache' },
     edits: [
       {
-        file: 'node/oprf/witness-file.ts',
-        find: 'cache.prune(book, Math.ceil(this.largest / 2));',
+        file: 'node/oprf/element-file.ts',
+        find: 'cache.prune(dataset, Math.ceil(this.largest / 2));',
         replace: '',
       },
     ],
@@ -209,7 +213,7 @@ export const tagHost = [
     settings: { attack: 'the cache' },
     edits: [
       {
-        file: 'node/oprf/witness-file.ts',
+        file: 'node/oprf/element-file.ts',
         find: 'file.size > ROW_BYTES * (this.cache.size + SLACK)',
         replace: 'false',
       },
@@ -222,7 +226,9 @@ export const tagHost = [
     breaks: 'the operator looks for the wrong fault',
     campaign: 'tag-host',
     settings: { attack: 'a book' },
-    edits: [{ file: 'node/oprf/buying.ts', find: 'silent.length <= faults', replace: 'silent.length >= 0' }],
+    edits: [
+      { file: 'node/oprf/client-host.ts', find: 'silent.length <= faults', replace: 'silent.length >= 0' },
+    ],
     rings: /^silence:/,
   },
   {
@@ -231,7 +237,9 @@ export const tagHost = [
     breaks: 'one silent bank hides a wait',
     campaign: 'tag-host',
     settings: { attack: 'a book' },
-    edits: [{ file: 'node/oprf/buying.ts', find: 'silent.length <= faults', replace: 'silent.length === 0' }],
+    edits: [
+      { file: 'node/oprf/client-host.ts', find: 'silent.length <= faults', replace: 'silent.length === 0' },
+    ],
     rings: /^silence:/,
   },
   {
@@ -240,7 +248,7 @@ export const tagHost = [
     breaks: 'one liar fills its memory',
     campaign: 'tag-host',
     settings: { attack: 'a flood' },
-    edits: [{ file: 'node/oprf/tag-host.ts', find: '>= MAX_TAG_MESSAGES', replace: '< 0' }],
+    edits: [{ file: 'node/oprf/host.ts', find: '>= MAX_QUEUED_OPRF_MESSAGES', replace: '< 0' }],
     rings: /^memory:/,
   },
   {
@@ -249,7 +257,7 @@ export const tagHost = [
     breaks: 'one liar fills its memory',
     campaign: 'tag-host',
     settings: { attack: 'a flood' },
-    edits: [{ file: 'node/oprf/tag-host.ts', find: '> MAX_OPRF_MESSAGE)', replace: '< 0)' }],
+    edits: [{ file: 'node/oprf/host.ts', find: '> MAX_OPRF_MESSAGE)', replace: '< 0)' }],
     rings: /^memory:/,
   },
   {
@@ -260,7 +268,7 @@ export const tagHost = [
     settings: { attack: 'a flood' },
     edits: [
       {
-        file: 'node/oprf/turns.ts',
+        file: 'node/oprf/round-robin-queue.ts',
         find: 'this.#queues.delete(bank);',
         replace: 'if (queue.length === 1) this.#queues.delete(bank);',
       },

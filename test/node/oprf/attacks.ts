@@ -6,17 +6,17 @@ import { decodeScalar } from '../../../src/crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { KeylessNode } from '../../../src/node/host/keyless-node.js';
 import { Node } from '../../../src/node/host/node.js';
-import { MAX_TAG_MESSAGES, TagHost } from '../../../src/node/oprf/tag-host.js';
-import { piecesOf, WitnessFile } from '../../../src/node/oprf/witness-file.js';
+import { RemoteSignerNode } from '../../../src/node/host/remote-signer-node.js';
+import { OprfElementFile, split32 } from '../../../src/node/oprf/element-file.js';
+import { MAX_QUEUED_OPRF_MESSAGES, OprfHost } from '../../../src/node/oprf/host.js';
 import { StragglerTimeout } from '../../../src/node/service/start-barrier.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { endOf } from '../signer/world.js';
 import { systemError } from '../storage/disk.js';
-import { book, FOUNDED, found, PERIOD, Rig, suite } from './rig.js';
+import { book, FOUNDED, found, PERIOD, Rig, suite } from './harness.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {
   if (!isDeepStrictEqual(actual, expected))
@@ -39,7 +39,7 @@ function openNodes(rig: Rig): Promise<Node[]> {
 export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
   async 'a power cut refills nothing, and a full disk lets no answer out'(rig) {
     await rig.openAll();
-    same(await rig.buy(book(3)), { end: 'done', bought: 6 }, 'service: no tags');
+    same(await rig.buy(book(3)), { end: 'done', obtained: 6 }, 'service: no tags');
     await rig.open(1, { share: null });
     same(rig.hosts[1]!.granted, 7, 'service: without its share a signer would take its counts for old');
     await rig.open(1);
@@ -49,7 +49,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     rig.disks[1]!.fault = (operation) => {
       if (operation === 'fsync') throw systemError('ENOSPC');
     };
-    same((await rig.buy(book(3, 1n)))?.bought, 3, 'service: more than the changes were bought');
+    same((await rig.buy(book(3, 1n)))?.obtained, 3, 'service: more than the changes were bought');
     same(
       [senders.has(1), rig.failures.length],
       [false, 1],
@@ -91,7 +91,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     await rig.buy(book(7, 1n), 100);
     same(await rig.left(), 0, 'budget: a seal renewed it');
     await rig.pass(PERIOD + 5000);
-    same((await rig.hosts[0]!.standing()).kept, 21, 'termination: the clock renewed nothing');
+    same((await rig.hosts[0]!.status()).cached, 21, 'termination: the clock renewed nothing');
   },
 
   async 'a bank with amnesia takes its counts for lost'(rig) {
@@ -112,19 +112,19 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     await rig.enter(1);
     await rig.pass(PERIOD);
     [rig.consortium, rig.store] = [found(FOUNDED), 'second'];
-    const twin = new TagHost(rig.machine(1), rig.banks[1]!, () => {});
+    const twin = new OprfHost(rig.machine(1), rig.banks[1]!, () => {});
     same(await endOf(twin.open()), 'LOG_LOCKED', 'budget: two servers grant it side by side');
     await rig.remove(2, COUNTS);
-    same(await endOf(rig.open(2)), 'TAGS_UNFIT', 'budget: it guesses whether it has had counts');
+    same(await endOf(rig.open(2)), 'OPRF_MISCONFIGURED', 'budget: it guesses whether it has had counts');
     await rig.open(2, { isFirstShare: false });
     await rig.openAll();
-    same([await rig.left(), (await rig.buy(book(7)))?.bought], [15, 0], 'budget: a refresh refilled it');
+    same([await rig.left(), (await rig.buy(book(7)))?.obtained], [15, 0], 'budget: a refresh refilled it');
     same(rig.told(2, 'counts-lost').length, 1, 'budget: a successor without counts began anew');
     [rig.consortium, rig.store] = [found(rig.consortium, true), 'third'];
     await rig.openAll();
     same(rig.told(0, 'cache-dropped')[0]?.reason, 'other-key', 'tags: a new key is not told from damage');
     same(
-      [(await rig.buy(book(7)))?.bought, (await rig.hosts[2]!.standing()).countsLost],
+      [(await rig.buy(book(7)))?.obtained, (await rig.hosts[2]!.status()).countsLost],
       [14, false],
       'tags: not voided',
     );
@@ -138,7 +138,11 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     same([await rig.buy(book(3), 100), await rig.left()], [null, 13], 'service: nothing was paid');
     rig.passes = () => true;
     await rig.openAll();
-    same([(await rig.buy(book(4)))?.bought, await rig.left()], [8, 10], 'waste: a batch was paid for twice');
+    same(
+      [(await rig.buy(book(4)))?.obtained, await rig.left()],
+      [8, 10],
+      'waste: a batch was paid for twice',
+    );
     rig.damage(0, WITNESSES);
     await rig.open(0);
     same(
@@ -146,12 +150,12 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
       [{ type: 'cache-dropped', reason: 'damaged', kept: 6 }],
       'silence: damage was not told',
     );
-    same((await rig.buy(book(4)))?.bought, 2, 'waste: sound tags were bought again');
+    same((await rig.buy(book(4)))?.obtained, 2, 'waste: sound tags were bought again');
     const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;
     const other = defineSchema({ name: 'y', version: 1, absence: 'abstain', key: ['k'], fields });
     same(
       await endOf(rig.buy(Dataset.fromRecords(other, [[1n, 1n]]))),
-      'TAGS_UNFIT',
+      'OPRF_MISCONFIGURED',
       'waste: it bought for another schema',
     );
   },
@@ -159,7 +163,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
   async 'a book waits for a quorum, and says so where servers refuse'(rig) {
     await rig.openAll();
     rig.passes = (_, to) => to < 2;
-    const waiting = rig.hosts[0]!.buy(book(1));
+    const waiting = rig.hosts[0]!.evaluate(book(1));
     same(await rig.within(waiting, 10_000), null, 'inclusion: it gave up while no quorum was there');
     same(rig.told(0, 'waiting'), [], 'silence: it takes silence for a refusal');
     same(
@@ -170,7 +174,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     await rig.remove(1, COUNTS);
     await rig.open(1);
     rig.passes = (_, to) => to < 3;
-    const second = rig.hosts[0]!.buy(book(2));
+    const second = rig.hosts[0]!.evaluate(book(2));
     await rig.pass(20_000);
     same(
       rig.told(0, 'waiting'),
@@ -179,20 +183,20 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     );
     same((await waiting).end, 'superseded', 'termination: the first book still waits');
     rig.passes = () => true;
-    same(await rig.within(second), { end: 'done', bought: 4 }, 'termination: it has stopped asking');
+    same(await rig.within(second), { end: 'done', obtained: 4 }, 'termination: it has stopped asking');
   },
 
   async 'a liar that grants one more tag each time buys no time'(rig) {
     await rig.openAll();
     await rig.remove(1, COUNTS);
     await rig.open(1);
-    const { manifest, secrets, transport, tags } = rig.machine(3);
+    const { manifest, secrets, transport, oprf } = rig.machine(3);
     let granted = 0;
     transport.start((from, bytes) => {
       const request = openOprfMessage(manifest, suite.identity, bytes);
       if (request?.type !== 'request') return;
       const part = request.blinded.subarray(0, 32 * ++granted);
-      const evaluation = blindEvaluate(nobleRistretto, decodeScalar(tags.share!), part);
+      const evaluation = blindEvaluate(nobleRistretto, decodeScalar(oprf.share!), part);
       const answer = signOprfMessage(
         { manifest, secrets, identity: suite.identity },
         { ...request, ...evaluation, type: 'answer', batch: batchId(request.blinded), left: 1 },
@@ -201,54 +205,54 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     });
     await rig.buy(book(9), 12_000);
     same(rig.told(0, 'waiting').length > 0, true, 'termination: a liar holds it up tag by tag');
-    same((await rig.hosts[0]!.standing()).kept > 1, true, 'waste: what the liar granted is not kept');
+    same((await rig.hosts[0]!.status()).cached > 1, true, 'waste: what the liar granted is not kept');
   },
 
   async 'a flood is bounded, and holds no other bank up'(rig) {
     await rig.open(0);
     const flood = (from: number, length: number) => rig.hosts[0]!.receive(from, Buffer.alloc(length));
     flood(3, 1 << 15);
-    for (let i = 0; i <= MAX_TAG_MESSAGES; i++) flood(3, 1);
+    for (let i = 0; i <= MAX_QUEUED_OPRF_MESSAGES; i++) flood(3, 1);
     flood(2, 1);
-    await rig.hosts[0]!.work.settled();
+    await rig.hosts[0]!.tracker.settled();
     const refused = rig.told(0, 'refused');
     same(
       refused.slice(0, 2).map(({ code }) => code),
-      ['TAGS_TOO_LONG', 'TAGS_INBOX_FULL'],
+      ['OPRF_TOO_LONG', 'OPRF_INBOX_FULL'],
       'memory: a flood is kept',
     );
     same(refused[3]!.from, 2, 'service: a bank waits for the flood of another');
   },
 
   async 'the cache is bounded, and outlives an empty export'(rig) {
-    const { fileSystem: fs, tags: options, manifest, secrets } = rig.machine(0);
+    const { fileSystem: fs, oprf: options, manifest, secrets } = rig.machine(0);
     const party = { manifest, secrets, bank: 0, identity: suite.identity };
     const opened = async () => {
-      const file = new WitnessFile({ fs, options, party, name: 'a', tell: () => {} });
+      const file = new OprfElementFile({ fs, options, party, name: 'a', emit: () => {} });
       return file.open().then(() => file);
     };
     for (let day = 0; day < 8; day++) {
       const [today, file] = [book(400, BigInt(day)), await opened()];
       await file.add(
-        piecesOf(file.cache.missing(today).digests).map((digest) => ({
+        split32(file.cache.missing(today).digests).map((digest) => ({
           digest,
           oprfElement: digest,
           tag: digest,
         })),
       );
-      await file.take(book(0));
+      await file.withOutputs(book(0));
       same(file.cache.missing(today).total, 0, 'waste: an empty export cost the tags of the book');
-      await file.take(today);
+      await file.withOutputs(today);
     }
     const file = await opened();
     same(file.cache.size <= 3 * 400 + 1024, true, 'memory: old tags stay for ever');
-    for (let i = 0; i < 40; i++) await file.note({ type: 'begun', inputs: new Uint8Array(1 << 15) });
+    for (let i = 0; i < 40; i++) await file.record({ type: 'begun', inputs: new Uint8Array(1 << 15) });
     same(fs.content(WITNESSES).length < 1 << 20, true, 'memory: the file grows without a tag');
   },
 
   async 'a day on which all banks exceed their budget delays the epoch, and no more'(rig) {
-    const bare = { ...rig.machine(0), tags: undefined };
-    same(await endOf(Node.open(bare)), 'TAGS_UNFIT', 'service: it starts without tags');
+    const bare = { ...rig.machine(0), oprf: undefined };
+    same(await endOf(Node.open(bare)), 'OPRF_MISCONFIGURED', 'service: it starts without tags');
     const nodes = await openNodes(rig);
     const sealing = Promise.all(nodes.map((node) => node.reconcile(book(17))));
     same(await rig.within(sealing, 2 * PERIOD - 1), null, 'budget: an epoch began without all tags');
@@ -265,7 +269,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
       ALL.map(() => [ALL, 17]),
       'termination: the chain has halted',
     );
-    same((await nodes[1]!.tags!.standing()).meters[0]!.total, 35, 'waste: waiting cost evaluations');
+    same((await nodes[1]!.oprf!.status()).usage[0]!.total, 35, 'waste: waiting cost evaluations');
   },
 
   async 'one short bank serves the others, follows their seal, and joins later'(rig) {
@@ -294,21 +298,21 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
       const machine = rig.machine(bank, { onEvent: () => {} });
       const signer = await LocalSigner.open({ ...machine, record, anchor: 'anchor' });
       rig.working.push(signer);
-      return KeylessNode.open({ ...machine, signer, onTags: (event) => rig.events[bank]!.push(event) });
+      return RemoteSignerNode.open({ ...machine, signer, onOprf: (event) => rig.events[bank]!.push(event) });
     };
     const hosts = await Promise.all(ALL.map((bank) => open(bank)));
     await rig.within(Promise.all(hosts.map((host) => host.reconcile(book(0)))));
-    const [tags, old, key] = [hosts[0]!.tags!, rig.disks[1]!.content(COUNTS), new Uint8Array(32)];
-    const transcript = await rig.within(tags.transcript(key));
+    const [oprf, old, key] = [hosts[0]!.oprf!, rig.disks[1]!.content(COUNTS), new Uint8Array(32)];
+    const transcript = await rig.within(oprf.transcript(key));
     same(verifyOprfTranscript(FOUNDED.manifest, transcript!).input, key, 'service: no transcript');
-    const buying = tags.buy(book(11));
+    const buying = oprf.evaluate(book(11));
     await rig.within(buying);
     same(rig.told(0, 'waiting').at(-1)?.lacking, 3, 'budget: a host got more');
     same(rig.told(0, 'progress').at(-1)?.done, 19, 'silence: the host hears of no progress');
-    await rig.within(Promise.all([tags.buy(book(0)), buying]));
+    await rig.within(Promise.all([oprf.evaluate(book(0)), buying]));
     same(
-      await endOf(rig.within(tags.transcript(key.with(0, 1)))),
-      'TAGS_UNAVAILABLE',
+      await endOf(rig.within(oprf.transcript(key.with(0, 1)))),
+      'OPRF_UNAVAILABLE',
       'budget: a transcript is free',
     );
     // A clean stop takes the log into the next epoch, ahead of the record.

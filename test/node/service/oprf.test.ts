@@ -9,9 +9,9 @@ import { metricsText } from '../../../src/node/operator/metrics.js';
 import { OprfStatusTracker } from '../../../src/node/operator/oprf-status.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { faultsOf, oprfSection } from '../../../src/node/operator/view.js';
-import type { NodeTags } from '../../../src/node/oprf/contract.js';
+import { OprfHost } from '../../../src/node/oprf/host.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
-import { TagHost } from '../../../src/node/oprf/tag-host.js';
+import type { NodeOprf } from '../../../src/node/oprf/types.js';
 import { inspectNode } from '../../../src/node/service/inspect.js';
 import { Session } from '../../../src/node/service/session.js';
 import { StartBarrier, StragglerTimeout } from '../../../src/node/service/start-barrier.js';
@@ -96,10 +96,10 @@ describe('nodes under the private profile', () => {
     const decided = until(() => new Set(waits.contexts).size >= 3).then(() =>
       waits.results.some(({ value }) => value),
     );
-    const { buy } = TagHost.prototype;
-    vi.spyOn(TagHost.prototype, 'buy').mockImplementation(async function (this: TagHost, book) {
-      await (book.size > 1 ? decided : known);
-      return buy.call(this, book);
+    const { evaluate } = OprfHost.prototype;
+    vi.spyOn(OprfHost.prototype, 'evaluate').mockImplementation(async function (this: OprfHost, dataset) {
+      await (dataset.size > 1 ? decided : known);
+      return evaluate.call(this, dataset);
     });
     world.request(BANKS);
     expect(await decided).toBe(false);
@@ -272,13 +272,13 @@ describe('nodes under the private profile', () => {
   });
 
   it('spend nothing on later exports ahead of an epoch, unless configured to', async () => {
-    const buy = vi.fn(() => new Promise(() => {}));
-    const tags = { buy, standing: async () => ({ isFirst: false, meters: [] }) } as unknown as NodeTags;
+    const evaluate = vi.fn(() => new Promise(() => {}));
+    const oprf = { evaluate, status: async () => ({ isFirst: false, usage: [] }) } as unknown as NodeOprf;
     const read = async () => ({ dataset: Dataset.fromRecords(manifest.schema, []), isCurrent: () => true });
     for (const [times, each] of [tracker(), tracker('always')].entries()) {
-      await each.poll(tags);
-      await each.prefetch(tags, 1, read);
-      expect(buy).toHaveBeenCalledTimes(times);
+      await each.poll(oprf);
+      await each.prefetch(oprf, 1, read);
+      expect(evaluate).toHaveBeenCalledTimes(times);
     }
   });
 
@@ -323,13 +323,13 @@ describe('entering an epoch under the private profile', () => {
       schedule: { due: () => at.due },
       wake() {},
     } as unknown as SessionDependencies);
-    const buy = vi.fn(async () => ({ end: 'done' }));
-    const standing = async () => ({
+    const evaluate = vi.fn(async () => ({ end: 'done' }));
+    const status = async () => ({
       ...at,
-      meters: [0, 1e6, 0, at.granted].map((total) => ({ total, used: 0 })),
+      usage: [0, 1e6, 0, at.granted].map((total) => ({ total, used: 0 })),
     });
     const connected = {
-      tags: { buy, standing },
+      oprf: { evaluate, status },
       status: async () => ({}),
       linked: () => [1, 2, 3],
       announce() {},
@@ -347,7 +347,7 @@ describe('entering an epoch under the private profile', () => {
       for (let turn = 0; turn < 2; turn++) await session.tick(connected as unknown as ConnectedBank, true);
       return session.barrier.statuses.get(0)!.stage;
     };
-    return { at, session, buy, stageAt };
+    return { at, session, evaluate, stageAt };
   }
 
   it('waits for what a bank was granted since the last seal, and not for what it says', async () => {
@@ -374,9 +374,9 @@ describe('entering an epoch under the private profile', () => {
   });
 
   it('restarts evaluation for changed records, but never for the schedule', async () => {
-    const { at, buy, stageAt } = approach();
+    const { at, evaluate, stageAt } = approach();
     let end = (): void => {};
-    buy.mockImplementation(
+    evaluate.mockImplementation(
       () =>
         new Promise((resolve) => {
           end = () => resolve({ end: 'done' });
@@ -384,13 +384,13 @@ describe('entering an epoch under the private profile', () => {
     );
     /** Changes the records without any sign, as a database does. */
     const change = (value: string) => utimesSync(world.write('data.csv', `k,v\n1,${value}\n`), 1, 1);
-    const later = async () => [await stageAt(at.due++), buy.mock.calls.length];
+    const later = async () => [await stageAt(at.due++), evaluate.mock.calls.length];
     change('x');
     await later();
     change('y');
     expect(await later()).toEqual(['evaluating', 1]);
     end();
-    expect([await stageAt(at.now), buy.mock.calls.length]).toEqual(['evaluating', 2]);
+    expect([await stageAt(at.now), evaluate.mock.calls.length]).toEqual(['evaluating', 2]);
     end();
     expect(await later()).toEqual(['ready', 2]);
   });

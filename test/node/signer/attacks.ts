@@ -137,7 +137,7 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
     const [signer, since] = [world.signers[VICTIM]!, world.carried.length];
     await world.run(50);
     for (const { from, bytes } of heard) signer.deliver(from, bytes);
-    ok(!signer.confirmed, 'forgery: answers to an earlier life confirmed this one');
+    ok(!signer.confirmed, 'forgery: answers to an earlier incarnation confirmed this one');
     const answer = world.carried
       .slice(since)
       .find(({ from, envelope }) => from === OTHER && envelope.type === 'seen')!;
@@ -148,9 +148,13 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
     same(world.carried.length, before, 'forgery: it answered its own words');
     same(world.said(VICTIM, since), [], 'rollback: it spoke before it was confirmed');
     ok(world.notices[VICTIM]!.some(({ type }) => type === 'forged'));
-    const { life } = answer.envelope as { life: Uint8Array };
+    const { incarnation } = answer.envelope as { incarnation: Uint8Array };
     const zeros = new Uint8Array(16);
-    world.accomplice(FIRST, VICTIM, { type: 'seen', life, stamp: { count: 1e9, life: zeros, tag: zeros } });
+    world.accomplice(FIRST, VICTIM, {
+      type: 'seen',
+      incarnation,
+      stamp: { count: 1e9, incarnation: zeros, mac: zeros },
+    });
     same(world.failures[VICTIM], undefined, 'slander: a stamp that a liar made up stopped it');
     world.passes = ({ from }) => from !== FIRST;
     await world.run(1100);
@@ -191,7 +195,7 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
     world.copy('backup-anchor', ANCHOR);
     for (const bank of [FIRST, SECOND, OTHER]) await world.open(bank);
     const since = world.carried.length;
-    for (let life = 0; life < 4; life++) await world.open(VICTIM);
+    for (let incarnation = 0; incarnation < 4; incarnation++) await world.open(VICTIM);
     const run = endOf(world.hosts[VICTIM]!.reconcile(sampleDataset({ 9: 1 })));
     await world.run(100);
     same(world.failures[VICTIM], 'SIGNER_ROLLED_BACK peer', 'rollback: other banks did not stop it');
@@ -266,11 +270,11 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
     );
     await world.openAll({ services: [epochService({ successors: [agreed!] })] });
     same(
-      await endOf(world.hosts[0]!.succeed(own!, 1)),
+      await endOf(world.hosts[0]!.signReconfiguration(own!, 1)),
       'SIGNER_REFUSED',
       'authority: the host chose a successor',
     );
-    same((await world.hosts[0]!.succeed(agreed!, 1)).bank, 0);
+    same((await world.hosts[0]!.signReconfiguration(agreed!, 1)).bank, 0);
   },
 
   async 'a co-signature for another consortium'() {

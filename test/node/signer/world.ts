@@ -3,9 +3,9 @@ import { setImmediate, setTimeout } from 'node:timers/promises';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { decodeFrame, encodeFrame } from '../../../src/node/host/channels.js';
-import { KeylessNode } from '../../../src/node/host/keyless-node.js';
+import { RemoteSignerNode } from '../../../src/node/host/remote-signer-node.js';
 import type { Signer } from '../../../src/node/host/signer.js';
-import { type Envelope, Envelopes, envelopeCodec } from '../../../src/node/signer/envelopes.js';
+import { type Envelope, EnvelopeAuthenticator, envelopeCodec } from '../../../src/node/signer/envelopes.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import type { SignerNotice, SignerOptions } from '../../../src/node/signer/options.js';
 import { type FileSystem, nodeFileSystem } from '../../../src/node/storage/file-system.js';
@@ -37,7 +37,7 @@ export const endOf = (promise: Promise<unknown>): Promise<string> => promise.the
 export class World {
   readonly folder = new Folder();
   readonly signers: LocalSigner[] = [];
-  readonly hosts: KeylessNode[] = [];
+  readonly hosts: RemoteSignerNode[] = [];
   readonly carried: Carried[] = [];
   readonly notices: SignerNotice[][] = [[], [], [], []];
   readonly outputs: Output[][] = [[], [], [], []];
@@ -106,7 +106,7 @@ export class World {
     const start = (receive: (from: number, bytes: Uint8Array) => void): void => {
       this.#receivers[from] = (sender, bytes) => receive(sender, encodeFrame('signer', bytes));
     };
-    this.hosts[from] = await KeylessNode.open({
+    this.hosts[from] = await RemoteSignerNode.open({
       manifest: this.fixture.manifest,
       signer,
       transport: { start, send, stop: () => {} },
@@ -165,7 +165,7 @@ export class World {
 
   /** An accomplice of the host, with all its own keys, says something. */
   accomplice(from: number, to: number, what: Envelope | { readonly message: Message }): void {
-    const envelopes = new Envelopes(this.fixture.manifest, from, this.fixture.secrets[from]!);
+    const envelopes = new EnvelopeAuthenticator(this.fixture.manifest, from, this.fixture.secrets[from]!);
     const stamp = envelopes.stamp(0, new Uint8Array(16));
     const envelope: Envelope =
       'type' in what

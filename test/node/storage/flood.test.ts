@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../../src/node/host/channels.js';
-import { MAX_WAITING, MESSAGE_COST } from '../../../src/node/host/inbox.js';
+import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../../../src/node/host/inbox.js';
 import { Node } from '../../../src/node/host/node.js';
 import type { FileSystem } from '../../../src/node/storage/file-system.js';
 import { BankStore } from '../../../src/node/storage/store.js';
@@ -84,7 +84,7 @@ describe('a node that is flooded', () => {
 
   it('drops what is too much, says so once, and hears that bank again afterwards', async () => {
     const it = await host();
-    const flood = MAX_WAITING / MESSAGE_COST + 7000;
+    const flood = MAX_QUEUED_BYTES / MESSAGE_COST + 7000;
     for (let i = 0; i < flood; i++) it.deliver(1, new Uint8Array(0));
     const full = (): Output[] =>
       it.outputs.filter((output) => output.type === 'refused' && output.code === 'NODE_INBOX_FULL');
@@ -103,7 +103,7 @@ describe('a node that is flooded', () => {
     it.outputs.push = () => {
       throw new Error('no more');
     };
-    expect(() => it.deliver(1, new Uint8Array(MAX_WAITING))).not.toThrow();
+    expect(() => it.deliver(1, new Uint8Array(MAX_QUEUED_BYTES))).not.toThrow();
     expect(it.node.failure).toMatchObject({ code: 'NODE_LISTENER_FAILED' });
     await it.node.close();
   });
@@ -118,7 +118,7 @@ describe('a node that is flooded', () => {
       log: 'new',
       fileSystem: disk,
     });
-    await store.keep(sealed);
+    await store.appendSeal(sealed);
     await store.close();
     let [reading, most] = [0, 0];
     const slow: FileSystem = {

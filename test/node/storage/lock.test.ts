@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { Lock } from '../../../src/node/storage/lock.js';
+import { FileLock } from '../../../src/node/storage/lock.js';
 import {
   nodeProcesses,
+  type OperatingSystem,
   type Processes,
   processesOf,
-  type System,
 } from '../../../src/node/storage/processes.js';
 import { Disk, systemError } from './disk.js';
 
@@ -17,7 +17,7 @@ const as = (pid: number, host = 'here'): Processes => ({
 });
 const take = async (disk: Disk, processes: Processes): Promise<string> => {
   try {
-    await Lock.take(disk, PATH, processes);
+    await FileLock.acquire(disk, PATH, processes);
     return 'taken';
   } catch (error) {
     if (isConcordatError(error)) return error.code;
@@ -38,7 +38,7 @@ const text = (content: string): Uint8Array => new TextEncoder().encode(content);
 describe('a lock', () => {
   it('is one process’s until it lets go', async () => {
     const disk = new Disk();
-    const lock = await Lock.take(disk, PATH, as(1));
+    const lock = await FileLock.acquire(disk, PATH, as(1));
     expect(await take(disk, as(2))).toBe('LOG_LOCKED');
     await lock.release();
     expect(await take(disk, as(2))).toBe('taken');
@@ -115,15 +115,15 @@ describe('a lock', () => {
 
   it('of somebody else is left where it is by one that lets go', async () => {
     const disk = new Disk();
-    const first = await Lock.take(disk, PATH, as(1));
+    const first = await FileLock.acquire(disk, PATH, as(1));
     await disk.remove(PATH); // by an operator, who was wrong
     await first.release(); // nothing is there: nothing to let go of
-    const second = await Lock.take(disk, PATH, as(2));
+    const second = await FileLock.acquire(disk, PATH, as(2));
     await first.release();
     expect(await take(disk, as(3))).toBe('LOG_LOCKED');
     await second.release();
     // Nor does it take away a later one of the same process.
-    const again = await Lock.take(disk, PATH, as(1));
+    const again = await FileLock.acquire(disk, PATH, as(1));
     await first.release();
     expect(await take(disk, as(3))).toBe('LOG_LOCKED');
     await again.release();
@@ -139,7 +139,7 @@ describe('processes', () => {
   const linux = (
     processes: Record<number, number>,
     { namespace = MACHINE, machine = 'm', boot = 'boot-1', host = 'here', lock = '' } = {},
-  ): System => ({
+  ): OperatingSystem => ({
     platform: 'linux',
     host,
     pid: 1,
@@ -156,7 +156,7 @@ describe('processes', () => {
       if (processes[pid] === undefined) throw systemError('ESRCH');
     },
   });
-  const nameIn = (system: System) => processesOf(system).self;
+  const nameIn = (system: OperatingSystem) => processesOf(system).self;
 
   it('that another one could see are told from those that run no more', () => {
     const here = processesOf(linux({ 1: 10, 5: 50 }));
@@ -212,7 +212,7 @@ describe('processes', () => {
   });
 
   it('of systems that tell nothing are known by host and number', () => {
-    const silent: System = {
+    const silent: OperatingSystem = {
       ...linux({ 1: 10, 5: 50 }),
       platform: 'darwin',
       read: () => '',
@@ -222,7 +222,7 @@ describe('processes', () => {
     expect(here.isRunning({ host: 'here', pid: 5, started: '' })).toBe(true);
     expect(here.isRunning({ host: 'here', pid: 6, started: '' })).toBe(false);
     expect(here.isRunning({ host: 'there', pid: 6, started: '' })).toBeNull();
-    const refusing = (code: string): System => ({
+    const refusing = (code: string): OperatingSystem => ({
       ...silent,
       probe: () => {
         throw systemError(code);

@@ -80,7 +80,7 @@ it('pruning gives no fresh check to what has rotted, and keeps no fewer than two
 it('verifying finds a seal out of place, a history that ends early and a false checkpoint, and changes nothing', async () => {
   const last = cluster.output(3, 'sealed').at(-1)!;
   const damages: [RegExp, (store: BankStore) => Promise<void>][] = [
-    [/epoch 5 does not follow the one/, (store) => store.keep({ ...last, epoch: 5 })],
+    [/epoch 5 does not follow the one/, (store) => store.appendSeal({ ...last, epoch: 5 })],
     [/ends before epoch 6/, (store) => store.advance({ ...store.chain, epoch: 6 }, [])],
     [
       /checkpoint of epoch 5/,

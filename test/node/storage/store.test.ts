@@ -73,7 +73,7 @@ describe('a store', () => {
   it('is not made anew where sealed epochs are, unless their log is said to be lost', async () => {
     const disk = new Disk();
     const store = await open(disk, { log: 'new' });
-    await store.keep(sealed);
+    await store.appendSeal(sealed);
     await store.close();
     await disk.remove('/bank/log');
     const before = disk.content('/bank/history').slice();
@@ -87,7 +87,7 @@ describe('a store', () => {
   it('begins with the same word at every start, and not where a log is gone', async () => {
     const disk = new Disk();
     const store = await open(disk, { log: 'init' });
-    await store.keep(sealed);
+    await store.appendSeal(sealed);
     await store.advance(at(1), []);
     await store.close();
     const again = await open(disk, { log: 'init' });
@@ -140,7 +140,7 @@ describe('a store', () => {
     const store = await open(disk, { log: 'new', chain: at(100) });
     expect(await store.page(99)).toBeNull();
     expect(await store.page(100)).toEqual([]);
-    for (const epoch of [100, 101]) await store.keep({ ...sealed, epoch });
+    for (const epoch of [100, 101]) await store.appendSeal({ ...sealed, epoch });
     await store.advance(at(102), []);
     await store.close();
     const again = await open(disk);
@@ -161,7 +161,7 @@ describe('a store', () => {
     const disk = new Disk();
     const store = await open(disk, { log: 'new' });
     const begin = disk.content('/bank/history').length;
-    await store.keep(sealed);
+    await store.appendSeal(sealed);
     disk.content('/bank/history')[begin + 8] = 0xff; // the kind of record
     expect(await codeOf(store.page(0))).toBe('LOG_CORRUPT');
     disk.content('/bank/history').fill(0, begin, begin + 4); // its length

@@ -9,9 +9,9 @@ import {
   transportConformance,
 } from '../../../src/node/index.js';
 import { libp2pTransport } from '../../../src/node/libp2p/index.js';
-import type { OpenCarrier, Pipe } from '../../../src/node/transport/carrier.js';
-import { cast } from '../../../src/node/transport/conformance/cast.js';
-import { Rig } from '../../../src/node/transport/conformance/rig.js';
+import { Harness } from '../../../src/node/transport/conformance/harness.js';
+import { testBanks } from '../../../src/node/transport/conformance/test-banks.js';
+import type { OpenProvider, SecureStream } from '../../../src/node/transport/connection-provider.js';
 import { linkTransport } from '../../../src/node/transport/link-transport.js';
 
 describe.each([
@@ -37,9 +37,9 @@ const altered =
     });
   };
 
-const unencrypted: OpenCarrier = async (listen, knock) => {
+const unencrypted: OpenProvider = async (listen, knock) => {
   const key = new Uint8Array(32);
-  const pipeOf = (socket: Socket): Pipe => ({
+  const pipeOf = (socket: Socket): SecureStream => ({
     key,
     listen: ({ data, drain, closed }) =>
       socket.on('data', data).on('drain', drain).on('error', closed).on('close', closed),
@@ -59,7 +59,7 @@ const unencrypted: OpenCarrier = async (listen, knock) => {
 
 /** Goes by the name that a caller gives. */
 async function credulous(options: LinkOptions) {
-  const { manifest, secrets } = await cast();
+  const { manifest, secrets } = await testBanks();
   return tlsTransport({ ...options, manifest, identity: secrets(options.bank as 'a') });
 }
 
@@ -107,8 +107,12 @@ describe('the suite fails a transport that', () => {
     ],
   ])('%s', async (_, create, property, failure) => {
     // Only the wait that must be in vain is cut short: on a busy machine one before it would otherwise fail first.
-    const { until } = Rig.prototype;
-    const spy = vi.spyOn(Rig.prototype, 'until').mockImplementation(function (this: Rig, what, holds) {
+    const { until } = Harness.prototype;
+    const spy = vi.spyOn(Harness.prototype, 'until').mockImplementation(function (
+      this: Harness,
+      what,
+      holds,
+    ) {
       return until.call(this, what, holds, `in vain until ${what}`.includes(failure) ? 0 : 30_000);
     });
     onTestFinished(() => spy.mockRestore());

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { KeylessNode, LocalSigner, Node, tlsTransport } from '../../../src/node/index.js';
+import { LocalSigner, Node, RemoteSignerNode, tlsTransport } from '../../../src/node/index.js';
 import { libp2pTransport } from '../../../src/node/libp2p/index.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 
@@ -12,7 +12,7 @@ it.each([
 ])('four banks seal the same over %s', async (_, create, keyless) => {
   const { manifest, secrets, suite, datasets } = await consortium(4, 1);
   const folder = mkdtempSync(join(tmpdir(), 'concordat-links-'));
-  const nodes: (Node | KeylessNode)[] = [];
+  const nodes: (Node | RemoteSignerNode)[] = [];
   onTestFinished(async () => {
     await Promise.all(nodes.map((node) => node.close()));
     rmSync(folder, { recursive: true });
@@ -33,7 +33,7 @@ it.each([
     });
     nodes.push(
       await (signer
-        ? KeylessNode.open({ manifest, signer, transport })
+        ? RemoteSignerNode.open({ manifest, signer, transport })
         : Node.open({ ...own, transport, log: 'new' })),
     );
     peers[bank] = transport.status().listening!;

@@ -2,15 +2,15 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { connect } from 'node:tls';
 import { describe, expect, it, vi } from 'vitest';
-import { openLibp2p } from '../../../src/node/libp2p/carrier.js';
 import { libp2pTransport } from '../../../src/node/libp2p/index.js';
-import { parseAddress } from '../../../src/node/transport/carrier.js';
-import { freshCertificate } from '../../../src/node/transport/certificate.js';
-import { type End, Rig, upTo } from '../../../src/node/transport/conformance/rig.js';
-import type { LinkOptions, LinkRefusal } from '../../../src/node/transport/contract.js';
+import { openLibp2p } from '../../../src/node/libp2p/provider.js';
+import { generateCertificate } from '../../../src/node/transport/certificate.js';
+import { type Endpoint, Harness, upTo } from '../../../src/node/transport/conformance/harness.js';
+import { parseAddress } from '../../../src/node/transport/connection-provider.js';
 import { FrameReader, frameHeader } from '../../../src/node/transport/frames.js';
-import { greetingFrame } from '../../../src/node/transport/link.js';
+import { helloFrame } from '../../../src/node/transport/link.js';
 import { openTls, tlsTransport } from '../../../src/node/transport/tls.js';
+import type { LinkOptions, LinkRefusal } from '../../../src/node/transport/types.js';
 
 const message = (text: string) => Buffer.concat([frameHeader('message', text.length), Buffer.from(text)]);
 
@@ -19,18 +19,18 @@ describe.each([
   ['libp2p', libp2pTransport, openLibp2p],
 ])('after a true handshake of %s', (kind, create, open) => {
   /** Writes frames by hand. */
-  async function rogue(rig: Rig, to: End) {
-    const carrier = await open({ host: '127.0.0.1', port: 0 }, () => ({ left() {}, secured() {} }));
-    rig.cleanups.push(() => carrier.close());
+  async function rogue(harness: Harness, to: Endpoint) {
+    const carrier = await open({ host: '127.0.0.1', port: 0 }, () => ({ closed() {}, secured() {} }));
+    harness.cleanups.push(() => carrier.close());
     const greet = async ({
-      signer = rig.signer('a', 0),
+      signer = harness.signer('a', 0),
       transport = kind,
       key = carrier.key,
       run = 0,
     } = {}) =>
-      greetingFrame({
-        consortium: rig.cast.manifest.consortiumId,
-        run: new Uint8Array(16).fill(run),
+      helloFrame({
+        consortium: harness.banks.manifest.consortiumId,
+        incarnation: new Uint8Array(16).fill(run),
         endorsement: await signer.endorse(transport, key),
       });
     const call = async (...frames: Uint8Array[]) => {
@@ -51,77 +51,77 @@ describe.each([
     const refused = async (reason: LinkRefusal, ...frames: Uint8Array[]) => {
       const before = to.refused(reason);
       const line = await call(...frames, message('after'));
-      await rig.until('it is judged', () => line.closed || to.got.length > 0);
-      expect(to.heard).toEqual([]);
-      await rig.refuses(to, reason, before + 1);
+      await harness.until('it is judged', () => line.closed || to.received.length > 0);
+      expect(to.texts).toEqual([]);
+      await harness.expectRefusals(to, reason, before + 1);
       return line.heard;
     };
     return { greet, call, refused };
   }
 
   it('nobody gets a byte in or out without an endorsement of this very key', () =>
-    Rig.run(create, async (rig) => {
-      const b = await rig.bank('b');
-      const { greet, call, refused } = await rogue(rig, b);
-      expect(await refused('stranger', await greet({ key: freshCertificate().publicKey }))).toBe(0);
+    Harness.run(create, async (harness) => {
+      const b = await harness.bank('b');
+      const { greet, call, refused } = await rogue(harness, b);
+      expect(await refused('stranger', await greet({ key: generateCertificate().publicKey }))).toBe(0);
       expect(await refused('stranger', await greet({ transport: 'another' }))).toBe(0);
-      expect(await refused('stranger', await greet({ signer: rig.signer('c', 0) }))).toBe(0);
-      expect(await refused('wrong-bank', await greet({ signer: rig.signer('b', 1) }))).toBe(0);
-      expect(await refused('expired', await greet({ signer: rig.signer('a', 0, -1) }))).toBe(0);
+      expect(await refused('stranger', await greet({ signer: harness.signer('c', 0) }))).toBe(0);
+      expect(await refused('wrong-bank', await greet({ signer: harness.signer('b', 1) }))).toBe(0);
+      expect(await refused('expired', await greet({ signer: harness.signer('a', 0, -1) }))).toBe(0);
       expect(await refused('handshake', message('early'), await greet())).toBe(0);
       expect(await refused('handshake', frameHeader('greeting', 257))).toBe(0);
       expect(await refused('handshake', frameHeader('greeting', 0))).toBe(0);
       await call(await greet(), message('true'));
-      await rig.hears(b, ['0:true']);
+      await harness.expectTexts(b, ['0:true']);
     }));
 
   it('a bank that restarts behind a half-open link is told as up again; one that only calls again is not', () =>
-    Rig.run(create, async (rig) => {
-      const b = await rig.bank('b');
-      const { greet, call } = await rogue(rig, b);
+    Harness.run(create, async (harness) => {
+      const b = await harness.bank('b');
+      const { greet, call } = await rogue(harness, b);
       const ups: number[] = [];
       for (const run of [0, 0, 1]) {
         const line = await call(await greet({ run }));
-        await rig.until('it is let in', () => line.heard > 0);
+        await harness.until('it is let in', () => line.heard > 0);
         ups.push(b.events.filter(({ type }) => type === 'up').length);
       }
       expect(ups).toEqual([1, 1, 2]);
     }));
 
   it('a bank that breaks the rules of frames is cut off', () =>
-    Rig.run(create, async (rig) => {
-      const b = await rig.bank('b');
-      const { greet, call, refused } = await rogue(rig, b);
+    Harness.run(create, async (harness) => {
+      const b = await harness.bank('b');
+      const { greet, call, refused } = await rogue(harness, b);
       const hello = await greet();
       await refused('too-large', hello, frameHeader('message', 2 ** 40));
       await refused('malformed', hello, frameHeader('ack', 1));
       await refused('malformed', hello, frameHeader('next', 5), frameHeader('next', 4));
       await refused('malformed', hello, Buffer.alloc(7, 255));
       await refused('malformed', hello, Uint8Array.of(128, 0));
-      await refused('wrong-bank', hello, await greet({ signer: rig.signer('c', 2) }));
+      await refused('wrong-bank', hello, await greet({ signer: harness.signer('c', 2) }));
       const line = await call(hello);
-      await rig.until('it is let in', () => line.heard > 0);
+      await harness.until('it is let in', () => line.heard > 0);
       line.pipe.write(Buffer.concat(upTo(40).map(() => hello)));
-      await rig.refuses(b, 'malformed', 5);
+      await harness.expectRefusals(b, 'malformed', 5);
     }));
 
   it('a bank that sends one byte a second is named, while one that is idle keeps its link', () =>
-    Rig.run(create, async (rig) => {
-      const b = await rig.bank('b', { limits: { silenceMs: 1200 } });
-      await rig.bank('c', { peers: { b: b.address } });
-      await rig.until('c is up', () => b.peer('c').state === 'up');
-      const { greet, call } = await rogue(rig, b);
+    Harness.run(create, async (harness) => {
+      const b = await harness.bank('b', { limits: { silenceMs: 1200 } });
+      await harness.bank('c', { peers: { b: b.address } });
+      await harness.until('c is up', () => b.peer('c').state === 'up');
+      const { greet, call } = await rogue(harness, b);
       const { pipe } = await call(await greet(), frameHeader('message', 2 ** 27));
       const drip = setInterval(() => pipe.write(Uint8Array.of(0)), 1000);
-      rig.cleanups.push(() => clearInterval(drip));
-      await rig.refuses(b, 'too-slow');
+      harness.cleanups.push(() => clearInterval(drip));
+      await harness.expectRefusals(b, 'too-slow');
       expect(b.events).toContainEqual({ type: 'down', bank: 'a', reason: 'too-slow' });
       expect(b.peer('c')).toMatchObject({ state: 'up', connects: 1 });
     }));
 
   it('a bank that never reads is written no more than the buffers below take', () =>
-    Rig.run(create, async (rig) => {
-      const { a, relay } = await rig.pair();
+    Harness.run(create, async (harness) => {
+      const { a, relay } = await harness.pair();
       relay.freeze();
       const bytes = new Uint8Array(1 << 20);
       for (const _ of upTo(200)) a.transport.send(1, bytes);
@@ -131,10 +131,10 @@ describe.each([
     }));
 
   it('each mistake in the options has a name', () =>
-    Rig.run(create, async (rig) => {
+    Harness.run(create, async (harness) => {
       const mistakes: [Partial<LinkOptions>, object][] = [
-        [{ listen: (await rig.bank('b')).address }, { code: 'LINK_LISTEN' }],
-        [{ identity: rig.cast.secrets('b') }, { code: 'LINK_IDENTITY' }],
+        [{ listen: (await harness.bank('b')).address }, { code: 'LINK_LISTEN' }],
+        [{ identity: harness.banks.secrets('b') }, { code: 'LINK_IDENTITY' }],
         [{ bank: 'e' }, { option: 'bank' }],
         [{ listen: '7000' }, { option: 'listen' }],
         [{ peers: { e: 'host:1' } }, { option: 'peers.e' }],
@@ -143,16 +143,16 @@ describe.each([
         [{ limits: { maxHandshakes: Number.NaN } }, { option: 'limits.maxHandshakes' }],
       ];
       for (const [options, detail] of mistakes)
-        await expect(rig.bank('a', options)).rejects.toMatchObject({ detail });
+        await expect(harness.bank('a', options)).rejects.toMatchObject({ detail });
     }));
 });
 
 it('TLS 1.2, no certificate and no name of the protocol are refused', () =>
-  Rig.run(tlsTransport, async (rig) => {
-    const b = await rig.bank('b');
+  Harness.run(tlsTransport, async (harness) => {
+    const b = await harness.bank('b');
     const sound = {
       ...parseAddress(b.address, ''),
-      ...freshCertificate(),
+      ...generateCertificate(),
       rejectUnauthorized: false,
       ALPNProtocols: ['concordat/1'],
     };
@@ -164,7 +164,7 @@ it('TLS 1.2, no certificate and no name of the protocol are refused', () =>
       connect({ ...sound, ...fault })
         .on('error', () => {})
         .resume();
-    await rig.refuses(b, 'handshake', 3);
+    await harness.expectRefusals(b, 'handshake', 3);
   }));
 
 it('frames are the same wherever the stream is cut, and no length is allocated on its word', () => {
@@ -186,21 +186,21 @@ it('frames are the same wherever the stream is cut, and no length is allocated o
 });
 
 it('a renewal carries a link past the first expiry, and banks with their own keys need no clock', () =>
-  Rig.run(tlsTransport, async (rig) => {
-    const { a, b } = await rig.pair({}, { identity: rig.signer('a', 0) });
+  Harness.run(tlsTransport, async (harness) => {
+    const { a, b } = await harness.pair({}, { identity: harness.signer('a', 0) });
     const began = Date.now();
     const now = vi.spyOn(Date, 'now');
-    rig.cleanups.push(() => now.mockRestore());
+    harness.cleanups.push(() => now.mockRestore());
     for (const hours of [13, 26, 39]) {
       const before = b.peer('a').received.framedBytes;
       now.mockReturnValue(began + hours * 3_600_000);
-      await rig.until('a greeting has come', () => b.peer('a').received.framedBytes > before + 150);
+      await harness.until('a greeting has come', () => b.peer('a').received.framedBytes > before + 150);
     }
     expect(a.peer('b')).toMatchObject({ state: 'up', connects: 1 });
   }));
 
 it('libp2p is given few bytes of an unknown end, whether it calls or answers', () =>
-  Rig.run(libp2pTransport, async (rig) => {
+  Harness.run(libp2pTransport, async (harness) => {
     // A true beginning of Noise, whose message would be waited for.
     const opening = Buffer.concat([
       Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n'),
@@ -213,10 +213,12 @@ it('libp2p is given few bytes of an unknown end, whether it calls or answers', (
         .resume()
         .write(opening),
     );
-    rig.cleanups.push(() => server.close());
+    harness.cleanups.push(() => server.close());
     await once(server.listen(0, '127.0.0.1'), 'listening');
-    const a = await rig.bank('a', { peers: { b: `127.0.0.1:${(server.address() as AddressInfo).port}` } });
-    rig.socket(a).write(opening);
-    await rig.refuses(a, 'handshake');
-    await rig.refuses(a, 'unreachable');
+    const a = await harness.bank('a', {
+      peers: { b: `127.0.0.1:${(server.address() as AddressInfo).port}` },
+    });
+    harness.socket(a).write(opening);
+    await harness.expectRefusals(a, 'handshake');
+    await harness.expectRefusals(a, 'unreachable');
   }));

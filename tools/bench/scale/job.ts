@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { readBook } from '../../../src/node/datasets/book.js';
+import { readDataset } from '../../../src/node/datasets/read-dataset.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { openSource } from '../../../src/sources/open.js';
 import { type Cost, meter } from '../epochs/cost.js';
@@ -61,7 +61,7 @@ async function bank(): Promise<void> {
     key: ['payment'],
     fields: FIELDS,
   });
-  const { dataset, unchanged } = await readBook(schema, () => openSource(file), { state });
+  const { dataset, unchanged } = await readDataset(schema, () => openSource(file), { state });
   if (dataset.size !== records) throw new Error('the table was not read whole');
   await done('read, digested, sorted, on disk', `${unchanged} unchanged`);
   const key = new Uint8Array(32).fill(1);

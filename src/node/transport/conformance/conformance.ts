@@ -1,7 +1,7 @@
-import type { LinkOptions, PeerTransport } from '../contract.js';
+import type { LinkOptions, PeerTransport } from '../types.js';
 import { ADMISSION } from './admission.js';
 import { DELIVERY } from './delivery.js';
-import { Rig } from './rig.js';
+import { Harness } from './harness.js';
 
 /** One property of a transport, for any test runner. */
 export interface ConformanceCase {
@@ -15,14 +15,14 @@ export interface ConformanceCase {
  * The contract of a {@link PeerTransport} as cases. They bring their own banks and listen on 127.0.0.1; one opens 1,000 sockets.
  * For transports over TCP. Not guaranteed: that a handshake is sound, or that memory is bounded where `status` says so.
  * @param create makes the transport under test, not started
- * @param patienceMs for which a case waits for one thing to happen; 30 s
+ * @param timeoutMs for which a case waits for one thing to happen; 30 s
  */
 export function transportConformance(
   create: (options: LinkOptions) => PeerTransport | Promise<PeerTransport>,
-  patienceMs?: number,
+  timeoutMs?: number,
 ): readonly ConformanceCase[] {
   return Object.entries({ ...DELIVERY, ...ADMISSION }).map(([name, body]) => ({
     name,
-    run: () => Rig.run(create, body, patienceMs),
+    run: () => Harness.run(create, body, timeoutMs),
   }));
 }

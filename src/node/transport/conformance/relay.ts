@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { parseAddress } from '../carrier.js';
+import { parseAddress } from '../connection-provider.js';
 
 /** The network in front of one bank: an address that outlasts its restarts, and sees the bytes of TCP both ways. */
 export class Relay {

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { type DuckDBConnection, DuckDBInstance, StatementType } from '@duckdb/node-api';
-import type { DecoderTask } from '../../apart.js';
 import { selectAll } from '../../options.js';
 import { type Decoder, expectAtMost, MAX_ROWS, packColumns } from '../../sandbox/decoder.js';
+import type { DecoderTask } from '../../sandbox/open.js';
 import { columnTypeError, sourceError } from '../../source-error.js';
 import type { SourceFile } from '../../source-file.js';
 

@@ -4,8 +4,8 @@
  * @packageDocumentation
  */
 
-import { openApart } from '../../apart.js';
 import { expectSupportedOptions } from '../../options.js';
+import { openSandboxed } from '../../sandbox/open.js';
 import type { Source, SourceOptions } from '../../source.js';
 
 /**
@@ -17,5 +17,5 @@ import type { Source, SourceOptions } from '../../source.js';
  */
 export async function openDuckdb(path: string, options: SourceOptions = {}): Promise<Source> {
   expectSupportedOptions(path, options, 'table', 'query');
-  return openApart('duckdb', path, options);
+  return openSandboxed('duckdb', path, options);
 }

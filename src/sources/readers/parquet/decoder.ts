@@ -4,8 +4,8 @@ import type { ColumnMetaData, Compressors, RowGroup, SchemaTree } from 'hyparque
 import { parquetHeader, readPage } from 'hyparquet/src/column.js';
 import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
 import { parquetMetadata, parquetSchema } from 'hyparquet/src/metadata.js';
-import type { DecodedCell } from '../../apart.js';
 import { type Decoder, expectAtMost, MAX_ROWS, packColumns } from '../../sandbox/decoder.js';
+import type { DecodedCell } from '../../sandbox/open.js';
 import { columnTypeError } from '../../source-error.js';
 import type { SourceFile } from '../../source-file.js';
 import { formatterOf, type PhysicalValue, typeOf, utf8, type ValueFormatter } from './types.js';

@@ -1,5 +1,5 @@
-import type { DecodedCell, DecoderTask } from '../../apart.js';
 import { type Decoder, expectAtMost, MAX_BATCH_LENGTH } from '../../sandbox/decoder.js';
+import type { DecodedCell, DecoderTask } from '../../sandbox/open.js';
 import type { SourceFile } from '../../source-file.js';
 import type { SourceRow } from '../../table/source-row.js';
 import { MAX_CELLS } from '../csv/parser.js';

@@ -1,7 +1,7 @@
 import { DAY_MS, formatDay, formatTimestamp } from '../../../data/schema/date.js';
 import { formatDecimal } from '../../../data/schema/value.js';
-import type { DecodedCell } from '../../apart.js';
 import { serialDay } from '../../dialects/serial-day.js';
+import type { DecodedCell } from '../../sandbox/open.js';
 
 /**
  * The way a cell format displays a number: as a date (`day`), a date and time (`moment`), a time alone,

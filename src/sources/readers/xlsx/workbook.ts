@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
-import type { DecoderTask } from '../../apart.js';
 import { expectAtMost } from '../../sandbox/decoder.js';
+import type { DecoderTask } from '../../sandbox/open.js';
 import { sourceError } from '../../source-error.js';
 import type { Archive } from './archive.js';
 import { type NumberFormat, numberFormatOf } from './numbers.js';

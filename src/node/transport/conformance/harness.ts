@@ -3,11 +3,11 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { identity } from '../../../crypto/keys/identity.js';
 import { endorseLink } from '../../signer/link-endorsement.js';
-import { parseAddress } from '../carrier.js';
-import type { LinkEvent, LinkOptions, LinkRefusal, PeerStatus, PeerTransport } from '../contract.js';
+import { parseAddress } from '../connection-provider.js';
 import type { LinkLimits } from '../limits.js';
-import { type Cast, cast, type Name } from './cast.js';
+import type { LinkEvent, LinkOptions, LinkRefusal, PeerStatus, PeerTransport } from '../types.js';
 import { Relay } from './relay.js';
+import { type TestBankName, type TestBanks, testBanks } from './test-banks.js';
 
 /** No deadline passes by itself on a busy machine; a case that is about one shortens it. */
 const LIMITS = {
@@ -20,8 +20,8 @@ const LIMITS = {
 };
 
 /** A transport that runs, with all that came out of it. */
-export class End {
-  readonly got: { from: number; bytes: Uint8Array }[] = [];
+export class Endpoint {
+  readonly received: { from: number; bytes: Uint8Array }[] = [];
 
   constructor(
     readonly transport: PeerTransport,
@@ -29,8 +29,8 @@ export class End {
   ) {}
 
   /** Each message as `from:text`. */
-  get heard(): string[] {
-    return this.got.map(({ from, bytes }) => `${from}:${Buffer.from(bytes).toString().trimEnd()}`);
+  get texts(): string[] {
+    return this.received.map(({ from, bytes }) => `${from}:${Buffer.from(bytes).toString().trimEnd()}`);
   }
 
   get address(): string {
@@ -38,52 +38,56 @@ export class End {
   }
 
   /** Sends a text, filled with blanks to this length. */
-  say(to: number, text: string | number, length = 0): void {
+  send(to: number, text: string | number, length = 0): void {
     this.transport.send(to, new TextEncoder().encode(String(text).padEnd(length)));
   }
 
-  peer(name: Name): PeerStatus {
+  peer(name: TestBankName): PeerStatus {
     return this.transport.status().peers.find(({ bank }) => bank === name)!;
   }
 
   /** How often both the counters and the log have it. */
   refused(reason: LinkRefusal): number {
-    const told = this.events.reduce(
+    const reported = this.events.reduce(
       (sum, event) => sum + (event.type === 'refused' && event.reason === reason ? event.count : 0),
       0,
     );
-    return Math.min(told, this.transport.status().refusals[reason]);
+    return Math.min(reported, this.transport.status().refusals[reason]);
   }
 }
 
 type Create = (options: LinkOptions) => PeerTransport | Promise<PeerTransport>;
 
 /** The banks and the network of one case. */
-export class Rig {
+export class Harness {
   readonly cleanups: (() => unknown)[] = [];
 
   private constructor(
-    readonly cast: Cast,
+    readonly banks: TestBanks,
     private readonly create: Create,
-    private readonly patienceMs: number,
+    private readonly timeoutMs: number,
   ) {}
 
   /** Runs a case, and closes all that it opened. */
-  static async run(create: Create, body: (rig: Rig) => Promise<void>, patienceMs = 30_000): Promise<void> {
-    const rig = new Rig(await cast(), create, patienceMs);
+  static async run(
+    create: Create,
+    body: (harness: Harness) => Promise<void>,
+    patienceMs = 30_000,
+  ): Promise<void> {
+    const harness = new Harness(await testBanks(), create, patienceMs);
     try {
-      await body(rig);
+      await body(harness);
     } finally {
-      await Promise.all(rig.cleanups.map((cleanup) => cleanup()));
+      await Promise.all(harness.cleanups.map((cleanup) => cleanup()));
     }
   }
 
-  async bank(bank: Name, options: Partial<LinkOptions> = {}): Promise<End> {
+  async bank(bank: TestBankName, options: Partial<LinkOptions> = {}): Promise<Endpoint> {
     const events: LinkEvent[] = [];
     const transport = await this.create({
-      manifest: this.cast.manifest,
+      manifest: this.banks.manifest,
       bank,
-      identity: this.cast.secrets(bank),
+      identity: this.banks.secrets(bank),
       listen: '127.0.0.1:0',
       peers: {},
       onEvent: (event) => events.push(event),
@@ -93,10 +97,10 @@ export class Rig {
     return this.start(transport, events);
   }
 
-  async start(transport: PeerTransport, events: LinkEvent[] = []): Promise<End> {
-    const end = new End(transport, events);
+  async start(transport: PeerTransport, events: LinkEvent[] = []): Promise<Endpoint> {
+    const end = new Endpoint(transport, events);
     this.cleanups.push(() => transport.stop());
-    await transport.start((from, bytes) => end.got.push({ from, bytes }));
+    await transport.start((from, bytes) => end.received.push({ from, bytes }));
     return end;
   }
 
@@ -121,17 +125,17 @@ export class Rig {
   }
 
   /** Endorses as a signer does, for the bank of this index, with the identity key of `by`. */
-  signer(by: Name, bank: number, lifeMs = 86_400_000) {
+  signer(by: TestBankName, bank: number, lifeMs = 86_400_000) {
     const sign = (digest: Uint8Array) =>
-      this.cast.secrets(by).use('identity', (key) => identity.sign(key, digest));
+      this.banks.secrets(by).use('identity', (key) => identity.sign(key, digest));
     return {
       endorse: async (transport: string, key: Uint8Array) =>
-        endorseLink(this.cast.manifest, { bank, transport, key, expires: Date.now() + lifeMs }, sign),
+        endorseLink(this.banks.manifest, { bank, transport, key, expires: Date.now() + lifeMs }, sign),
     };
   }
 
   /** Plain TCP to a bank. */
-  socket(to: End): Socket {
+  socket(to: Endpoint): Socket {
     const socket = connect(parseAddress(to.address, 'listening')).resume();
     this.cleanups.push(() => socket.destroy());
     return socket.on('error', () => socket.destroy());
@@ -139,23 +143,23 @@ export class Rig {
 
   /** Counts its pauses, and so waits longer on a busy machine. */
   async until(what: string, holds: () => boolean, atLeastMs = 0): Promise<void> {
-    for (let left = Math.max(this.patienceMs, atLeastMs); !holds(); left -= 10) {
+    for (let left = Math.max(this.timeoutMs, atLeastMs); !holds(); left -= 10) {
       ok(left > 0, `waited in vain until ${what}`);
       await sleep(10);
     }
   }
 
   /** Waits until an end has heard all of this and nothing else. */
-  async hears(end: End, expected: readonly string[]): Promise<void> {
-    await this.until('all has arrived', () => end.got.length >= expected.length);
-    deepStrictEqual(end.heard, expected);
+  async expectTexts(end: Endpoint, expected: readonly string[]): Promise<void> {
+    await this.until('all has arrived', () => end.received.length >= expected.length);
+    deepStrictEqual(end.texts, expected);
   }
 
-  refuses(end: End, reason: LinkRefusal, times = 1): Promise<void> {
+  expectRefusals(end: Endpoint, reason: LinkRefusal, times = 1): Promise<void> {
     return this.until(`"${reason}" is counted and told`, () => end.refused(reason) >= times);
   }
 }
 
-export type Cases = Record<string, (rig: Rig) => Promise<void>>;
+export type ConformanceCases = Record<string, (harness: Harness) => Promise<void>>;
 
 export const upTo = (count: number): number[] => [...Array(count).keys()];

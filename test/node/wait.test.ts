@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
-import { lingerMs, type WaitOptions } from '../../src/node/host/waiting.js';
+import { lingerMs, type WaitOptions } from '../../src/node/host/wait.js';
 import type { Manifest } from '../../src/protocol/config/manifest.js';
 import { consortium, type Fixture, sampleDataset } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';

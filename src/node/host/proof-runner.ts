@@ -12,9 +12,9 @@ import { nodeError } from './node-error.js';
 import type { NodeOptions } from './node-options.js';
 
 /** Claims that are verified before messages and timers get their turn again. */
-const CLAIMS_AT_ONCE = 16;
+const CLAIMS_PER_BATCH = 16;
 /** Chunks that are proven before it is asked again whether anybody still waits for them. */
-const CHUNKS_AT_ONCE = 16;
+const CHUNKS_PER_BATCH = 16;
 
 /** @throws `NODE_PROVER_UNFIT` */
 export function expectProver({
@@ -29,27 +29,27 @@ export function expectProver({
 }
 
 /** A bank's work on proofs, beside its steps. What is asked in a view is given up when that is over. */
-export class ProofWork {
+export class ProofRunner {
   /** Counts the ends of views. */
-  #turn = 0;
+  #generation = 0;
   #closed = false;
 
-  /** @param tell takes an answer, or the output that says why there is none */
+  /** @param onResult takes an answer, or the output that says why there is none */
   constructor(
     private readonly options: NodeOptions,
-    private readonly tell: (news: ProofAnswer | Extract<Output, { type: 'refused' }>) => void,
+    private readonly onResult: (result: ProofAnswer | Extract<Output, { type: 'refused' }>) => void,
   ) {}
 
   /** Hears every output. Returns the work that it begins, if any; that rejects only if `tell` throws. */
-  hear(output: Output): Promise<void> | null {
-    if (output.type === 'view' || output.type === 'agreed') this.#turn++;
+  onOutput(output: Output): Promise<void> | null {
+    if (output.type === 'view' || output.type === 'agreed') this.#generation++;
     if (output.type !== 'prove' && output.type !== 'verify') return null;
     const { manifest, bank } = this.options;
     return this.#answer(output).then(
-      (answer) => void (answer && this.tell(answer)),
+      (answer) => void (answer && this.onResult(answer)),
       (error) => {
         const code = isConcordatError(error) ? error.code : 'NODE_PROVING_FAILED';
-        this.tell({ type: 'refused', from: manifest.indexOf(bank), code });
+        this.onResult({ type: 'refused', from: manifest.indexOf(bank), code });
       },
     );
   }
@@ -61,25 +61,25 @@ export class ProofWork {
 
   async #answer(request: ProofRequest): Promise<ProofAnswer | null> {
     const { job } = request;
-    const turn = this.#turn;
-    const isWanted = () => setImmediate().then(() => !this.#closed && turn === this.#turn);
+    const generation = this.#generation;
+    const isWanted = () => setImmediate().then(() => !this.#closed && generation === this.#generation);
     if (request.type === 'verify') {
-      for (let at = 0; at < request.claims.length; at += CLAIMS_AT_ONCE) {
+      for (let at = 0; at < request.claims.length; at += CLAIMS_PER_BATCH) {
         if (!(await isWanted())) return null;
-        const found = this.#findFalse(request.claims.slice(at, at + CLAIMS_AT_ONCE));
+        const found = this.#findFalse(request.claims.slice(at, at + CLAIMS_PER_BATCH));
         if (found !== null) return { type: 'verified', job, falseClaim: at + found };
       }
       return { type: 'verified', job, falseClaim: null };
     }
     const proofs: Uint8Array[] = [];
-    for (let at = 0; at < request.witnesses.length; at += CHUNKS_AT_ONCE) {
+    for (let at = 0; at < request.witnesses.length; at += CHUNKS_PER_BATCH) {
       if (!(await isWanted())) return null;
-      const some = request.witnesses.slice(at, at + CHUNKS_AT_ONCE);
-      const made = await this.options.prover!.prove(some, (done) =>
+      const batch = request.witnesses.slice(at, at + CHUNKS_PER_BATCH);
+      const made = await this.options.prover!.prove(batch, (done) =>
         this.options.onProving?.(at + done, request.witnesses.length),
       );
       // Whatever the prover is: a false proof, once signed, is evidence against this bank.
-      const claims = some.map((witness, i) => ({ signals: publicSignals(witness), proof: made[i]! }));
+      const claims = batch.map((witness, i) => ({ signals: publicSignals(witness), proof: made[i]! }));
       if (this.#findFalse(claims) !== null)
         throw nodeError({ code: 'NODE_PROVER_UNFIT' }, 'its proofs do not verify');
       proofs.push(...claims.map(({ proof }) => proof));

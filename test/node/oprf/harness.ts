@@ -3,9 +3,9 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import type { TagEvent, TagOptions } from '../../../src/node/oprf/contract.js';
-import { TagHost } from '../../../src/node/oprf/tag-host.js';
-import type { ProcessName } from '../../../src/node/storage/processes.js';
+import { OprfHost } from '../../../src/node/oprf/host.js';
+import type { OprfEvent, OprfOptions } from '../../../src/node/oprf/types.js';
+import type { ProcessIdentity } from '../../../src/node/storage/processes.js';
 import { type Consortium, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
@@ -43,9 +43,9 @@ export class Rig {
   store = 'store';
   readonly disks = ids.map(() => new Disk());
   readonly banks = ids.map(() => ({ next: { epoch: 0 }, hasAmnesia: false }));
-  readonly events = ids.map((): TagEvent[] => []);
+  readonly events = ids.map((): OprfEvent[] => []);
   readonly failures: unknown[] = [];
-  readonly hosts: TagHost[] = [];
+  readonly hosts: OprfHost[] = [];
   /** What has to be at rest before time passes. */
   readonly working: { settled(): Promise<void> }[] = [];
   passes = (_from: number, _to: number): boolean => true;
@@ -55,7 +55,7 @@ export class Rig {
   #now = 0;
 
   /** What a node, a signer or tags alone run on, until the next power cut. */
-  machine(bank: number, tags: Partial<TagOptions> = {}) {
+  machine(bank: number, oprf: Partial<OprfOptions> = {}) {
     const { manifest, secrets, shares } = this.consortium;
     const pid = this.#lives[bank]!;
     const after = (delay: number, run: () => void) => {
@@ -63,7 +63,7 @@ export class Rig {
       this.#due.add(event);
       return () => void this.#due.delete(event);
     };
-    const onEvent = (event: TagEvent) => void this.events[bank]!.push(event);
+    const onEvent = (event: OprfEvent) => void this.events[bank]!.push(event);
     return {
       ...{
         manifest,
@@ -76,16 +76,16 @@ export class Rig {
       fileSystem: this.disks[bank]!,
       processes: {
         self: { host: 'here', pid, started: '' },
-        isRunning: (other: ProcessName) => other.pid === pid,
+        isRunning: (other: ProcessIdentity) => other.pid === pid,
       },
-      tags: {
+      oprf: {
         share: shares![bank]!,
         directory: 'tags',
         threads: 0,
         patienceMs: 6000,
         now: () => this.#now,
         onEvent,
-        ...tags,
+        ...oprf,
       },
       transport: {
         start: (receive: (from: number, bytes: Uint8Array) => void) => {
@@ -105,14 +105,14 @@ export class Rig {
   }
 
   /** After a power cut. */
-  async open(bank: number, tags: Partial<TagOptions> = {}): Promise<void> {
+  async open(bank: number, oprf: Partial<OprfOptions> = {}): Promise<void> {
     this.cutPower(bank);
-    const machine = this.machine(bank, tags);
-    const host = new TagHost(machine, this.banks[bank]!, (failure) => this.failures.push(failure));
+    const machine = this.machine(bank, oprf);
+    const host = new OprfHost(machine, this.banks[bank]!, (failure) => this.failures.push(failure));
     await host.open();
     machine.transport.start((from, bytes) => host.receive(from, bytes));
     this.hosts[bank] = host;
-    this.working.push(host.work);
+    this.working.push(host.tracker);
   }
 
   async openAll(): Promise<void> {
@@ -122,8 +122,8 @@ export class Rig {
   async enter(epoch: number): Promise<void> {
     for (const [bank, host] of this.hosts.entries()) {
       this.banks[bank]!.next = { epoch };
-      await host.follow();
-      await host.work.settled();
+      await host.recordProgress();
+      await host.tracker.settled();
     }
   }
 
@@ -156,16 +156,18 @@ export class Rig {
 
   /** Bank 0 buys. */
   buy(dataset: Dataset, milliseconds?: number) {
-    return this.within(this.hosts[0]!.buy(dataset), milliseconds);
+    return this.within(this.hosts[0]!.evaluate(dataset), milliseconds);
   }
 
   /** What bank 1 would still grant bank 0. */
   async left(): Promise<number> {
-    return (await this.hosts[1]!.standing()).meters[0]!.left;
+    return (await this.hosts[1]!.status()).usage[0]!.left;
   }
 
-  told<T extends TagEvent['type']>(bank: number, type: T) {
-    return this.events[bank]!.filter((event): event is Extract<TagEvent, { type: T }> => event.type === type);
+  told<T extends OprfEvent['type']>(bank: number, type: T) {
+    return this.events[bank]!.filter(
+      (event): event is Extract<OprfEvent, { type: T }> => event.type === type,
+    );
   }
 
   async remove(bank: number, path: string): Promise<void> {

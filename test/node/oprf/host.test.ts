@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
-import { Pool } from '../../../src/node/oprf/pool.js';
+import { OprfJobPool } from '../../../src/node/oprf/job-pool.js';
 import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { build } from '../../cli/built.js';
 import { ATTACKS, attack } from './attacks.js';
@@ -14,13 +14,13 @@ describe('tags at a host', () => {
       type: 'blind',
       batch: { inputs: new Uint8Array(32), seed: new Uint8Array(32).fill(1) },
     } as const;
-    const [pool, served] = [new Pool(1), [] as number[]];
+    const [pool, served] = [new OprfJobPool(1), [] as number[]];
     const results = await Promise.all(
       [3, 3, 3, 3, 0].map((bank) => pool.run(bank, job).finally(() => served.push(bank))),
     );
     expect(results).toEqual(results.map(() => runOprfJob(nobleRistretto, job)));
     expect([served, pool.threads]).toEqual([[3, 3, 0, 3, 3], 1]);
-    await expect(pool.run(0, null as never)).rejects.toMatchObject({ code: 'TAGS_THREAD_FAILED' });
+    await expect(pool.run(0, null as never)).rejects.toMatchObject({ code: 'OPRF_THREAD_FAILED' });
     await pool.close();
   });
 });

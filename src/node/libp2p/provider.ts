@@ -6,12 +6,12 @@ import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p, type Libp2p, type Libp2pOptions } from 'libp2p';
 import {
   type Address,
-  addressText,
   BACKLOG,
-  type Caller,
-  type OpenCarrier,
-  type Pipe,
-} from '../transport/carrier.js';
+  formatAddress,
+  type InboundConnection,
+  type OpenProvider,
+  type SecureStream,
+} from '../transport/connection-provider.js';
 
 type Connection = Awaited<ReturnType<Libp2p['dial']>>;
 type Socket = Parameters<ReturnType<NonNullable<Libp2pOptions['connectionProtector']>>['protect']>[0] & {
@@ -21,18 +21,18 @@ type Stream = Awaited<ReturnType<Connection['newStream']>>;
 
 const PROTOCOL = '/concordat/1';
 /** For libp2p's own limits and deadlines: those of the link layer hold in their place, and have names in the log. */
-const UNREACHED = 2 ** 31 - 1;
+const UNLIMITED = 2 ** 31 - 1;
 /** That the other end may send before the link layer first writes to it. */
-const STRANGER_BYTES = 2048;
+const MAX_UNADMITTED_BYTES = 2048;
 /** That may wait below the stream: twice yamux's largest window. */
 const BUFFER_BYTES = 1 << 25;
 
 /** libp2p with one stream a connection. */
-export const openLibp2p: OpenCarrier = async (listen, knock) => {
-  provideWithResolvers();
-  const sockets = new Map<string, { caller: Caller | null; secured: boolean; lift(): void }>();
+export const openLibp2p: OpenProvider = async (listen, accept) => {
+  polyfillWithResolvers();
+  const sockets = new Map<string, { caller: InboundConnection | null; secured: boolean; lift(): void }>();
   const nameOf = ({ direction, remoteAddr }: Socket | Connection) =>
-    `${direction} ${addressText(addressOf(remoteAddr))}`;
+    `${direction} ${formatAddress(addressOf(remoteAddr))}`;
   const own = await multiaddrOf(listen);
   const node = await createLibp2p({
     start: false,
@@ -44,11 +44,11 @@ export const openLibp2p: OpenCarrier = async (listen, knock) => {
     streamMuxers: [boundedYamux],
     connectionMonitor: { enabled: false },
     connectionManager: {
-      maxConnections: UNREACHED,
-      maxIncomingPendingConnections: UNREACHED,
-      inboundConnectionThreshold: UNREACHED,
-      maxParallelDials: UNREACHED,
-      maxDialQueueLength: UNREACHED,
+      maxConnections: UNLIMITED,
+      maxIncomingPendingConnections: UNLIMITED,
+      inboundConnectionThreshold: UNLIMITED,
+      maxParallelDials: UNLIMITED,
+      maxDialQueueLength: UNLIMITED,
       inboundUpgradeTimeout: 120_000, // as Node's for TLS
     },
     // The one hook that sees a connection of either direction before its first byte.
@@ -57,13 +57,13 @@ export const openLibp2p: OpenCarrier = async (listen, knock) => {
         const name = nameOf(socket);
         const caller =
           socket.direction === 'inbound'
-            ? knock(addressOf(socket.remoteAddr), () => socket.abort(new Error('refused')))
+            ? accept(addressOf(socket.remoteAddr), () => socket.abort(new Error('refused')))
             : null;
-        const entry = { caller, secured: false, lift: ration(socket) };
+        const entry = { caller, secured: false, lift: limitUntilAdmitted(socket) };
         sockets.set(name, entry);
         socket.addEventListener('close', () => {
           if (sockets.get(name) === entry) sockets.delete(name);
-          caller?.left();
+          caller?.closed();
         });
         return socket;
       },
@@ -76,7 +76,7 @@ export const openLibp2p: OpenCarrier = async (listen, knock) => {
   );
   await node.handle(PROTOCOL, (stream, connection) => {
     const entry = sockets.get(nameOf(connection));
-    const pipe = entry && !entry.secured && pipeOf(stream, connection, entry.lift);
+    const pipe = entry && !entry.secured && secureStreamOf(stream, connection, entry.lift);
     if (!pipe || !entry.caller) return connection.abort(new Error('refused'));
     entry.secured = true;
     entry.caller.secured(pipe);
@@ -100,7 +100,11 @@ export const openLibp2p: OpenCarrier = async (listen, knock) => {
       const connection = await dials.get(name)!;
       const entry = sockets.get(nameOf(connection));
       try {
-        const pipe = pipeOf(await connection.newStream(PROTOCOL, { signal }), connection, entry?.lift);
+        const pipe = secureStreamOf(
+          await connection.newStream(PROTOCOL, { signal }),
+          connection,
+          entry?.lift,
+        );
         if (!pipe) throw new Error('no Ed25519 key');
         return pipe;
       } catch (error) {
@@ -113,8 +117,8 @@ export const openLibp2p: OpenCarrier = async (listen, knock) => {
 };
 
 /** Ends a connection that sends more than a handshake needs, before libp2p works on it. Returns what lifts the bound. */
-function ration(socket: Socket): () => void {
-  let left = STRANGER_BYTES;
+function limitUntilAdmitted(socket: Socket): () => void {
+  let left = MAX_UNADMITTED_BYTES;
   socket.maxWriteBufferLength = BUFFER_BYTES;
   socket.addEventListener('message', (event) => {
     left -= event.data.byteLength;
@@ -143,7 +147,7 @@ function boundedYamux() {
  * specification leaves the moment to the receiver: here it is after a quarter of the smallest window. The method is not part of
  * libp2p's interface; where it is missing, only the saving is lost.
  */
-function spareWindowUpdates(stream: Stream & { sendWindowUpdate?: () => void }): void {
+function batchWindowUpdates(stream: Stream & { sendWindowUpdate?: () => void }): void {
   const update = stream.sendWindowUpdate?.bind(stream);
   if (!update) return;
   let read = 0;
@@ -158,7 +162,7 @@ function spareWindowUpdates(stream: Stream & { sendWindowUpdate?: () => void }):
 }
 
 /** @param onWrite the link layer writes only to a caller that it has admitted */
-function pipeOf(stream: Stream, connection: Connection, onWrite?: () => void): Pipe | null {
+function secureStreamOf(stream: Stream, connection: Connection, onWrite?: () => void): SecureStream | null {
   const { remotePeer } = connection;
   if (remotePeer.type !== 'Ed25519') return null;
   // Not from inside one of libp2p's own calls.
@@ -167,7 +171,7 @@ function pipeOf(stream: Stream, connection: Connection, onWrite?: () => void): P
     key: remotePeer.publicKey.raw,
     destroy,
     listen({ data, drain, closed }) {
-      spareWindowUpdates(stream);
+      batchWindowUpdates(stream);
       stream.addEventListener('message', (event) => data(event.data.subarray()));
       // At `drain` the stream begins to send what it holds, and may be full again before it is through.
       stream.addEventListener('drain', () => setImmediate(() => stream.writableNeedsDrain || drain()));
@@ -199,7 +203,7 @@ function addressOf(address: Multiaddr): Address {
   return { host: part(/^ip[46]$/) ?? 'unknown', port: Number(part(/^tcp$/)) };
 }
 
-function provideWithResolvers(): void {
+function polyfillWithResolvers(): void {
   if (Object.hasOwn(Promise, 'withResolvers')) return;
   const value = () => {
     const resolvers = {};

@@ -5,8 +5,8 @@ import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import { LogFile } from '../storage/log-file.js';
-import type { TagContext } from './context.js';
-import { openKept } from './files.js';
+import type { OprfHostContext } from './context.js';
+import { openOptionalFile } from './optional-file.js';
 
 const codec = union<{
   witnesses: { readonly rows: Uint8Array };
@@ -24,32 +24,32 @@ type Entry = Decoded<typeof codec>;
 /** Witnesses in a record of a file that is written anew. */
 const SEGMENT = 1 << 13;
 /** Batches that are remembered as begun: more than a client has under way, fewer than a server answers again. */
-const BEGUN = 8;
+const MAX_BEGUN = 8;
 /** Witnesses beyond what books need for which no file is written anew, and bytes of the file for a witness at most. */
 const [SLACK, ROW_BYTES] = [1024, 256];
 
 /** The pieces of 32 bytes in a row. */
-export const piecesOf = (row: Uint8Array): Uint8Array[] =>
+export const split32 = (row: Uint8Array): Uint8Array[] =>
   Array.from({ length: row.length / 32 }, (_, i) => row.subarray(32 * i, 32 * i + 32));
-const nameOf = (piece: Uint8Array): string => Buffer.from(piece).toString('latin1');
+const keyOf = (piece: Uint8Array): string => Buffer.from(piece).toString('latin1');
 
 /** The file `witnesses`: what a bank has bought under one key, appended batch by batch. One call at a time. */
-export class WitnessFile {
+export class OprfElementFile {
   readonly cache: OprfElementCache;
   largest = 0;
   #file: LogFile | null = null;
   #begun: Uint8Array[] = [];
 
-  constructor(private readonly context: Pick<TagContext, 'fs' | 'options' | 'party' | 'name' | 'tell'>) {
+  constructor(private readonly context: Pick<OprfHostContext, 'fs' | 'options' | 'party' | 'name' | 'emit'>) {
     this.cache = new OprfElementCache(oprfTermsOf(context.party.manifest).commitments[0]!);
   }
 
   /** Of a damaged file what stands before the damage is kept. */
   async open(): Promise<void> {
-    const { fs, options, name, tell } = this.context;
+    const { fs, options, name, emit: tell } = this.context;
     const path = join(options.directory, 'witnesses');
     const identity = { kind: 'witnesses', consortiumId: this.cache.publicKey, bank: name } as const;
-    const found = await openKept(fs, path, identity, (record) => this.#apply(decode(codec, record)));
+    const found = await openOptionalFile(fs, path, identity, (record) => this.#apply(decode(codec, record)));
     this.#file =
       found instanceof LogFile ? found : await LogFile.overwrite(fs, path, identity, this.#records());
     if (found === 'damaged' || found === 'other-key')
@@ -66,7 +66,7 @@ export class WitnessFile {
     return this.cache.size - size;
   }
 
-  note(entry: Entry): Promise<void> {
+  record(entry: Entry): Promise<void> {
     this.#apply(entry);
     return this.#append(entry);
   }
@@ -79,35 +79,35 @@ export class WitnessFile {
     const open = this.#begun
       .map((inputs) => ({
         inputs,
-        owed: piecesOf(inputs)
+        owed: split32(inputs)
           .filter((each) => !this.cache.get(each))
-          .map(nameOf),
+          .map(keyOf),
       }))
-      .filter(({ owed }) => owed.length > 0);
+      .filter(({ owed: missing }) => missing.length > 0);
     if (open.length === 0) return [lacking];
-    const rest = new Set(piecesOf(lacking).map(nameOf));
+    const rest = new Set(split32(lacking).map(keyOf));
     const again: Uint8Array[] = [];
-    for (const { inputs, owed } of open) {
-      if (2 * owed.filter((name) => rest.has(name)).length < owed.length) continue;
-      for (const name of owed) rest.delete(name);
+    for (const { inputs, owed: missing } of open) {
+      if (2 * missing.filter((name) => rest.has(name)).length < missing.length) continue;
+      for (const name of missing) rest.delete(name);
       again.push(inputs);
     }
     return [...again, new Uint8Array(Buffer.from([...rest].join(''), 'latin1'))];
   }
 
   /** The book under tags, for an epoch. @throws `OPRF_ELEMENTS_MISSING` */
-  async take(book: Dataset): Promise<Dataset> {
+  async withOutputs(dataset: Dataset): Promise<Dataset> {
     const { cache } = this;
-    const tagged = cache.withOprfOutputs(book);
-    if (book.size > this.largest) await this.note({ type: 'largest', records: book.size });
+    const evaluated = cache.withOprfOutputs(dataset);
+    if (dataset.size > this.largest) await this.record({ type: 'largest', records: dataset.size });
     // Tags are dear: an export that is cut short or wrong for a day must not cost those of the real book.
-    const isUsual = tagged.size >= 0.9 * this.largest;
+    const isUsual = evaluated.size >= 0.9 * this.largest;
     if (cache.size > (isUsual ? 3 : 6) * this.largest + SLACK) {
-      cache.prune(book, Math.ceil(this.largest / 2));
+      cache.prune(dataset, Math.ceil(this.largest / 2));
       this.#begun = [];
       await this.#file!.replace(this.#records());
     }
-    return tagged;
+    return evaluated;
   }
 
   async close(): Promise<void> {
@@ -119,7 +119,7 @@ export class WitnessFile {
     else if (entry.type === 'largest') this.largest = entry.records;
     else
       this.#begun = [...this.#begun.filter((each) => !equalBytes(each, entry.inputs)), entry.inputs].slice(
-        -BEGUN,
+        -MAX_BEGUN,
       );
   }
 

@@ -8,8 +8,8 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { partition } from '../../../src/index.js';
-import { readBook } from '../../../src/node/datasets/book.js';
 import { PageFile, StorageFault } from '../../../src/node/datasets/page-file.js';
+import { readDataset } from '../../../src/node/datasets/read-dataset.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { inBatches, readSource, type Source } from '../../../src/sources/source.js';
@@ -52,7 +52,7 @@ afterEach(() => {
 });
 
 const read = (rows: Rows, more: Partial<Source> = {}, under = schema) =>
-  readBook(under, async () => sourceOf(rows, more), { state, memoryBytes: 0, skipBadRows: true });
+  readDataset(under, async () => sourceOf(rows, more), { state, memoryBytes: 0, skipBadRows: true });
 const inMemory = (rows: Rows, more: Partial<Source> = {}) =>
   readSource(schema, sourceOf(rows, more), { skipBadRows: true });
 const told = ({ dataset, notices, badRows, columns }: ReadTable) => ({
@@ -143,7 +143,7 @@ it('rows that differ under one key refuse the source, and leave no state', async
       ['1', '1', ''],
       ['1', '2', ''],
     ]);
-  await expect(readBook(schema, open, { state, memoryBytes: 0 })).rejects.toMatchObject({
+  await expect(readDataset(schema, open, { state, memoryBytes: 0 })).rejects.toMatchObject({
     detail: { code: 'CSV_ROW_INVALID', line: 3 },
   });
   expect(fs.readdirSync(folder)).toEqual([]);
@@ -225,9 +225,9 @@ it('without a state nothing is written below the bound', async () => {
   const open = vi.spyOn(fs, 'openSync');
   const made = () =>
     open.mock.calls.filter(([, flags]) => flags === 'wx+').map(([path]) => fs.existsSync(path));
-  const small = await readBook(schema, async () => sourceOf(bookOf(600)));
+  const small = await readDataset(schema, async () => sourceOf(bookOf(600)));
   expect(made()).toEqual([]);
-  const large = await readBook(schema, async () => sourceOf(bookOf(600)), { memoryBytes: 40_000 });
+  const large = await readDataset(schema, async () => sourceOf(bookOf(600)), { memoryBytes: 40_000 });
   expect(made()).toEqual([false]);
   expect(shown(large.dataset)).toEqual(shown(small.dataset));
 });

@@ -11,7 +11,7 @@ import type { Health } from '../../replication/monitor/metrics.js';
 import type { AuditDocument } from '../../replication/operations/audit-export.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
-import type { NodeTags, TagEvent } from '../oprf/contract.js';
+import type { NodeOprf, OprfEvent } from '../oprf/types.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
 import type { Node } from './node.js';
 import { type Signer, signerError } from './signer.js';
@@ -22,10 +22,10 @@ import {
   type VoteRequest,
 } from './signer-requests.js';
 import type { Transport } from './transport.js';
-import type { WaitOptions } from './waiting.js';
+import type { WaitOptions } from './wait.js';
 
-/** What a {@link KeylessNode} runs on. */
-export interface KeylessNodeOptions {
+/** What a {@link RemoteSignerNode} runs on. */
+export interface RemoteSignerNodeOptions {
   /** The manifest of the bank's consortium. */
   readonly manifest: Manifest;
   /** Who holds the keys. It is closed with the node. */
@@ -35,7 +35,7 @@ export interface KeylessNodeOptions {
   /** Hears what happened in epochs; not the work that the signer does itself (`reconcile`, `prove`, `verify`, `recall`). */
   readonly onOutput?: (output: Output) => void;
   /** Hears what happened to tags. */
-  readonly onTags?: (event: TagEvent) => void;
+  readonly onOprf?: (event: OprfEvent) => void;
   /** Hears what happened in the other services. */
   readonly onEvent?: (service: string, event: unknown) => void;
   /** Hears, once, that the signer has stopped or is gone. Close this node then, and open another when it is back. */
@@ -46,12 +46,12 @@ export interface KeylessNodeOptions {
  * A bank's host without a secret key or a log: it has the links, brings the records, and takes the results. All else is the
  * {@link Signer}'s, whose errors every method may reject with. An epoch goes on there while no host is connected.
  */
-export class KeylessNode {
-  private constructor(private readonly options: KeylessNodeOptions) {}
+export class RemoteSignerNode {
+  private constructor(private readonly options: RemoteSignerNodeOptions) {}
 
   /** Joins links and signer. @throws what the transport throws */
-  static async open(options: KeylessNodeOptions): Promise<KeylessNode> {
-    const { signer, transport, onOutput, onTags, onEvent, onFailure } = options;
+  static async open(options: RemoteSignerNodeOptions): Promise<RemoteSignerNode> {
+    const { signer, transport, onOutput, onOprf, onEvent, onFailure } = options;
     await transport.start((from, bytes) => {
       const { channel, message } = decodeFrame(bytes);
       try {
@@ -66,12 +66,12 @@ export class KeylessNode {
       send: (to, bytes) => transport.send(to, encodeFrame('signer', bytes)),
       event: (service, event) => {
         if (service !== 'epochs') return onEvent?.(service, event);
-        const told = event as Output | { readonly type: 'tags'; readonly event: TagEvent };
-        return told.type === 'tags' ? onTags?.(told.event) : onOutput?.(told);
+        const output = event as Output | { readonly type: 'oprf'; readonly event: OprfEvent };
+        return output.type === 'oprf' ? onOprf?.(output.event) : onOutput?.(output);
       },
       failed: (failure) => onFailure?.(failure),
     });
-    return new KeylessNode(options);
+    return new RemoteSignerNode(options);
   }
 
   /** Where the bank stands in its epochs. */
@@ -82,23 +82,24 @@ export class KeylessNode {
   /** As {@link Node.reconcile}. Over a socket the records may have 256 MiB. */
   async reconcile(
     dataset: Dataset,
-    { epoch, registers = [] }: Pick<WaitOptions, 'epoch' | 'registers'> = {},
+    { epoch, overrideSets = [] }: Pick<WaitOptions, 'epoch' | 'overrideSets'> = {},
   ): Promise<SealedOutput> {
     this.#expectSchema(dataset);
-    if (registers.length > 0)
-      return this.#epochs({ type: 'bring', dataset, epoch: epoch ?? null, registers: [...registers] });
+    if (overrideSets.length > 0)
+      return this.#epochs({ type: 'bring', dataset, epoch: epoch ?? null, overrideSets: [...overrideSets] });
     return this.#epochs(
       epoch === undefined ? { type: 'reconcile', dataset } : { type: 'begin', dataset, epoch },
     );
   }
 
-  /** As {@link Node.tags}. Share, counts and witnesses are the signer's. */
-  get tags(): NodeTags | null {
+  /** As {@link Node.oprf}. Share, counts and witnesses are the signer's. */
+  get oprf(): NodeOprf | null {
     return (
       this.options.manifest.oprf && {
-        buy: async (dataset) => this.#epochs({ type: 'tags-buy', dataset: this.#expectSchema(dataset) }),
-        transcript: (keyDigest) => this.#epochs({ type: 'tags-transcript', keyDigest }),
-        standing: () => this.#epochs({ type: 'tags-standing' }),
+        evaluate: async (dataset) =>
+          this.#epochs({ type: 'oprf-evaluate', dataset: this.#expectSchema(dataset) }),
+        transcript: (keyDigest) => this.#epochs({ type: 'oprf-transcript', keyDigest }),
+        status: () => this.#epochs({ type: 'oprf-status' }),
       }
     );
   }
@@ -128,8 +129,8 @@ export class KeylessNode {
     return this.#epochs({ type: 'latest' });
   }
 
-  /** As {@link Node.succeed}, for a successor that the signer's operator has named to it. */
-  succeed(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
+  /** As {@link Node.signReconfiguration}, for a successor that the signer's operator has named to it. */
+  signReconfiguration(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
     return this.#epochs({ type: 'succeed', successor: successor.consortiumId, epoch });
   }
 

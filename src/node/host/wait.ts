@@ -13,7 +13,7 @@ export interface WaitOptions {
   /** The epoch that the records are for: where the bank has caught up beyond it, none is begun (`NODE_EPOCH_OTHER`). */
   readonly epoch?: number;
   /** Signed registers of overrides, at most 64: the bank brings the latest that may hold. After a restart, also those of before. */
-  readonly registers?: readonly OverrideSet[];
+  readonly overrideSets?: readonly OverrideSet[];
 }
 
 /**

@@ -4,9 +4,9 @@ import type { BankStore } from './store.js';
 
 /**
  * What steps ask for, after what they ask to be kept has become durable. Nothing else has messages to send, and nobody but
- * {@link Durable.after} makes one: a message cannot leave before its signature is in the log.
+ * {@link DurableEffects.persist} makes one: a message cannot leave before its signature is in the log.
  */
-export class Durable {
+export class DurableEffects {
   private constructor(
     readonly send: readonly OutgoingMessage[],
     readonly timers: readonly TimerRequest[],
@@ -14,16 +14,16 @@ export class Durable {
   ) {}
 
   /** Sealed epochs first: a chain in the log that the history does not lead to could be shown to nobody. */
-  static async after(store: BankStore, bank: Bank, steps: readonly Effects[]): Promise<Durable> {
+  static async persist(store: BankStore, bank: Bank, steps: readonly Effects[]): Promise<DurableEffects> {
     const output = steps.flatMap((step) => step.output);
     for (const event of output) {
-      if (event.type === 'sealed') await store.keep(event);
+      if (event.type === 'sealed') await store.appendSeal(event);
       if (event.type === 'skipped') await store.skip(event.chain.epoch);
     }
     const entries = steps.flatMap((step) => step.persist);
     if (bank.chain.epoch > store.chain.epoch) await store.advance(bank.chain, entries);
     else await store.append(entries);
-    return new Durable(
+    return new DurableEffects(
       steps.flatMap((step) => step.send),
       steps.flatMap((step) => step.timers),
       output,

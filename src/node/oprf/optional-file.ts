@@ -7,7 +7,7 @@ import { LogFile, type LogIdentity } from '../storage/log-file.js';
  * Opens a file that a node can do without, or says why not. Records before a damaged one have been given by then.
  * @throws `LOG_FAILED`; `LOG_FOREIGN` for the file of another bank or version, which is not ours to replace
  */
-export async function openKept(
+export async function openOptionalFile(
   fs: FileSystem,
   path: string,
   identity: LogIdentity,

@@ -1,10 +1,10 @@
 import { fork } from 'node:child_process';
-import { ConcordatError } from '../crypto/encoding/error.js';
-import { PLAIN_DIALECT } from './dialects/dialect.js';
-import { limitsOf, queryOf } from './options.js';
-import type { Source, SourceOptions } from './source.js';
-import type { SourceError } from './source-error.js';
-import type { SourceRow } from './table/source-row.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { PLAIN_DIALECT } from '../dialects/dialect.js';
+import { limitsOf, queryOf } from '../options.js';
+import type { Source, SourceOptions } from '../source.js';
+import type { SourceError } from '../source-error.js';
+import type { SourceRow } from '../table/source-row.js';
 
 /** The file that a decoder process is to open, with its options. */
 export interface DecoderTask {
@@ -45,13 +45,13 @@ export interface DecoderReply {
 }
 
 /** The built program, from the sources too. */
-const PROGRAM = new URL('../../dist/sources/sandbox/main.js', import.meta.url);
+const PROGRAM = new URL('../../../dist/sources/sandbox/main.js', import.meta.url);
 
 /**
  * A file that is decoded in a process of its own. Decoders of binary formats believe the sizes that a file states: one that is led
  * to take all memory, to loop or to crash must not take a node with it.
  */
-export async function openApart(
+export async function openSandboxed(
   kind: DecoderTask['kind'],
   path: string,
   options: SourceOptions,

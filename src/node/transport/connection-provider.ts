@@ -12,7 +12,7 @@ export interface Address {
   readonly port: number;
 }
 
-export const addressText = ({ host, port }: Address): string =>
+export const formatAddress = ({ host, port }: Address): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
 /** Reads `host:port` or `[v6]:port`. @throws `LINK_OPTION` */
@@ -24,7 +24,7 @@ export function parseAddress(text: string, option: string, lowestPort = 1): Addr
 }
 
 /** An encrypted stream of bytes to whoever has the secret of `key`. */
-export interface Pipe {
+export interface SecureStream {
   /** The Ed25519 key that the handshake proved, 32 bytes. */
   readonly key: Uint8Array;
   /** Begins to read; calls nothing before it has returned. */
@@ -36,25 +36,25 @@ export interface Pipe {
 }
 
 /** A caller, from the moment that TCP accepts it. */
-export interface Caller {
+export interface InboundConnection {
   /** Its handshake is done. */
-  secured(pipe: Pipe): void;
+  secured(pipe: SecureStream): void;
   /** Its connection has closed. */
-  left(): void;
+  closed(): void;
 }
 
 /** What differs between transports: an open port, and handshakes under a key made for the occasion. Knows nothing of banks. */
-export interface Carrier {
+export interface ConnectionProvider {
   /** The public link key, 32 bytes. */
   readonly key: Uint8Array;
   readonly bound: Address;
   /** Rejects when the signal aborts. */
-  dial(address: Address, signal: AbortSignal): Promise<Pipe>;
+  dial(address: Address, signal: AbortSignal): Promise<SecureStream>;
   close(): Promise<void>;
 }
 
 /** Opens a port. `knock` is called for each connection before a byte of it is looked at. */
-export type OpenCarrier = (
+export type OpenProvider = (
   listen: Address,
-  knock: (from: Address, destroy: () => void) => Caller,
-) => Promise<Carrier>;
+  accept: (from: Address, destroy: () => void) => InboundConnection,
+) => Promise<ConnectionProvider>;

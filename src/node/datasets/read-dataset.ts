@@ -14,8 +14,8 @@ import { type ReadTable, TableLoader } from '../../sources/table/table-loader.js
 import { systemCode } from '../storage/log-error.js';
 import { onDisk, PageFile, StorageFault } from './page-file.js';
 
-/** How {@link readBook} reads. */
-export interface ReadBookOptions {
+/** How {@link readDataset} reads. */
+export interface ReadDatasetOptions {
   /** Leave bad rows out and list them, rather than refuse the source; false by default. */
   readonly skipBadRows?: boolean;
   /** The file that keeps records and digests from one reading to the next. Without it nothing is kept. */
@@ -24,17 +24,21 @@ export interface ReadBookOptions {
   readonly memoryBytes?: number;
 }
 
-/** A table as read by {@link readBook}. */
-export interface ReadBook extends ReadTable {
+/** A table as read by {@link readDataset}. */
+export interface ReadDatasetResult extends ReadTable {
   /** Rows that were as in the last reading, and whose records and digests were taken from it. */
   readonly unchanged: number;
 }
 
 /** Why a book could not be kept. `reason` is `damaged` or the system's code, such as `ENOSPC`. */
-export type BookError = { readonly code: 'STORAGE_FAILED'; readonly path: string; readonly reason: string };
+export type DatasetStorageError = {
+  readonly code: 'STORAGE_FAILED';
+  readonly path: string;
+  readonly reason: string;
+};
 
 /** What a state file says of itself. */
-interface About {
+interface StateMetadata {
   readonly rules: string;
   readonly printKey: string;
   readonly size: number;
@@ -52,13 +56,13 @@ const FORMAT = 1;
  * write to it. A disk that fails later makes the data set throw {@link StorageFault}.
  *
  * @param open opens the source; called again if damage shows half-way
- * @throws as `readSource` does, though a key that comes twice is found only after the last row; {@link BookError}
+ * @throws as `readSource` does, though a key that comes twice is found only after the last row; {@link DatasetStorageError}
  */
-export async function readBook(
+export async function readDataset(
   schema: Schema,
   open: () => Promise<Source>,
-  options: ReadBookOptions = {},
-): Promise<ReadBook> {
+  options: ReadDatasetOptions = {},
+): Promise<ReadDatasetResult> {
   try {
     return await readOnce(schema, await open(), options, null).catch(async (error) => {
       if (!(error instanceof StorageFault) || error.path !== options.state) throw error;
@@ -67,7 +71,7 @@ export async function readBook(
   } catch (cause) {
     if (!(cause instanceof StorageFault)) throw cause;
     const { code, path, reason, message } = cause;
-    throw new ConcordatError<BookError>({ code, path, reason }, message, { cause });
+    throw new ConcordatError<DatasetStorageError>({ code, path, reason }, message, { cause });
   }
 }
 
@@ -75,19 +79,20 @@ export async function readBook(
 async function readOnce(
   schema: Schema,
   source: Source,
-  options: ReadBookOptions,
+  options: ReadDatasetOptions,
   fault: string | null,
-): Promise<ReadBook> {
+): Promise<ReadDatasetResult> {
   const { state, memoryBytes = 2 ** 26, skipBadRows = false } = options;
   const temporary = () => `${state ?? join(tmpdir(), 'concordat')}.tmp-${randomBytes(6).toString('hex')}`;
   const pages = new PageFile(temporary(), memoryBytes, state !== undefined);
   const scratch = new PageFile(temporary(), memoryBytes);
   let last: ReturnType<typeof PageFile.open> | undefined;
   try {
-    if (state !== undefined) prepare(state);
+    if (state !== undefined) prepareStateFolder(state);
     if (state !== undefined && fault === null && fs.existsSync(state)) last = PageFile.open(state);
     const rules = rulesOf(schema, source);
-    const about = (last?.about as About | undefined)?.rules === rules ? (last!.about as About) : null;
+    const about =
+      (last?.about as StateMetadata | undefined)?.rules === rules ? (last!.about as StateMetadata) : null;
     const printKey = about?.printKey ?? randomBytes(16).toString('hex');
     const sorter = new RecordSorter(schema, {
       pages,
@@ -95,9 +100,9 @@ async function readOnce(
       fingerprintKey: state === undefined ? null : Buffer.from(printKey, 'hex'),
       previous: about && new PagedRecords(schema, last!.pages, about.size),
     });
-    const filling = new TableLoader(schema, source, source.dialect ?? PLAIN_DIALECT, skipBadRows, sorter);
-    for await (const rows of source.batches(filling.wanted)) filling.add(rows);
-    const table = filling.end();
+    const loader = new TableLoader(schema, source, source.dialect ?? PLAIN_DIALECT, skipBadRows, sorter);
+    for await (const rows of source.batches(loader.wanted)) loader.add(rows);
+    const table = loader.end();
     last?.pages.close();
     if (state !== undefined) publish(pages, state, { rules, printKey, size: table.dataset.size });
     const why = last && !about ? 'is of another schema, dialect, header or version' : fault;
@@ -136,7 +141,7 @@ function rulesOf(schema: Schema, { header, dialect = PLAIN_DIALECT }: Source): s
 }
 
 /** Makes the folder, and removes what a reading left that was killed. One that still runs loses the name and keeps its file. */
-function prepare(state: string): void {
+function prepareStateFolder(state: string): void {
   const folder = dirname(state);
   onDisk(folder, () => {
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -147,7 +152,7 @@ function prepare(state: string): void {
 }
 
 /** The folder is not synced: should the rename be lost, the state before it is as right, only older. */
-function publish(pages: PageFile, state: string, about: About): void {
+function publish(pages: PageFile, state: string, about: StateMetadata): void {
   pages.finish(about);
   try {
     fs.renameSync(pages.path, state);

@@ -1,12 +1,12 @@
 /** A queue for each bank, which take turns: one that brings much makes itself wait, and the others for one item at a time. */
-export class Turns<T> {
+export class RoundRobinQueue<T> {
   readonly #queues = new Map<number, T[]>();
 
   get isEmpty(): boolean {
     return this.#queues.size === 0;
   }
 
-  waiting(bank: number): number {
+  lengthOf(bank: number): number {
     return this.#queues.get(bank)?.length ?? 0;
   }
 

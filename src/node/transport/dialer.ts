@@ -1,26 +1,26 @@
 import { randomInt } from 'node:crypto';
-import { type Address, addressText } from './carrier.js';
-import type { LinkRefusal } from './contract.js';
+import { type Address, formatAddress } from './connection-provider.js';
 import type { Credentials } from './credentials.js';
 import { Link } from './link.js';
 import type { Peer } from './peer.js';
-import type { Port } from './port.js';
+import type { SharedPort } from './port.js';
+import type { LinkRefusal } from './types.js';
 
 /** Calls one bank while its link is down, with exponential back-off and jitter. */
-export class Dialler {
+export class Dialer {
   address: Address | null = null;
   #running = false;
   #failures = 0;
-  #pause: NodeJS.Timeout | undefined;
+  #backoff: NodeJS.Timeout | undefined;
   #attempt: AbortController | null = null;
 
   constructor(
     readonly peer: Peer,
-    private readonly port: Port,
+    private readonly port: SharedPort,
     private readonly credentials: Credentials,
   ) {}
 
-  get dialling(): boolean {
+  get isDialing(): boolean {
     return this.#attempt !== null;
   }
 
@@ -28,29 +28,29 @@ export class Dialler {
     this.#running = true;
     // The lower index goes first, so that two that start together seldom shake hands twice.
     if (this.credentials.self < this.peer.index) void this.#dial();
-    else this.again(true);
+    else this.scheduleDial(true);
   }
 
-  moveTo(address: Address | null): void {
+  setAddress(address: Address | null): void {
     if (address?.host === this.address?.host && address?.port === this.address?.port) return;
     this.address = address;
     this.#attempt?.abort('cancelled');
-    this.again(true);
+    this.scheduleDial(true);
   }
 
   /** Dials after a pause; after the shortest if `afresh`. */
-  again(afresh: boolean): void {
-    clearTimeout(this.#pause);
-    if (afresh) this.#failures = 0;
+  scheduleDial(resetBackoff: boolean): void {
+    clearTimeout(this.#backoff);
+    if (resetBackoff) this.#failures = 0;
     if (!this.#running || this.peer.up) return;
     const { minBackoffMs, maxBackoffMs } = this.port.limits;
     const longest = Math.min(maxBackoffMs, minBackoffMs * 2 ** this.#failures++);
-    this.#pause = setTimeout(() => void this.#dial(), longest * (randomInt(500, 1001) / 1000));
+    this.#backoff = setTimeout(() => void this.#dial(), longest * (randomInt(500, 1001) / 1000));
   }
 
   stop(): void {
     this.#running = false;
-    clearTimeout(this.#pause);
+    clearTimeout(this.#backoff);
     this.#attempt?.abort('cancelled');
   }
 
@@ -60,40 +60,40 @@ export class Dialler {
     const attempt = new AbortController();
     this.#attempt = attempt;
     const deadline = setTimeout(() => attempt.abort(), port.limits.handshakeMs);
-    const reason = await this.#call(address, attempt.signal, () => {
+    const reason = await this.#connect(address, attempt.signal, () => {
       clearTimeout(deadline);
       if (this.#attempt === attempt) this.#attempt = null;
     });
     if (!reason || peer.up) return;
     if (attempt.signal.reason !== 'cancelled') {
       peer.reason = reason;
-      port.reports.refuse(reason, peer.bank, addressText(address));
+      port.reporter.refuse(reason, peer.bank, formatAddress(address));
     }
-    this.again(false);
+    this.scheduleDial(false);
   }
 
   /** Null once the peer has the link. `over` is called as soon as the signal must no longer end it. */
-  async #call(address: Address, signal: AbortSignal, over: () => void): Promise<LinkRefusal | null> {
+  async #connect(address: Address, signal: AbortSignal, detach: () => void): Promise<LinkRefusal | null> {
     const { peer, port, credentials } = this;
-    const pipe = await port.carrier?.dial(address, signal).catch(() => null);
-    if (!pipe || signal.aborted) {
-      over();
-      pipe?.destroy();
+    const stream = await port.provider?.dial(address, signal).catch(() => null);
+    if (!stream || signal.aborted) {
+      detach();
+      stream?.destroy();
       return 'unreachable';
     }
     return new Promise((resolve) => {
-      const ours = credentials.greeting!;
-      const link: Link = new Link(pipe, addressText(address), port.limits, {
+      const ours = credentials.hello!;
+      const link: Link = new Link(stream, formatAddress(address), port.limits, {
         ended: (reason) => {
-          over();
+          detach();
           resolve(reason === 'closed' ? 'rejected' : reason === 'malformed' ? 'handshake' : reason);
         },
-        greeting: (greeting) => {
-          const proven = credentials.prove(greeting, pipe.key, peer.index);
-          if (typeof proven === 'string') return link.end(proven);
-          over();
-          peer.adopt(link, proven, credentials.self < peer.index);
-          if (ours !== credentials.greeting) peer.renew(credentials.greeting!);
+        hello: (greeting) => {
+          const verified = credentials.verify(greeting, stream.key, peer.index);
+          if (typeof verified === 'string') return link.end(verified);
+          detach();
+          peer.adopt(link, verified, credentials.self < peer.index);
+          if (ours !== credentials.hello) peer.renew(credentials.hello!);
           resolve(null);
         },
       });

@@ -5,26 +5,26 @@ import { genesisCommitment, Manifest, manifestDigest } from '../../../protocol/c
 import { DEFAULT_PARAMETERS } from '../../../protocol/config/parameters.js';
 import { defaultSuite } from '../../../protocol/signing/suite.js';
 
-export type Name = 'a' | 'b' | 'c' | 'd' | 'e';
+export type TestBankName = 'a' | 'b' | 'c' | 'd' | 'e';
 
 /** Five banks for a rehearsal. */
-export interface Cast {
+export interface TestBanks {
   /** Of a, b, c and d. */
   readonly manifest: Manifest;
   /** Of e, c, b and a: one has gone, one has come, and every index has changed. */
   readonly successor: Manifest;
-  secrets(bank: Name): BankSecrets;
+  secrets(bank: TestBankName): BankSecrets;
 }
 
-let made: Promise<Cast> | undefined;
+let cached: Promise<TestBanks> | undefined;
 
 /** Made once in a process. */
-export function cast(): Promise<Cast> {
-  made ??= make();
-  return made;
+export function testBanks(): Promise<TestBanks> {
+  cached ??= createTestBanks();
+  return cached;
 }
 
-async function make(): Promise<Cast> {
+async function createTestBanks(): Promise<TestBanks> {
   const suite = defaultSuite(await loadBls());
   const random = () => globalThis.crypto.getRandomValues(new Uint8Array(32));
   const schema = defineSchema({
@@ -55,7 +55,7 @@ async function make(): Promise<Cast> {
     }),
   );
   const secrets = (id: string) => all.get(id)!.secrets;
-  const found = (name: string): Manifest => {
+  const manifestOf = (name: string): Manifest => {
     const banks = [...name].map((id) => all.get(id)!.entry);
     const body = { name, faults: 1, schema, parameters: DEFAULT_PARAMETERS, dryRun: true, banks };
     const signatures = banks.map(({ id }) =>
@@ -63,5 +63,5 @@ async function make(): Promise<Cast> {
     );
     return Manifest.assemble(body, signatures, suite);
   };
-  return { manifest: found('abcd'), successor: found('ecba'), secrets };
+  return { manifest: manifestOf('abcd'), successor: manifestOf('ecba'), secrets };
 }

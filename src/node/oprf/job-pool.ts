@@ -3,8 +3,8 @@ import { Worker } from 'node:worker_threads';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/oprf/effects.js';
-import { tagHostError } from './contract.js';
-import { Turns } from './turns.js';
+import { RoundRobinQueue } from './round-robin-queue.js';
+import { oprfHostError } from './types.js';
 
 /** The built one, also where this file is run from its source. */
 const PROGRAM = new URL('../../../dist/node/oprf/worker.js', import.meta.url);
@@ -17,9 +17,9 @@ interface Done {
 let ownGroup: Promise<Ristretto> | undefined;
 
 /** Threads for the arithmetic of tags, started when there is work for them. What waits is bounded by the machines that ask. */
-export class Pool {
+export class OprfJobPool {
   backend: string | null = null;
-  readonly #waiting = new Turns<() => void>();
+  readonly #waiting = new RoundRobinQueue<() => void>();
   readonly #all: Worker[] = [];
   readonly #idle: Worker[] = [];
   #running = 0;
@@ -32,12 +32,12 @@ export class Pool {
     return this.#all.length;
   }
 
-  /** @param bank for whom @throws `TAGS_THREAD_FAILED`, also once it is closed */
+  /** @param bank for whom @throws `OPRF_THREAD_FAILED`, also once it is closed */
   async run(bank: number, job: OprfJob): Promise<OprfJobResult> {
     if (this.#running < Math.max(1, this.limit)) this.#running++;
     else await new Promise<void>((go) => this.#waiting.add(bank, go));
     try {
-      if (this.#isClosed) throw tagHostError('TAGS_THREAD_FAILED', 'the threads were ended');
+      if (this.#isClosed) throw oprfHostError('OPRF_THREAD_FAILED', 'the threads were ended');
       const { result, backend } = await (this.limit > 0 ? this.#inThread(job) : here(job));
       this.backend = backend;
       return result;
@@ -56,7 +56,7 @@ export class Pool {
     const thread = this.#idle.pop() ?? new Worker(PROGRAM, { execArgv: [] });
     if (!this.#all.includes(thread)) this.#all.push(thread);
     return new Promise((resolve, reject) => {
-      const failed = (why: unknown) => reject(tagHostError('TAGS_THREAD_FAILED', `a thread ended: ${why}`));
+      const failed = (why: unknown) => reject(oprfHostError('OPRF_THREAD_FAILED', `a thread ended: ${why}`));
       thread.on('error', failed).on('exit', failed);
       thread.once('message', (done: Done) => {
         this.#idle.push(thread.off('error', failed).off('exit', failed));

@@ -1,0 +1,32 @@
+import { LINK_REFUSALS, type LinkEvent, type LinkRefusal } from './types.js';
+
+/** Counts every refusal, and tells of them at a rate that no stranger can raise. */
+export class LinkReporter {
+  readonly counts = Object.fromEntries(Object.keys(LINK_REFUSALS).map((reason) => [reason, 0])) as Record<
+    LinkRefusal,
+    number
+  >;
+  readonly #suppressed = new Map<string, Extract<LinkEvent, { type: 'refused' }>>();
+
+  constructor(readonly emit: (event: LinkEvent) => void = () => {}) {}
+
+  refuse(reason: LinkRefusal, bank: string | null, address: string | null): void {
+    this.counts[reason]++;
+    const key = `${reason} ${bank ?? ''}`;
+    const before = this.#suppressed.get(key);
+    const event = { type: 'refused', reason, bank, address } as const;
+    this.#suppressed.set(key, { ...event, count: before ? before.count + 1 : 0 });
+    if (!before) this.emit({ ...event, count: 1 });
+  }
+
+  /** Tells what was held back. */
+  flush(): void {
+    for (const [key, event] of this.#suppressed) {
+      if (event.count === 0) this.#suppressed.delete(key);
+      else {
+        this.#suppressed.set(key, { ...event, count: 0 });
+        this.emit(event);
+      }
+    }
+  }
+}
