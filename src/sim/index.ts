@@ -1,10 +1,16 @@
 /**
- * The simulator: the real protocol on a deterministic network, under adversaries that are data, watched by an oracle.
+ * The simulator. It runs the real protocol on a deterministic network under Byzantine adversaries, checks the guarantees, and
+ * measures the cost against naive broadcast. Start with `simulate` for generated data, or `simulateDatasets` for your own.
  *
  * @packageDocumentation
  */
 
-export { type BankKeys, type Consortium, createConsortium } from '../protocol/local/consortium.js';
+export {
+  type BankKeys,
+  type Consortium,
+  type ConsortiumOptions,
+  createConsortium,
+} from '../protocol/local/consortium.js';
 export type {
   EpochRecord,
   ExcessDifference,

@@ -66,6 +66,37 @@ function trustingOwnKeys(suite: Suite, keys: readonly BankKeys[]): Suite {
   return { ...suite, bls: Object.create(suite.bls, { proveKey: { value: proveKey } }) };
 }
 
+/** The options of {@link createConsortium}. */
+export interface ConsortiumOptions {
+  /** The consortium's name. */
+  readonly name: string;
+  /** The names of the banks, in the order of the manifest. */
+  readonly ids: readonly string[];
+  /** The number f of Byzantine banks to tolerate. */
+  readonly faults: number;
+  /** The schema of all records. */
+  readonly schema: Schema;
+  /** The cryptographic backends. */
+  readonly suite: Suite;
+  /** The source of the genesis seed, the OPRF key and any keys that are not given. */
+  readonly random: Random;
+  /** The manifest's parameters. Omitted ones have their defaults. */
+  readonly parameters?: Partial<ProtocolParameters>;
+  /** Requires proofs of statistics. `statistics` then defaults to `aggregate`. */
+  readonly proofs?: ProofTerms | undefined;
+  /** Existing keys of each bank. Passing them saves time: deriving keys takes longer than a small epoch. */
+  readonly keys?: readonly BankKeys[] | undefined;
+  /**
+   * Selects the `private` profile with these limits. The banks generate an OPRF key, and `statistics`
+   * defaults to `none`.
+   */
+  readonly guessing?: OprfLimits | undefined;
+  /** The previous configuration, for a reconfiguration. Its OPRF key is reshared if the rules allow that. */
+  readonly before?: Consortium | undefined;
+  /** Generates a new OPRF key even if the previous one could be reshared. */
+  readonly newKey?: boolean | undefined;
+}
+
 /**
  * Creates a consortium by the same steps as real banks: a mnemonic for each bank, keys and proofs of possession derived from it,
  * committed and opened shares of the genesis seed, and a manifest that all sign. The manifest is always marked as a dry run, because
@@ -92,28 +123,7 @@ function trustingOwnKeys(suite: Suite, keys: readonly BankKeys[]): Suite {
  * console.log(manifest.quorum, manifestDocument(manifest).banks.length); // 3 4
  * ```
  */
-export function createConsortium(options: {
-  readonly name: string;
-  readonly ids: readonly string[];
-  readonly faults: number;
-  readonly schema: Schema;
-  readonly suite: Suite;
-  readonly random: Random;
-  readonly parameters?: Partial<ProtocolParameters>;
-  /** Requires proofs of statistics. `statistics` then defaults to `aggregate`. */
-  readonly proofs?: ProofTerms | undefined;
-  /** Existing keys of each bank. Passing them saves time: deriving keys takes longer than a small epoch. */
-  readonly keys?: readonly BankKeys[] | undefined;
-  /**
-   * Selects the `private` profile with these limits. The banks generate an OPRF key, and `statistics`
-   * defaults to `none`.
-   */
-  readonly guessing?: OprfLimits | undefined;
-  /** The previous configuration, for a reconfiguration. Its OPRF key is reshared if the rules allow that. */
-  readonly before?: Consortium | undefined;
-  /** Generates a new OPRF key even if the previous one could be reshared. */
-  readonly newKey?: boolean | undefined;
-}): Consortium {
+export function createConsortium(options: ConsortiumOptions): Consortium {
   const { ids, faults, schema, suite, random, guessing, before, newKey } = options;
   const keys = options.keys ?? ids.map((id) => drawKeys(suite.bls, random.fork(`mnemonic/${id}`)));
   const shares = ids.map((id) => random.fork(`genesis/${id}`).bytes(32));

@@ -1,3 +1,5 @@
+// Writes and reads the files that receipts are made from. With tree.json, the exact rows and the Merkle tree
+// of a result can be rebuilt from reconciled.csv. signers.json has the executors' signatures of the root.
 import { dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -16,19 +18,25 @@ import { readInput, readJsonText } from '../../system/input.js';
 import { jsonText, neutralise } from './formats.js';
 import { type CellStyle, compareKeys, reconciledCsv } from './result-texts.js';
 
-/** Beside reconciled.csv: what its tree is built from, and who signed its root. */
+/** The names of the files that accompany reconciled.csv. */
 export const TREE_FILE = 'tree.json';
 export const SIGNERS_FILE = 'signers.json';
 
-/** Where a node has them: its folders never change, and signatures come later. */
+/**
+ * Returns the path of a node's signers file. It is beside the result's folder, because signatures arrive
+ * after the folder has been written, and the folder never changes.
+ */
 export const signersBeside = (folder: string): string => `${resolve(folder)}.${SIGNERS_FILE}`;
 
-/** Room for the witnesses of four million keys. */
+/** The size limit of these files, which allows for the OPRF elements of four million keys. */
 const MOST_BYTES = 1 << 28;
 
 type Rows = SealedResult['rows'];
 const note = v.union([v.picklist(['undecided', 'empty']), v.array(v.number())]);
-/** What the text of a cell leaves open: why it is empty, or where in its value "<U+" stands for itself. */
+/**
+ * Resolves an ambiguity in a cell's text: why it is empty, or at which offsets "<U+" is literal text and not
+ * an escape.
+ */
 type Note = v.InferOutput<typeof note>;
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -40,7 +48,10 @@ const treeShape = v.strictObject({
   statisticsRoot: hex(32),
   undecided: v.array(v.strictObject({ id: hex(8), unvouched: v.boolean() })),
   overridden: v.exactOptional(v.strictObject({ rows: v.array(v.tuple([whole, whole])), absent: whole })),
-  /** Of the keys, in the order of the table's lines. */
+  /**
+   * The OPRF element of each row's key, in the order of the table. The member's name is part of the file
+   * format.
+   */
   witnesses: v.exactOptional(v.array(hex(32))),
   neutralised: v.boolean(),
   cells: v.array(v.tuple([v.number(), v.number(), note])),
@@ -69,7 +80,7 @@ function noteOf(field: Field, value: Value | undefined): Note | null {
     : null;
 }
 
-/** `tree.json`. It has no value of any row. */
+/** Returns the text of `tree.json`. It contains no value of any row. */
 export function treeJson(schema: Schema, rows: Rows, tree: TreeOpening, { isNeutral }: CellStyle): string {
   const { fields } = schema;
   const cells: [number, number, Note][] = [];
@@ -95,7 +106,7 @@ export function treeJson(schema: Schema, rows: Rows, tree: TreeOpening, { isNeut
   return `${JSON.stringify(document)}\n`;
 }
 
-/** Undoes `csvLine` and `neutral`. */
+/** Parses a cell by undoing the escapes of `csvLine` and `neutralise`. */
 function cellValue(
   field: Field,
   cell: string,
@@ -115,7 +126,9 @@ function cellValue(
   return parseCanonicalValue(field, text.replace(/<U\+([0-9A-F]{4,5})>/g, restore));
 }
 
-/** The text in pieces of whole rows: a table may be longer than a string can be. */
+/**
+ * Returns a function that decodes the next piece of whole rows, because a table can be longer than a string.
+ */
 function piecesOf(bytes: Buffer): () => string | null {
   let at = 0;
   return () => {
@@ -130,8 +143,9 @@ function piecesOf(bytes: Buffer): () => string | null {
 }
 
 /**
- * Reads both files, and gives what makes rows of them. That throws `RESULT_NOT_SEALED`, `CSV_…` or `VALUE_INVALID` unless the table
- * is, byte for byte, what is written for these rows. Whether they are the sealed ones is for `sealedTree`.
+ * Reads reconciled.csv and tree.json, and returns a function that rebuilds the rows. That function throws
+ * `RESULT_NOT_SEALED`, `CSV_…` or `VALUE_INVALID` unless the table is, byte for byte, what would be written
+ * for these rows. It does not check the rows against a seal.
  * @throws `INPUT_UNREADABLE`
  */
 export function readResult(
@@ -159,7 +173,8 @@ export function readResult(
         values: fields.map((field, f) => cellValue(field, cells[f]!, notes.get(first + f), isNeutral)),
       });
     }
-    let [at, row] = [0, 0];
+    let at = 0;
+    let row = 0;
     for (const line of reconciledCsv(schema, rows, { isNeutral })) {
       const expected = Buffer.from(line);
       if (!expected.equals(bytes.subarray(at, at + expected.length)))
@@ -172,7 +187,7 @@ export function readResult(
   };
 }
 
-/** `signers.json`; public. */
+/** Returns the text of `signers.json`, which is not confidential. */
 export const signaturesJson = (
   banks: readonly { readonly id: string }[],
   signatures: readonly RootSignature[],
@@ -186,7 +201,10 @@ export const signaturesJson = (
     })),
   });
 
-/** Unchecked. @throws `INPUT_UNREADABLE` */
+/**
+ * Reads `signers.json` without verifying the signatures.
+ * @throws `INPUT_UNREADABLE`
+ */
 export const readSignatures = (manifest: Manifest, file: string): RootSignature[] =>
   readShaped(file, SIGNERS_FILE, signersShape).signatures.map(({ bank, signature }) => ({
     bank: manifest.indexOf(bank),

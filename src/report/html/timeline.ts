@@ -54,10 +54,8 @@ function senderTable({ flows, deltaMs }: Timeline, { perBank }: Report): Html {
     const own = flows.filter(({ from }) => from === bank);
     const sum = (figure: 'messages' | 'bytes'): number => own.reduce((all, flow) => all + flow[figure], 0);
     const times = own.map(({ sentMs }) => sentMs);
-    const [first, last] = [Math.min(...times), Math.max(...times)].map((ms) =>
-      decimalCell(own.length === 0 ? null : inDelta(ms, deltaMs)),
-    );
-    return html`<tr><td><b>${id}</b></td>${first!}${last!}${numberCell(sum('messages'))}${bytesCell(sum('bytes'))}</tr>`;
+    const timeCell = (ms: number): Html => decimalCell(own.length === 0 ? null : inDelta(ms, deltaMs));
+    return html`<tr><td><b>${id}</b></td>${timeCell(Math.min(...times))}${timeCell(Math.max(...times))}${numberCell(sum('messages'))}${bytesCell(sum('bytes'))}</tr>`;
   });
   return dataTable(
     ['Bank', ['First sent, Δ'], ['Last sent, Δ'], ['Messages'], ['Bytes']],

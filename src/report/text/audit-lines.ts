@@ -6,7 +6,7 @@ import type { Paint } from '../terminal/paint.js';
 import { DRY_RUN_FACT } from './facts.js';
 import { grouped } from './numbers.js';
 
-/** What `concordat verify --json` prints of an audit log. */
+/** Returns the JSON that `concordat verify` prints for an audit log. */
 export function auditFacts(manifest: Manifest, audit: VerifiedAudit) {
   const operations = { done: 0, failed: 0, denied: 0, 'rolled-back': 0 };
   for (const batch of audit.records.flatMap(({ batches }) => batches))

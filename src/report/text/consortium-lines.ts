@@ -21,7 +21,7 @@ export function consortiumLines(
     schema,
     parameters,
     proofs,
-    oprf: guessing,
+    oprf,
   }: Omit<ManifestProposal, 'banks' | 'profile'> & Pick<Shareholders, 'banks'>,
   paint: Paint,
 ): string[] {
@@ -41,18 +41,18 @@ export function consortiumLines(
       paint,
     ),
     ...(scheme ? label('Co-signed', `with ${scheme}, by ${faults + 1} executors at least`, paint) : []),
-    ...[...proofKeyFacts(proofs), ...profileFacts({ banks, faults, oprf: guessing })].flatMap(
-      ([name, text]) => label(name, text, paint),
+    ...[...proofKeyFacts(proofs), ...profileFacts({ banks, faults, oprf })].flatMap(([name, text]) =>
+      label(name, text, paint),
     ),
   ];
 }
 
 /** Returns labelled facts on the profile and, under `private`, on the OPRF limits and key. */
 export function profileFacts(terms: Shareholders & Pick<ManifestProposal, 'oprf'>): [string, string][] {
-  const { banks, faults, oprf: guessing } = terms;
+  const { banks, faults, oprf } = terms;
   const profile: [string, string] = ['Profile', profileOf(terms)];
-  if (!guessing) return [profile];
-  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor } = guessing;
+  if (!oprf) return [profile];
+  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor } = oprf;
   const fate = !predecessor
     ? ''
     : version === predecessor.oprf.version
