@@ -98,10 +98,9 @@ export class Stage {
       const {
         shares,
         secrets,
-        manifest: { guessing },
+        manifest: { oprf },
       } = this.consortium;
-      if (guessing)
-        writeShare(join(member.folder, 'shares'), guessing, member.id, shares[index], secrets[index]);
+      if (oprf) writeShare(join(member.folder, 'shares'), oprf, member.id, shares[index], secrets[index]);
       write('manifest.json', JSON.stringify(manifest));
       write(
         'node.json',
@@ -152,7 +151,7 @@ export class Stage {
         suite,
         random: new Random(seed),
         parameters,
-        guessing: this.scenario.oprf,
+        oprf: this.scenario.oprf,
         keys,
       });
     if (firstLeader !== undefined) {

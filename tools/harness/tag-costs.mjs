@@ -37,7 +37,7 @@ const { manifest, secrets, shares } = createConsortium({
   faults: 1,
   schema,
   suite,
-  guessing,
+  oprf: guessing,
   random: new Random(1),
 });
 const directory = mkdtempSync(join(tmpdir(), 'concordat-tags-'));

@@ -18,7 +18,7 @@ import {
   readResult,
   readSignatures,
   SIGNERS_FILE,
-  signersBeside,
+  signersPathOf,
   TREE_FILE,
 } from '../../report/files/tree-file.js';
 import { asVerification } from '../../report/text/not-verified.js';
@@ -70,7 +70,7 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   const sealFile = join(folder, 'seal.json');
   const table = join(folder, 'reconciled.csv');
   const signerFiles = [
-    ...[join(folder, SIGNERS_FILE), signersBeside(folder)].filter((file) => existsSync(file)),
+    ...[join(folder, SIGNERS_FILE), signersPathOf(folder)].filter((file) => existsSync(file)),
     ...(flags.signers ?? []),
   ];
   expectFile(out);

@@ -359,9 +359,9 @@ function findingsOf(outcome: ReconcileOutcome, tables: BankTables) {
   return {
     differences,
     skippedRows: tables.badRows.length,
-    skippedOf: tables.skippedByBank,
+    skippedByBank: tables.skippedByBank,
     parseWarnings: reportOf === null ? warnings : parseWarningsFor(reportOf, warnings),
-    place: 'breaks.csv',
+    breaksLocation: 'breaks.csv',
     reportOf,
   } satisfies Findings;
 }

@@ -142,7 +142,7 @@ async function run(flags: SimulateFlags): Promise<void> {
     const lines = summarise(report, 'Simulation', paint, {
       differences: details && differencesOf(details),
       skippedRows: 0,
-      place: breaksFile ?? 'the file of `--breaks FILE.csv`',
+      breaksLocation: breaksFile ?? 'the file of `--breaks FILE.csv`',
     });
     for (const [i, file] of files.entries()) lines.push(...label(i === 0 ? 'Written' : '', file, paint));
     process.stdout.write(`${lines.join('\n')}\n\n`);

@@ -11,7 +11,7 @@ import {
 import { isRootSigned } from '../../protocol/seal/receipts/cose.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/files/formats.js';
-import { readSignatures, signaturesJson, signersBeside } from '../../report/files/tree-file.js';
+import { readSignatures, signaturesJson, signersPathOf } from '../../report/files/tree-file.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectDirectory, replaceFile } from '../../system/output.js';
@@ -27,7 +27,7 @@ export const rootTopic = (
 ): SignatureTopic => ({
   channel: 'receipts',
   open({ header: { epoch }, root }) {
-    const file = signersBeside(epochFolder(results, epoch));
+    const file = signersPathOf(epochFolder(results, epoch));
     const verify = (bank: number, signature: Uint8Array): boolean =>
       isRootSigned({ manifest, epoch, root }, { bank, signature }, suite);
     const signatures = new Map<number, Uint8Array>();

@@ -90,7 +90,7 @@ export interface ConsortiumOptions {
    * Selects the `private` profile with these limits. The banks generate an OPRF key, and `statistics`
    * defaults to `none`.
    */
-  readonly guessing?: OprfLimits | undefined;
+  readonly oprf?: OprfLimits | undefined;
   /** The previous configuration, for a reconfiguration. Its OPRF key is reshared if the rules allow that. */
   readonly before?: Consortium | undefined;
   /** Generates a new OPRF key even if the previous one could be reshared. */
@@ -124,14 +124,14 @@ export interface ConsortiumOptions {
  * ```
  */
 export function createConsortium(options: ConsortiumOptions): Consortium {
-  const { ids, faults, schema, suite, random, guessing, before, newKey } = options;
+  const { ids, faults, schema, suite, random, oprf, before, newKey } = options;
   const keys = options.keys ?? ids.map((id) => drawKeys(suite.bls, random.fork(`mnemonic/${id}`)));
   const shares = ids.map((id) => random.fork(`genesis/${id}`).bytes(32));
   const oprfKey =
-    guessing &&
+    oprf &&
     generateOprfKey(
       {
-        ...guessing,
+        ...oprf,
         banks: ids.map((id, i) => ({ id, secrets: keys[i]!.secrets })),
         faults,
         entropy: hash(
@@ -151,7 +151,7 @@ export function createConsortium(options: ConsortiumOptions): Consortium {
     schema,
     parameters: {
       ...DEFAULT_PARAMETERS,
-      statistics: defaultStatistics(guessing ? 'private' : 'shared'),
+      statistics: defaultStatistics(oprf ? 'private' : 'shared'),
       ...(options.proofs && { statistics: 'aggregate' as const }),
       ...options.parameters,
     },

@@ -74,7 +74,7 @@ export function runLocally(
     parameters: { delta: LOCAL_NETWORK.deltaMs, ...setup.manifestParameters },
     // The seeded generator is predictable, so an unseeded run must not derive its keys from it.
     keys: setup.seed === null ? banks.map(() => freshKeys(suite.bls)) : undefined,
-    guessing: setup.oprfLimits,
+    oprf: setup.oprfLimits,
     proofs: proofs && dryRunProofTerms(proofs, schema, LOCAL_NETWORK.deltaMs),
   });
   const { manifest, secrets } = consortium;

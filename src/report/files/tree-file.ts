@@ -26,10 +26,10 @@ export const SIGNERS_FILE = 'signers.json';
  * Returns the path of a node's signers file. It is beside the result's folder, because signatures arrive
  * after the folder has been written, and the folder never changes.
  */
-export const signersBeside = (folder: string): string => `${resolve(folder)}.${SIGNERS_FILE}`;
+export const signersPathOf = (folder: string): string => `${resolve(folder)}.${SIGNERS_FILE}`;
 
 /** The size limit of these files, which allows for the OPRF elements of four million keys. */
-const MOST_BYTES = 1 << 28;
+const MAX_BYTES = 1 << 28;
 
 type Rows = SealedResult['rows'];
 const note = v.union([v.picklist(['undecided', 'empty']), v.array(v.number())]);
@@ -66,7 +66,7 @@ const signersShape = v.strictObject({
 });
 
 function readShaped<T>(file: string, name: string, shape: v.GenericSchema<unknown, T>): T {
-  const read = v.safeParse(shape, readJsonText(file, MOST_BYTES).json, { abortEarly: true });
+  const read = v.safeParse(shape, readJsonText(file, MAX_BYTES).json, { abortEarly: true });
   return read.success
     ? read.output
     : inputError(file, `it is not a ${name} as it is written beside a result`);

@@ -17,7 +17,7 @@ import { timelineFigure, timelineNote } from './timeline.js';
 /** The contents of the page of a dry run. */
 export interface ReportPage
   extends ShownResult,
-    Partial<Pick<Findings, 'skippedRows' | 'skippedOf' | 'parseWarnings'>> {
+    Partial<Pick<Findings, 'skippedRows' | 'skippedByBank' | 'parseWarnings'>> {
   /** The name of the run, such as the schema's name. */
   readonly title: string;
   readonly report: Report;
@@ -73,7 +73,7 @@ export function reportPage(page: ReportPage): string {
       ...page,
       differences,
       skippedRows,
-      place: page.hasFiles ? 'breaks.csv' : 'the table of breaks',
+      breaksLocation: page.hasFiles ? 'breaks.csv' : 'the table of breaks',
     },
     // Naive broadcast has neither keys nor a seal.
     origin: report.protocol === 'naive' ? null : DRY_RUN_NOTE,
@@ -96,7 +96,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
     {
       id: 'banks',
       title: 'Banks',
-      content: banksTable(report.perBank, lostBy(breaks ?? []), page.skippedOf ?? new Map()),
+      content: banksTable(report.perBank, lostBy(breaks ?? []), page.skippedByBank ?? new Map()),
     },
     report.suspicions.length > 0
       ? {

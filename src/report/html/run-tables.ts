@@ -18,12 +18,12 @@ const COLOURS: Readonly<Record<string, string>> = { agreed: 'good', faulty: 'bad
 /**
  * Renders every bank with its state, the evidence against it, and its costs.
  * @param lost the number of keys on which each bank differs from the result, by name
- * @param skippedOf the number of each bank's rows that were left out, by name
+ * @param skippedByBank the number of each bank's rows that were left out, by name
  */
 export function banksTable(
   banks: readonly BankReport[],
   lost: ReadonlyMap<string, number>,
-  skippedOf: ReadonlyMap<string, number>,
+  skippedByBank: ReadonlyMap<string, number>,
 ): Html {
   const rows = banks.map((bank) => {
     const evidence = evidenceOf(bank);
@@ -35,7 +35,7 @@ export function banksTable(
     const why = [
       evidence === '' ? meaningOf(bank, keys) : `${meaningOf(bank, keys)}: ${evidence}`,
       ...(keys === 0 ? [] : [differingInWords(keys)]),
-      ...(skippedOf.has(bank.id) ? [skippedInWords(skippedOf.get(bank.id)!)] : []),
+      ...(skippedByBank.has(bank.id) ? [skippedInWords(skippedByBank.get(bank.id)!)] : []),
     ].join('; ');
     return html`<tr><td><b>${bank.id}</b>${adversary}</td><td class="${COLOURS[bank.state] ?? 'odd'}"><b>${STATE_WORD[bank.state]}</b></td><td class="wide">${why}</td>${bytesCell(bank.bytesSent)}${bytesCell(bank.bytesReceived)}${numberCell(bank.disclosed)}${numberCell(bank.signatures)}${numberCell(bank.verifications)}</tr>`;
   });

@@ -126,17 +126,21 @@ function headline(report: Report, title: string, paint: Paint, findings: Finding
   ];
 }
 
-function bankTable(report: Report, { skippedOf = new Map(), differences }: Findings, paint: Paint): string[] {
+function bankTable(
+  report: Report,
+  { skippedByBank = new Map(), differences }: Findings,
+  paint: Paint,
+): string[] {
   const differing = new Map(differences?.byBank.map(({ bank, keys }) => [bank, keys]));
   const listed =
     report.perBank.length <= MAX_LISTED
       ? report.perBank
       : report.perBank.filter(
-          (bank) => bank.state !== 'agreed' || bank.adversary !== null || skippedOf.has(bank.id),
+          (bank) => bank.state !== 'agreed' || bank.adversary !== null || skippedByBank.has(bank.id),
         );
   const rows = listed
     .slice(0, MAX_LISTED)
-    .map((bank) => bankRow(bank, [differing.get(bank.id) ?? 0, skippedOf.get(bank.id) ?? 0], paint));
+    .map((bank) => bankRow(bank, [differing.get(bank.id) ?? 0, skippedByBank.get(bank.id) ?? 0], paint));
   const columns = [
     { title: 'bank', align: 'left' },
     { title: 'state', align: 'left' },

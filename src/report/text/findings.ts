@@ -41,17 +41,17 @@ export interface Findings {
   /** The number of rows that were left out because they could not be read. */
   readonly skippedRows: number;
   /** The number of rows left out for each bank that has any. */
-  readonly skippedOf?: ReadonlyMap<string, number>;
+  readonly skippedByBank?: ReadonlyMap<string, number>;
   /** The bank for which the findings are worded. Null or omitted if the datasets of all banks are shown. */
   readonly reportOf?: string | null;
   /** The fields that may have been misread. */
   readonly parseWarnings?: readonly ParseWarning[];
   /** The place where a reader finds the breaks, such as `breaks.csv`. */
-  readonly place: string;
+  readonly breaksLocation: string;
 }
 
 /** The findings of a run of which only the report is known. */
-export const NO_FINDINGS: Findings = { differences: null, skippedRows: 0, place: 'breaks.csv' };
+export const NO_FINDINGS: Findings = { differences: null, skippedRows: 0, breaksLocation: 'breaks.csv' };
 
 /** The verdict on a run, in a few words. */
 export interface Verdict {

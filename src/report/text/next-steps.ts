@@ -40,20 +40,22 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
 /** Returns the steps for open keys, which people of several banks have to settle. */
 function stepsOfOpenKeys(
   { keys }: ResultSummary,
-  { differences, place, reportOf = null }: Findings,
+  { differences, breaksLocation, reportOf = null }: Findings,
 ): string[] {
   const steps: string[] = [];
   if (keys.unresolved > 0)
     steps.push(
-      `Settle ${counted(keys.unresolved, 'unresolved key')} with the holders, first in ${place}; correct the records, and run it again`,
+      `Settle ${counted(keys.unresolved, 'unresolved key')} with the holders, first in ${breaksLocation}; correct the records, and run it again`,
     );
   const holders = differences?.unvouchedOf ?? [];
   const own = holders.find(({ name }) => name === reportOf)?.keys ?? 0;
   if (own > 0)
-    steps.push(`Ask the others why they lack ${counted(own, 'unvouched key')} that you hold, in ${place}`);
+    steps.push(
+      `Ask the others why they lack ${counted(own, 'unvouched key')} that you hold, in ${breaksLocation}`,
+    );
   if (keys.unvouched > own)
     steps.push(
-      `Ask ${holdersInWords(holders.filter(({ name }) => name !== reportOf))} about ${counted(keys.unvouched - own, 'unvouched key')} that the others lack, in ${place}`,
+      `Ask ${holdersInWords(holders.filter(({ name }) => name !== reportOf))} about ${counted(keys.unvouched - own, 'unvouched key')} that the others lack, in ${breaksLocation}`,
     );
   for (const { bank, keys: claimed } of differences?.unopened ?? [])
     steps.push(
@@ -91,7 +93,7 @@ const provenIn = ({ perBank }: Pick<ResultSummary, 'perBank'>): string[] =>
 function stepsOfDifferences(
   report: ResultSummary,
   { byBank }: Differences,
-  { place, reportOf = null }: Findings,
+  { breaksLocation, reportOf = null }: Findings,
 ): string[] {
   if (reportOf !== null) {
     const own = byBank.find(({ bank }) => bank === reportOf);
@@ -112,7 +114,7 @@ function stepsOfDifferences(
     .map(({ bank, keys }, i) => `${quotedName(bank)} (${i === 0 ? counted(keys, 'key') : grouped(keys)})`);
   const rest = banks.length - MAX_NAMED_BANKS;
   return [
-    `Let ${named.join(', ')}${rest > 0 ? ` and ${counted(rest, 'other bank')}` : ''} correct or explain where they differ, in ${place}`,
+    `Let ${named.join(', ')}${rest > 0 ? ` and ${counted(rest, 'other bank')}` : ''} correct or explain where they differ, in ${breaksLocation}`,
   ];
 }
 

@@ -96,7 +96,7 @@ export class Simulation {
         random: this.#random.fork('consortium'),
         parameters: { delta: network.deltaMs, ...options.parameters },
         keys: options.keys,
-        guessing: options.oprf,
+        oprf: options.oprf,
         proofs: options.proofs && dryRunProofTerms(options.proofs, schema, network.deltaMs),
       });
     this.consortium = { ...consortium, manifest: withVoteRoute(consortium.manifest, options.voteRoute) };

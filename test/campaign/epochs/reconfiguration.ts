@@ -168,7 +168,7 @@ export class ReconfigurationRun {
       random: new Random(scenario.seed).fork(name),
       parameters: { delta: networkOf(scenario).deltaMs, ...parametersOf(scenario) },
       keys,
-      guessing: scenario.oprf,
+      oprf: scenario.oprf,
       before: this.simulation.consortium,
       newKey: this.scenario.reconfiguration!.newKey,
     });

@@ -26,7 +26,7 @@ export const found = (before?: Consortium, newKey = false): Consortium =>
     ...{ name: 'x', ids, faults: 1, schema, suite, keys, before, newKey },
     random: new Random(1),
     parameters: { statistics: 'none', delta: 1000 },
-    guessing: { budget: 10, allowance: 10, period: PERIOD / 1000 },
+    oprf: { budget: 10, allowance: 10, period: PERIOD / 1000 },
   });
 export const FOUNDED = found();
 

@@ -33,7 +33,7 @@ const found = (before?: Consortium, newKey = false, allowance = 2) =>
     ...{ name: 'x', ids: BANKS, faults: 1, schema: MANIFEST.schema, suite, keys, before, newKey },
     random: new Random(1),
     parameters: { delta: 1000 },
-    guessing: { budget: 4, allowance },
+    oprf: { budget: 4, allowance },
   });
 const first = found();
 const { manifest } = first;

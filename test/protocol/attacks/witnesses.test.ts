@@ -84,7 +84,7 @@ describe('an epoch under tags', () => {
         schema,
         suite,
         random: new Random(1),
-        guessing: { budget: 1, allowance: 0 },
+        oprf: { budget: 1, allowance: 0 },
       }).manifest,
       (await simulateDatasets({ ...four, statistics: 'open' })).report,
     ];

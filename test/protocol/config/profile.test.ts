@@ -66,7 +66,7 @@ describe('a proposal', () => {
       suite,
       random: new Random(1),
     };
-    expect(() => createConsortium({ ...consortium, guessing: { budget: 1, allowance: 0 } })).toThrow(refusal);
+    expect(() => createConsortium({ ...consortium, oprf: { budget: 1, allowance: 0 } })).toThrow(refusal);
     expect(propose({ profile: 'shared', schema: hashed, banks: withoutOffers }).schema).toBe(hashed);
   });
 
@@ -80,7 +80,7 @@ describe('a proposal', () => {
 
 it('no manifest is private with f = 0', () => {
   const options = { name: 'x', ids: ['a'], faults: 0, schema, suite, random: new Random(1) };
-  expect(() => createConsortium({ ...options, guessing: oprfLimitsFor(1) })).toThrow(
+  expect(() => createConsortium({ ...options, oprf: oprfLimitsFor(1) })).toThrow(
     /manifest refused: private protects nothing/,
   );
 });

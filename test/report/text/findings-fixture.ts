@@ -30,7 +30,7 @@ export const differences = (changes: Partial<Differences> = {}): Differences => 
 export const found = (changes: Partial<Findings> = {}): Findings => ({
   differences: differences(),
   skippedRows: 0,
-  place: 'breaks.csv',
+  breaksLocation: 'breaks.csv',
   ...changes,
 });
 const honest = ['a', 'b', 'c', 'd'].map((id) => sampleBank(id));

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { evidenceCodec } from '../../../src/protocol/evidence/evidence.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
-import { booksOf, REFERENCE, run } from '../run/disputed-fixture.js';
+import { datasetsOf, REFERENCE, run } from '../run/disputed-fixture.js';
 
 /** Four keys on which nobody agrees with anybody, so that everybody has something to deal. */
-const datasets = booksOf(4, 100, (truth, i, bank) =>
+const datasets = datasetsOf(4, 100, (truth, i, bank) =>
   i < 4 ? truth.with(REFERENCE, `${truth[REFERENCE]} ${bank}`) : truth,
 );
 const PARAMETERS = { statistics: 'none' } as const;
@@ -18,7 +18,7 @@ function sentBeside(strategy: string | null) {
   let honest = 0;
   const { record, simulation } = run(datasets, {
     parameters: PARAMETERS,
-    liars: strategy ? { [attacker]: strategy } : {},
+    byzantine: strategy ? { [attacker]: strategy } : {},
     onSend: (from, _, encoded) => {
       const type = messageTypeOf(encoded);
       if (from !== attacker) honest += encoded.length;

@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
-import { AMOUNT, booksOf, run, simulationOf } from '../run/disputed-fixture.js';
+import { AMOUNT, datasetsOf, run, simulationOf } from '../run/disputed-fixture.js';
 
 describe('a leader that lists one record as several', () => {
   it('gets no settled key closed, though the rate limit would close any that is in dispute', () => {
-    const alike = booksOf(4, 20, (truth) => truth);
+    const alike = datasetsOf(4, 20, (truth) => truth);
     const parameters = { statistics: 'none', disclosureRateLimit: 0 } as const;
     const leader = run(alike, { parameters }).record.sealed[0]!.seal.header.schedule[0]!;
     const erring = alike.with(
       leader,
-      booksOf(1, 20, (truth, i) => (i < 5 ? truth.with(AMOUNT, 7n) : truth))[0]!,
+      datasetsOf(1, 20, (truth, i) => (i < 5 ? truth.with(AMOUNT, 7n) : truth))[0]!,
     );
     const refused = new Set<string>();
     const { record, simulation, honest } = run(erring, {
       parameters,
-      liars: { [leader]: 'key-splitter' },
+      byzantine: { [leader]: 'key-splitter' },
       onOutput: (bank, output) => {
         if (output.type === 'refused' && bank !== leader) refused.add(output.code);
       },
@@ -30,12 +30,12 @@ describe('a leader that lists one record as several', () => {
 
 describe('a bank whose versions never open', () => {
   it('is named, and has so much less of its rate limit in the epochs after', () => {
-    const disputed = booksOf(4, 60, (truth, i, bank) =>
+    const disputed = datasetsOf(4, 60, (truth, i, bank) =>
       i < 30 ? truth.with(AMOUNT, BigInt(100 * i + 7 * bank)) : truth,
     );
     const byzantine = { 3: 'corrupt-slices' };
     const parameters = { statistics: 'none', disclosureRateLimit: 8 } as const;
-    const simulation = simulationOf(disputed, { liars: byzantine, parameters });
+    const simulation = simulationOf(disputed, { byzantine: byzantine, parameters });
     const epochs = [null, disputed, disputed].map((datasets) => {
       const { sealed } = datasets ? simulation.runEpoch(datasets) : simulation.runEpoch();
       const { seal, outcome } = sealed[0]!;

@@ -3,11 +3,11 @@ import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { SketchChecker, symbolCounts } from '../../../src/sim/invariants/sketches.js';
-import { booksOf, REFERENCE, run } from '../run/disputed-fixture.js';
+import { datasetsOf, REFERENCE, run } from '../run/disputed-fixture.js';
 
 const RECORDS = 200;
 const SETUP = { initialSymbols: 16, parameters: { statistics: 'none' } } as const;
-const datasets = booksOf(4, RECORDS, (truth, i, bank) =>
+const datasets = datasetsOf(4, RECORDS, (truth, i, bank) =>
   i < 5 * bank ? truth.with(REFERENCE, `${truth[REFERENCE]} ${bank}`) : truth,
 );
 
@@ -22,7 +22,7 @@ function greedy(seed: number) {
   const ran = run(datasets, {
     ...SETUP,
     seed,
-    liars: { [attacker]: 'greedy-leader' },
+    byzantine: { [attacker]: 'greedy-leader' },
     onSend: (from, to, bytes) => sent.push({ from, to, message: decode(codec, bytes) }),
   });
   return { ...ran, liar: attacker, sent };

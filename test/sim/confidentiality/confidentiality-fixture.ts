@@ -62,14 +62,16 @@ export function transcriptOf(
   setup: Setup = {},
   said: readonly number[] = [],
 ): Transcript {
-  const trusted = books.map((_, bank) => bank).filter((bank) => !setup.liars?.[bank] || said.includes(bank));
+  const trusted = books
+    .map((_, bank) => bank)
+    .filter((bank) => !setup.byzantine?.[bank] || said.includes(bank));
   const read = createMessageReader(books.length);
   const sent: Sent[] = [];
   let afterCommit = false;
   const { simulation, record, outputs } = run(books, {
     ...setup,
-    guessing: setup.guessing && {
-      ...setup.guessing,
+    oprf: setup.oprf && {
+      ...setup.oprf,
       onSend: (from, to, bytes) => sent.push({ from, to, bytes, message: null, afterCommit }),
     },
     onSend: (from, to, bytes) => sent.push({ from, to, bytes, message: read(bytes), afterCommit }),

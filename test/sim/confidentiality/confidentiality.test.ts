@@ -9,7 +9,7 @@ import {
   type AttackContext,
   defineAdversary,
 } from '../../../src/sim/adversaries/adversary.js';
-import { AMOUNT, booksOf, CUSTOMER, REFERENCE, type Setup } from '../run/disputed-fixture.js';
+import { AMOUNT, CUSTOMER, datasetsOf, REFERENCE, type Setup } from '../run/disputed-fixture.js';
 import {
   CoalitionSearch,
   type Leak,
@@ -25,7 +25,7 @@ import { LeakSearch, secretsOf } from './leak-search.js';
  */
 function datasetsFor(banks: number): Dataset[] {
   const records = 28 + 4 * banks;
-  return booksOf(banks, records, (truth, i, bank) => {
+  return datasetsOf(banks, records, (truth, i, bank) => {
     if (i < 12) return truth;
     if (i < 20)
       return (i + bank) % 2 === 0 ? truth : truth.with(REFERENCE, `${truth[REFERENCE]}/second camp`);
@@ -97,7 +97,10 @@ describe('what any f banks can read', () => {
       const byzantine = Object.fromEntries(
         Array.from({ length: faultsOf(banks) }, (_, i) => [banks - 1 - i, name]),
       );
-      const transcript = transcriptOf(datasetsFor(banks), { liars: byzantine, parameters: { statistics } });
+      const transcript = transcriptOf(datasetsFor(banks), {
+        byzantine: byzantine,
+        parameters: { statistics },
+      });
       expect(transcript.violations).toEqual([]);
       expect(leaksOf(transcript)).toEqual([]);
     },
@@ -148,7 +151,7 @@ const DISPUTED = BOOKS[LEAKER]!.entries.find(
 
 /** What the leaker's accomplice can read, though the leaker is said to be honest. */
 function planted(leaker: Adversary, setup: Setup = {}): Leak[] {
-  const transcript = transcriptOf(BOOKS, { ...setup, liars: { [LEAKER]: leaker } }, [LEAKER]);
+  const transcript = transcriptOf(BOOKS, { ...setup, byzantine: { [LEAKER]: leaker } }, [LEAKER]);
   return leaksOf(transcript, [[ACCOMPLICE]]);
 }
 const FORGED: QuorumCertificate = {

@@ -5,7 +5,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type * as group from '../../../src/crypto/groups/babyjubjub.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { AMOUNT, booksOf, requestOf, run } from '../run/disputed-fixture.js';
+import { AMOUNT, datasetsOf, requestOf, run } from '../run/disputed-fixture.js';
 
 const { Point } = babyjubjub;
 const { Fn } = Point;
@@ -78,13 +78,15 @@ const late = defineAdversary({
 
 /** A real epoch: every sharing of every draft, every share of the sums, and the totals. */
 function epoch(banks: number, faults: number, attacker: number) {
-  const datasets = booksOf(banks, 20, (truth, i, bank) => truth.with(AMOUNT, BigInt(1000 * i + 31 * bank)));
+  const datasets = datasetsOf(banks, 20, (truth, i, bank) =>
+    truth.with(AMOUNT, BigInt(1000 * i + 31 * bank)),
+  );
   const read = createMessageReader(banks);
   const dealt = new Map<string, { share: Vector[]; commitments: readonly string[] }>();
   const sums = new Map<number, Vector>();
   const { simulation, outputs, record, honest } = run(datasets, {
     faults,
-    liars: { [attacker]: late },
+    byzantine: { [attacker]: late },
     onSend: (from, to, bytes) => {
       const message = read(bytes);
       if (message?.type === 'release' && message.share) sums.set(from, message.share);

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { AMOUNT, booksOf, CUSTOMER, requestOf, run, type Setup } from '../run/disputed-fixture.js';
+import { AMOUNT, CUSTOMER, datasetsOf, requestOf, run, type Setup } from '../run/disputed-fixture.js';
 
 /** Datasets that differ in every figure: amounts are each bank's own, some are missing, some negative. */
 const datasets = (banks: number): Dataset[] =>
-  booksOf(banks, 40, (truth, i, bank) => {
+  datasetsOf(banks, 40, (truth, i, bank) => {
     if (i === bank) return null;
     if (i < 30) return truth;
     return truth.with(AMOUNT, BigInt(i % 2 === 0 ? -7 : 5) * (truth[AMOUNT] as bigint) + BigInt(bank));
@@ -45,7 +45,7 @@ describe('aggregate statistics', () => {
   ] as const)(
     'of %i banks, Byzantine banks %o, are the exact sums over the banks that they name',
     (banks, byzantine) => {
-      const { statistics, own, inputs, quorum } = opened(banks, { liars: byzantine });
+      const { statistics, own, inputs, quorum } = opened(banks, { byzantine: byzantine });
       expect(statistics.each).toBeNull();
       // A total over few banks would tell much of each.
       expect(statistics.banks.length).toBeGreaterThanOrEqual(Math.max(quorum, banks > 6 ? 5 : 4));
@@ -68,14 +68,14 @@ describe('totals over too few', () => {
     [2, {}, 0],
     [1, {}, 0],
   ] as const)('of %i banks, of which %o, are opened to nobody', (banks, byzantine, faults) => {
-    const { statistics } = opened(banks, { liars: byzantine, faults });
+    const { statistics } = opened(banks, { byzantine: byzantine, faults });
     expect(statistics).toBeNull();
   });
 
   it('are totals again with f + 3 dealers', () => {
     expect(opened(3, { faults: 0 }).statistics.banks).toHaveLength(3);
     expect(opened(4, { faults: 1 }).statistics.banks).toHaveLength(4);
-    expect(opened(4, { faults: 0, liars: { 0: 'silent' } }).statistics.banks).toHaveLength(3);
+    expect(opened(4, { faults: 0, byzantine: { 0: 'silent' } }).statistics.banks).toHaveLength(3);
   });
 });
 
@@ -87,7 +87,7 @@ describe('open statistics', () => {
     'of %i banks, Byzantine banks %o, are those of every bank that they name, and their sums',
     (banks, byzantine) => {
       const { statistics, own, quorum } = opened(banks, {
-        liars: byzantine,
+        byzantine: byzantine,
         parameters: { statistics: 'open' },
       });
       expect(statistics.banks.length).toBeGreaterThanOrEqual(Math.max(quorum, banks > 6 ? 5 : 4));
@@ -104,7 +104,7 @@ describe('no statistics', () => {
     const { outputs } = run(
       datasets(4).map(
         (_, bank) =>
-          booksOf(4, 20, (truth, i) => (i === 3 ? truth.with(CUSTOMER, `${bank} it is`) : truth))[bank]!,
+          datasetsOf(4, 20, (truth, i) => (i === 3 ? truth.with(CUSTOMER, `${bank} it is`) : truth))[bank]!,
       ),
       { parameters: { statistics: 'none' } },
     );

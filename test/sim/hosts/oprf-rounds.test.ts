@@ -28,15 +28,15 @@ import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../../campaign/epochs/run.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../confidentiality/guess-search.js';
-import { AMOUNT, booksOf, POSITIONS, run, simulationOf, suite, truthOf } from '../run/disputed-fixture.js';
+import { AMOUNT, datasetsOf, POSITIONS, run, simulationOf, suite, truthOf } from '../run/disputed-fixture.js';
 
-const alike = (banks: number, records: number) => booksOf(banks, records, (truth) => truth);
+const alike = (banks: number, records: number) => datasetsOf(banks, records, (truth) => truth);
 const AMPLE = { budget: 4, allowance: 40 };
 
 describe('OPRF outputs ahead of an epoch', () => {
   it('leave agreement its delays, its messages and its result, and are asked again only for what changed', () => {
     const datasets = (raised: bigint) =>
-      booksOf(4, 4, (truth, i, bank) =>
+      datasetsOf(4, 4, (truth, i, bank) =>
         i < 2 ? truth.with(AMOUNT, i === 0 ? BigInt(100 * bank) : raised) : truth,
       );
     // With one latency the chain of messages does not depend on who leads.
@@ -45,9 +45,9 @@ describe('OPRF outputs ahead of an epoch', () => {
       latencyMs: { min: 9, max: 9 },
       jitterMs: 0,
     };
-    const [open, quorum] = [undefined, AMPLE].map((guessing) => {
+    const [open, quorum] = [undefined, AMPLE].map((oprf) => {
       const { simulation, record } = run(datasets(1n), {
-        guessing,
+        oprf,
         network,
         parameters: { statistics: 'aggregate' },
       });
@@ -67,7 +67,7 @@ describe('OPRF outputs ahead of an epoch', () => {
   it('are paid once through crashes and a partition; what a budget does not cover waits for the next', () => {
     const crashes = [0, 1, 2].map((bank) => ({ bank, step: 2 + bank, share: 0.5, downMs: 300 }));
     const { simulation, record } = run(alike(4, 3), {
-      guessing: { budget: 3, allowance: 3, batchSize: 2, crashes },
+      oprf: { budget: 3, allowance: 3, batchSize: 2, crashes },
       network: networkPreset('partition', { banks: 4 }),
     });
     expect(record.oprf).toMatchObject({ crashes: 6, got: [6, 6, 6, 6], periodsWaited: 1 });
@@ -76,7 +76,7 @@ describe('OPRF outputs ahead of an epoch', () => {
 
   it('delay the epoch on a day on which all banks exceed their budget, and the chain goes on', () => {
     const { simulation, record } = run(alike(4, 1), {
-      guessing: { budget: 3, allowance: 0, maySitOut: true },
+      oprf: { budget: 3, allowance: 0, maySitOut: true },
     });
     const records = [record, simulation.runEpoch(alike(4, 5)), simulation.runEpoch(alike(4, 5))];
     expect(records.map(({ oprf }) => oprf!.periodsWaited)).toEqual([0, 2, 0]);
@@ -86,8 +86,8 @@ describe('OPRF outputs ahead of an epoch', () => {
   });
 
   it('keep one short bank out while the others seal; it follows their seals and joins later', () => {
-    const datasets = booksOf(4, 4, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
-    const { simulation, record } = run(datasets, { guessing: { budget: 3, allowance: 0, maySitOut: true } });
+    const datasets = datasetsOf(4, 4, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
+    const { simulation, record } = run(datasets, { oprf: { budget: 3, allowance: 0, maySitOut: true } });
     expect(simulation.chainOf(2).epoch).toBe(1);
     const records = [record, simulation.runEpoch(datasets), simulation.runEpoch(datasets)];
     expect(records.map(({ oprf }) => [oprf!.periodsWaited, oprf!.sittingOut, oprf!.got[2]])).toEqual([
@@ -100,10 +100,10 @@ describe('OPRF outputs ahead of an epoch', () => {
   });
 
   it('count a short bank towards f: beside a Byzantine one, the epoch waits for it', () => {
-    const datasets = booksOf(4, 2, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
+    const datasets = datasetsOf(4, 2, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
     const { simulation, record } = run(datasets, {
-      guessing: { budget: 3, allowance: 0, maySitOut: true },
-      liars: { 3: 'silent' },
+      oprf: { budget: 3, allowance: 0, maySitOut: true },
+      byzantine: { 3: 'silent' },
     });
     expect(record).toMatchObject({ complete: true, oprf: { periodsWaited: 1, sittingOut: [] } });
     expect(simulation.checker.violations).toEqual([]);
@@ -116,10 +116,10 @@ describe('OPRF outputs ahead of an epoch', () => {
     'under a successor (new key: %s) are asked again %i times, and a former share makes none',
     (newKey, asked) => {
       const datasets = alike(4, 2);
-      const first = simulationOf(datasets, { guessing: AMPLE });
+      const first = simulationOf(datasets, { oprf: AMPLE });
       const { manifest, secrets } = first.consortium;
       const ids = manifest.banks.map(({ id }) => id);
-      const same = { schema: manifest.schema, faults: 1, suite, guessing: AMPLE };
+      const same = { schema: manifest.schema, faults: 1, suite, oprf: AMPLE };
       const keys = secrets.map((each) => keysFrom(suite.bls, each));
       const next = new Simulation(
         {
@@ -191,7 +191,7 @@ describe('attacks on the OPRF', () => {
       parameters: { delta: 101 },
     };
     if (!made.has(banks))
-      made.set(banks, createConsortium({ ...options, random: new Random(1), guessing: TIGHT }));
+      made.set(banks, createConsortium({ ...options, random: new Random(1), oprf: TIGHT }));
     return made.get(banks)!;
   }
 
@@ -274,8 +274,8 @@ describe('attacks on the OPRF', () => {
     '%s gets no more than its budget, and changes no row',
     (name) => {
       const { simulation, record } = run(alike(4, 5), {
-        guessing: { budget: 12, allowance: 0 },
-        liars: { 3: name },
+        oprf: { budget: 12, allowance: 0 },
+        byzantine: { 3: name },
       });
       const { rows, breaks } = record.sealed[0]!.outcome!;
       expect(record.oprf!.byzantineOutputs).toBe(name === 'false-oprf-element' ? 10 : 12);
@@ -316,9 +316,7 @@ describe('attacks on the OPRF', () => {
   });
 
   it('are drawn by the campaign under private, beside all others', () => {
-    const drawn = Array.from({ length: 3000 }, (_, seed) => drawScenario(seed)).filter(
-      ({ oprf: guessing }) => guessing,
-    );
+    const drawn = Array.from({ length: 3000 }, (_, seed) => drawScenario(seed)).filter(({ oprf }) => oprf);
     const strategies = drawn.flatMap(({ byzantine }) => byzantine.flatMap((bank) => bank.strategies));
     expect(new Set(strategies)).toEqual(new Set(Object.keys(adversaries)));
   });
@@ -326,7 +324,7 @@ describe('attacks on the OPRF', () => {
 
 describe('a leader with a share and all the hashing it wants', () => {
   // Each bank alone holds three accounts, with one of four amounts.
-  const datasets = booksOf(4, 12, (truth, i, bank) =>
+  const datasets = datasetsOf(4, 12, (truth, i, bank) =>
     i % 4 === bank ? truth.with(AMOUNT, BigInt(i % 3)) : null,
   );
   const candidates = Array.from(
@@ -345,8 +343,8 @@ describe('a leader with a share and all the hashing it wants', () => {
     });
     const sent: Intercepted['sent'][number][] = [];
     const { simulation, record } = run(datasets, {
-      guessing: limits,
-      liars: { [leader]: { name: 'curious', oprf } },
+      oprf: limits,
+      byzantine: { [leader]: { name: 'curious', oprf } },
       onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
     });
     expect(simulation.checker.violations).toEqual([]);
@@ -380,10 +378,10 @@ describe('a leader with a share and all the hashing it wants', () => {
 
 describe('the search for leaks under the private profile', () => {
   it('finds no plain digest and no OPRF element beyond what is opened, and would', () => {
-    const datasets = booksOf(4, 6, (truth, i, bank) =>
+    const datasets = datasetsOf(4, 6, (truth, i, bank) =>
       i < 4 ? (i === bank ? truth : null) : truth.with(AMOUNT, BigInt(i === 4 ? 99 * bank : 1)),
     );
-    const transcript = transcriptOf(datasets, { guessing: AMPLE });
+    const transcript = transcriptOf(datasets, { oprf: AMPLE });
     const search = new CoalitionSearch(transcript);
     expect([0, 1, 2, 3].flatMap((bank) => search.leaksTo([bank]))).toEqual([]);
     const plain = datasets[0]!.entries.find(({ keyDigest }) => !datasets[1]!.get(keyDigest))!;

@@ -52,7 +52,7 @@ describe('sources that each know a part', () => {
   it.each(['falsify', 'withhold-slices', 'silent', 'equivocate'])(
     'are not moved by one that plays %s beyond what it may open',
     (attacker) => {
-      const ran = run(some, { faults: 1, liars: { 2: attacker } });
+      const ran = run(some, { faults: 1, byzantine: { 2: attacker } });
       expect(ran.simulation.checker.violations).toEqual([]);
       const rows = byKey(resultOf(ran).rows);
       let decided = 0;

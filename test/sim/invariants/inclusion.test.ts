@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
-import { booksOf, CUSTOMER, requestOf, run, type Setup, simulationOf } from '../run/disputed-fixture.js';
+import { CUSTOMER, datasetsOf, requestOf, run, type Setup, simulationOf } from '../run/disputed-fixture.js';
 
 /** Datasets of which some keys are disputed, and on some one bank errs. */
 const booksFor = (banks: number): Dataset[] =>
-  booksOf(banks, 24, (truth, i, bank) => {
+  datasetsOf(banks, 24, (truth, i, bank) => {
     const differs = i < 8 ? (i + bank) % 2 === 0 : i < 16 && i % banks === bank;
     return differs ? truth.with(CUSTOMER, `${truth[CUSTOMER]}, or ${i < 8 ? 'not' : bank}`) : truth;
   });
@@ -38,7 +38,7 @@ function led(
   const read = createMessageReader(banks);
   const used = new Map<string, Set<number>>();
   const ran = run(booksFor(banks), {
-    liars: byzantine,
+    byzantine: byzantine,
     seed,
     parameters,
     onSend: (from, _, bytes) => {
@@ -114,7 +114,7 @@ describe('with more banks, a leader that is', () => {
 describe('a dataset that shares nothing with the others', () => {
   /** Bank 0 has no record in common with the others. */
   const strange = (banks: number): Dataset[] =>
-    booksOf(banks, 200, (truth, _, bank) =>
+    datasetsOf(banks, 200, (truth, _, bank) =>
       bank === 0 ? [-(truth[0] as bigint), ...truth.slice(1)] : truth,
     );
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Value } from '../../../src/data/schema/value.js';
 import { measureEpoch } from '../../../src/sim/metrics/measure.js';
-import { booksOf, REFERENCE, type Setup, simulationOf } from '../run/disputed-fixture.js';
+import { datasetsOf, REFERENCE, type Setup, simulationOf } from '../run/disputed-fixture.js';
 
 const RECORDS = 150;
 const LIMIT = 128;
@@ -14,18 +14,18 @@ const altered =
     i < (keys[bank] ?? 0) ? truth.with(REFERENCE, `${truth[REFERENCE]} ${bank}`) : truth;
 
 function epoch(keys: Readonly<Record<number, number>>, setup: Setup = {}) {
-  const simulation = simulationOf(booksOf(4, RECORDS, altered(keys)), {
+  const simulation = simulationOf(datasetsOf(4, RECORDS, altered(keys)), {
     parameters: PARAMETERS,
     initialSymbols: 32,
     ...setup,
   });
   const record = simulation.runEpoch();
-  const honest = [0, 1, 2, 3].filter((bank) => setup.liars?.[bank] === undefined);
+  const honest = [0, 1, 2, 3].filter((bank) => setup.byzantine?.[bank] === undefined);
   const report = measureEpoch(record, { manifest: simulation.consortium.manifest, honest, truth: null });
   return { record, report, violations: simulation.checker.violations };
 }
 
-/** Which bank leads the first view, whatever the books: the seed decides it. */
+/** Which bank leads the first view, whatever the datasets: the seed decides it. */
 const leader = epoch({}).record.sealed[0]!.seal.header.schedule[0]!;
 const [other, third] = [0, 1, 2, 3].filter((bank) => bank !== leader) as [number, number];
 
@@ -41,7 +41,7 @@ describe('a bank that differs on as many keys as it may', () => {
   });
 
   it('is an input where every bank is needed, since one is silent', () => {
-    const { record, violations } = epoch({ [other]: LIMIT }, { liars: { [third]: 'silent' } });
+    const { record, violations } = epoch({ [other]: LIMIT }, { byzantine: { [third]: 'silent' } });
     expect([record.complete, violations]).toEqual([true, []]);
     expect(record.sealed[leader]!.inputs).toContain(other);
   });

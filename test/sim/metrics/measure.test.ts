@@ -14,8 +14,8 @@ const schema = defineSchema({
   key: ['id'],
   fields: { id: { type: 'integer' }, text: { type: 'string', optional: true } },
 });
-const book = (...rows: Value[][]): Dataset => Dataset.fromRecords(schema, rows);
-const truth = book([1n, 'a'], [2n, 'b'], [3n, null]);
+const datasetOf = (...rows: Value[][]): Dataset => Dataset.fromRecords(schema, rows);
+const truth = datasetOf([1n, 'a'], [2n, 'b'], [3n, null]);
 const row = (dataset: Dataset, id: bigint, ...change: (Value | undefined)[]): OutcomeRow => {
   const { keyDigest, values } = dataset.entries.find((entry) => entry.values[0] === id)!;
   return { keyDigest, values: change.length > 0 ? change : values };
@@ -36,7 +36,7 @@ describe('accuracy', () => {
   });
 
   it('counts every cell of a record that the truth lacks as wrong', () => {
-    const more = book([9n, 'x']);
+    const more = datasetOf([9n, 'x']);
     expect(accuracyOf([...all.slice(1), row(more, 9n)], truth)).toMatchObject({
       accuracy: 4 / 8,
       resolvedCells: 6,
@@ -71,7 +71,7 @@ describe('accuracy', () => {
   });
 
   it('of an empty truth is whole', () => {
-    expect(accuracyOf([], book()).accuracy).toBe(1);
+    expect(accuracyOf([], datasetOf()).accuracy).toBe(1);
   });
 });
 
@@ -146,7 +146,7 @@ describe('an epoch in which nobody sealed', () => {
     ]);
   });
 
-  it('tells what honest banks suspect, each reason once, and nothing that a liar says', () => {
+  it('tells what honest banks suspect, each reason once, and nothing that a Byzantine bank says', () => {
     const suspicions = [
       { by: 1, bank: 3, reason: 'late' },
       { by: 0, bank: 3, reason: 'late' },

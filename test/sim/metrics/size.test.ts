@@ -6,7 +6,7 @@ import { expectSound } from '../run/sound-report.js';
 const ratio = ({ naive, bytes }: SimulationReport): number => naive.bytes / bytes.total;
 
 describe('the size of messages', () => {
-  it('ten banks, 10,000 records, 1% divergence, three liars: sixty times less than naive broadcast', async () => {
+  it('ten banks, 10,000 records, 1% divergence, three Byzantine banks: sixty times less than naive broadcast', async () => {
     const report = await simulate({ banks: 10, records: 10_000, divergence: 0.01, adversaries: ['falsify'] });
     expectSound(report);
     expect(report.perBank.filter(({ state }) => state === 'divergent')).toHaveLength(3);

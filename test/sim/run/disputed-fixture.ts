@@ -47,7 +47,7 @@ export const truthOf = (i: number): readonly Value[] => [
 export type Alteration = (truth: readonly Value[], i: number, bank: number) => readonly Value[] | null;
 
 /** Books of `banks` banks over `records` records, each altered. */
-export const booksOf = (banks: number, records: number, alter: Alteration): Dataset[] =>
+export const datasetsOf = (banks: number, records: number, alter: Alteration): Dataset[] =>
   Array.from({ length: banks }, (_, bank) =>
     Dataset.fromRecords(
       POSITIONS,
@@ -57,41 +57,50 @@ export const booksOf = (banks: number, records: number, alter: Alteration): Data
     ),
   );
 
-/** A run's options beyond its books. */
+/** A run's options beyond its datasets. */
 export interface Setup {
   readonly faults?: number;
   /** Adversaries by bank: their names, or what they are. */
-  readonly liars?: Readonly<Record<number, string | Adversary>>;
+  readonly byzantine?: Readonly<Record<number, string | Adversary>>;
   readonly seed?: number;
   readonly parameters?: Partial<ProtocolParameters>;
   readonly initialSymbols?: number;
   readonly network?: NetworkModel;
   readonly patience?: number;
-  readonly guessing?: SimulatedOprfOptions | undefined;
+  readonly oprf?: SimulatedOprfOptions | undefined;
   readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
   readonly onOutput?: (bank: number, output: Output) => void;
 }
 
-/** A simulation of these books, with the most faults that so many banks bear. */
-export function simulationOf(books: readonly Dataset[], setup: Setup = {}): InstanceType<typeof Simulation> {
-  const { faults = Math.floor((books.length - 1) / 3), liars = {}, seed = 1, parameters, network } = setup;
+/** A simulation of these datasets, with the most faults that so many banks tolerate. */
+export function simulationOf(
+  datasets: readonly Dataset[],
+  setup: Setup = {},
+): InstanceType<typeof Simulation> {
+  const {
+    faults = Math.floor((datasets.length - 1) / 3),
+    byzantine = {},
+    seed = 1,
+    parameters,
+    network,
+  } = setup;
   const { onSend, onOutput } = setup;
   return new Simulation({
-    schema: books[0]!.schema,
-    banks: books.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
+    schema: datasets[0]!.schema,
+    banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults,
     adversaries: new Map(
-      Object.entries(liars).map(([bank, liar]) => [
+      Object.entries(byzantine).map(([bank, liar]) => [
         Number(bank),
         typeof liar === 'string' ? resolveAdversary(liar) : liar,
       ]),
     ),
-    network: network ?? networkPreset('synchronous', { banks: books.length }),
+    network: network ?? networkPreset('synchronous', { banks: datasets.length }),
     suite,
     seed,
     initialSymbols: setup.initialSymbols,
     parameters: { disclosureRateLimit: 1 << 14, ...parameters },
-    oprf: setup.guessing,
+    oprf: setup.oprf,
     ...(setup.patience && { patience: setup.patience }),
     ...(onSend && { onSend }),
     ...(onOutput && { onOutput }),
@@ -103,14 +112,14 @@ export interface Ran {
   readonly simulation: InstanceType<typeof Simulation>;
   readonly record: EpochRecord;
   readonly honest: readonly number[];
-  /** What honest banks and liars reported, by bank. */
+  /** What honest banks and Byzantine banks reported, by bank. */
   readonly outputs: readonly (readonly Output[])[];
 }
 
-/** Runs one epoch of these books. */
-export function run(books: readonly Dataset[], setup: Setup = {}): Ran {
-  const outputs: Output[][] = books.map(() => []);
-  const simulation = simulationOf(books, {
+/** Runs one epoch of these datasets. */
+export function run(datasets: readonly Dataset[], setup: Setup = {}): Ran {
+  const outputs: Output[][] = datasets.map(() => []);
+  const simulation = simulationOf(datasets, {
     ...setup,
     onOutput: (bank, output) => {
       outputs[bank]!.push(output);
@@ -118,7 +127,7 @@ export function run(books: readonly Dataset[], setup: Setup = {}): Ran {
     },
   });
   const record = simulation.runEpoch();
-  const honest = books.map((_, i) => i).filter((i) => setup.liars?.[i] === undefined);
+  const honest = datasets.map((_, i) => i).filter((i) => setup.byzantine?.[i] === undefined);
   return { simulation, record, honest, outputs };
 }
 

@@ -5,8 +5,8 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { keyDigest } from '../../../src/data/records/record.js';
 import {
   AMOUNT,
-  booksOf,
   CUSTOMER,
+  datasetsOf,
   POSITIONS,
   type Ran,
   REFERENCE,
@@ -17,8 +17,8 @@ import {
 } from './disputed-fixture.js';
 
 /** An epoch that ends as it should: all agree, nothing is violated, and every version of a disputed key is open. */
-function expectOpened(books: readonly Dataset[], setup: Setup = {}): Ran {
-  const ran = run(books, setup);
+function expectOpened(datasets: readonly Dataset[], setup: Setup = {}): Ran {
+  const ran = run(datasets, setup);
   const { simulation, record, honest, outputs } = ran;
   expect(simulation.checker.violations).toEqual([]);
   expect(record.complete).toBe(true);
@@ -94,13 +94,13 @@ const NOISE = 5n;
 
 /** Every second bank calls the customer otherwise, so that no version has the support that settles a key. */
 const split = (banks: number, records: number): Dataset[] =>
-  booksOf(banks, records, (truth, i, bank) =>
+  datasetsOf(banks, records, (truth, i, bank) =>
     (i + bank) % 2 === 0 ? truth : truth.with(CUSTOMER, `${truth[CUSTOMER]} (late)`),
   );
 
 /** Every bank's amount is its own, at most five cents from the truth, below it as often as above. */
 const noisy = (banks: number, records: number): Dataset[] =>
-  booksOf(banks, records, (truth, i, bank) => {
+  datasetsOf(banks, records, (truth, i, bank) => {
     const step = BigInt((((i % banks) + bank) % banks) - (banks >> 1));
     return truth.with(AMOUNT, (truth[AMOUNT] as bigint) + step);
   });
@@ -119,7 +119,7 @@ describe('two hundred and forty disputed keys', () => {
   });
 
   it('of four banks, one of which tells lies about them, keep what the honest three agree on', () => {
-    const ran = expectOpened(split(4, RECORDS), { liars: { 3: 'falsify' } });
+    const ran = expectOpened(split(4, RECORDS), { byzantine: { 3: 'falsify' } });
     const { decided, exact } = accuracy(ran, RECORDS);
     // Three honest banks say the same reference and amount of every key, which is more than half of four.
     expect(decided[REFERENCE]).toBe(RECORDS);
@@ -128,7 +128,7 @@ describe('two hundred and forty disputed keys', () => {
   });
 
   it('of seven banks, two of which collude, keep what the honest five agree on', () => {
-    const ran = expectOpened(split(7, RECORDS), { liars: { 2: 'collude', 5: 'collude' } });
+    const ran = expectOpened(split(7, RECORDS), { byzantine: { 2: 'collude', 5: 'collude' } });
     const { totals } = ran.record.sealed[0]!.outcome!;
     expect(totals.disputed).toBeGreaterThanOrEqual(200);
     const { exact } = accuracy(ran, RECORDS);
@@ -175,9 +175,9 @@ describe('a hundred and fifty keys of which every bank has its own number', () =
     [7, { 1: 'falsify', 4: 'falsify' }],
     [7, { 0: 'collude', 6: 'collude' }],
   ] as const)(
-    'of %i banks, liars %o among them, are decided within the noise all the same',
-    (banks, liars) => {
-      const ran = expectOpened(noisy(banks, KEYS), { liars });
+    'of %i banks, Byzantine banks %o among them, are decided within the noise all the same',
+    (banks, byzantine) => {
+      const ran = expectOpened(noisy(banks, KEYS), { byzantine });
       // The median is between honest numbers, and those are within the noise; 2f + 1 honest numbers decide it.
       const { decided, near } = accuracy(ran, KEYS);
       expect(decided[AMOUNT]).toBe(KEYS);

@@ -42,7 +42,7 @@ const datasets = Object.fromEntries(
   ]),
 );
 
-/** The largest number but the f largest: no f liars can raise it above what an honest bank says. */
+/** The largest number but the f largest: no f Byzantine banks can raise it above what an honest bank says. */
 const highestButF: Resolver = (claims, { faults }) => {
   const numbers = claims.flatMap(({ value, banks }) => banks.map(() => value as bigint));
   const value = numbers.sort((a, b) => (a < b ? 1 : -1))[faults]!;

@@ -88,7 +88,7 @@ describe('a run without faults', () => {
     expect(Object.keys(report.messages.byStep)).not.toContain('fetch');
   });
 
-  it('takes one record a table, and books that differ in every second key', async () => {
+  it('takes one record a table, and datasets that differ in every second key', async () => {
     expectSound(await simulate({ banks: 4, records: 1 }));
     const wild = await simulate({ ...small, divergence: 0.5 });
     expect(wild.violations).toEqual([]);
@@ -125,7 +125,7 @@ describe('a run without faults', () => {
     ]);
   });
 
-  it('names the liars’ means as outliers where each bank’s statistics are opened', async () => {
+  it('names the Byzantine banks’ means as outliers where each bank’s statistics are opened', async () => {
     const inflate = defineAdversary({
       name: 'inflate',
       records: ({ schema, entries }) =>
@@ -137,8 +137,8 @@ describe('a run without faults', () => {
     const options = { banks: 7, records: 120, divergence: 0, adversaries: [inflate] } as const;
     const report = await simulate({ ...options, statistics: 'open' });
     expect([report.agreement, report.violations]).toEqual([true, []]);
-    const liars = report.perBank.filter(({ honest }) => !honest).map(({ id }) => id);
-    expect(report.statistics!.outliers.map(({ bank }) => bank)).toEqual(liars);
+    const byzantine = report.perBank.filter(({ honest }) => !honest).map(({ id }) => id);
+    expect(report.statistics!.outliers.map(({ bank }) => bank)).toEqual(byzantine);
     expect((await simulate(options)).statistics!.outliers).toEqual([]);
   });
 });

@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import type { Report } from '../../../src/report/model/report.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 
-/** What every report of a run with at most f liars must say: all guarantees held, and for whom. */
+/** What every report of a run with at most f Byzantine banks must say: all guarantees held, and for whom. */
 export function expectSound(report: Report): void {
   expect(report.violations).toEqual([]);
   expect(report.agreement).toBe(true);
