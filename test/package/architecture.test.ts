@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ROOT } from '../cli/built.js';
@@ -28,19 +28,20 @@ describe('docs/architecture.md', () => {
 
 describe('docs/security.md', () => {
   const text = textOf('docs/security.md');
-  const tests = new Map(
-    filesUnder('test')
-      .filter((file) => file.endsWith('.test.ts'))
-      .map((file) => [basename(file), readFileSync(join(ROOT, file), 'utf8')]),
-  );
+  const testFiles = filesUnder('test').filter((file) => file.endsWith('.test.ts'));
 
   it('names for each guarantee tests that there are, by what they say', () => {
     const named = [...text.matchAll(/([\w-]+\.test\.ts)((?:, "[^"]+")*)/g)];
     expect(named.length).toBeGreaterThan(100);
     const missing = named.flatMap(([, file, titles]) => {
-      const test = tests.get(file!);
-      if (test === undefined) return [file!];
-      const code = test.replaceAll(/\\'/g, "'").replaceAll(/'\s*\+\s*'/g, '');
+      // Several folders may have a test file of this name.
+      const matches = testFiles.filter((path) => basename(path) === file);
+      if (matches.length === 0) return [file!];
+      const code = matches
+        .map(textOf)
+        .join('\n')
+        .replaceAll(/\\'/g, "'")
+        .replaceAll(/'\s*\+\s*'/g, '');
       return [...titles!.matchAll(/"([^"]+)"/g)].flatMap(([, title]) =>
         code.includes(title!) ? [] : [`${file}: ${title}`],
       );

@@ -1,4 +1,4 @@
-// What tags cost at a host: the table of docs/guessing.md.
+// What tags cost at a host: the table of docs/private-profile.md.
 //
 //   npm run build && node tools/harness/tag-costs.mjs [--records N] [--threads N]
 //
