@@ -75,7 +75,7 @@ export async function overrideAttacks() {
   }
 
   function naming(commitment, register, overrides = mark(register)) {
-    const named = { ...commitment, overrides, register };
+    const named = { ...commitment, overrides, overrideSet: register };
     return { ...named, signature: sign(named.bank, commitmentStatement(named)) };
   }
 
@@ -83,7 +83,7 @@ export async function overrideAttacks() {
   const imposing = (register, { offers = {}, edition = register?.version, named } = {}) =>
     run(offers, leader, (message) => {
       if (message.type !== 'draft') return message;
-      const commitments = message.draft.commitments.map(({ register: _, ...each }) =>
+      const commitments = message.draft.commitments.map(({ overrideSet: _, ...each }) =>
         register && each.bank === leader ? naming(each, register, named) : each,
       );
       const header = {

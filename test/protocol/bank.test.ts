@@ -59,7 +59,7 @@ describe('a bank', () => {
     expect(net.sealed([0, 1, 2, 3])).toBe(true);
     expect(signatures).toBeGreaterThan(30);
     for (const type of [
-      'new-view',
+      'open',
       'commitment',
       'sketch',
       'proposal',

@@ -243,7 +243,7 @@ export function nextOverrideSet(
     contents: contentsOf(salt, overrides),
     signatures: [],
   };
-  return checkOverrideSet(manifest, { version: version, salt, overrides });
+  return checkOverrideSet(manifest, { version, salt, overrides });
 }
 
 /** Returns the overrides that a set adds to the previous one, and the numbers that it reverses. */

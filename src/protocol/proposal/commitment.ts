@@ -75,7 +75,7 @@ export const signedCommitmentCodec: Codec<SignedCommitment> = {
   read(reader) {
     const bare = bareCommitmentCodec.read(reader);
     const overrideSet = bare.overrides && attachedCodec.read(reader);
-    return overrideSet ? { ...bare, overrideSet: overrideSet } : bare;
+    return overrideSet ? { ...bare, overrideSet } : bare;
   },
 };
 

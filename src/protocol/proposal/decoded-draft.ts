@@ -58,7 +58,7 @@ export function decodeDraft(
   return {
     draft,
     digest: draftDigest(draft.header),
-    newView: newView,
+    newView,
     table,
     rows: new Map(table.rows.map((row) => [toHex(row.id), row])),
     plan,

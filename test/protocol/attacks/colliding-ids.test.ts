@@ -70,7 +70,7 @@ const BANKS = [0, 1, 2, 3];
 
 /** An epoch of honest banks with these datasets; what they sealed, and who was accused. */
 function epoch(datasets: readonly Dataset[]) {
-  const net = new Net(fixture, { datasets: datasets }).start().run(200_000);
+  const net = new Net(fixture, { datasets }).start().run(200_000);
   expect(net.sealed(BANKS)).toBe(true);
   const sealed = BANKS.map((bank) => net.output(bank, 'sealed')[0]!);
   expect(new Set(sealed.map(({ seal }) => toHex(seal.root))).size).toBe(1);

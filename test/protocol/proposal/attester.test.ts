@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
 import type { QuorumCertificate } from '../../../src/protocol/consensus/certificate.js';
 import type { CheckedProposal } from '../../../src/protocol/consensus/host.js';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
@@ -17,7 +18,6 @@ import type { InclusionRequest, Message, MessageOf } from '../../../src/protocol
 import { acknowledgement, attestation, draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, sampleDataset } from '../fixtures/network.js';
 
-const LEADER = 0;
 let bare: Fixture; // n = 4, nothing is dealt
 let dealing: Fixture; // n = 4, statistics are shared
 beforeAll(async () => {
@@ -76,7 +76,7 @@ describe('a bank with a draft that it found right', () => {
     const { see, votes } = scene(bare, 1);
     const read = see(0, ALL);
     expect(votes).toHaveLength(1);
-    expect(votes[0]).toMatchObject({ attachment: [], vouched: false });
+    expect(votes[0]).toMatchObject({ attachment: [], validated: false });
     expect(votes[0]!.ballot.electorate).toEqual(read.draft.header.inputs);
   });
 
@@ -118,7 +118,11 @@ describe('a bank with a draft that it found right', () => {
     expect(slots()).toEqual([]);
     const refusals = sent('refusal');
     expect(refusals).toHaveLength(1);
-    expect(refusals[0]).toMatchObject({ to: LEADER, inclusionRequests: [request], certificate: null });
+    expect(refusals[0]).toMatchObject({
+      to: leaderOf(genesisChain(bare.manifest), 0),
+      inclusionRequests: [request],
+      certificate: null,
+    });
   });
 
   it('shows the leader the certificate that its vote would contradict', () => {
@@ -228,7 +232,9 @@ describe('a proposal of the agreed slices', () => {
     const { voted, attesting: attester, said, sent, read } = proposed([]);
     expect(attester.onAcknowledgement(said)).toBeNull();
     const refusals = sent('refusal');
-    expect(refusals).toMatchObject([{ to: LEADER, slot: { index: 2 }, acknowledgements: [said] }]);
+    expect(refusals).toMatchObject([
+      { to: leaderOf(genesisChain(dealing.manifest), 0), slot: { index: 2 }, acknowledgements: [said] },
+    ]);
     attester.onTimer(`${AWAIT_TIMER}${toHex(read.digest)}/0`);
     expect(voted()).toBe(0);
   });

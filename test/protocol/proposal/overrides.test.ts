@@ -35,7 +35,7 @@ const signed = (overrideSet: OverrideSet, last: OverrideSet | null = null, under
 describe('overrides', () => {
   it.each(Object.keys(attacks))('withstand the attack: %s', (name) => expect(attacks[name]!()).toEqual([]));
 
-  it.each(['as an input', 'by its amendment'])(
+  it.each(['as an input', 'by its inclusion request'])(
     'that one bank brings %s decide for all what is open, and nothing else',
     (how) => {
       // By key, the amounts of the four: unanimous, settled, unvouched, disputed, and three of which it is open whether they exist.
@@ -96,7 +96,7 @@ describe('overrides', () => {
           const receipt = issuer.receipt([key]);
           const told = JSON.parse(JSON.stringify({ ...receipt, claim: { ...receipt.claim, override } }));
           if (override === due) expect(checkReceipt(manifest, told, suite).claim).toEqual(receipt.claim);
-          else expect(() => checkReceipt(manifest, told, suite)).toThrow('do not show');
+          else expect(() => checkReceipt(manifest, told, suite)).toThrow('do not prove');
         }
       expect(checkReceipt(manifest, issuer.receipt(['5'], { absence: true }), suite).absentByOverride).toBe(
         1,
@@ -109,10 +109,10 @@ describe('overrides', () => {
     const reversal = nextOverrideSet(manifest, first, { ...terms, reverse: [1] });
     const version = {
       ...nextOverrideSet(manifest, reversal, terms).version,
-      standing: [1],
+      active: [1],
       contents: first.version.contents,
     };
-    expect(() => signed({ ...first, version: version }, reversal)).toThrow('does not follow');
+    expect(() => signed({ ...first, version }, reversal)).toThrow('does not follow');
     expect(() => nextOverrideSet(manifest, first, { ...terms, add: [of('1', '8', null)] })).toThrow(
       'two overrides',
     );

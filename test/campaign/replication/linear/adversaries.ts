@@ -75,7 +75,7 @@ const usurper = linearAdversary((forger, { random }) => {
       if (message.type !== 'proposal' || !message.justification?.certificate) return null;
       const shown = message.justification;
       const justification = strips
-        ? { ...shown, certificate: null, highs: shown.highSlots.map(() => null) }
+        ? { ...shown, certificate: null, highSlots: shown.highSlots.map(() => null) }
         : shown;
       return [
         forger.propose({ ...message, justification, block: { ...forger.rivalOf(message.block), view } }),
