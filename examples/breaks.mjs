@@ -1,9 +1,11 @@
-// Ten epochs among four banks. The teams of three work off 40 breaks; one promise is broken, and one override reversed.
+// Four banks run ten epochs while the teams of three of them resolve 40 breaks. One promise is broken, and
+// one override is reversed.
 //
 //   node examples/breaks.mjs [FOLDER]
 //   npx concordat breaks verify --config FOLDER/north/node.json
 //
-// This is a dry run: one process has all keys. It leaves each bank's folder as `concordat node` and `concordat breaks` do.
+// This is a dry run, so one process has all keys. Each bank's folder ends up as `concordat node` and
+// `concordat breaks` would leave it.
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -49,15 +51,26 @@ function write(folder, files) {
     );
 }
 
-function person(folder, name, may) {
+/**
+ * Creates a team member with a signing key. Returns the member's entry in the bank's policy and a sign
+ * function.
+ */
+function createTeamMember(folder, name, may) {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
   write(folder, [[`${name}.pem`, privateKey.export({ type: 'pkcs8', format: 'pem' })]]);
   const key = Buffer.from(publicKey.export({ format: 'jwk' }).x, 'base64url').toString('hex');
   return { entry: { name, key, may }, signer: (message) => sign(null, message, privateKey) };
 }
 
-const NAMES = [['nora', 'nils'], ['sara', 'sven'], ['emma', 'erik'], []];
-const right = (i) => ({ payment: `P-${100 + i}`, amount: `${250 + 17 * i}.00`, payee: `Customer ${i}` });
+/** The team of each bank. The first member proposes resolutions, and the second approves them. */
+const TEAMS = [['nora', 'nils'], ['sara', 'sven'], ['emma', 'erik'], []];
+const correctPayment = (i) => ({
+  payment: `P-${100 + i}`,
+  amount: `${250 + 17 * i}.00`,
+  payee: `Customer ${i}`,
+});
+
+/** Writes a bank's configuration, and returns its records, state machine, break ledger and team. */
 async function openBank(id, index) {
   const home = join(out, id);
   const config = {
@@ -71,8 +84,8 @@ async function openBank(id, index) {
     ['manifest.json', manifestDocument(manifest)],
     ['node.json', config],
   ]);
-  // Each of three banks has 13 payments wrong. On the fortieth two stand against two.
-  const records = Array.from({ length: 60 }, (_, i) => right(i));
+  // Three banks have 13 wrong payments each. On the fortieth payment, two banks disagree with the other two.
+  const records = Array.from({ length: 60 }, (_, i) => correctPayment(i));
   if (index < 3)
     for (let i = index; i < 39; i += 3)
       Object.assign(records[i], i % 4 === 3 ? { payee: 'Customer X' } : { amount: '1.00' });
@@ -90,13 +103,13 @@ async function openBank(id, index) {
       manifestAt: () => manifest,
     }),
     signer: (message) => suite.identity.sign(secrets[index].identity, message),
-    team: NAMES[index].map((name, i) => person(home, name, [i === 0 ? 'propose' : 'approve'])),
+    team: TEAMS[index].map((name, i) => createTeamMember(home, name, [i === 0 ? 'propose' : 'approve'])),
   };
 }
 const banks = await Promise.all(ids.map(openBank));
 const [north, south, east] = banks;
 
-/** One epoch on a network that loses nothing, so that no timer is needed. */
+/** Runs one epoch. No message is lost here, so no timer needs to fire. */
 async function runEpoch() {
   const queue = banks.map((bank) => [
     bank,
@@ -124,23 +137,26 @@ async function runEpoch() {
   for (const { ledger } of banks) await ledger.refresh();
 }
 
-const breakOf = ({ ledger }, i) => ledger.breaks().find(({ key }) => key === right(i).payment);
+const breakOf = ({ ledger }, i) => ledger.breaks().find(({ key }) => key === correctPayment(i).payment);
 
-function workOff(bank, i, reason) {
+/** Resolves the break of payment `i` with two people's signatures, and corrects the bank's record. */
+function resolveBreak(bank, i, reason) {
   const [maker, checker] = bank.team;
   const { id } = breakOf(bank, i);
   const act = ({ entry, signer }, body) => bank.ledger.act({ by: entry.name, break: id, ...body }, signer);
   act(checker, { type: 'assign', owner: maker.entry.name });
   act(maker, { type: 'propose', reason, comment: 'Checked against the payment order' });
   act(checker, { type: 'approve' });
-  bank.records[i] = right(i);
+  bank.records[i] = correctPayment(i);
 }
 
+/** Promises all banks to fix the break of payment `i` by epoch `due`. */
 function promise(bank, i, due) {
   const file = bank.ledger.promise(breakOf(bank, i).id, due, bank.signer);
   for (const { ledger } of banks) ledger.adopt(readFileSync(file, 'utf8'));
 }
 
+/** Has these banks sign the next version of the override set and offer it in the next epoch. */
 function changeOverrides(signers, change) {
   const last = north.ledger.lastOverrideSet();
   let overrideSet = nextOverrideSet(manifest, last, {
@@ -163,22 +179,22 @@ for (let epoch = 0; epoch < 10; epoch++) {
         bank.team.map(({ entry }) => entry),
         bank.signer,
       );
-      // East promises one that it will not come to in time.
+      // East promises a fix that it will not make in time.
       promise(bank, bank === east ? 38 : 6 + bank.index, 3);
     }
     for (const i of [0, 3].map((n) => 6 * epoch + n + bank.index))
-      if (i < 39) workOff(bank, i, 'keying-error');
+      if (i < 39) resolveBreak(bank, i, 'keying-error');
   }
   if (epoch === 1)
     changeOverrides([north, south], {
       add: [{ cells: ['P-139', '931.00', null], exists: true, reason: 'per-contract' }],
     });
   if (epoch === 5) changeOverrides([south, east], { reverse: [1] });
-  if (epoch === 8) for (const bank of [north, south]) workOff(bank, 39, 'per-contract');
+  if (epoch === 8) for (const bank of [north, south]) resolveBreak(bank, 39, 'per-contract');
 }
 
 for (const { bank, due, verdict, why } of north.ledger.promises())
   console.log(`${bank} promised for epoch ${due}: ${verdict}; ${why}`);
 for (const { epoch, text } of north.ledger.verify().overrides)
   console.log(`overrides in epoch ${epoch}: ${text}`);
-console.log(`check it all: npx concordat breaks verify --config ${join(out, 'north/node.json')}`);
+console.log(`to verify all of this: npx concordat breaks verify --config ${join(out, 'north/node.json')}`);

@@ -1,5 +1,5 @@
-// A rule of your own: five desks value the same bonds, and where they disagree the lowest price stands that no liar can
-// have pushed below every honest one. Run after `npm run build`.
+// Defines a custom resolution rule. Five desks value the same bonds. Where they disagree, the rule picks the
+// lowest price that Byzantine desks cannot have pushed below all honest prices. Run after `npm run build`.
 import { Dataset, defineSchema, reconcile } from 'concordat';
 import { formatValue } from 'concordat/data';
 
@@ -16,9 +16,12 @@ const schema = defineSchema({
 });
 
 /**
- * The lowest price but f. With at least 2f + 1 prices, one at least is honest and not above it, and one not below it:
- * f liars can move it neither under every honest price nor over every honest one.
- * Claims are values with the banks that make them; the answer must depend on nothing else, in no order.
+ * Picks the lowest price after discarding the f lowest. Among at least 2f + 1 prices, some honest price is at
+ * or below it and some honest price is at or above it, so f Byzantine banks cannot move it out of the honest
+ * range.
+ *
+ * Each claim is a value with the banks that hold it. The result must depend only on the claims, and not on
+ * their order.
  */
 function prudent(claims, { faults }) {
   const prices = claims.flatMap(({ value, banks }) => banks.map((bank) => ({ value, bank })));
@@ -44,7 +47,7 @@ function prudent(claims, { faults }) {
   };
 }
 
-const book = (...prices) =>
+const datasetOf = (...prices) =>
   Dataset.fromObjects(
     schema,
     ['XS0000000001', 'XS0000000002', 'XS0000000003'].flatMap((isin, i) =>
@@ -55,11 +58,11 @@ const { rows, explanations, breaks, report } = await reconcile({
   schema,
   functions: { prudent },
   datasets: {
-    London: book('99.125', '101.400', '87.000'),
-    Paris: book('99.125', '101.250', '87.500'),
-    Zurich: book('99.125', '101.300'),
-    Milan: book('99.125', '101.500'),
-    Vienna: book('99.125', '1.000', '12.000'), // a slip, or a lie
+    London: datasetOf('99.125', '101.400', '87.000'),
+    Paris: datasetOf('99.125', '101.250', '87.500'),
+    Zurich: datasetOf('99.125', '101.300'),
+    Milan: datasetOf('99.125', '101.500'),
+    Vienna: datasetOf('99.125', '1.000', '12.000'), // a mistake or an attack
   },
 });
 

@@ -1,11 +1,11 @@
-// A hostile consortium: three of ten banks lie, each in its own way, and one of them is caught with proof. Run after
-// `npm run build`.
+// Simulates ten banks, three of which are Byzantine, each with a different strategy. One of them is proven
+// faulty. Run after `npm run build`.
 import { adversaries, defineAdversary, simulate } from 'concordat/sim';
 
-// Votes for what it is asked to vote for, but denies to every second bank that it heard anything.
+// A custom strategy: it follows the protocol, but drops its messages to every second bank.
 const halfMute = defineAdversary({
   name: 'half-mute',
-  description: 'is silent to every second bank',
+  description: 'sends nothing to every second bank',
   attack: (outgoing) => outgoing.filter(({ to }) => to % 2 === 0),
 });
 

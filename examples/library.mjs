@@ -1,7 +1,8 @@
-// A consortium of seven on a wide-area network, two of which run a strategy made here. Run after `npm run build`.
+// Simulates seven banks on a wide-area network. One Byzantine bank runs a custom strategy and another a
+// built-in one. Run after `npm run build`.
 import { adversaries, defineAdversary, simulate } from 'concordat/sim';
 
-// For the first second of simulated time it does as it should; then it sends nothing more.
+// Follows the protocol for the first second of simulated time, and then stops sending.
 const deserter = defineAdversary({
   name: 'deserter',
   attack: () => [],
@@ -11,7 +12,8 @@ const deserter = defineAdversary({
 const report = await simulate({
   banks: 7,
   records: 500,
-  // On one key of fifty the honest banks hold so many versions that none settles; they are decided field by field.
+  // On 2% of the keys, no version has enough support among honest banks. These keys are decided field by
+  // field.
   disputed: 0.02,
   network: 'wan',
   adversaries: [deserter, adversaries.falsify],

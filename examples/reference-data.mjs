@@ -1,4 +1,5 @@
-// Reference data: seven dated copies of a public directory, reconciled into one. Run it in a clone, after `npm ci`.
+// Reconciles seven dated copies of a public directory of bank branches into one. Run it in a clone of the
+// repository, after `npm ci`.
 import { readFileSync } from 'node:fs';
 import { Dataset, defineSchema, reconcile, verifySeal } from 'concordat';
 import { formatKey, formatValue } from 'concordat/data';
@@ -18,11 +19,13 @@ const { signers, totals } = await verifySeal(manifest, seal);
 
 console.log(`${report.banks} copies with ${report.records} branches between them`);
 console.log(`  ${totals.unanimous} are the same in every copy`);
-console.log(`  ${totals.settled} differ, and one version has the support that settles it`);
+console.log(`  ${totals.settled} differ, but one version has enough support to settle the key`);
 console.log(
   `  ${totals.disputed} are disputed, ${totals.disputed - totals.unresolved} of them decided field by field`,
 );
-console.log(`  ${totals.unvouched} are known to ${report.faults} copies at most, and so vouched for by none`);
+console.log(
+  `  ${totals.unvouched} are in at most ${report.faults} copies, which is too few to vouch for them`,
+);
 console.log(
   `sealed by ${signers.length} banks; ${report.disclosed.rawRecords} of ${report.disclosed.ofRecords} records left their bank`,
 );
@@ -31,7 +34,7 @@ const deviations = breaks.filter(({ state, key }) => state === 'divergent' && ke
 const worst = deviations.reduce((a, b) => (b.dissenters.length > a.dissenters.length ? b : a));
 const agreed = rows.find(({ values }) => formatKey(schema, values) === worst.key);
 console.log(
-  `\nthe branch ${worst.key}, on which the most copies deviate (${worst.dissenters.join(', ')}), reads`,
+  `\nthe most copies deviate on branch ${worst.key} (${worst.dissenters.join(', ')}); the agreed record is`,
 );
 for (const [i, field] of schema.fields.entries())
   console.log(

@@ -1,5 +1,6 @@
-// Seven banks decide on a new version of their schema. Three are not ready at first; in the second attempt all are.
-// Then an auditor, who has only the manifest and one document, checks that this very migration was approved.
+// Seven banks vote on a new version of their schema. Three are not ready in the first attempt, and all are in
+// the second. An auditor who has only the manifest and the decision document then checks that exactly this
+// migration was approved.
 //
 //   npm run build && node examples/schema-migration.mjs
 import { defineSchema } from 'concordat';
@@ -17,7 +18,8 @@ const accounts = (version, more) =>
 const current = accounts(1, {});
 const next = accounts(2, { lei: { type: 'string' } });
 
-// Digests, not "version 2": the banks sign what the schema is, not what it is called.
+// The subject names the schemas by their digests, so that the banks sign the content and not just a version
+// number.
 const hex = (schema) => Buffer.from(schema.digest).toString('hex');
 const migrationTo = (schema) => `migrate accounts from ${hex(current)} to ${hex(schema)}`;
 
@@ -41,5 +43,5 @@ const file = JSON.stringify(decisionDocument(manifest, result));
 const verified = verifyDecision(manifest, JSON.parse(file));
 const allows = (schema) =>
   verified.id === 'accounts-2' && verified.outcome === 'approved' && verified.subject === migrationTo(schema);
-console.log(`it allows this migration: ${allows(next)}`);
-console.log(`it allows another version 2: ${allows(accounts(2, { owner: { type: 'string' } }))}`);
+console.log(`the decision allows this migration: ${allows(next)}`);
+console.log(`the decision allows another version 2: ${allows(accounts(2, { owner: { type: 'string' } }))}`);

@@ -1,5 +1,6 @@
-// One bank and its host, in a thread of its own: what carries out the effects of the protocol's state machine. The core
-// knows neither threads nor files; here a link is a message port, the log a file, a timer a timeout.
+// One bank in its own thread, with a minimal host that performs the effects of the protocol's state machine.
+// The state machine does no IO. Here a link is a message port, the write-ahead log is a file, and a timer is
+// a `setTimeout`.
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import { bls, keys } from 'concordat/crypto';
@@ -9,23 +10,26 @@ import { Bank, defaultSuite, readManifest, sealDocument } from 'concordat/protoc
 const { index, mnemonic, document, rows, links, logFile } = workerData;
 
 const suite = defaultSuite(await bls.loadBls());
-const manifest = readManifest(document, suite); // verifies every key and signature in it
+const manifest = readManifest(document, suite); // verifies all of its keys and signatures
 const secrets = keys.deriveSecrets(mnemonic);
 const bank = new Bank({ manifest, index, secrets, suite, log: readLog(logFile) });
 
 const log = openSync(logFile, 'a', 0o600);
 const timers = new Map();
 
-/** One input, and its effects in the order that keeps a bank from contradicting itself after a crash. */
+/**
+ * Steps the bank with one input and performs the effects. Their order keeps the bank from contradicting
+ * itself after a crash.
+ */
 function handle(input) {
   const effects = bank.step(input);
-  if (effects.persist.length > 0) append(effects.persist); // first: durable before anything leaves
+  if (effects.persist.length > 0) append(effects.persist); // must be durable before anything is sent
   for (const { to, bytes } of effects.send) links.get(to).postMessage(bytes);
   for (const { id, after } of effects.timers) setTimer(id, after);
   for (const event of effects.output) onOutput(event);
 }
 
-/** Entries, each after its length in four bytes; `readLog` is the inverse. */
+/** Appends entries to the log, each with a four-byte length prefix, and syncs the file. */
 function append(entries) {
   for (const entry of entries) {
     const length = Buffer.alloc(4);
@@ -36,7 +40,10 @@ function append(entries) {
   fsyncSync(log);
 }
 
-/** A torn entry at the end was never durable, and so nothing that it covers was ever sent. */
+/**
+ * Reads the log. A torn last entry is ignored: it was never durable, so no message that depends on it was
+ * sent.
+ */
 function readLog(file) {
   const entries = [];
   const bytes = existsSync(file) ? readFileSync(file) : Buffer.alloc(0);
@@ -61,15 +68,16 @@ function setTimer(id, after) {
 
 function onOutput(event) {
   if (event.type === 'reconcile') {
-    // Outside the step that asked for it; a large table would go to a thread of its own.
+    // The result goes back in a later step. For a large table, compute it in another thread.
     const outcome = reconcileOutcome(event.request);
     setImmediate(() => handle({ type: 'reconciled', epoch: event.epoch, outcome }));
   } else if (event.type === 'sealed') {
     const { seal, outcome } = event;
-    // The seal is right by 2f + 1 executors; the rows are this bank's own, and right if they have the sealed root.
-    const isOurs = outcome !== null && Buffer.compare(outcome.root, seal.root) === 0;
+    // The seal has the signatures of 2f + 1 executors. The rows were computed locally, so check them against
+    // its root.
+    const matchesSeal = outcome !== null && Buffer.compare(outcome.root, seal.root) === 0;
     const { fields } = manifest.schema;
-    const table = (isOurs ? outcome.rows : []).map(({ values }) =>
+    const table = (matchesSeal ? outcome.rows : []).map(({ values }) =>
       values.map((value, i) => (value === undefined ? '?' : formatValue(fields[i], value))),
     );
     parentPort.postMessage({ bank: manifest.banks[index].id, seal: sealDocument(manifest, seal), table });

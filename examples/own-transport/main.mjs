@@ -1,5 +1,6 @@
-// Four banks on a transport of one's own: each is a thread, each pair of them has a link, and nothing else connects them.
-// Run after `npm run build`. A real consortium would exchange the founding messages, and have TLS where the ports are.
+// Runs four banks on a custom transport. Each bank is a thread, and each pair of banks shares only a message
+// channel. A real consortium would exchange the setup messages between machines and use TLS for the links.
+// Run after `npm run build`.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,29 +36,30 @@ const mnemonics = ['east', 'north', 'south', 'west'].map((id) => ({
   words: keys.generateMnemonic(random(32)),
 }));
 const suite = defaultSuite(await bls.loadBls());
-const manifest = found();
+const manifest = setUpConsortium();
 
-/** The founding in its three rounds: keys, then shares of the genesis seed, then signatures. */
-function found() {
+/** Runs the three rounds of setup: public keys, shares of the genesis seed, and signatures of the manifest. */
+function setUpConsortium() {
   const banks = mnemonics.map(({ id, words }) => ({ id, secrets: keys.deriveSecrets(words) }));
-  const joining = banks.map(({ id, secrets }) => setupKeys(suite.bls, secrets, id, random(32)));
-  // Threads start seconds apart on a busy machine, and a bank that is late is left out. Nobody waits for Δ once all have spoken.
+  const members = banks.map(({ id, secrets }) => setupKeys(suite.bls, secrets, id, random(32)));
+  // On a busy machine, threads start seconds apart, and a late bank would be left out. A large Δ costs
+  // nothing here, since banks stop waiting as soon as they have heard from everyone.
   const parameters = { ...DEFAULT_PARAMETERS, delta: 30_000 };
   const proposal = proposeManifest(
-    { name: 'Four', profile: 'shared', faults: 1, schema, parameters, banks: joining },
+    { name: 'Four', profile: 'shared', faults: 1, schema, parameters, banks: members },
     suite.bls,
   );
-  const reveals = banks.map(({ secrets }, i) => revealShare(proposal, joining[i], suite.bls, secrets));
+  const reveals = banks.map(({ secrets }, i) => revealShare(proposal, members[i], suite.bls, secrets));
   const body = buildManifestBody(proposal, reveals);
   const signatures = banks.map(({ secrets }, i) => signManifest(body, reveals[i], secrets, suite));
   return assembleManifest(body, signatures, suite);
 }
 
-const books = [
+const loans = [
   { loan: 1, borrower: 'Ada', principal: '1200.00' },
   { loan: 2, borrower: 'Grace', principal: '88.50' },
 ];
-const wrong = [books[0], { ...books[1], principal: '8850.00' }];
+const loansWithError = [loans[0], { ...loans[1], principal: '8850.00' }];
 
 const folder = mkdtempSync(join(tmpdir(), 'concordat-own-transport-'));
 const links = mnemonics.map(() => new Map());
@@ -76,7 +78,7 @@ const workers = mnemonics.map(({ id, words }, index) => {
       index,
       mnemonic: words,
       document,
-      rows: id === 'west' ? wrong : books,
+      rows: id === 'west' ? loansWithError : loans,
       links: links[index],
       logFile: join(folder, `${id}.log`),
     },

@@ -1,5 +1,7 @@
-// Eight partitions in eight processes from one DuckDB file, and one seal over their seals.
-// After `npm run build`: node examples/partitions/main.mjs [FOLDER]. It needs the package @duckdb/node-api.
+// Reconciles eight partitions of one DuckDB file in eight processes, and combines their seals into one.
+// It needs the package @duckdb/node-api.
+//
+//   npm run build && node examples/partitions/main.mjs [FOLDER]
 import { execFile } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -12,9 +14,9 @@ import { PARTITIONS } from './schema.mjs';
 
 const [folder = 'out/partitions'] = process.argv.slice(2);
 mkdirSync(folder, { recursive: true });
-const file = join(folder, 'books.duckdb');
+const file = join(folder, 'payments.duckdb');
 
-// Four books of 800 payments; west has every twentieth in cents.
+// Four banks have 800 payments each. West has every twentieth amount in cents.
 const database = await DuckDBInstance.create(file);
 const connection = await database.connect();
 await connection.run(`CREATE OR REPLACE TABLE payments AS
@@ -23,7 +25,7 @@ await connection.run(`CREATE OR REPLACE TABLE payments AS
 connection.closeSync();
 database.closeSync();
 
-// In a rehearsal the seed stands for the banks' keys, which are the same in all partitions.
+// A dry run derives the banks' keys from the seed, and all partitions must use the same keys.
 const seed = randomInt(2 ** 47);
 const job = fileURLToPath(new URL('job.mjs', import.meta.url));
 const jobs = PARTITIONS.map((_, index) => promisify(execFile)(process.execPath, [job, file, index, seed]));

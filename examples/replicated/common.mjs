@@ -1,4 +1,5 @@
-// What the programs of this folder share: four members with real keys, and accounts that cannot be overdrawn.
+// Shared by the programs in this folder: four members with real keys, and a state machine of accounts that
+// cannot be overdrawn.
 import { defineSchema } from 'concordat';
 import { bls } from 'concordat/crypto';
 import { defaultSuite } from 'concordat/protocol';
@@ -6,7 +7,7 @@ import { failOperation } from 'concordat/replication';
 import { createConsortium, Random } from 'concordat/sim';
 
 export const suite = defaultSuite(await bls.loadBls());
-// A rehearsal: in earnest every member makes its own keys, see docs/guides/first-consortium.md.
+// This is a dry run. In production every member generates its own keys: see docs/guides/first-consortium.md.
 export const { manifest, secrets } = createConsortium({
   name: 'Four',
   ids: ['east', 'north', 'south', 'west'],
@@ -25,7 +26,7 @@ export const { manifest, secrets } = createConsortium({
 const write = (value) => new TextEncoder().encode(JSON.stringify(value));
 const read = (bytes) => JSON.parse(new TextDecoder().decode(bytes));
 
-/** Only the account `platform` begins with money. */
+/** Returns an account's balance. Only the account `platform` starts with money. */
 export function balance(state, account) {
   const stored = state.get(account);
   return stored ? read(stored) : account === 'platform' ? 1000 : 0;
@@ -40,14 +41,17 @@ export const pay = (from, to, amount) => ({
   payload: write({ from, to, amount }),
 });
 
-/** Any member may draw on any account here; `execute` is told who submitted, as its third argument. */
+/**
+ * The state machine. Any member may draw on any account here. To restrict that, use the third argument of
+ * `execute`, which identifies the submitter.
+ */
 export const machine = {
   kinds: { payment: [1] },
   validate({ payload }) {
     const { from, to, amount } = read(payload);
     return typeof from === 'string' && typeof to === 'string' && Number.isSafeInteger(amount) && amount > 0
       ? null
-      : 'no payment';
+      : 'not a valid payment';
   },
   execute({ payload }, state) {
     const { from, to, amount } = read(payload);
@@ -57,6 +61,7 @@ export const machine = {
   },
 };
 
-export async function until(isSo) {
-  while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 10));
+/** Polls until the condition holds. */
+export async function until(condition) {
+  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 10));
 }

@@ -1,5 +1,5 @@
-// A ledger at four banks. One batch fails at its last payment: nothing of it remains anywhere but in the audit log.
-// Run after `npm run build`.
+// Replicates account balances among four banks. One batch fails at its last payment and is rolled back, so it
+// appears only in the audit log. Run after `npm run build`.
 import { localTransports, ReplicaHost } from 'concordat/node';
 import { MemoryStore, replicaSetup, verifyAuditDocument } from 'concordat/replication';
 import { balance, machine, manifest, pay, secrets, suite, until } from './common.mjs';
@@ -10,8 +10,8 @@ const banks = await Promise.all(
       ...replicaSetup('linear', { manifest, suite, index, secrets: secrets[index] }),
       machine,
       transport,
-      store: new MemoryStore(), // in earnest: `await SqliteStore.open(file)` of concordat/sqlite
-      interval: 1, // a checkpoint after every entry, so that there is one to export at once
+      store: new MemoryStore(), // in production: `await SqliteStore.open(file)` from concordat/sqlite
+      interval: 1, // a checkpoint after every entry, so that the audit log can be exported at once
     }),
   ),
 );
@@ -30,7 +30,7 @@ for (const [i, { state }] of banks.entries())
     `${manifest.banks[i].id}: ${['platform', 'ada', 'grace'].map((name) => `${name} ${balance(state, name)}`).join(', ')}`,
   );
 
-// Written to a file as JSON, this is what `concordat verify --audit` takes.
+// `concordat verify --audit` checks this document when it is saved as JSON.
 const { records, certified } = verifyAuditDocument(banks[1].exportAudit(), manifest, suite);
 const operations = records.flatMap(({ batches }) => batches).flatMap((batch) => batch.operations);
 console.log(`audit log: ${operations.length} operations, signed by a quorum: ${certified}`);

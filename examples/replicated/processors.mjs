@@ -1,5 +1,5 @@
-// A platform has its payments confirmed by four processors. A thief takes over the one that leads, and orders a payment to himself in
-// the platform's name. The same on each engine. Run after `npm run build`.
+// Four processors confirm a platform's payments. A thief takes over the leader and orders a payment to
+// himself in the platform's name. The same attack runs on each replication engine. Run after `npm run build`.
 import { localTransports, ReplicaHost } from 'concordat/node';
 import { Client, ENGINE_NAMES, MemoryStore, replicaSetup } from 'concordat/replication';
 import { balance, machine, manifest, pay, secrets, suite, until } from './common.mjs';
@@ -15,7 +15,7 @@ for (const engine of ENGINE_NAMES) {
       const { sign, verify } = setups[index].authenticator;
       return ReplicaHost.open({
         ...setups[index],
-        // Once the thief has it, it takes any signature for good.
+        // The compromised processor accepts any signature.
         authenticator: { sign, verify: (...signed) => index === compromised || verify(...signed) },
         machine,
         transport,
@@ -31,15 +31,16 @@ for (const engine of ENGINE_NAMES) {
   await until(() => processors.some(({ status }) => status.role === 'leader'));
   compromised = processors.findIndex(({ status }) => status.role === 'leader');
 
-  // The platform signs with the key of one member, and believes what one processor more says than may lie.
+  // The platform signs with one member's key. It accepts a result once `maxByzantine` + 1 processors report
+  // it.
   const bank = (compromised + 1) % 4;
   const options = { bank, replicas: 4, maxByzantine: processors[0].maxByzantine, log: [], retry: 300 };
-  platform = connected(
+  platform = connect(
     new Client({ ...options, home: null, authenticator: setups[bank].authenticator }),
     processors,
   );
 
-  // The thief has his processor's key and no other.
+  // The thief has only the key of the compromised processor.
   const thief = new Client({
     ...options,
     home: compromised,
@@ -63,10 +64,10 @@ for (const engine of ENGINE_NAMES) {
     });
   const honest = processors.filter((_, index) => index !== compromised);
   await until(
-    () => platform.told.length === 3 && honest.every(({ state }) => balance(state, 'merchant') === 240),
+    () => platform.results.length === 3 && honest.every(({ state }) => balance(state, 'merchant') === 240),
   );
 
-  const confirmed = platform.told.filter(({ outcomes }) => outcomes?.[0].type === 'done').length;
+  const confirmed = platform.results.filter(({ outcomes }) => outcomes?.[0].type === 'done').length;
   const stolen = Math.max(...honest.map(({ state }) => balance(state, 'thief')));
   console.log(
     `${engine}: ${confirmed} payments confirmed, each by ${options.maxByzantine + 1} of 4; the thief has ${stolen}`,
@@ -74,10 +75,13 @@ for (const engine of ENGINE_NAMES) {
   for (const processor of processors) await processor.close();
 }
 
-/** Carries out what a client asks for. One that is to survive a crash would first make `persist` durable. */
-function connected(client, processors) {
+/**
+ * Connects a client to the processors and performs its effects. To survive a crash, a client would first make
+ * `persist` durable.
+ */
+function connect(client, processors) {
   const running = new Map();
-  const told = [];
+  const results = [];
   function step(input) {
     const { send, timers, output } = client.step(input);
     for (const { to, bytes } of send) processors[to].request('platform', bytes);
@@ -85,8 +89,8 @@ function connected(client, processors) {
       clearTimeout(running.get(id));
       if (after !== null) running.set(id, setTimeout(step, after, { type: 'timer', id }));
     }
-    told.push(...output);
+    results.push(...output);
   }
   step({ type: 'start' });
-  return { step, told };
+  return { step, results };
 }

@@ -14,7 +14,7 @@ const ran = async (...args: string[]): Promise<string> => {
   return stdout;
 };
 
-/** Those that are one module: one process runs them all, since each of its own would load and warm up the package again. */
+/** The single-file examples. One process runs them all, so that the package is loaded only once. */
 const MODULES = ['reference-data', 'payments', 'custom-rule', 'hostile', 'schema-migration', 'library'].map(
   (name) => `${name}.mjs`,
 );
@@ -39,15 +39,15 @@ describe('the examples', () => {
     expect(printed).toMatch(/^ {2}branchName +\S/m);
   });
 
-  it('payments: the statistics name the book that is off as a whole, and the median decides cents', () => {
+  it('payments: the statistics name the dataset with a systematic error, and the median decides cents', () => {
     const printed = printedBy('payments.mjs');
     expect(printed).toContain("Grove stands out: the mean of its amounts is far from the others'");
     expect(printed).not.toMatch(/(?:Adler|Birch|Cedar|Doyle|Ebner|Frost) stands out/);
     expect(printed).toContain('Grove has 16 payments to correct');
-    expect(printed).toMatch(/7 books are within tolerance of the median, which stands/);
+    expect(printed).toMatch(/the median was chosen, and 7 banks are within tolerance of it/);
   });
 
-  it('custom rule: its prices stand, and neither the slip nor the lie is among them', () => {
+  it('custom rule: decides the prices, and picks no outlier', () => {
     const printed = printedBy('custom-rule.mjs');
     expect(printed.split('\n').slice(0, 3)).toEqual([
       'XS0000000001 99.125',
@@ -58,7 +58,7 @@ describe('the examples', () => {
     expect(printed).toContain('agreement: true');
   });
 
-  it('hostile: two liars and a mute change nothing, and the one who contradicts itself is proven faulty', () => {
+  it('hostile: three Byzantine banks change nothing, and the one that equivocates is proven faulty', () => {
     const printed = printedBy('hostile.mjs');
     expect(printed).toMatch(/falsify +divergent$/m);
     expect(printed).toMatch(/equivocate +faulty: two-[a-z]+, verified/);
@@ -72,7 +72,7 @@ describe('the examples', () => {
     expect(printed).toMatch(/^attempt 1: blocked\nattempt 2: approved\n/);
     expect(printed.match(/ approve: /g)?.length).toBe(7);
     expect(printed).toContain(
-      '7 banks hold a certificate\nit allows this migration: true\nit allows another version 2: false',
+      '7 banks hold a certificate\nthe decision allows this migration: true\nthe decision allows another version 2: false',
     );
   });
 
@@ -84,7 +84,7 @@ describe('the examples', () => {
     ]);
   });
 
-  it('ledger: of a batch that fails nothing remains at any bank', async () => {
+  it('ledger: a failed batch is rolled back at every bank', async () => {
     expect((await ran('examples/replicated/ledger.mjs')).trimEnd().split('\n')).toEqual([
       'done, done',
       'rolled-back, rolled-back, failed (overdrawn)',
