@@ -1,4 +1,4 @@
-// The second half of `npm run build`. Bundles the playground into dist/playground/index.html, which needs no other file, and the
+// The last step of `npm run build`. Bundles the playground into dist/playground/index.html, which needs no other file, and the
 // parts of Chart.js that report pages embed into dist/report/html/chart-library.js.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -32,7 +32,7 @@ async function bundle(entry) {
     .flatMap((input) => /^[^(]*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? [])
     .map((folder) => resolve(ROOT, folder));
   const [{ text }] = outputFiles;
-  assert(!/<\/?script|<\/style/i.test(text), `${entry} cannot stand inside a page`);
+  assert(!/<\/?script|<\/style/i.test(text), `${entry} cannot be inlined in a page`);
   return { text, packages: [...new Set(packages)] };
 }
 
@@ -51,7 +51,7 @@ const preformatted = (text) =>
     .map((line) => html`${line}`.markup)
     .join('\n')}</pre>`;
 
-const charts = await bundle('tools/report/chart-library.js');
+const charts = await bundle('tools/chart-library.js');
 writeFileSync(
   join(ROOT, 'dist/report/html/chart-library.js'),
   `/*\n${charts.packages.map(licenceOf).join('\n')}*/\n${charts.text}`,

@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import type { Report, SimulateOptions } from '../../../src/sim/index.js';
 import type { Build } from './build.js';
 import { type Cost, meter } from './cost.js';
-import { changesBooks, course, SHARE } from './course.js';
+import { changesBooks, course, SHARE } from './delays.js';
 import { oneBank, yardstick } from './one-bank.js';
 
 /** What a run of a consortium came to. */

@@ -4,7 +4,7 @@ import { byteSize, grouped } from '../../../src/report/text/numbers.js';
 import type { SimulateOptions } from '../../../src/sim/index.js';
 import { duration, times } from '../table.js';
 import { type Context, exponent, type Figure, type Goal, type Row, type Section } from './comparison.js';
-import type { Course, CourseOptions } from './course.js';
+import type { Course, CourseOptions } from './delays.js';
 import type { Figures, Run } from './jobs.js';
 
 const atMost = (limit: number): Goal => ({ of: 'now', atMost: limit });

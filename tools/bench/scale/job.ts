@@ -7,7 +7,7 @@ import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { openSource } from '../../../src/sources/open.js';
 import { type Cost, meter } from '../epochs/cost.js';
 import { FIELDS } from '../epochs/one-bank.js';
-import { writeBook, yardstick } from './duck.js';
+import { writeBook, yardstick } from './duckdb.js';
 
 /** The time of one stage, the peak of memory up to its end, and what came of it. */
 export interface Stage extends Cost {

@@ -1,47 +1,53 @@
-// Four nodes in one process, on real files, for many epochs: heap and stores must not grow. One bank is away for three times as
-// many epochs as the others keep, and must start from a checkpoint. Timers fire only when nothing else is left to do.
+// Runs four nodes in one process on real files for many epochs, and checks that the heap and the stores do not
+// grow. One bank is offline for three times as many epochs as the others keep, so it must resume from a
+// checkpoint. Time is simulated: a timer fires only when the nodes are idle.
 //
-//   node --expose-gc tools/longevity.mjs [EPOCHS=1000] [KEPT=20]
+//   node tools/run.mjs tools/measurements/longevity.ts [EPOCHS=1000] [KEPT=20]
 import { deepEqual, ok } from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { bls } from '../dist/crypto/index.js';
-import { Node, verifyStore } from '../dist/node/index.js';
-import { defaultSuite } from '../dist/protocol/index.js';
-import { createConsortium, Random } from '../dist/sim/index.js';
-import { datasetsOf } from '../test/campaign/epochs/inputs.js';
+import { bls } from '../../src/crypto/index.js';
+import { Node, verifyStore } from '../../src/node/index.js';
+import { defaultSuite } from '../../src/protocol/index.js';
+import { createConsortium, Random } from '../../src/sim/index.js';
+import { calm } from '../../test/campaign/epochs/calm-scenario.js';
+import { datasetsOf } from '../../test/campaign/epochs/inputs.js';
+import { memoryAfterGc } from './memory.js';
 
 const [epochs = 1000, keepEpochs = 20] = process.argv.slice(2).map(Number);
-const books = (epoch) =>
-  datasetsOf(
-    { seed: 1, banks: 4, faults: 1, byzantine: [], records: 8, divergence: 0.1, disputed: 0, noise: 0 },
-    epoch,
-  );
+const generated = (epoch: number) => datasetsOf({ ...calm, seed: 1, records: 8, divergence: 0.1 }, epoch);
 const suite = defaultSuite(await bls.loadBls());
 const ids = ['north', 'south', 'east', 'west'];
 const { manifest, secrets } = createConsortium({
   name: 'longevity',
   ids,
   faults: 1,
-  schema: books(0).schema,
+  schema: generated(0).schema,
   suite,
   random: new Random(1),
   parameters: { statistics: 'none' },
 });
 const root = mkdtempSync(join(tmpdir(), 'concordat-longevity-'));
-const storeOf = (bank) => ({ directory: join(root, bank), manifest, bank, keepEpochs });
-const [nodes, receivers, timers, skips] = [[], [], new Set(), []];
-let [now, sent] = [0, 0];
+const storeOf = (bank: string) => ({ directory: join(root, bank), manifest, bank, keepEpochs });
+const nodes: Node[] = [];
+const receivers: (((from: number, bytes: Uint8Array) => void) | null)[] = [];
+const timers = new Set<{ at: number; callback: () => void }>();
+/** The ranges of epochs that a bank skipped by resuming from a checkpoint. */
+const skips: string[] = [];
+let now = 0;
+let sent = 0;
 
-const open = (index) =>
+const open = (index: number) =>
   Node.open({
-    ...storeOf(ids[index]),
-    secrets: secrets[index],
+    ...storeOf(ids[index]!),
+    secrets: secrets[index]!,
     suite,
     log: 'init',
-    onOutput: ({ type, since, chain }) => type === 'skipped' && skips.push(`${since} to ${chain.epoch}`),
+    onOutput: (output) => {
+      if (output.type === 'skipped') skips.push(`${output.since} to ${output.chain.epoch}`);
+    },
     transport: {
       start(receive) {
         receivers[index] = receive;
@@ -63,7 +69,8 @@ const open = (index) =>
     },
   });
 
-async function until(holds) {
+/** Lets the nodes work, and fires the next timer whenever they are idle, until the condition holds. */
+async function until(holds: () => boolean): Promise<void> {
   for (const end = now + 10_000 * manifest.parameters.delta; ; ) {
     const before = sent;
     for (const node of nodes) await node.settled();
@@ -82,33 +89,34 @@ try {
   for (const index of ids.keys()) nodes.push(await open(index));
   const quarters = [0, 1, 2, 3].map(() => ({ heap: 0, store: 0 }));
   for (let epoch = 0; epoch < epochs; epoch++) {
-    if (epoch === 5) await nodes.pop().close();
+    if (epoch === 5) await nodes.pop()!.close();
     if (epoch === 5 + 3 * keepEpochs) nodes.push(await open(3));
     await until(() => nodes.every((node) => node.next.epoch === epoch));
-    const [{ datasets }, roots] = [books(epoch), []];
+    const { datasets } = generated(epoch);
+    const roots: Uint8Array[] = [];
     for (const [i, node] of nodes.entries())
-      node.reconcile(datasets[i]).then(({ seal }) => roots.push(seal.root));
+      node.reconcile(datasets[i]!).then(({ seal }) => roots.push(seal.root));
     await until(() => roots.length === nodes.length);
     for (const each of roots) deepEqual(each, roots[0]);
     const end = now + 100 * manifest.parameters.delta;
     await until(() => [...timers].every(({ at }) => at > end));
-    const most = quarters[Math.floor((4 * epoch) / epochs)];
+    const peak = quarters[Math.floor((4 * epoch) / epochs)]!;
     for (const { directory } of ids.map(storeOf))
-      most.store = Math.max(
-        most.store,
+      peak.store = Math.max(
+        peak.store,
         readdirSync(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0),
       );
     if (epoch % 25 !== 24) continue;
-    globalThis.gc();
-    const { heapUsed, arrayBuffers } = process.memoryUsage();
-    most.heap = Math.max(most.heap, heapUsed + arrayBuffers);
-    console.error(`epoch ${epoch}: heap and buffers ${heapUsed + arrayBuffers}, largest store ${most.store}`);
+    const { heapUsed, arrayBuffers } = memoryAfterGc();
+    peak.heap = Math.max(peak.heap, heapUsed + arrayBuffers);
+    console.error(`epoch ${epoch}: heap and buffers ${heapUsed + arrayBuffers}, largest store ${peak.store}`);
   }
   console.table(quarters);
   console.log(`skipped: ${skips.join(', ')}`);
   ok(skips.length > 0, 'no checkpoint was needed');
   for (const bank of ids) deepEqual((await verifyStore(storeOf(bank), suite)).faults, []);
-  for (const what of ['heap', 'store']) ok(quarters[3][what] <= 1.1 * quarters[1][what], `the ${what} grows`);
+  for (const what of ['heap', 'store'] as const)
+    ok(quarters[3]![what] <= 1.1 * quarters[1]![what], `the ${what} grows`);
 } finally {
   for (const node of nodes) await node.close();
   rmSync(root, { recursive: true });

@@ -1,0 +1,139 @@
+// Measures what one Byzantine bank among four costs the others, for each strategy: the table of docs/costs.md.
+//
+//   node tools/run.mjs tools/measurements/attack-costs.ts [--only NAME[,NAME…]] [--records N] [--seeds N]
+//
+// Each strategy is compared with an honest run on the same records, so records that merely differ are not counted
+// as an attack. The Byzantine bank is once the last leader and once the first, and the most expensive seed counts.
+// The script exits with 1 if honest banks send more than five times as many bytes per view, unless the strategy is
+// an exception, or if they buffer too many unverified bytes from the Byzantine bank.
+import { parseArgs } from 'node:util';
+import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import type { Dataset } from '../../src/data/index.js';
+import { defaultSuite } from '../../src/protocol/index.js';
+import {
+  type Adversary,
+  adversaries,
+  createConsortium,
+  generate,
+  networkPreset,
+  Random,
+  Simulation,
+} from '../../src/sim/index.js';
+import { printHeader, printRow } from './markdown.js';
+
+const { only, records, seeds } = parseArgs({
+  options: {
+    only: { type: 'string' },
+    records: { type: 'string', default: '200' },
+    seeds: { type: 'string', default: '2' },
+  },
+}).values;
+
+/** The most bytes that honest banks may send per view, as a multiple of the bytes of an honest run. */
+const MAX_RATIO = 5;
+/** The most bytes from one sender that a bank may buffer before it can verify them. */
+const MAX_BUFFERED_BYTES = 2 ** 25;
+/** The strategies that may exceed `MAX_RATIO`. docs/costs.md says why. */
+const EXCEPTIONS = new Set(['straggler', 'greedy-leader']);
+const BANKS = [0, 1, 2, 3];
+/** The seeds of the strategies' random choices. */
+const SEEDS = Array.from({ length: Number(seeds) }, (_, i) => i + 1);
+
+const suite = defaultSuite(await loadBls());
+const generated = [0, 1].map((seed) =>
+  generate({
+    banks: BANKS.length,
+    faults: 1,
+    records: Number(records),
+    divergence: 0.05,
+    disputed: 0.02,
+    noise: 0,
+    random: new Random(seed),
+    honest: BANKS,
+  }),
+);
+const { schema } = generated[0]!;
+const datasetsByEpoch = generated.map(({ datasets }) => datasets);
+const network = networkPreset('synchronous', { banks: BANKS.length });
+// All runs share one consortium, since generating its keys is slow.
+const consortium = createConsortium({
+  name: 'costs',
+  ids: BANKS.map((i) => `bank-${i}`),
+  faults: 1,
+  schema,
+  suite,
+  random: new Random(1),
+  parameters: { statistics: 'none', delta: network.deltaMs },
+});
+
+/** Runs two epochs with these Byzantine banks. */
+function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Dataset[])[], seed = 1) {
+  const sent = BANKS.map(() => 0);
+  let buffered = 0;
+  const simulation = new Simulation({
+    schema,
+    faults: 1,
+    network,
+    suite,
+    consortium,
+    seed,
+    banks: byEpoch[0]!.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
+    adversaries: byzantine,
+    onSend: (from, _, bytes) => {
+      sent[from]! += bytes.length;
+    },
+  });
+  const { checker } = simulation;
+  const onBuffered = checker.onBuffered.bind(checker);
+  checker.onBuffered = (bank, sender, bytes) => {
+    buffered = Math.max(buffered, bytes);
+    onBuffered(bank, sender, bytes);
+  };
+  const epochs = [simulation.runEpoch(), simulation.runEpoch(byEpoch[1])];
+  return {
+    bytesExcept: (bank: number) => sent.reduce((sum, bytes, i) => sum + (i === bank ? 0 : bytes), 0),
+    buffered,
+    ms: epochs.reduce((sum, { tookMs, views }) => sum + tookMs / views, 0),
+    views: Math.max(...epochs.map(({ views }) => views)),
+    datasets: epochs.map(({ datasets }) => datasets),
+    schedule: epochs[0]!.sealed.find(Boolean)!.seal.header.schedule,
+  };
+}
+
+const honestRun = run(new Map(), datasetsByEpoch);
+
+/** Returns the cost of a strategy at this bank, under the seed with the most bytes. */
+function costOf(strategy: Adversary, bank: number) {
+  const costs = SEEDS.map((seed) => {
+    const attacked = run(new Map([[bank, strategy]]), datasetsByEpoch, seed);
+    // A strategy that alters its records is compared with an honest bank that has the altered records.
+    const honest = strategy.records ? run(new Map(), attacked.datasets) : honestRun;
+    return {
+      bytesRatio: attacked.bytesExcept(bank) / honest.bytesExcept(bank),
+      timeRatio: attacked.ms / honest.ms,
+      views: attacked.views,
+      buffered: attacked.buffered,
+    };
+  });
+  return costs.reduce((a, b) => (b.bytesRatio > a.bytesRatio ? b : a));
+}
+
+const names =
+  only?.split(',') ??
+  Object.keys(adversaries).filter((name) => !adversaries[name]!.description?.startsWith('private profile'));
+printHeader(['strategy', 'follows', 'leads', 'views', 'time', 'buffered, bytes']);
+for (const name of names) {
+  const strategy = adversaries[name];
+  if (!strategy) throw new Error(`there is no strategy "${name}"`);
+  const costs = [honestRun.schedule.at(-1)!, honestRun.schedule[0]!].map((bank) => costOf(strategy, bank));
+  const max = (figure: 'views' | 'timeRatio' | 'buffered') => Math.max(...costs.map((cost) => cost[figure]));
+  printRow([
+    `\`${name}\``,
+    ...costs.map(({ bytesRatio }) => bytesRatio.toFixed(bytesRatio < 100 ? 1 : 0)),
+    max('views'),
+    max('timeRatio').toFixed(1),
+    max('buffered').toLocaleString('en'),
+  ]);
+  const isTooExpensive = costs.some(({ bytesRatio, views }) => bytesRatio > MAX_RATIO * views);
+  if ((isTooExpensive && !EXCEPTIONS.has(name)) || max('buffered') > MAX_BUFFERED_BYTES) process.exitCode = 1;
+}
