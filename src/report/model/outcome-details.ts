@@ -78,6 +78,11 @@ export function nameOutcome(
   const { rows, unopened = [] } = outcome;
   const byKey = new Map(rows.map((row) => [toHex(row.keyDigest), row]));
   const rowOf = (keyDigest: Uint8Array) => byKey.get(toHex(keyDigest));
+  // A custom reconcile function can return an explanation without its row. The digest then stands for the key.
+  const keyOf = (keyDigest: Uint8Array): string => {
+    const row = rowOf(keyDigest);
+    return row ? formatKey(schema, row.values as readonly Value[]) : toHex(keyDigest);
+  };
   const advised = new Map(
     discoverTruth(schema, outcome, faults).map(({ id, field, value: _, ...advice }) => [
       `${toHex(id)} ${field}`,
@@ -97,7 +102,7 @@ export function nameOutcome(
     unopened,
     explanations: visible.explanations.map(({ keyDigest, ...rest }) => ({
       ...rest,
-      key: formatKey(schema, rowOf(keyDigest)!.values as readonly Value[]),
+      key: keyOf(keyDigest),
     })),
   };
   if (!hasSensitive(schema)) return named;

@@ -203,7 +203,7 @@ describe('attacks on the OPRF', () => {
     (banks, faults, epochs, bound) => {
       expect(guessBound(banks, faults, TIGHT.allowance + epochs * TIGHT.budget)).toBe(bound);
       expect(rounds(banks, faults, resolveAdversary('greedy-guesser'), epochs)).toMatchObject({
-        bought: bound,
+        byzantineOutputs: bound,
         guesses: bound,
         violations: [],
       });
@@ -358,7 +358,7 @@ describe('a leader with a share and all the hashing it wants', () => {
       );
       return secrets.filter((digest) => found.has(digest) || clear.has(digest));
     };
-    return { secrets, bought: evaluated, recovered };
+    return { secrets, byzantineOutputs: evaluated, recovered };
   }
 
   it('recovers every private record under the shared profile', () => {
@@ -367,10 +367,10 @@ describe('a leader with a share and all the hashing it wants', () => {
   });
 
   it('recovers exactly what it had evaluated under the private profile, and all only with 2f + 1 shares', () => {
-    const { secrets, bought: evaluated, recovered } = attack({ budget: 9, allowance: 7 });
+    const { secrets, byzantineOutputs: evaluated, recovered } = attack({ budget: 9, allowance: 7 });
     const paid = secrets.filter((digest) => evaluated.has(digest));
     expect([evaluated.size, paid.length]).toEqual([guessBound(4, 1, 16), 3]);
-    expect(recovered({ bought: evaluated })).toEqual(paid);
+    expect(recovered({ byzantineOutputs: evaluated })).toEqual(paid);
     expect(recovered({ reads: [0, 1, 2, 3], shares: [0, 1] })).toEqual([]);
     expect(recovered({ shares: [0, 1, 2] })).toEqual(secrets);
   });
@@ -418,7 +418,7 @@ describe('the OPRF report', () => {
     });
     expect(report.oprf!.perBank[0]).toEqual({ bank: 'bank-1', asked: 8, got: 8 });
     const table = JSON.stringify(oprfTable(report));
-    expect(table).toContain('1 lying bank can test 6 a day, 15 in all so far');
+    expect(table).toContain('1 Byzantine bank can test 6 a day, 15 in all so far');
     expect(table).toContain('Delayed: by 1 renewal of the budget');
   });
 

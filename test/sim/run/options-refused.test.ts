@@ -29,8 +29,8 @@ describe('what is refused before anything runs', () => {
       () => reconciling({ schema, datasets: four, fault: 1 }),
       'fault is not an option; the options are schema',
     ],
-    ['no banks', () => reconciling({ schema, datasets: {} }), 'there is at least one bank'],
-    ['nothing at all', () => reconciling({}), 'there is at least one bank'],
+    ['no banks', () => reconciling({ schema, datasets: {} }), 'with at least one bank'],
+    ['nothing at all', () => reconciling({}), 'with at least one bank'],
     [
       'rows without a Dataset',
       () => reconciling({ schema, datasets: { a: rows } }),
@@ -45,7 +45,7 @@ describe('what is refused before anything runs', () => {
     [
       'a negative number of faults',
       () => reconciling({ schema, datasets: four, faults: -1 }),
-      'whole numbers from 0',
+      'both must be whole numbers',
     ],
   ])('%s is called what it is', async (_, run, text) => {
     await expect(run()).rejects.toThrow(text);
