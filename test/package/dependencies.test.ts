@@ -37,16 +37,19 @@ describe('docs/dependencies.md', () => {
     for (const { why } of told) expect(why.length).toBeGreaterThan(20);
   });
 
-  it('counts them: fourteen, one optional, and what comes with them', () => {
-    expect(Object.keys(PACKAGE.dependencies).length).toBe(14);
+  it('counts them: fifteen, one optional, and what comes with them', () => {
+    expect(Object.keys(PACKAGE.dependencies).length).toBe(15);
     expect(Object.keys(PACKAGE.optionalDependencies).length).toBe(1);
     expect(text).toContain(
-      'Fourteen packages are asked for directly, one more is optional, and 21 come with them.',
+      'Fifteen packages are asked for directly, one more is optional, and 23 come with them.',
     );
     const nested = [...runtimePackages().keys()].filter((place) => place.lastIndexOf('node_modules/') > 0);
     const platforms = [...runtimePackages().keys()].filter((place) => /\/blst-/.test(place));
-    expect(runtimePackages().size - platforms.length - 15 + 1).toBe(21);
-    expect(nested).toEqual(['node_modules/micro-packed/node_modules/@scure/base']);
+    expect(runtimePackages().size - platforms.length - 16 + 1).toBe(23);
+    expect(nested).toEqual([
+      'node_modules/micro-packed/node_modules/@scure/base',
+      'node_modules/string-width/node_modules/strip-ansi',
+    ]);
   });
 
   it('names everything that is installed, in its version, and nothing else', () => {

@@ -358,7 +358,7 @@ describe('a leader with a share and all the hashing it wants', () => {
       );
       return secrets.filter((digest) => found.has(digest) || clear.has(digest));
     };
-    return { secrets, byzantineOutputs: evaluated, recovered };
+    return { secrets, evaluated, recovered };
   }
 
   it('recovers every private record under the shared profile', () => {
@@ -367,10 +367,10 @@ describe('a leader with a share and all the hashing it wants', () => {
   });
 
   it('recovers exactly what it had evaluated under the private profile, and all only with 2f + 1 shares', () => {
-    const { secrets, byzantineOutputs: evaluated, recovered } = attack({ budget: 9, allowance: 7 });
+    const { secrets, evaluated, recovered } = attack({ budget: 9, allowance: 7 });
     const paid = secrets.filter((digest) => evaluated.has(digest));
     expect([evaluated.size, paid.length]).toEqual([guessBound(4, 1, 16), 3]);
-    expect(recovered({ byzantineOutputs: evaluated })).toEqual(paid);
+    expect(recovered({ bought: evaluated })).toEqual(paid);
     expect(recovered({ reads: [0, 1, 2, 3], shares: [0, 1] })).toEqual([]);
     expect(recovered({ shares: [0, 1, 2] })).toEqual(secrets);
   });
