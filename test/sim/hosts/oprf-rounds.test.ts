@@ -199,7 +199,7 @@ describe('attacks on the OPRF', () => {
     [4, 1, 2, 10],
     [7, 2, 1, 13],
   ])(
-    'of %i banks %i greedy guessers buy in %i epochs exactly the bound of %i',
+    'of %i banks %i greedy guessers test in %i epochs exactly the bound of %i',
     (banks, faults, epochs, bound) => {
       expect(guessBound(banks, faults, TIGHT.allowance + epochs * TIGHT.budget)).toBe(bound);
       expect(rounds(banks, faults, resolveAdversary('greedy-guesser'), epochs)).toMatchObject({
