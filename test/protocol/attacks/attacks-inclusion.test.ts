@@ -215,7 +215,7 @@ describe('Byzantine banks that vote for nothing and show late which slices they 
     expect(proposed.length).toBe(2);
   });
 
-  it('do not lose a vote for the last the agreed slices of a bank that hears of the one before it later', () => {
+  it('do not lose a vote for the last agreed slices of a bank that hears of the one before it later', () => {
     const leader = leaderOf(seven);
     const [first, second, slow] = others(seven, leader) as [number, number, number];
     const net = expectEnded(seven, [first, second], {

@@ -48,7 +48,7 @@ describe('the figures of docs/complexity.md', () => {
     const leading = await withLiar('censor', 2);
     const request =
       leading.bytes.byStep['inclusion-request']! / leading.messages.byStep['inclusion-request']!;
-    expect(prose).toContain(`3 amendments of ${(request / 1000).toFixed(1)} kB each, 2 refusals`);
+    expect(prose).toContain(`3 inclusion requests of ${(request / 1000).toFixed(1)} kB each, 2 refusals`);
     expect(prose).toContain(`${leading.rounds} delays, ${figure(leading.bytes.total)} bytes.`);
 
     const following = await withLiar('censor', 4);
