@@ -74,7 +74,7 @@ If a setup is abandoned after step 3, and for every further consortium, all
 banks need new public-key files: write one with --keystore.
 
 The default profile is private, for which these steps also generate an OPRF key
-(docs/guides/tag-key.md). If every member may see all records, and always with
+(docs/guides/oprf-key.md). If every member may see all records, and always with
 fewer than 4 banks, give --profile shared in steps 1 and 2.
 
 The keystore has the format of EIP-2335. A new mnemonic is shown once, on the

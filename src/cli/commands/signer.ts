@@ -199,7 +199,7 @@ function oprfOptionsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets
   );
   secrets.alsoErase({ erase: () => void share?.fill(0) });
   const onEvent: OprfOptions['onEvent'] = (event) => {
-    if (event.type === 'counts-lost') print(`OPRF counts lost: ${event.reason}; see docs/guides/tags.md`);
+    if (event.type === 'counts-lost') print(`OPRF counts lost: ${event.reason}; see docs/guides/oprf.md`);
   };
   return { share, directory, isFirstShare: flags.firstShare, onEvent };
 }

@@ -120,7 +120,7 @@ export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNon
  * a bad key is found early. The order of `banks` does not matter.
  *
  * The profile is `private` unless `shared` is asked for. A private proposal needs `records` and a `keyOffer` of every bank:
- * docs/guides/tag-key.md has a program. Show each bank the `privacyNotice` of the proposal before it signs.
+ * docs/guides/oprf-key.md has a program. Show each bank the `privacyNotice` of the proposal before it signs.
  *
  * @throws {@link SetupError} `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, `TOO_MANY_FAULTS`,
  * `ProfileError`, or {@link DkgError}

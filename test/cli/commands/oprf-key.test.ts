@@ -15,7 +15,7 @@ import { Folder } from '../folder.js';
 import { banks, password, schema } from './setup-fixture.js';
 
 const suite = defaultSuite(await loadBls());
-const guide = readFileSync(join(ROOT, 'docs/guides/tag-key.md'), 'utf8');
+const guide = readFileSync(join(ROOT, 'docs/guides/oprf-key.md'), 'utf8');
 const [SETUP = [], REFRESH = [], RECONFIGURATION = [], VERIFY = []] = guide
   .split('```sh')
   .slice(1)
