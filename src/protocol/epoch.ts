@@ -415,7 +415,7 @@ export class Epoch implements ConsensusApplication {
     return this.#state.stage === 'agreeing' ? this.#state.view : null;
   }
 
-  /** As the leader, reproposes the prepared value of an earlier view once its draft is stored. */
+  /** Leader only: reproposes the prepared value of an earlier view once its draft is stored. */
   #repropose(): void {
     const state = this.#state;
     if (state.stage !== 'agreeing' || !state.toRepropose) return;

@@ -35,8 +35,8 @@ export const chainCodec: Codec<ChainState> = extended<ChainState, 'overrides'>(
     epoch: u53,
     parent: fixed(32, 'parent'),
     seed: fixed(32, 'seed'),
-    schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
-    disclosurePenalties: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
+    schedule: list(u16, MAX_BANKS, 'schedule'),
+    disclosurePenalties: list(u53, MAX_BANKS, 'owed'),
   }),
 );
 

@@ -155,7 +155,7 @@ const bodyCodec = struct<Required<SignedBody>>({
   schema: schemaCodec,
   parameters: parametersCodec,
   dryRun: bool,
-  banks: list(bankCodec, MAX_BANKS, 'banks') as Codec<readonly BankEntry[]>,
+  banks: list(bankCodec, MAX_BANKS, 'banks'),
   roles: optional(rolesCodec),
   proofs: optional(proofTermsCodec),
   oprf: optional(oprfTermsCodec),

@@ -1,5 +1,5 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { bytes, type Codec, fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
+import { bytes, fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import {
   CHUNK_ROWS,
@@ -57,9 +57,7 @@ export const proofTermsCodec = struct<ProofTerms>({
   circuit: fixed(32, 'circuit'),
   key: bytes(MAX_KEY_LENGTH, 'verification key'),
   transcript: nullable(fixed(32, 'transcript')),
-  contributors: list(ascending(labelCodec, 256, 'contributors'), 2, 'phases') as Codec<
-    ProofTerms['contributors']
-  >,
+  contributors: list(ascending(labelCodec, 256, 'contributors'), 2, 'phases'),
 });
 
 /** The greatest {@link ProofTerms.maxRows}. */

@@ -285,23 +285,15 @@ export function revealShare(
 ): GenesisReveal {
   const entry = entryOf(proposal, keys.id);
   const own = setupKeys(bls, secrets, keys.id, keys.genesisNonce);
+  const changed = (message: string) => refuse({ code: 'SETUP_KEYS_CHANGED', bank: keys.id }, message);
   for (const what of ['bls', 'possession', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const)
     if (!equalBytes(entry[what], own[what]) || !equalBytes(keys[what], own[what]))
-      refuse(
-        { code: 'SETUP_KEYS_CHANGED', bank: keys.id },
-        `the proposal, the public-key file and the keystore of ${keys.id} differ in "${what}"`,
-      );
+      changed(`the proposal, the public-key file and the keystore of ${keys.id} differ in "${what}"`);
   if (!isSameKey(entry.postQuantum, keys.postQuantum))
-    refuse(
-      { code: 'SETUP_KEYS_CHANGED', bank: keys.id },
-      `the proposal and the public-key file of ${keys.id} differ in "postQuantum"`,
-    );
+    changed(`the proposal and the public-key file of ${keys.id} differ in "postQuantum"`);
   // This also catches a proposal from which the offer was removed to make the consortium `shared`.
   if (!equalOrAbsent(entry.keyOffer ?? null, keys.keyOffer ?? null))
-    refuse(
-      { code: 'SETUP_KEYS_CHANGED', bank: keys.id },
-      `the proposal and the public-key file of ${keys.id} differ in "keyOffer"`,
-    );
+    changed(`the proposal and the public-key file of ${keys.id} differ in "keyOffer"`);
   const dealing = dkgOf(proposal)?.deal(
     proposal.banks.indexOf(entry),
     contribution ?? dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: keys.id }, 'the one-time secret is needed'),

@@ -106,7 +106,7 @@ export function certificateCodec(banks: number): Codec<QuorumCertificate> {
     slot: shortSlotCodec,
     value: fixed(32),
     attested: bool,
-    signers: bitmapCodec(banks) as Codec<readonly number[]>,
+    signers: bitmapCodec(banks),
     signature: fixed(96),
   });
 }
@@ -162,8 +162,8 @@ export function timeoutCertificateCodec(banks: number): Codec<TimeoutCertificate
   return struct<TimeoutCertificate>({
     epoch: varint,
     view: u32,
-    signers: bitmapCodec(banks) as Codec<readonly number[]>,
-    highSlots: list(nullable(slotCodec), banks) as Codec<readonly (Slot | null)[]>,
+    signers: bitmapCodec(banks),
+    highSlots: list(nullable(slotCodec), banks),
     certificate: nullable(certificateCodec(banks)),
     signature: fixed(96),
   });

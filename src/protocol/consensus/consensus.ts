@@ -134,7 +134,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /**
-   * As the leader, starts counting prepare votes for a slot of the current view, and stops counting for
+   * Leader only: starts counting prepare votes for a slot of the current view, and stops counting for
    * earlier slots. A Byzantine bank could otherwise delay its vote until some banks have voted for the new
    * proposal, and get the rest locked on the old one.
    */
@@ -143,7 +143,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /**
-   * As the leader, starts counting prepare votes for a value that was attested or prepared before. Any quorum
+   * Leader only: starts counting prepare votes for a value that was attested or prepared before. Any quorum
    * certifies it.
    */
   proposeValue(slot: Slot, value: Uint8Array): void {

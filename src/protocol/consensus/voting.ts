@@ -146,7 +146,7 @@ export class VoteRouter<V extends SignedBallot, A> {
     return [...this.#ballots.values()].some(({ phase, slot }) => phase === 'commit' && slot.view === view);
   }
 
-  /** As the leader, starts counting prepare votes for a slot, and stops counting for earlier ones. */
+  /** Leader only: starts counting prepare votes for a slot, and stops counting for earlier ones. */
   propose(slot: Slot, tally: VoteTally<V>): void {
     for (const [name, { phase }] of this.#ballots) if (phase === 'prepare') this.#ballots.delete(name);
     this.#open({ phase: 'prepare', slot }, tally);

@@ -37,6 +37,7 @@ import { commitmentStatement, type SignedCommitment, verifyCommitment } from './
 import { commitmentIn, type DecodedDraft } from './decoded-draft.js';
 import { type DraftHeader, differenceLimit, isPartial, MAX_SKETCH_BYTES } from './draft.js';
 import { isValidOffer } from './overrides.js';
+import { addSymbols } from './sketch-exchange.js';
 
 /** A well-formed inclusion request, with the differences between its sender's records and this bank's. */
 export interface ValidInclusionRequest {
@@ -272,13 +273,7 @@ export function decodeInclusionRequest(
   const listed = rowsOf(decoded, rows);
   if (!listed) return null;
   const decoder = new SketchDecoder(common, symbolLimit(manifest));
-  try {
-    decoder.assume(rows);
-    decoder.add(symbols);
-  } catch (error) {
-    if (isConcordatError(error)) return null;
-    throw error;
-  }
+  if (!addSymbols(decoder, symbols, rows)) return null;
   if (!decoder.complete || decoder.remoteCount > commitment.records) return null;
   const keyed = own.keyed(decoded.newView.sketchKey);
   const differences = new Map<string, Uint8Array | null>();
@@ -326,13 +321,7 @@ export function matchesInclusionRequest(
   const { known, hidden } = columnOf(context, decoded, place, rows);
   const held = new Map(known.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)]));
   const decoder = new SketchDecoder(common, symbolLimit(context.manifest));
-  try {
-    decoder.assume(known);
-    decoder.add(symbols);
-  } catch (error) {
-    if (isConcordatError(error)) return false;
-    throw error;
-  }
+  if (!addSymbols(decoder, symbols, known)) return false;
   if (!decoder.complete || decoder.localOnly.length > 0) return false;
   if (decoder.remoteCount > commitment.records) return false;
   for (const item of decoder.remoteOnly) {

@@ -239,12 +239,7 @@ export class SketchResponder {
     if (part > MAX_PARTS || part !== this.#parts + 1 || wal.signed(place)) return { refused: null };
     this.#parts = part;
     const decoder = this.#decoder;
-    try {
-      decoder.add(symbols);
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      return { refused: 'symbols-invalid' };
-    }
+    if (!addSymbols(decoder, symbols)) return { refused: 'symbols-invalid' };
     if (decoder.received !== this.#sent) return { refused: 'symbols-invalid' };
     if (decoder.complete)
       return {
@@ -432,12 +427,7 @@ export class SketchCollector {
   #decode(bank: number, entry: BankSketch, symbols: Uint8Array): SketchProgress {
     const { decoder } = entry;
     const before = decoder.received;
-    try {
-      decoder.add(symbols);
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      return this.#giveUp(bank);
-    }
+    if (!addSymbols(decoder, symbols)) return this.#giveUp(bank);
     // Symbol 0 counts all records. A sketch with another count than the commitment's is not of the committed
     // dataset.
     if (decoder.remoteCount !== entry.commitment.records) return this.#giveUp(bank);
@@ -570,4 +560,23 @@ function differencesOf({ localOnly, remoteOnly }: ItemDifference): Map<string, U
     differences.set(id, item.subarray(8));
   }
   return differences;
+}
+
+/**
+ * Passes a peer's symbols to a decoder. Returns false if they are malformed.
+ * @param known items that the peer is known to hold, which then need no symbols
+ */
+export function addSymbols(
+  decoder: SketchDecoder,
+  symbols: Uint8Array,
+  known?: readonly Uint8Array[],
+): boolean {
+  try {
+    if (known) decoder.assume(known);
+    decoder.add(symbols);
+    return true;
+  } catch (error) {
+    if (isConcordatError(error)) return false;
+    throw error;
+  }
 }

@@ -149,7 +149,7 @@ export class View {
     this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', proposer } };
   }
 
-  /** As the leader, proposes the value that an earlier view may have decided. */
+  /** Leader only: proposes the value that an earlier view may have decided. */
   repropose(contents: ProposalContents): void {
     this.#proposer?.repropose(contents);
   }

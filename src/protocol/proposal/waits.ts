@@ -1,3 +1,5 @@
+/** The waits of an attester that outlast a single draft: for proofs, and for acknowledgements of slices. */
+
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { deltaIn, paceOf, provingTimeIn } from '../consensus/pacemaker.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
@@ -10,7 +12,7 @@ import { areHoldings, type DraftHeader, draftDigest } from './draft.js';
 /** The prefix of the timers that mark the proof deadlines of a draft. */
 export const PROOF_TIMER = 'proofs/';
 
-/** The deadlines of a draft in order. They pass 4 Δ, 6 Δ, 8 Δ and 10 Δ plus `provingTime` after this bank took the draft. */
+/** The deadlines of a draft in order. They pass 4Δ, 6Δ, 8Δ and 10Δ plus `provingTime` after this bank took the draft. */
 const DEADLINES = ['proofs', 'attestations', 'acknowledgements', 'refusals'] as const;
 
 /** A deadline, named after the messages that are awaited until it passes. */
@@ -18,7 +20,7 @@ export type ProofDeadline = (typeof DEADLINES)[number];
 
 interface TimedDraft {
   readonly decoded: DecodedDraft;
-  /** The draft as it is forwarded to dealers that have sent no slices after 2 Δ; null once that is done. */
+  /** The draft as it is forwarded to dealers that have sent no slices after 2Δ; null once that is done. */
   forward: ForwardedDraft | null;
   /** The number of deadlines that have passed. */
   passed: number;
@@ -42,11 +44,11 @@ export class ProofDeadlines {
   ) {}
 
   /** Starts the deadlines of a draft that this bank has just taken. */
-  begin(read: DecodedDraft, forward: ForwardedDraft): void {
+  begin(decoded: DecodedDraft, forward: ForwardedDraft): void {
     const { manifest, outbox } = this.context;
-    const name = toHex(read.digest);
-    this.#drafts.set(name, { decoded: read, forward, passed: 0 });
-    outbox.timer(PROOF_TIMER + name, 2 * deltaIn(paceOf(manifest), read.draft.header.slot.view));
+    const name = toHex(decoded.digest);
+    this.#drafts.set(name, { decoded, forward, passed: 0 });
+    outbox.timer(PROOF_TIMER + name, 2 * deltaIn(paceOf(manifest), decoded.draft.header.slot.view));
   }
 
   /** Whether a draft requires proofs and this deadline of it has not passed. */
@@ -63,8 +65,8 @@ export class ProofDeadlines {
   }
 
   /** Whether this bank still waits for the proof of a dealer whose slices have arrived. */
-  awaitsProof(read: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>): boolean {
-    return this.excusesAny(read.draft.header, this.slices.missing(read), 'proofs');
+  awaitsProof(decoded: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>): boolean {
+    return this.excusesAny(decoded.draft.header, this.slices.missing(decoded), 'proofs');
   }
 
   /** Advances a draft to its next deadline. */
@@ -75,7 +77,7 @@ export class ProofDeadlines {
     const { view } = draft.decoded.draft.header.slot;
     const step = 2 * deltaIn(paceOf(manifest), view);
     if (draft.forward) {
-      // The deadlines assume that every honest dealer has the draft 3 Δ after this bank, whatever the leader has proposed since.
+      // The deadlines assume that every honest dealer has the draft 3Δ after this bank, whatever the leader has proposed since.
       for (const bank of this.slices.undelivered(draft.decoded))
         sender.send(bank, { type: 'forward', ...draft.forward, wantsAcknowledgement: false });
       draft.forward = null;
@@ -129,22 +131,22 @@ export class AcknowledgementSender {
   ) {}
 
   /** Starts to acknowledge a draft that includes this bank by request. */
-  onDraft(read: DecodedDraft, forward: ForwardedDraft): void {
-    this.#begin(read, forward, null);
+  onDraft(decoded: DecodedDraft, forward: ForwardedDraft): void {
+    this.#begin(decoded, forward, null);
   }
 
   /**
    * Answers a bank that asks for the acknowledgement. If it was already sent, the bank gets it once more,
    * because it may not have been in the view at the time.
    */
-  answer(to: number, read: DecodedDraft, forward: ForwardedDraft): void {
-    const { index } = read.draft.header.slot;
+  answer(to: number, decoded: DecodedDraft, forward: ForwardedDraft): void {
+    const { index } = decoded.draft.header.slot;
     const acknowledgement = this.#sent.get(index);
     const name = `${index}/${to}`;
     if (!acknowledgement) {
       const waiting = this.#pending.get(index);
       if (waiting) waiting.askers?.add(to);
-      else this.#begin(read, forward, new Set([to]));
+      else this.#begin(decoded, forward, new Set([to]));
       return;
     }
     if (this.#answered.has(name)) return;
@@ -154,9 +156,9 @@ export class AcknowledgementSender {
 
   /** Acknowledges each draft whose slices are complete, or are overdue with no proof left to wait for. */
   retry(): void {
-    for (const [index, { decoded: read, overdue }] of this.#pending) {
-      const isOver = overdue && !this.deadlines.awaitsProof(read);
-      if (isOver || this.slices.missing(read).length === 0) this.#send(index);
+    for (const [index, { decoded, overdue }] of this.#pending) {
+      const isOver = overdue && !this.deadlines.awaitsProof(decoded);
+      if (isOver || this.slices.missing(decoded).length === 0) this.#send(index);
     }
   }
 
@@ -170,12 +172,12 @@ export class AcknowledgementSender {
   /**
    * Waits at most 2Δ for slices, because the banks that forwarded the draft wait 4Δ for the acknowledgement.
    */
-  #begin(read: DecodedDraft, forward: ForwardedDraft, askers: Set<number> | null): void {
+  #begin(decoded: DecodedDraft, forward: ForwardedDraft, askers: Set<number> | null): void {
     const { manifest, outbox, sender } = this.context;
-    if (read.dealers.length === 0) return;
-    const { index, view } = read.draft.header.slot;
-    this.#pending.set(index, { decoded: read, askers, overdue: false });
-    for (const bank of this.slices.undelivered(read))
+    if (decoded.dealers.length === 0) return;
+    const { index, view } = decoded.draft.header.slot;
+    this.#pending.set(index, { decoded, askers, overdue: false });
+    for (const bank of this.slices.undelivered(decoded))
       sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: false });
     outbox.timer(ACKNOWLEDGE_TIMER + index, 2 * deltaIn(paceOf(manifest), view));
     this.retry();
@@ -186,17 +188,17 @@ export class AcknowledgementSender {
     const waiting = this.#pending.get(index);
     if (!waiting) return;
     this.#pending.delete(index);
-    const { decoded: read, askers } = waiting;
+    const { decoded, askers } = waiting;
     const acknowledgement = {
       epoch: chain.epoch,
-      slot: read.draft.header.slot,
-      draft: read.digest,
-      holdings: this.slices.holdings(read.digest),
+      slot: decoded.draft.header.slot,
+      draft: decoded.digest,
+      holdings: this.slices.holdings(decoded.digest),
     };
     const statement = acknowledgementStatement(acknowledgement);
     // Before a restart, this bank may have acknowledged other slices.
     if (!wal.permits(statement)) return;
-    this.slices.persist(read.digest);
+    this.slices.persist(decoded.digest);
     const message = { bank, ...acknowledgement, signature: wal.sign(statement) };
     this.#sent.set(index, message);
     if (!askers) sender.broadcast({ type: 'acknowledgement', ...message });
@@ -233,7 +235,7 @@ export class AcknowledgementTracker {
   /** The acknowledgements of other drafts: the first of each bank in each slot. */
   readonly #early = new Map<string, AcknowledgementMessage>();
 
-  /** @param isExcused whether a bank may still be waiting for proofs, so that it is awaited beyond the 4 Δ */
+  /** @param isExcused whether a bank may still be waiting for proofs, so that it is awaited beyond the 4Δ */
   constructor(
     private readonly context: EpochContext,
     private readonly isExcused: (header: DraftHeader, bank: number) => boolean,

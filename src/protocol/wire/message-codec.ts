@@ -155,7 +155,7 @@ export function messageCodec(banks: number): Codec<Message> {
     epoch: varint,
     slot: struct<VoteMessage['slot']>({ view: varint, index: varint }),
     value: fixed(32, 'value'),
-    electorate: nullable(bitmapCodec(banks)) as Codec<readonly number[] | null>,
+    electorate: nullable(bitmapCodec(banks)),
     holdings: nullable(holdingsCodec),
     signature: signature96,
   });
@@ -164,7 +164,7 @@ export function messageCodec(banks: number): Codec<Message> {
     slot: slotCodec,
     commitment: signedCommitmentCodec,
     records: fixed(32, 'records'),
-    rows: list(fixed(SKETCH_ITEM_LENGTH, 'row'), MAX_TABLE_ROWS, 'rows') as Codec<readonly Uint8Array[]>,
+    rows: list(fixed(SKETCH_ITEM_LENGTH, 'row'), MAX_TABLE_ROWS, 'rows'),
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
     signature: signature64,
   });
@@ -179,9 +179,7 @@ export function messageCodec(banks: number): Codec<Message> {
   const signedDraft = struct<DraftMessage>({
     draft,
     // A quorum of the inputs must attest a draft, so fewer than half of the banks are included by request.
-    inclusionRequests: list(inclusionRequest, Math.floor((banks - 1) / 2), 'inclusion requests') as Codec<
-      readonly InclusionRequest[]
-    >,
+    inclusionRequests: list(inclusionRequest, Math.floor((banks - 1) / 2), 'inclusion requests'),
     signature: signature64,
   });
   const contents = contentsCodec(banks);
@@ -218,12 +216,8 @@ export function messageCodec(banks: number): Codec<Message> {
       epoch: varint,
       slot: slotCodec,
       certificate: nullable(certificate),
-      inclusionRequests: list(inclusionRequest, banks, 'inclusion requests') as Codec<
-        readonly InclusionRequest[]
-      >,
-      acknowledgements: list(acknowledgement, banks, 'acknowledgements') as Codec<
-        readonly AcknowledgementMessage[]
-      >,
+      inclusionRequests: list(inclusionRequest, banks, 'inclusion requests'),
+      acknowledgements: list(acknowledgement, banks, 'acknowledgements'),
     }),
     acknowledgement,
     proposal: struct<ProposalMessage>({
@@ -252,21 +246,21 @@ export function messageCodec(banks: number): Codec<Message> {
     }),
     'draft-copy': struct<DraftCopyMessage>({
       contents,
-      dispersals: list(signedDealing, banks, 'dealings') as Codec<readonly SignedDispersal[]>,
+      dispersals: list(signedDealing, banks, 'dealings'),
     }),
     fetch: struct<FetchMessage>({
       epoch: varint,
       value: fixed(32, 'value'),
-      ids: list(fixed(8, 'key id'), MAX_FETCH, 'ids') as Codec<readonly Uint8Array[]>,
+      ids: list(fixed(8, 'key id'), MAX_FETCH, 'ids'),
       signature: signature64,
     }),
     records: struct<RecordsMessage>({
       epoch: varint,
-      records: list(record, MAX_FETCH, 'records') as Codec<RecordsMessage['records']>,
+      records: list(record, MAX_FETCH, 'records'),
     }),
     release: struct<ReleaseMessage>({
       certificate,
-      slices: list(released, banks, 'slices') as Codec<ReleaseMessage['slices']>,
+      slices: list(released, banks, 'slices'),
       share: nullable(scalarsCodec),
     }),
     'release-request': struct<ReleaseRequestMessage>({
@@ -306,7 +300,7 @@ export function messageCodec(banks: number): Codec<Message> {
     }),
     'compact-seal': struct<CompactSealMessage>({
       certificate,
-      executors: bitmapCodec(banks) as Codec<readonly number[]>,
+      executors: bitmapCodec(banks),
       signature: signature96,
     }),
     proof: proofMessageCodec,

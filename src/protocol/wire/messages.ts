@@ -1,3 +1,9 @@
+/**
+ * The messages that banks exchange, with their senders and receivers in {@link MessageTypes}. The rest of this
+ * folder is a bank's interface to its host: the encoding of messages, the table that routes them by phase, the
+ * inputs and effects of a step, and the write-ahead log.
+ */
+
 import type { Slice } from '../../crypto/slices/slices.js';
 import type { Totals } from '../../data/outcome/outcome.js';
 import type { ChainState } from '../config/chain.js';

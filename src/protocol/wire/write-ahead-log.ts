@@ -130,7 +130,7 @@ export function logEntryCodec(banks: number) {
     'slices-stored': struct({
       epoch: u53,
       draft: fixed(32, 'draft'),
-      slices: list(storedFragmentCodec, banks, 'slices') as Codec<readonly StoredFragment[]>,
+      slices: list(storedFragmentCodec, banks, 'slices'),
     }),
     committed: struct({ certificate: certificateCodec(banks) }),
     sealed: struct({ epoch: u53 }),
@@ -138,7 +138,7 @@ export function logEntryCodec(banks: number) {
       to: u16,
       epoch: u53,
       value: fixed(32, 'value'),
-      ids: list(fixed(KEY_ID_LENGTH, 'key id'), MAX_FETCH, 'ids') as Codec<readonly Uint8Array[]>,
+      ids: list(fixed(KEY_ID_LENGTH, 'key id'), MAX_FETCH, 'ids'),
       signature: fixed(64, 'signature'),
     }),
     proven: struct({ evidence: evidenceCodec }),
@@ -150,7 +150,7 @@ export function logEntryCodec(banks: number) {
       to: u16,
       epoch: u53,
       value: fixed(32, 'value'),
-      ids: list(fixed(KEY_ID_LENGTH, 'key id'), MAX_FETCH, 'ids') as Codec<readonly Uint8Array[]>,
+      ids: list(fixed(KEY_ID_LENGTH, 'key id'), MAX_FETCH, 'ids'),
     }),
   });
 }

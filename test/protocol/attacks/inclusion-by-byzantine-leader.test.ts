@@ -151,7 +151,8 @@ function scripted(twoOpens = false, late = false) {
       epoch: 0,
       slot: { view: 0, index },
       commitment: mine,
-      records: recordsIn(own, { opened: { key }, rows: new Map() } as unknown as DecodedDraft).records,
+      records: recordsIn(own, { newView: { sketchKey: key }, rows: new Map() } as unknown as DecodedDraft)
+        .records,
       rows: [],
       symbols: own.keyed(key).sketch.symbols(0, maxRequestSymbols(0)),
     };
