@@ -20,8 +20,8 @@ import { describeReceipt } from '../../../src/report/text/receipt.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
 import { Folder } from '../../cli/folder.js';
-import { taggedWorlds } from '../../mutation/tagged-world.mjs';
-import { witnessAttacks } from '../../mutation/witnessing.mjs';
+import { taggedWorlds } from '../../mutation/attacks/private-consortium.js';
+import { witnessAttacks } from '../../mutation/attacks/oprf-epoch.js';
 import { consortium, Net } from '../fixtures/network.js';
 
 const attacks: Record<string, () => string[]> = await witnessAttacks();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { askingAttacks } from '../../mutation/asking/attacks.mjs';
+import { askingAttacks } from '../../mutation/attacks/oprf-protocol.js';
 
 const attacks: Record<string, (seed: number) => string[]> = askingAttacks();
 /** Schedules of each attack. */

@@ -6,7 +6,7 @@ import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import * as protocol from '../../../src/protocol/index.js';
-import { keyAttacks } from '../../mutation/keying.mjs';
+import { keyAttacks } from '../../mutation/attacks/dkg.js';
 import { LEDGER } from '../fixtures/network.js';
 
 const attacks: Record<string, () => string[]> = await keyAttacks();

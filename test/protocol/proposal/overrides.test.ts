@@ -15,7 +15,7 @@ import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
-import { overrideAttacks } from '../../mutation/overriding.mjs';
+import { overrideAttacks } from '../../mutation/attacks/overrides.js';
 import { consortium, LEDGER, Net } from '../fixtures/network.js';
 
 const attacks: Record<string, () => string[]> = await overrideAttacks();

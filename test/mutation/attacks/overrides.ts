@@ -1,20 +1,20 @@
 // Attacks on overrides. Real banks begin an epoch whose chain has sealed override 1 (edition 1) and its reversal (edition 2);
 // one bank lies. Each attack gives what went wrong for the others: nothing, where the rules hold.
 
-import { loadBls } from '../../src/crypto/bls/bls-load.js';
-import { decode, encode } from '../../src/crypto/encoding/encoding.js';
-import { Dataset } from '../../src/data/records/dataset.js';
-import { defineSchema } from '../../src/data/schema/schema-json.js';
-import { Bank } from '../../src/protocol/bank.js';
-import { chainCodec, genesisChain, nextChain } from '../../src/protocol/config/chain.js';
-import { nextOverrideSet, overrideSetId, signOverrideSet } from '../../src/protocol/config/override-set.js';
-import { createConsortium } from '../../src/protocol/local/consortium.js';
-import { Random } from '../../src/protocol/local/random.js';
-import { commitmentStatement } from '../../src/protocol/proposal/commitment.js';
-import { commitmentsDigest, draftDigest, proposalStatement } from '../../src/protocol/proposal/draft.js';
-import { statementDigest } from '../../src/protocol/signing/statement.js';
-import { defaultSuite } from '../../src/protocol/signing/suite.js';
-import { messageCodec } from '../../src/protocol/wire/message-codec.js';
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { Bank } from '../../../src/protocol/bank.js';
+import { chainCodec, genesisChain, nextChain } from '../../../src/protocol/config/chain.js';
+import { nextOverrideSet, overrideSetId, signOverrideSet } from '../../../src/protocol/config/override-set.js';
+import { createConsortium } from '../../../src/protocol/local/consortium.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { commitmentsDigest, draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import { statementDigest } from '../../../src/protocol/signing/statement.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
+import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 
 export async function overrideAttacks() {
   const suite = defaultSuite(await loadBls());

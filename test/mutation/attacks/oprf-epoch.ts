@@ -2,27 +2,27 @@
 
 import assert from 'node:assert/strict';
 import { concatBytes } from '@noble/hashes/utils.js';
-import { equalBytes, toHex } from '../../src/crypto/encoding/bytes.js';
-import { encode } from '../../src/crypto/encoding/encoding.js';
-import { tagOf as oprfOutputOf } from '../../src/crypto/oprf/voprf.js';
-import { decodeWireRecord, encodeWireRecord, oprfEntry } from '../../src/data/oprf/wire-record.js';
-import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
-import { Dataset } from '../../src/data/records/dataset.js';
-import { ledgerFiles, trackBreaks } from '../../src/node/ledger/observations.js';
-import { checkOprfElements, withOprfElement } from '../../src/node/ledger/oprf-elements.js';
-import { judgePromise } from '../../src/node/ledger/promises.js';
-import { Bank } from '../../src/protocol/bank.js';
-import { genesisChain } from '../../src/protocol/config/chain.js';
-import { nextOverrideSet, signOverrideSet } from '../../src/protocol/config/override-set.js';
-import { dealSlices } from '../../src/protocol/dispersal/avid-dealer.js';
-import { OwnData, ownDataScope } from '../../src/protocol/dispersal/own-data.js';
-import { checkPayload, payloadCodec, payloadLimit } from '../../src/protocol/dispersal/slice-payload.js';
-import { resultSalt } from '../../src/protocol/proposal/draft.js';
-import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
-import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
-import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
-import { proofSubjectOf } from '../../src/protocol/statistics/rows.js';
-import { once, taggedWorlds } from './tagged-world.mjs';
+import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { tagOf as oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
+import { decodeWireRecord, encodeWireRecord, oprfEntry } from '../../../src/data/oprf/wire-record.js';
+import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { ledgerFiles, trackBreaks } from '../../../src/node/ledger/observations.js';
+import { checkOprfElements, withOprfElement } from '../../../src/node/ledger/oprf-elements.js';
+import { judgePromise } from '../../../src/node/ledger/promises.js';
+import { Bank } from '../../../src/protocol/bank.js';
+import { genesisChain } from '../../../src/protocol/config/chain.js';
+import { nextOverrideSet, signOverrideSet } from '../../../src/protocol/config/override-set.js';
+import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
+import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
+import { checkPayload, payloadCodec, payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
+import { resultSalt } from '../../../src/protocol/proposal/draft.js';
+import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.js';
+import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
+import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
+import { proofSubjectOf } from '../../../src/protocol/statistics/rows.js';
+import { once, taggedWorlds } from './private-consortium.js';
 
 /** Keys 0 to 2 unanimous, 3 settled, 4 and 5 disputed, 6 voted out, 7 and 8 open as to their existence. */
 const ROWS = ['1111', '2222', '3333', '1112', '1122', '1121', '1---', '11--', '11--'];

@@ -5,7 +5,7 @@ import {
   Scalars,
   unpack,
 } from '../../../src/crypto/oprf/ristretto.js';
-import { DAY, endOf, noon } from './world.mjs';
+import { DAY, endOf, noon } from './oprf-network.js';
 
 const SMALL = { budget: 4, allowance: 3 };
 

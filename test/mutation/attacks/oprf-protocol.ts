@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { onClients } from './on-clients.mjs';
-import { onServers } from './on-servers.mjs';
-import { World } from './world.mjs';
+import { onClients } from './oprf-clients.js';
+import { onServers } from './oprf-servers.js';
+import { World } from './oprf-network.js';
 
 /**
  * Attacks on the servers and clients of tags, by the property that each tries to break.

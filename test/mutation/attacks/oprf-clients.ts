@@ -9,7 +9,7 @@ import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { oprfEvidenceCodec, verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
 import { oprfCost, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { oprfTranscriptCodec, verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
-import { endOf, group, noon } from './world.mjs';
+import { endOf, group, noon } from './oprf-network.js';
 
 /** Two batches of three with their checks, and two inputs more. */
 const TEN = { budget: 10 };
