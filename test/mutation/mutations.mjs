@@ -27,6 +27,17 @@ import { views } from './mutations/views.mjs';
 import { votes } from './mutations/votes.mjs';
 import { witnesses } from './mutations/witnesses.mjs';
 
+const CAMPAIGNS = {
+  engine: 'consensus',
+  witnesses: 'oprf-epoch',
+  'tag-host': 'oprf-node',
+  'tag-key': 'dkg',
+  asking: 'oprf-protocol',
+};
+const SETTINGS = { liars: 'strategies', misses: 'missedEpochs', loses: 'diskLostAtStep' };
+const settingsOf = (settings) =>
+  Object.fromEntries(Object.entries(settings).map(([key, value]) => [SETTINGS[key] ?? key, value]));
+
 /**
  * The deliberate mistakes. Each has a name; what it `does`; what it `breaks`; `edits`, each of which replaces one place of a
  * source; the `campaign` that shall find it, `engine`, `decisions`, `epochs` or `replication`, with the `settings` of its scenarios; and the alarm of
@@ -61,4 +72,12 @@ export const mutations = [
   ...linear,
   ...pbft,
   ...replication,
-];
+].map(({ campaign, does, breaks, rings, rehearsal, settings, ...rest }) => ({
+  ...rest,
+  campaign: CAMPAIGNS[campaign] ?? campaign,
+  fault: does,
+  guarantee: breaks,
+  alarm: rings,
+  ...(settings.attack ? { attack: settings.attack } : { settings: settingsOf(settings) }),
+  ...(rehearsal && { warmUp: settingsOf(rehearsal) }),
+}));

@@ -8,41 +8,41 @@ import { importTypeScript } from '../../tools/import-typescript.mjs';
 import { applyMutation } from './apply.mjs';
 import { mutations } from './mutations.mjs';
 
-/** Adapts a module of attacks that draw nothing and throw when a rule is broken. */
-async function throwingAttack({ attack }, { settings }) {
-  const violations = await attack(settings.attack).then(
-    () => [],
-    (error) => [error.message.split('\n')[0]],
-  );
-  return () => violations;
-}
-
 /**
- * The scripted attacks, by a mutation's `campaign`: the module to load, and a function that returns `run(seed)` from it.
- * `run` returns the violations. Every other campaign is a family of simulator scenarios.
+ * The scripted attacks of each campaign: the module, and its export that returns the attacks by title. Every
+ * other campaign is a family of simulator scenarios.
  */
 const SCRIPTED = {
-  asking: {
-    module: 'asking/attacks.mjs',
-    runner: ({ askingAttacks }, { settings }) =>
-      Object.entries(askingAttacks()).find(([title]) => title.startsWith(settings.attack))[1],
-  },
-  'tag-key': {
-    module: 'keying.mjs',
-    runner: async ({ keyAttacks }, { settings }) => (await keyAttacks())[settings.attack],
-  },
-  overrides: {
-    module: 'overriding.mjs',
-    runner: async ({ overrideAttacks }, { settings }) => (await overrideAttacks())[settings.attack],
-  },
-  witnesses: {
-    module: 'witnessing.mjs',
-    runner: async ({ witnessAttacks }, { settings }) => (await witnessAttacks())[settings.attack],
-  },
-  'tag-host': { module: '../node/oprf/attacks.ts', runner: throwingAttack },
-  signer: { module: '../node/signer/attacks.ts', runner: throwingAttack },
+  dkg: ['attacks/dkg.ts', 'dkgAttacks'],
+  'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
+  'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
+  overrides: ['attacks/overrides.ts', 'overrideAttacks'],
 };
-const SIMULATED = { module: 'scenarios.mjs', runner: ({ runnerOf }, mutation) => runnerOf(mutation) };
+
+/** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
+const NODE_ATTACKS = { 'oprf-node': '../node/oprf/attacks.ts', signer: '../node/signer/attacks.ts' };
+
+/** Returns a function from a seed to the violations of that run. `load` imports a module with the mutation applied. */
+async function createRunner(mutation, load) {
+  const { campaign, attack: title } = mutation;
+  if (campaign in NODE_ATTACKS) {
+    const { attack } = await load(NODE_ATTACKS[campaign]);
+    const violations = await attack(title).then(
+      () => [],
+      (error) => [error.message.split('\n')[0]],
+    );
+    return () => violations;
+  }
+  if (campaign in SCRIPTED) {
+    const [module, create] = SCRIPTED[campaign];
+    const attacks = await (await load(module))[create]();
+    const matches =
+      title in attacks ? [title] : Object.keys(attacks).filter((each) => each.startsWith(title));
+    if (matches.length !== 1) throw new Error(`${matches.length} attacks start with "${title}"`);
+    return attacks[matches[0]];
+  }
+  return (await load('scenarios.ts')).createRunner(mutation);
+}
 
 const [version, name, first, last] = process.argv.slice(2);
 const mutation = mutations.find((each) => each.name === name);
@@ -54,15 +54,15 @@ const replaceSources = {
       changed.has(path) ? { contents: changed.get(path), loader: 'ts' } : undefined,
     ),
 };
-const { module, runner } = SCRIPTED[mutation.campaign] ?? SIMULATED;
-const loaded = await importTypeScript(join(import.meta.dirname, module), [replaceSources]);
-const run = await runner(loaded, mutation);
+const run = await createRunner(mutation, (module) =>
+  importTypeScript(join(import.meta.dirname, module), [replaceSources]),
+);
 
 const found = { seed: null, alarm: null, others: [] };
 for (let seed = Number(first); seed <= Number(last) && found.alarm === null; seed++) {
   const violations = run(seed);
   if (violations.length === 0) continue;
-  const alarm = violations.find((each) => mutation.rings.test(each)) ?? null;
+  const alarm = violations.find((each) => mutation.alarm.test(each)) ?? null;
   if (alarm === null) found.others.push(`${seed}: ${violations[0]}`);
   else Object.assign(found, { seed, alarm });
 }

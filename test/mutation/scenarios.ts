@@ -1,18 +1,24 @@
+// Builds the simulator scenarios of a mutation from its settings and a seed.
 import { loadBls } from '../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { maxFaults } from '../../src/protocol/config/quorum.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { defaultSuite } from '../../src/protocol/signing/suite.js';
+import type { CrashPoint } from '../../src/sim/hosts/host.js';
+import type { Partition } from '../../src/sim/network/network.js';
 import { ConsensusCampaign } from '../campaign/consensus/run.js';
-import { drawConsensusScenario } from '../campaign/consensus/scenario.js';
+import { type ConsensusScenario, drawConsensusScenario } from '../campaign/consensus/scenario.js';
 import { drawDecisionScenario, runDecision } from '../campaign/decisions/run.js';
 import { drawPartitions } from '../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../campaign/epochs/run.js';
+import type { Scenario } from '../campaign/epochs/scenario.js';
 import { ENGINES } from '../campaign/replication/engines.js';
 import { drawScenarioFor, runReplication } from '../campaign/replication/run.js';
-import { strategies } from './strategies.mjs';
+import type { CampaignEngine, ReplicationScenario } from '../campaign/replication/scenario.js';
+import type { ConsensusSettings, EpochSettings, ReplicationSettings, SimulatedCampaign } from './mutation.js';
+import { createStrategies } from './strategies.js';
 
-/** An epoch in which nothing goes wrong but what a mistake's scenario adds. Small books: they differ and disagree enough. */
+/** A fault-free epoch. The datasets are small, but differ enough to have disputed keys. */
 const CALM = {
   epochs: 1,
   records: 24,
@@ -32,128 +38,138 @@ const CALM = {
   byzantine: [],
   crashes: [],
   healsAtMs: 0,
-};
+} satisfies Partial<Scenario>;
 
-/** How long an epoch may take after everything has healed, in Δ: less than in a campaign, where views have grown long. */
+/** The time, in Δ, that an epoch may take after the network has healed. Campaigns allow more, as their views grow long. */
 const PATIENCE = 200;
 
-/** What runs the scenarios of a mistake: `run(seed)` returns the violations that the oracle reports. */
-export async function runnerOf({ campaign, settings, rehearsal }) {
-  if (campaign === 'decisions') return (seed) => runDecision(drawDecisionScenario(seed, settings)).violations;
-  if (campaign === 'engine') {
-    const engine = new ConsensusCampaign();
-    return (seed) => engine.run(engineScenario(seed, settings)).violations;
+/** The label of the random stream for faults. The seeds in docs/mutation-tests.md depend on it. */
+const FAULT_STREAM = 'planted';
+
+/** Returns a function that runs the scenario of a seed and returns the violations that the invariant checkers report. */
+export async function createRunner(
+  mutation: SimulatedCampaign,
+): Promise<(seed: number) => readonly string[]> {
+  switch (mutation.campaign) {
+    case 'decisions':
+      return (seed) => runDecision(drawDecisionScenario(seed, mutation.settings)).violations;
+    case 'consensus': {
+      const campaign = new ConsensusCampaign();
+      return (seed) => campaign.run(consensusScenario(seed, mutation.settings)).violations;
+    }
+    case 'replication': {
+      const { engine: name = 'raft', ...settings } = mutation.settings;
+      const engine = ENGINES[name]!;
+      return (seed) => runReplication(replicationScenario(engine, seed, settings), engine).violations;
+    }
+    case 'epochs': {
+      // The strategies are created once, so that they can keep what they saw in the warm-up.
+      const strategies = createStrategies();
+      const suite = defaultSuite(await loadBls(), await loadRistretto());
+      const campaign = new EpochCampaign(suite, PATIENCE, strategies);
+      return (seed) => {
+        if (mutation.warmUp) campaign.run(epochScenario(seed, mutation.warmUp));
+        return campaign.run(epochScenario(seed, mutation.settings)).violations;
+      };
+    }
   }
-  if (campaign === 'replication') {
-    const { engine: name = 'raft', ...rest } = settings;
-    const engine = ENGINES[name];
-    return (seed) => runReplication(replicationScenario(engine, seed, rest), engine).violations;
-  }
-  const epochs = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()), PATIENCE);
-  // Strategies may remember what they learned in the rehearsal: each is made once.
-  const own = strategies();
-  return (seed) => {
-    if (rehearsal) epochs.run(epochScenario(seed, rehearsal, own));
-    return epochs.run(epochScenario(seed, settings, own)).violations;
-  };
 }
 
-/**
- * The campaign's own scenario of the seed. `harsh`: four banks, one of which lies, on bad links, with so many `crashes`.
- * `isolated`: on good links, and the first leader is cut off at about the time at which it decides.
- */
-function engineScenario(seed, { harsh = false, isolated = false, crashes = 0 }) {
+function consensusScenario(
+  seed: number,
+  { harsh = false, isolated = false, crashes = 0 }: ConsensusSettings,
+): ConsensusScenario {
   const drawn = drawConsensusScenario(seed);
   if (!harsh && !isolated) return drawn;
-  const random = new Random(seed).fork('planted');
+  const random = new Random(seed).fork(FAULT_STREAM);
   const healsAtMs = 3000;
-  // As the engine draws its leaders: the first one decides first, and the next one lies to those that did not hear of it.
+  // This is the campaign's order of leaders. The first leader decides, and the second attacks the banks that missed the decision.
   const [first, ...others] = new Random(seed).fork('leaders').shuffle([0, 1, 2, 3]);
-  const [liar, ...honest] = isolated ? [...others, first] : random.shuffle([0, 1, 2, 3]);
-  const sound = { loss: 0, duplicate: 0, reorder: 0, unstable: null };
-  const fromMs = 20 + random.int(25);
-  const cut = { ...awayFrom([liar, ...honest], healsAtMs), fromMs };
-  return {
+  const order = isolated ? [...others, first!] : random.shuffle([0, 1, 2, 3]);
+  const cut = { ...isolateLast(order, healsAtMs), fromMs: 20 + random.int(25) };
+  const scenario: ConsensusScenario = {
     ...drawn,
     banks: 4,
     faults: 1,
     votes: 'leader',
-    byzantine: [{ bank: liar, strategy: random.pick(['equivocate', 'equivocating-twins']) }],
-    crashes: crashPoints(crashes, honest, 40, random),
+    byzantine: [{ bank: order[0]!, strategy: random.pick(['equivocate', 'equivocating-twins'] as const) }],
+    crashes: crashPoints(crashes, order.slice(1), 40, random),
     healsAtMs,
-    ...(isolated
-      ? { ...sound, partitions: [cut] }
-      : {
-          partitions: drawPartitions(4, healsAtMs, random),
-          unstable: { untilMs: healsAtMs, drop: 0.1, late: 0.4, lateMs: 60 * drawn.latencyMs },
-        }),
+  };
+  if (isolated) return { ...scenario, loss: 0, duplicate: 0, reorder: 0, unstable: null, partitions: [cut] };
+  return {
+    ...scenario,
+    partitions: drawPartitions(4, healsAtMs, random),
+    unstable: { untilMs: healsAtMs, drop: 0.1, late: 0.4, lateMs: 60 * drawn.latencyMs },
   };
 }
 
-/** The campaign's own scenario of the seed, with so many short `crashes` within the first so many `steps` where there are any. */
-function replicationScenario(engine, seed, { crashes, steps, ...fixed }) {
+function replicationScenario(
+  engine: CampaignEngine,
+  seed: number,
+  { crashes, steps, ...fixed }: Omit<ReplicationSettings, 'engine'>,
+): ReplicationScenario {
   const drawn = drawScenarioFor(engine, seed, fixed);
   if (crashes === undefined) return drawn;
-  const random = new Random(seed).fork('planted');
-  return { ...drawn, crashes: crashPoints(crashes, [...Array(drawn.replicas).keys()], steps, random) };
+  const random = new Random(seed).fork(FAULT_STREAM);
+  return { ...drawn, crashes: crashPoints(crashes, [...Array(drawn.replicas).keys()], steps!, random) };
 }
 
-/** One honest bank, the last of these, hears nothing and is not heard at first. */
-const awayFrom = (places, untilMs) => ({
+/** Returns a partition that separates the last of these banks from the others, from the start. */
+const isolateLast = (banks: readonly number[], untilMs: number): Partition => ({
   fromMs: 0,
   untilMs,
-  groups: [places.slice(0, -1), places.slice(-1)],
+  groups: [banks.slice(0, -1), banks.slice(-1)],
 });
 
-/** Crashes of honest banks, each over one of its first so many steps. */
-function crashPoints(count, honest, steps, random) {
-  return Array.from({ length: count }, () => ({
-    bank: random.pick(honest),
-    step: 1 + random.int(steps),
-    during: random.pick(['persist', 'send']),
-    share: random.next(),
-    downMs: random.int(200),
-  }));
+/** Draws crashes of honest banks, each within the bank's first `steps` steps. */
+function crashPoints(count: number, honest: readonly number[], steps: number, random: Random): CrashPoint[] {
+  return Array.from(
+    { length: count },
+    (): CrashPoint => ({
+      bank: random.pick(honest),
+      step: 1 + random.int(steps),
+      during: random.pick(['persist', 'send'] as const),
+      share: random.next(),
+      downMs: random.int(200),
+    }),
+  );
 }
 
-/**
- * @param settings what is other than in a calm epoch; `liars` names the strategies of each Byzantine bank, of which there are
- * as many as are borne, and with `leads` the first of them leads first; one honest bank is away for `awayMs`, or down until `misses` epochs
- * are over, or loses its disk at its input `loses`
- */
 function epochScenario(
-  seed,
-  { liars = [], leads = false, awayMs = 0, misses = 0, loses = 0, ...settings },
-  own,
-) {
+  seed: number,
+  {
+    strategies = [],
+    leads = false,
+    awayMs = 0,
+    missedEpochs = 0,
+    diskLostAtStep = 0,
+    ...settings
+  }: EpochSettings,
+): Scenario {
   const banks = settings.banks ?? 4;
   const faults = settings.faults ?? maxFaults(banks);
-  const places = new Random(seed).fork('planted').shuffle([...Array(banks).keys()]);
-  const byzantine = places
-    .slice(0, liars.length > 0 ? faults : 0)
+  const order = new Random(seed).fork(FAULT_STREAM).shuffle([...Array(banks).keys()]);
+  const victim = order.at(-1)!;
+  const byzantine = order
+    .slice(0, strategies.length > 0 ? faults : 0)
     .sort((a, b) => a - b)
-    .map((bank) => ({
-      bank,
-      strategies: liars.map((name) => own[name] ?? name),
-      trigger: { kind: 'always' },
-    }));
-  return {
-    ...CALM,
-    seed,
-    banks,
-    faults,
-    byzantine,
-    ...(leads && { firstLeader: byzantine[0].bank }),
-    ...(misses > 0 && {
-      epochs: misses + 1,
-      outages: [{ bank: places.at(-1), from: 0, afterMs: 50, until: misses }],
-    }),
-    ...(loses > 0 && {
+    .map((bank) => ({ bank, strategies, trigger: { kind: 'always' } as const }));
+  let scenario: Scenario = { ...CALM, seed, banks, faults, byzantine };
+  if (leads) scenario = { ...scenario, firstLeader: byzantine[0]!.bank };
+  if (missedEpochs > 0)
+    scenario = {
+      ...scenario,
+      epochs: missedEpochs + 1,
+      outages: [{ bank: victim, from: 0, afterMs: 50, until: missedEpochs }],
+    };
+  if (diskLostAtStep > 0)
+    scenario = {
+      ...scenario,
       epochs: 4,
       healsAtMs: 10_000, // nothing crashes later
-      crashes: [{ bank: places.at(-1), step: loses, during: 'send', share: 1, downMs: 30, disk: 'lost' }],
-    }),
-    ...(awayMs > 0 && { partitions: [awayFrom(places, awayMs)], healsAtMs: awayMs }),
-    ...settings,
-  };
+      crashes: [{ bank: victim, step: diskLostAtStep, during: 'send', share: 1, downMs: 30, disk: 'lost' }],
+    };
+  if (awayMs > 0) scenario = { ...scenario, partitions: [isolateLast(order, awayMs)], healsAtMs: awayMs };
+  return { ...scenario, ...settings };
 }

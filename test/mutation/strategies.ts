@@ -1,22 +1,23 @@
-import { acknowledging } from './strategies/acknowledging.mjs';
-import { committing } from './strategies/committing.mjs';
-import { dealing } from './strategies/dealing.mjs';
-import { forging } from './strategies/forging.mjs';
-import { leading } from './strategies/leading.mjs';
-import { serving } from './strategies/serving.mjs';
-import { slandering } from './strategies/slandering.mjs';
-import { timingOut } from './strategies/timing-out.mjs';
-import { voting } from './strategies/voting.mjs';
+import type { Adversary } from '../../src/sim/adversaries/adversary.js';
+import { accusationStrategies } from './strategies/accusations.js';
+import { acknowledgementStrategies } from './strategies/acknowledgements.js';
+import { certificateStrategies } from './strategies/certificates.js';
+import { commitmentStrategies } from './strategies/commitments.js';
+import { dispersalStrategies } from './strategies/dispersal.js';
+import { finalizationStrategies } from './strategies/finalization.js';
+import { leaderStrategies } from './strategies/leaders.js';
+import { timeoutStrategies } from './strategies/timeouts.js';
+import { voteStrategies } from './strategies/votes.js';
 
-/** Byzantine strategies that only a mistake makes worth while, by name. */
-export const strategies = () => ({
-  ...forging(),
-  ...committing(),
-  ...leading(),
-  ...dealing(),
-  ...serving(),
-  ...slandering(),
-  ...acknowledging(),
-  ...timingOut(),
-  ...voting(),
+/** Creates the Byzantine strategies that pay off only against mutated code, by name. Some keep state from run to run. */
+export const createStrategies = (): Readonly<Record<string, Adversary>> => ({
+  ...certificateStrategies(),
+  ...commitmentStrategies(),
+  ...leaderStrategies(),
+  ...dispersalStrategies(),
+  ...finalizationStrategies(),
+  ...accusationStrategies(),
+  ...acknowledgementStrategies(),
+  ...timeoutStrategies(),
+  ...voteStrategies(),
 });

@@ -4,17 +4,21 @@ import type { AdversarialSend, Adversary } from './adversary.js';
 import { combineAdversaries, type Trigger, withTrigger } from './combine.js';
 
 /**
- * Combines built-in strategies into one adversary. The name of each is added to `acted` when it first takes effect.
+ * Combines strategies, built-in ones given by name, into one adversary. The name of each is added to `acted` when it first takes effect.
  *
  * @throws `ADVERSARY_UNKNOWN`
  */
 export function createTrackedAdversary(
-  { strategies, trigger }: { readonly strategies: readonly string[]; readonly trigger: Trigger },
+  {
+    strategies,
+    trigger,
+  }: { readonly strategies: readonly (string | Adversary)[]; readonly trigger: Trigger },
   acted: Set<string>,
 ): Adversary {
-  const named = strategies.map((name) =>
-    trackDeviations(withTrigger(resolveAdversary(name), trigger), () => acted.add(name)),
-  );
+  const named = strategies.map((strategy) => {
+    const adversary = resolveAdversary(strategy);
+    return trackDeviations(withTrigger(adversary, trigger), () => acted.add(adversary.name));
+  });
   return named.length === 1 ? named[0]! : combineAdversaries(named);
 }
 

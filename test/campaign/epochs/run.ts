@@ -7,6 +7,7 @@ import type { EpochRecord, OprfRecord } from '../../../src/protocol/local/epoch-
 import { Random } from '../../../src/protocol/local/random.js';
 import { methodsOf } from '../../../src/protocol/signing/counting-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
+import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { createTrackedAdversary } from '../../../src/sim/adversaries/tracking.js';
 import { Simulation } from '../../../src/sim/hosts/simulation.js';
 import type { SimulationOptions } from '../../../src/sim/hosts/simulation-options.js';
@@ -62,10 +63,12 @@ export class EpochCampaign {
   /**
    * @param suite the cryptography that the banks use
    * @param patience the time, in Δ, that an epoch may take after the network has healed
+   * @param customStrategies strategies that scenarios may name besides the built-in ones
    */
   constructor(
     suite: Suite,
     private readonly patience = PATIENCE,
+    private readonly customStrategies: Readonly<Record<string, Adversary>> = {},
   ) {
     this.#suite = { ...suite, bls: provingOnce(suite.bls) };
   }
@@ -150,7 +153,10 @@ export class EpochCampaign {
       banks: datasets.map((dataset, i) => ({ id: ids[i]!, dataset })),
       faults: scenario.faults,
       adversaries: new Map(
-        scenario.byzantine.map((each) => [each.bank, createTrackedAdversary(each, acted)]),
+        scenario.byzantine.map(({ bank, strategies, trigger }) => {
+          const resolved = strategies.map((name) => this.customStrategies[name] ?? name);
+          return [bank, createTrackedAdversary({ strategies: resolved, trigger }, acted)];
+        }),
       ),
       network: networkOf(scenario),
       ...(scenario.farLinks && { startsMs: startsOf(scenario) }),

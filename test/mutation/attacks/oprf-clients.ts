@@ -1,37 +1,47 @@
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { blindEvaluate } from '../../../src/crypto/oprf/proof.js';
-import { GENERATOR, ORDER, unpack } from '../../../src/crypto/oprf/ristretto.js';
+import { GENERATOR, ORDER } from '../../../src/crypto/oprf/ristretto.js';
 import { blind } from '../../../src/crypto/oprf/threshold.js';
 import { hashToGroup, tagOf } from '../../../src/crypto/oprf/voprf.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
+import type { OprfJobResult } from '../../../src/protocol/oprf/effects.js';
 import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { oprfEvidenceCodec, verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
+import type { OprfMessageBody, OprfRefusalReason } from '../../../src/protocol/oprf/messages.js';
 import { oprfCost, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { oprfTranscriptCodec, verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
-import { endOf, group, noon } from './oprf-network.js';
+import type { NetworkAttack, OprfReply, Tamper } from './oprf-network.js';
+import { endOf, group, noon, split } from './oprf-network.js';
 
-/** Two batches of three with their checks, and two inputs more. */
+/** A budget for two batches of three with their check elements, and for two more inputs. */
 const TEN = { budget: 10 };
 const HUGE = Number.MAX_SAFE_INTEGER;
 const silent = () => null;
-const refusing = (reason, number) => (reply) => ({
-  ...reply,
-  type: 'refusal',
-  reason,
-  periodEnd: number,
-  sequence: number,
-  left: 0,
-});
+const refusing =
+  (reason: OprfRefusalReason, number: number) =>
+  (reply: OprfReply): OprfMessageBody => ({
+    ...reply,
+    type: 'refusal',
+    reason,
+    periodEnd: number,
+    sequence: number,
+    left: 0,
+  });
 
-/** Lies that are evidence, each with its name there. */
-function faultsOf() {
-  const changing = (change) => (reply) =>
-    reply.evaluated && { ...reply, evaluated: joinBytes(change(unpack(reply.evaluated))) };
-  const moved = (by) =>
+/** Returns false answers that are evidence against their server, each with the fault that it proves. */
+function faultsOf(): [string, Tamper][] {
+  const changing =
+    (change: (elements: Uint8Array[]) => Uint8Array[]): Tamper =>
+    (reply) =>
+      reply.type === 'answer'
+        ? { ...reply, evaluated: joinBytes(change(split(reply.evaluated))) }
+        : undefined;
+  const moved = (by: readonly bigint[]) =>
     changing((row) => row.map((element, i) => group.sum([1n, by[i] ?? 0n], [element, GENERATOR])));
   return [
-    ['no-proof', (reply) => ({ ...reply, proof: new Uint8Array(0) })],
+    ['no-proof', (reply) => (reply.type === 'answer' ? { ...reply, proof: new Uint8Array(0) } : reply)],
     ...[
       moved([1n]),
       moved([1n, ORDER - 1n]),
@@ -39,169 +49,179 @@ function faultsOf() {
       changing((row) => row.map((element) => group.multiply(2n, element))),
       changing((row) => [...row, GENERATOR]),
       changing(() => []),
-    ].map((lie) => ['wrong-evaluation', lie]),
+    ].map((change): [string, Tamper] => ['wrong-evaluation', change]),
   ];
 }
 
-/** What servers try in order to keep tags from a client, to pass it wrong ones, or to read its inputs. */
-export const onClients = {
-  'a wrong answer gives evidence and no wrong tag'({ world, want }) {
-    for (const [i, [fault, lie]] of faultsOf().entries())
+/** Attempts of Byzantine servers to withhold outputs from a client, to give it wrong ones, or to learn its inputs. */
+export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
+  'a wrong answer gives evidence and no wrong tag'({ network, check }) {
+    for (const [i, [fault, change]] of faultsOf().entries())
       for (const count of i === 1 ? [3, 1] : [3]) {
-        const w = world();
-        w.lies.set(3, lie).set(2, silent);
-        w.run(w.client.request(w.digests(count)), 1);
-        const proven = w.of('evidence').map(({ evidence }) => verifyOprfEvidence(w.manifest, evidence));
-        want(
+        const net = network();
+        net.tamper.set(3, change).set(2, silent);
+        net.run(net.client.request(net.digests(count)), 1);
+        const proven = net.of('evidence').map(({ evidence }) => verifyOprfEvidence(net.manifest, evidence));
+        check(
           proven.map((each) => [each.server, each.fault]),
           [[3, fault]],
           'proven',
         );
-        want(
-          w.client.status,
+        check(
+          net.client.status,
           { state: 'asking', lacking: count, silent: [2], short: [], renewsAt: null, faulty: [3] },
           'status',
         );
-        w.lies.delete(2);
-        w.run(w.client.tick());
-        want(w.tags.size, count, 'tags');
+        net.tamper.delete(2);
+        net.run(net.client.tick());
+        check(net.elementsByInput.size, count, 'tags');
       }
   },
 
-  'f liars keep no tag that the budget covers'({ world, want, seed }) {
-    const lies = [
+  'f liars keep no tag that the budget covers'({ network, check, seed }) {
+    const changes: Tamper[] = [
       silent,
       refusing('budget', endOf(0)),
       refusing('stale', HUGE),
       refusing('period', HUGE),
       (reply) => ({ ...reply, left: HUGE }),
-      faultsOf()[1][1],
+      faultsOf()[1]![1],
     ];
-    for (const [i, lie] of lies.entries()) {
-      const isLarge = i === seed % lies.length;
-      const w = world(isLarge ? { ...TEN, faults: 2 } : TEN);
-      w.lies.set(1, lie);
-      if (isLarge) w.lies.set(4, lies.at(i - 1));
-      w.loss = (i + seed) % 3 === 0 ? 0.2 : 0;
-      const inputs = w.digests(14);
-      w.run(w.client.request(inputs), w.loss > 0 ? 40 : 2);
-      const lacking = unpack(inputs)
+    for (const [i, change] of changes.entries()) {
+      const isLarge = i === seed % changes.length;
+      const net = network(isLarge ? { ...TEN, faults: 2 } : TEN);
+      net.tamper.set(1, change);
+      if (isLarge) net.tamper.set(4, changes.at(i - 1)!);
+      net.loss = (i + seed) % 3 === 0 ? 0.2 : 0;
+      const inputs = net.digests(14);
+      net.run(net.client.request(inputs), net.loss > 0 ? 40 : 2);
+      const lacking = split(inputs)
         .slice(0, 8)
-        .filter((input) => !w.tags.has(toHex(input)));
-      want(lacking.length, 0, 'covered inputs without a tag');
+        .filter((input) => !net.elementsByInput.has(toHex(input)));
+      check(lacking.length, 0, 'covered inputs without a tag');
     }
   },
 
   'a batch that the budget cuts is completed in the next period, also by servers that are behind'({
-    world,
-    want,
+    network,
+    check,
   }) {
-    const w = world(TEN);
-    w.lies.set(3, refusing('budget', HUGE));
-    w.run(w.client.request(w.digests(13)));
-    const progress = () => [w.client.status.state, w.client.status.lacking];
-    want(progress(), ['exhausted', 5], 'at the end of the budget');
-    want(w.client.status.renewsAt, 1000 * endOf(0), 'the renewal that it waits for');
-    for (const machine of [w.servers[0], w.servers[1], w.client]) machine.advance(noon(1));
-    w.run(w.client.tick(), 1);
-    want(progress(), ['asking', 5], 'while a server is behind');
-    w.servers[2].advance(noon(1));
-    w.run(w.client.tick());
-    want([...progress(), w.servers[2].usage()[0].total], ['done', 0, oprfCost(13, 3)], 'in the end');
+    const net = network(TEN);
+    net.tamper.set(3, refusing('budget', HUGE));
+    net.run(net.client.request(net.digests(13)));
+    const progress = () => [net.client.status.state, net.client.status.lacking];
+    check(progress(), ['exhausted', 5], 'at the end of the budget');
+    check(net.client.status.renewsAt, 1000 * endOf(0), 'the renewal that it waits for');
+    for (const machine of [net.servers[0]!, net.servers[1]!, net.client]) machine.advance(noon(1));
+    net.run(net.client.tick(), 1);
+    check(progress(), ['asking', 5], 'while a server is behind');
+    net.servers[2]!.advance(noon(1));
+    net.run(net.client.tick());
+    check([...progress(), net.servers[2]!.usage()[0]!.total], ['done', 0, oprfCost(13, 3)], 'in the end');
   },
 
-  'a client that crashes, or gives up, pays once'({ world, want }) {
-    const w = world();
-    const inputs = w.digests(6);
-    w.lies.set(2, silent).set(3, silent);
-    w.run(w.client.request(inputs));
-    w.run([...w.client.request(w.digests(1)), ...w.client.cancel()]);
-    want([w.client.status.state, w.tags.size], ['done', 0], 'after giving up');
-    w.lies.delete(2);
-    w.restart(1);
-    w.restartClient();
-    w.run(w.client.request(inputs));
-    want([w.tags.size, w.servers[1].usage()[0].total], [6, 8], 'tags and charge');
+  'a client that crashes, or gives up, pays once'({ network, check }) {
+    const net = network();
+    const inputs = net.digests(6);
+    net.tamper.set(2, silent).set(3, silent);
+    net.run(net.client.request(inputs));
+    net.run([...net.client.request(net.digests(1)), ...net.client.cancel()]);
+    check([net.client.status.state, net.elementsByInput.size], ['done', 0], 'after giving up');
+    net.tamper.delete(2);
+    net.restart(1);
+    net.restartClient();
+    net.run(net.client.request(inputs));
+    check([net.elementsByInput.size, net.servers[1]!.usage()[0]!.total], [6, 8], 'tags and charge');
   },
 
-  'a server speaks for itself, and once for each request'({ world, want }) {
-    const w = world();
-    w.loss = 1;
-    w.run(w.client.request(w.digests(3)));
-    w.serve(w.of('send').find(({ to }) => to === 1).bytes);
-    const answer = w.effects.at(-1).bytes;
-    const types = (from, bytes) => w.client.receive(from, bytes).map(({ type }) => type);
-    want(types(3, answer), ['dropped'], 'an answer that another passes on');
-    const refusal = refusing('budget', endOf(0))(w.read(answer));
-    want(
-      types(1, signOprfMessage(w.party(1), { ...refusal, client: 3 })),
+  'a server speaks for itself, and once for each request'({ network, check }) {
+    const net = network();
+    net.loss = 1;
+    net.run(net.client.request(net.digests(3)));
+    net.serve(net.of('send').find(({ to }) => to === 1)!.bytes);
+    const answer = net.lastSent();
+    const types = (from: number, bytes: Uint8Array) =>
+      net.client.receive(from, bytes).map(({ type }) => type);
+    check(types(3, answer), ['dropped'], 'an answer that another passes on');
+    const refusal = refusing('budget', endOf(0))(net.read(answer));
+    check(
+      types(1, signOprfMessage(net.party(1), { ...refusal, client: 3 })),
       ['dropped'],
       'a refusal of another client',
     );
-    want(types(1, signOprfMessage(w.party(3), refusal)), ['dropped'], 'a forged refusal');
-    want(
-      [0, 1].flatMap(() => types(1, signOprfMessage(w.party(1), refusal))),
+    check(types(1, signOprfMessage(net.party(3), refusal)), ['dropped'], 'a forged refusal');
+    check(
+      [0, 1].flatMap(() => types(1, signOprfMessage(net.party(1), refusal))),
       ['refused'],
       'two replies',
     );
   },
 
-  'requests do not show that inputs are equal'({ world, want }) {
-    const w = world();
-    const input = w.digests(1);
-    const other = new OprfClient(w.party(2));
+  'requests do not show that inputs are equal'({ network, check }) {
+    const net = network();
+    const input = net.digests(1);
+    const other = new OprfClient(net.party(2));
     const effects = [
-      w.client.request(joinBytes([input, input])),
-      w.client.request(input),
-      w.client.requestTranscript(input),
+      net.client.request(joinBytes([input, input])),
+      net.client.request(input),
+      net.client.requestTranscript(input),
       other.request(input),
     ];
-    const jobs = effects.flat().flatMap(({ job }) => job ?? []);
+    const jobs = effects
+      .flat()
+      .flatMap((effect) => (effect.type === 'job' && effect.job.type === 'blind' ? effect.job : []));
     const seen = [
       hashToGroup(group, input),
-      ...jobs.flatMap((job) => unpack(runOprfJob(group, job).blinded)),
+      ...jobs.flatMap((job) =>
+        split((runOprfJob(group, job) as Extract<OprfJobResult, { type: 'blind' }>).blinded),
+      ),
     ];
-    want(new Set(seen.map(toHex)).size, 7, 'different elements');
-    want(new Set(jobs.map(({ batch }) => toHex(batch.seed))).size, 4, 'different seeds');
+    check(new Set(seen.map(toHex)).size, 7, 'different elements');
+    check(new Set(jobs.map(({ batch }) => toHex(batch.seed))).size, 4, 'different seeds');
   },
 
-  'an honest server cannot be framed'({ world, want, refusal }) {
-    const w = world(TEN);
-    // It pays for ten, and never looks at the last.
-    const blinded = joinBytes([w.elements(10), new Uint8Array(32)]);
-    w.serve(w.request(blinded));
-    const answer = w.effects.at(-1).bytes;
-    w.buy(1);
+  'an honest server cannot be framed'({ network, check, refusal }) {
+    const net = network(TEN);
+    // The budget covers ten elements, so the server never reads the last one.
+    const blinded = joinBytes([net.elements(10), new Uint8Array(32)]);
+    net.serve(net.request(blinded));
+    const answer = net.lastSent();
+    net.evaluate(1);
     const frames = {
       'a right answer': { blinded, answer },
-      'other elements': { blinded: w.elements(11), answer },
-      'an altered proof': { blinded, answer: answer.with(-70, answer.at(-70) ^ 1) },
-      'a refusal': { blinded, answer: w.effects.at(-1).bytes },
+      'other elements': { blinded: net.elements(11), answer },
+      'an altered proof': { blinded, answer: answer.with(-70, answer.at(-70)! ^ 1) },
+      'a refusal': { blinded, answer: net.lastSent() },
     };
-    const verdict = (manifest, frame) =>
+    const verdict = (manifest: Manifest, frame: { blinded: Uint8Array; answer: Uint8Array }) =>
       refusal(() => verifyOprfEvidence(manifest, encode(oprfEvidenceCodec, frame)));
     for (const [name, frame] of Object.entries(frames))
-      want(verdict(w.manifest, frame), 'OPRF_NOT_PROVEN', name);
-    want(verdict(world({ sharing: 1 }).manifest, { blinded, answer }), 'OPRF_NOT_PROVEN', 'another sharing');
+      check(verdict(net.manifest, frame), 'OPRF_NOT_PROVEN', name);
+    check(
+      verdict(network({ sharing: 1 }).manifest, { blinded, answer }),
+      'OPRF_NOT_PROVEN',
+      'another sharing',
+    );
   },
 
-  'a transcript proves the true tag and no other'({ world, want, refusal }) {
-    const w = world();
-    const input = w.digests(1);
-    w.run(w.client.requestTranscript(input));
-    const [{ transcript }] = w.of('transcript');
-    const witness = w.tags.get(toHex(input));
-    for (const { manifest } of [w, world({ sharing: 1 })])
-      want(
+  'a transcript proves the true tag and no other'({ network, check, refusal }) {
+    const net = network();
+    const input = net.digests(1);
+    net.run(net.client.requestTranscript(input));
+    const { transcript } = net.of('transcript')[0]!;
+    const element = net.elementsByInput.get(toHex(input))!;
+    for (const { manifest } of [net, network({ sharing: 1 })])
+      check(
         verifyOprfTranscript(manifest, transcript),
-        { input, oprfElement: witness, oprfOutput: tagOf(input, witness) },
+        { input, oprfElement: element, oprfOutput: tagOf(input, element) },
         'proven',
       );
     const real = decode(oprfTranscriptCodec, transcript);
-    const [first, second] = real.shares;
-    const forgeries = {
-      'another input': { inputs: w.digests(1) },
-      'another seed': { seed: w.digests(1) },
+    const first = real.shares[0]!;
+    const second = real.shares[1]!;
+    const forgeries: Record<string, Partial<typeof real>> = {
+      'another input': { inputs: net.digests(1) },
+      'another seed': { seed: net.digests(1) },
       'too few shares': { shares: [first, second] },
       'a share twice': { shares: [first, second, first] },
       'another evaluation': { shares: real.shares.with(0, { ...first, evaluated: GENERATOR }) },
@@ -209,12 +229,14 @@ export const onClients = {
       nothing: { shares: [], commitments: [] },
       'a key of its own': {
         commitments: [GENERATOR],
-        shares: [{ holder: 0, ...blindEvaluate(group, 1n, blind(group, real)) }],
+        shares: [{ holder: 0, ...blindEvaluate(group, 1n, blind(group, real))! }],
       },
     };
     for (const [name, forged] of Object.entries(forgeries))
-      want(
-        refusal(() => verifyOprfTranscript(w.manifest, encode(oprfTranscriptCodec, { ...real, ...forged }))),
+      check(
+        refusal(() =>
+          verifyOprfTranscript(net.manifest, encode(oprfTranscriptCodec, { ...real, ...forged })),
+        ),
         'OPRF_NOT_PROVEN',
         name,
       );

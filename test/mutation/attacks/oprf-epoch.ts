@@ -1,4 +1,4 @@
-// Attacks on an epoch under tags. Each asserts what must hold for honest banks.
+// Attacks on an epoch under the `private` profile. Each asserts what must hold for the honest banks.
 
 import assert from 'node:assert/strict';
 import { concatBytes } from '@noble/hashes/utils.js';
@@ -6,6 +6,7 @@ import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { tagOf as oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import { decodeWireRecord, encodeWireRecord, oprfEntry } from '../../../src/data/oprf/wire-record.js';
+import type { Outcome } from '../../../src/data/outcome/outcome.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { ledgerFiles, trackBreaks } from '../../../src/node/ledger/observations.js';
@@ -13,43 +14,55 @@ import { checkOprfElements, withOprfElement } from '../../../src/node/ledger/opr
 import { judgePromise } from '../../../src/node/ledger/promises.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import type { OverrideSetChange } from '../../../src/protocol/config/override-set.js';
 import { nextOverrideSet, signOverrideSet } from '../../../src/protocol/config/override-set.js';
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
 import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
 import { checkPayload, payloadCodec, payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
+import type { DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
+import type { DraftHeader } from '../../../src/protocol/proposal/draft.js';
 import { resultSalt } from '../../../src/protocol/proposal/draft.js';
 import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
 import { proofSubjectOf } from '../../../src/protocol/statistics/rows.js';
-import { once, taggedWorlds } from './private-consortium.js';
+import { type Attacks, once } from './attack.js';
+import {
+  type Carry,
+  createPrivateConsortium,
+  type EpochRun,
+  type FalseElements,
+} from './private-consortium.js';
 
-/** Keys 0 to 2 unanimous, 3 settled, 4 and 5 disputed, 6 voted out, 7 and 8 open as to their existence. */
+/** Keys 0 to 2 are unanimous, 3 is settled, 4 and 5 are disputed, 6 is voted out, and the existence of 7 and 8 is undecided. */
 const ROWS = ['1111', '2222', '3333', '1112', '1122', '1121', '1---', '11--', '11--'];
+type BreakPromise = Parameters<typeof judgePromise>[0];
+type NewOverride = NonNullable<OverrideSetChange['add']>[number];
+
 const MADE_UP = new Uint8Array(32).fill(9);
 
-/** Each gives what went wrong: nothing, where the rules hold. */
-export async function witnessAttacks() {
-  const worlds = await taggedWorlds();
-  const { suite, schema, open, secrets, pen, plain, datasetsOf, under, filed } = worlds;
-  const { manifest, witness, tagged, transcript, run } = under(5n);
+export async function oprfEpochAttacks(): Promise<Attacks> {
+  const consortium = await createPrivateConsortium();
+  const { suite, schema, shared, secrets, signerOf, plain, datasetsOf, under, withLedger } = consortium;
+  const { manifest, elementOf, withOutputs, transcript, run } = under(5n);
   const other = under(6n);
-  const keyOf = (k) => plain(k).keyDigest;
-  const tagOf = (k) => oprfOutputOf(keyOf(k), witness(keyOf(k)));
-  const rowsOf = ({ rows }) =>
+  const keyOf = (k: number) => plain(k).keyDigest;
+  const outputOf = (k: number) => oprfOutputOf(keyOf(k), elementOf(keyOf(k)));
+  const rowsOf = ({ rows }: Pick<Outcome, 'rows'>) =>
     rows
       .map(({ values }) => values.join('='))
       .sort()
       .join(' ');
-  const refuses = (code, act) =>
-    assert.throws(act, (error) => error.code === code, `not refused with ${code}`);
-  const override = { cells: ['8', '5'], exists: true, reason: 'other' };
-  const registerOf = (add, terms = manifest) =>
+  const refuses = (code: string, act: () => unknown) =>
+    assert.throws(act, (error: { code?: string }) => error.code === code, `not refused with ${code}`);
+  const override: NewOverride = { cells: ['8', '5'], exists: true, reason: 'other' };
+  const overrideSetOf = (add: readonly NewOverride[], terms = manifest) =>
     nextOverrideSet(terms, null, { add, until: 9, salt: MADE_UP });
 
   const honest = once(() => run(ROWS));
-  /** d has key 0 and its record of key 5 under made-up witnesses; 8 is overridden. */
-  const troubled = once(() =>
+  /** Bank d has made-up OPRF elements for key 0 and for its record of key 5. Key 8 is overridden. */
+  const tampered = once(() =>
     run(ROWS, {
       instead: {
         3: [
@@ -59,34 +72,35 @@ export async function witnessAttacks() {
       },
       overrideSets: [
         [0, 1].reduce(
-          (register, bank) => signOverrideSet(manifest, null, register, bank, pen(bank)),
-          registerOf([{ ...override, oprfElement: witness(keyOf(8)) }]),
+          (overrideSet, bank) => signOverrideSet(manifest, null, overrideSet, bank, signerOf(bank)),
+          overrideSetOf([{ ...override, oprfElement: elementOf(keyOf(8)) }]),
         ),
       ],
     }),
   );
   const rekeyed = once(() => other.run(ROWS));
 
-  function oneResult({ sealed }) {
+  function commonResult({ sealed }: EpochRun) {
     for (const each of sealed)
       assert(
         each?.outcome && equalBytes(each.outcome.root, each.seal.root),
         'a bank lacks the sealed result',
       );
-    return sealed[0].outcome;
+    return sealed[0]!.outcome!;
   }
 
-  function issuerOf({ sealed: [{ seal, outcome }] }) {
+  function issuerOf({ sealed }: EpochRun) {
+    const { seal, outcome } = sealed[0]!;
     const signatures = secrets.flatMap((own, bank) => signRoot(manifest, seal, bank, own, suite) ?? []);
-    return new ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
+    return new ReceiptIssuer({ manifest, seal, ...outcome!, tree: outcome!.tree! }, signatures, suite);
   }
   const absent = once(() =>
-    issuerOf(troubled()).receipt(['99'], { absence: true, transcript: transcript(keyOf(99)) }),
+    issuerOf(tampered()).receipt(['99'], { absence: true, transcript: transcript(keyOf(99)) }),
   );
 
-  /** The first answer with records that a bank gets has another witness in this place from the end. */
-  function spoilt(back) {
-    const served = new Set();
+  /** Corrupts an OPRF element, `back` bytes from the end of each record, in the first records that each bank receives. */
+  function corruptRecords(back: number): Carry {
+    const served = new Set<number>();
     return (message, _, to) => {
       if (message.type !== 'records' || served.has(to)) return message;
       served.add(to);
@@ -94,116 +108,140 @@ export async function witnessAttacks() {
         ...message,
         records: message.records.map(({ id, record }) => ({
           id,
-          record: record.with(-back, record.at(-back) ^ 1),
+          record: record.with(-back, record.at(-back)! ^ 1),
         })),
       };
     };
   }
 
-  const verdict = (seen, bank, k) =>
-    filed(
+  const verdict = (seen: EpochRun, bank: string, k: number) =>
+    withLedger(
       seen,
       0,
       (epochs) =>
         judgePromise(
-          { bank, key: toHex(tagOf(k)), wrong: null, epoch: -1, due: 0 },
+          {
+            bank,
+            key: toHex(outputOf(k)),
+            wrong: null,
+            epoch: -1,
+            due: 0,
+          } satisfies Partial<BreakPromise> as BreakPromise,
           manifest,
           epochs,
           0,
           suite,
         ).verdict,
     );
-  const sighted = ({ manifest, sealed }) =>
-    JSON.parse(ledgerFiles(manifest, 'a', sealed[0]).get('sightings.json')).breaks.map((seen) => [
-      seen.secret.identity,
-      seen,
-    ]);
+  const observations = ({ manifest, sealed }: EpochRun) =>
+    JSON.parse(ledgerFiles(manifest, 'a', sealed[0]!).get('sightings.json')!).breaks.map(
+      (seen: { secret: { identity: string } }) => [seen.secret.identity, seen],
+    );
 
   const attacks = {
     'none: rows, totals and messages are those of open guessing'() {
-      const before = worlds.epoch(open, datasetsOf(ROWS));
+      const before = consortium.epoch(shared, datasetsOf(ROWS));
       for (const seen of [honest(), rekeyed()]) {
-        assert.equal(rowsOf(oneResult(seen)), rowsOf(oneResult(before)));
-        assert.deepEqual(oneResult(seen).totals, oneResult(before).totals);
+        assert.equal(rowsOf(commonResult(seen)), rowsOf(commonResult(before)));
+        assert.deepEqual(commonResult(seen).totals, commonResult(before).totals);
       }
-      const types = ({ wire }) => new Set(wire.map((bytes) => bytes[0]));
+      const types = ({ wire }: EpochRun) => new Set(wire.map((bytes) => bytes[0]));
       assert.deepEqual(types(honest()), types(before));
     },
     'a plain book, or one of another key'() {
-      const [book] = datasetsOf(ROWS);
-      const start = (terms, dataset) => () =>
-        new Bank({ manifest: terms, index: 0, secrets: secrets[0], suite }).step({
+      const dataset = datasetsOf(ROWS)[0]!;
+      const start = (terms: Manifest, dataset: Dataset) => () =>
+        new Bank({ manifest: terms, index: 0, secrets: secrets[0]!, suite }).step({
           type: 'start',
           dataset,
         });
-      refuses('DATASET_OPRF_REQUIRED', start(manifest, book));
-      refuses('DATASET_OPRF_REQUIRED', start(manifest, other.tagged(book)));
-      refuses('DATASET_NOT_PLAIN', start(open, tagged(book)));
+      refuses('DATASET_OPRF_REQUIRED', start(manifest, dataset));
+      refuses('DATASET_OPRF_REQUIRED', start(manifest, other.withOutputs(dataset)));
+      refuses('DATASET_NOT_PLAIN', start(shared, withOutputs(dataset)));
     },
     'a search of all messages'() {
-      const has = (bytes) => honest().wire.some((message) => Buffer.from(message).includes(bytes));
-      assert(has(witness(plain(3).digest)), 'the search finds nothing');
+      const has = (bytes: Uint8Array) =>
+        honest().wire.some((message) => Buffer.from(message).includes(Buffer.from(bytes)));
+      assert(has(elementOf(plain(3).digest)), 'the search finds nothing');
       for (const { keyDigest, digest } of [plain(0), plain(3, 2), plain(6), plain(7)])
-        assert(![keyDigest, digest, witness(digest)].some(has), 'a record that stays at home can be tested');
+        assert(
+          ![keyDigest, digest, elementOf(digest)].some(has),
+          'a record that stays at home can be tested',
+        );
     },
     'the right guess at the result root, with the draft and all key tags'() {
-      const {
-        requests: [request],
-        sealed: [{ draft, seal }],
-      } = honest();
+      const request = honest().requests[0]!;
+      const { draft, seal } = honest().sealed[0]!;
       assert.notDeepEqual(
-        reconcileOutcome({ ...request, salt: resultSalt(draft.saltProof) }).root,
+        reconcileOutcome({ ...request, salt: resultSalt(draft!.saltProof) }).root,
         seal.root,
       );
     },
     'the right guess at a proof, without the tags of the common records'() {
-      const read = { digest: MADE_UP, newView: { sketchKey: MADE_UP }, rows: new Map() };
-      const [book] = datasetsOf(ROWS);
-      const [one, two, guessed] = [[], [], [[plain(0).digest, MADE_UP]]].map(
+      const newView = { sketchKey: MADE_UP } satisfies Partial<
+        DecodedDraft['newView']
+      > as unknown as DecodedDraft['newView'];
+      const read = {
+        digest: MADE_UP,
+        newView,
+        rows: new Map(),
+      } satisfies Partial<DecodedDraft> as unknown as DecodedDraft;
+      const dataset = datasetsOf(ROWS)[0]!;
+      const [one, two, guessed] = ([[], [], [[plain(0).digest, MADE_UP]]] satisfies FalseElements[]).map(
         (instead, bank) =>
           proofSubjectOf(
             manifest,
             read,
             1,
-            new OwnData(tagged(book, instead), MADE_UP, ownDataScope(manifest, bank, 0)),
+            new OwnData(withOutputs(dataset, instead), MADE_UP, ownDataScope(manifest, bank, 0)),
           ).binding,
       );
       assert.deepEqual(one, two);
       assert.notDeepEqual(one, guessed);
     },
     'a true record under a made-up key witness'() {
-      // Were the digests equal, U would not tell them apart, nor would a table once the id is ground.
-      const [entry] = tagged(datasetsOf(['1111'])[0]).entries;
+      // With equal digests the common set would not distinguish the two records, nor would the conflict table once the id is ground.
+      const entry = withOutputs(datasetsOf(['1111'])[0]!).entries[0]!;
       assert.deepEqual(decodeWireRecord(manifest, encodeWireRecord(entry)), entry);
       const forged = decodeWireRecord(
         manifest,
-        concatBytes(entry.bytes, MADE_UP, entry.oprfElements.slice(32)),
+        concatBytes(entry.bytes, MADE_UP, entry.oprfElements!.slice(32)),
       );
-      assert.notDeepEqual(forged.digest, entry.digest);
+      assert.notDeepEqual(forged!.digest, entry.digest);
     },
     'payloads with other witnesses, or none'() {
-      const own = new OwnData(tagged(datasetsOf(ROWS)[0]), MADE_UP, ownDataScope(manifest, 0, 0));
+      const own = new OwnData(withOutputs(datasetsOf(ROWS)[0]!), MADE_UP, ownDataScope(manifest, 0, 0));
       const {
         records: [opened],
         items,
         proof,
-      } = own.openings(MADE_UP, [own.keyed(MADE_UP).key.keyId(tagOf(4))]);
-      const judged = (record) =>
+      } = own.openings(MADE_UP, [own.keyed(MADE_UP).key.keyId(outputOf(4))]);
+      const judged = (record: Uint8Array) =>
         checkPayload(
           manifest,
-          { dataRoot: own.dataRoot(), records: ROWS.length },
+          {
+            bank: 0,
+            epoch: 0,
+            dataRoot: own.dataRoot(),
+            records: ROWS.length,
+            statistics: own.statisticsCommitment('none'),
+          },
           { key: MADE_UP, items },
-          encode(payloadCodec(1), { records: [{ ...opened, record }], proof, statistics: null }),
+          encode(payloadCodec(1), { records: [{ ...opened!, record }], proof, statistics: null }),
         ).verdict;
-      const { record } = opened;
+      const { record } = opened!;
       assert.equal(judged(record), 'opened');
       for (const at of [-1, -64])
-        assert.equal(judged(record.with(at, record.at(at) ^ 1)), 'contradicts-claims');
+        assert.equal(judged(record.with(at, record.at(at)! ^ 1)), 'contradicts-claims');
       for (const end of [0, -1, -64]) assert.notEqual(judged(record.slice(0, end)), 'opened');
-      assert.equal(payloadLimit(manifest, 100) - payloadLimit(open, 100), 100 * 64, 'no room for witnesses');
+      assert.equal(
+        payloadLimit(manifest, 100) - payloadLimit(shared, 100),
+        100 * 64,
+        'no room for witnesses',
+      );
     },
     'the length of slices that are never opened'() {
-      const dataset = tagged(
+      const dataset = withOutputs(
         Dataset.fromObjects(schema, [
           { k: 0, v: 1 },
           { k: 1, v: 10n ** 18n },
@@ -214,60 +252,64 @@ export async function witnessAttacks() {
       const commitment = { bank: 0, epoch: 0, dataRoot: own.dataRoot(), records: 2, statistics };
       const deal = { manifest, own, commitment, draft: MADE_UP, slot: { view: 0, index: 0 }, key: MADE_UP };
       const [short, long] = [0, 1].map((k) => {
-        const { fragments } = dealSlices({ ...deal, ids: [own.keyed(MADE_UP).key.keyId(tagOf(k))] });
-        return fragments[1].slice.fragment.length;
+        const { fragments } = dealSlices({ ...deal, ids: [own.keyed(MADE_UP).key.keyId(outputOf(k))] });
+        return fragments[1]!.slice!.fragment.length;
       });
       assert.equal(short, long, 'slices show the length of a record');
     },
     'handed records with other witnesses'() {
-      assert.deepEqual(oneResult(other.run(ROWS, { carry: spoilt(64) })).root, oneResult(rekeyed()).root);
+      assert.deepEqual(
+        commonResult(other.run(ROWS, { carry: corruptRecords(64) })).root,
+        commonResult(rekeyed()).root,
+      );
     },
     'other witnesses for a bank that catches up'() {
-      const late = genesisChain(manifest).schedule[3];
-      const spoil = spoilt(1);
-      const carry = (message, from, to) =>
+      const late = genesisChain(manifest).schedule[3]!;
+      const corrupt = corruptRecords(1);
+      const carry: Carry = (message, from, to) =>
         from === late && ['commitment', 'inclusion-request'].includes(message.type)
           ? null
-          : spoil(message, from, to);
+          : corrupt(message, from, to);
       const seen = run(['1111', [...'2222'].with(late, '-')], { carry });
-      assert.equal(rowsOf(oneResult(seen)), '0=1 1=2');
-      assert.equal(seen.requests[late].self, null);
+      assert.equal(rowsOf(commonResult(seen)), '0=1 1=2');
+      assert.equal(seen.requests[late]!.self, null);
     },
     'a book with made-up witnesses'() {
-      const { rows, breaks } = oneResult(troubled());
+      const { rows, breaks } = commonResult(tampered());
       assert.equal(rowsOf({ rows }), '0=1 1=2 2=3 3=1 4= 5=1 8=5');
-      for (const { keyDigest, values } of rows) assert.deepEqual(keyDigest, tagOf(values[0]));
+      for (const { keyDigest, values } of rows) assert.deepEqual(keyDigest, outputOf(Number(values[0])));
       assert.deepEqual(breaks.find(({ reason }) => reason.includes('another OPRF output'))?.dissenters, [
         'd',
       ]);
     },
     'a made-up witness for the caches of others'() {
-      const { learnedElements: learnt } = troubled().sealed[2].outcome;
-      assert(learnt.some(({ digest }) => equalBytes(digest, plain(5).digest)));
-      for (const each of learnt) assert.deepEqual(each.oprfElement, witness(each.digest));
+      const learned = tampered().sealed[2]!.outcome!.learnedElements!;
+      assert(learned.some(({ digest }) => equalBytes(digest, plain(5).digest)));
+      for (const each of learned) assert.deepEqual(each.oprfElement, elementOf(each.digest));
     },
     'a key witness ground to the id of a row in which nothing else opens'() {
-      const [request] = troubled().requests;
-      const [row, open] = [...request.versions].find(([, each]) => each[0]?.values[0] === 5n);
+      const request = tampered().requests[0]!;
+      const [row, opened] = [...request.versions].find(([, each]) => each[0]?.values[0] === 5n)!;
       const ground = oprfEntry(plain(1, 7), concatBytes(MADE_UP, MADE_UP));
       const versions = new Map(request.versions).set(
         row,
-        open.map((_, v) => (v + 1 === row.column[3] ? ground : null)),
+        opened.map((_, v) => (v + 1 === row.column[3] ? ground : null)),
       );
       assert.equal(rowsOf(reconcileOutcome({ ...request, versions })), '0=1 1=2 2=3 3=1 4= 8=5');
     },
     'an override without the witness of its key, or twice under two'() {
-      const [one, two] = [MADE_UP, witness(keyOf(8))].map((each) => ({ ...override, oprfElement: each }));
-      for (const how of [[[override]], [[one], open], [[one, two]]])
-        refuses('OVERRIDE_SET_INVALID', () => registerOf(...how));
+      const [one, two] = [MADE_UP, elementOf(keyOf(8))].map((each) => ({ ...override, oprfElement: each }));
+      refuses('OVERRIDE_SET_INVALID', () => overrideSetOf([override]));
+      refuses('OVERRIDE_SET_INVALID', () => overrideSetOf([one!], shared));
+      refuses('OVERRIDE_SET_INVALID', () => overrideSetOf([one!, two!]));
     },
     'an override with a false witness, to be co-signed'() {
-      filed(honest(), 0, (epochs) => {
+      withLedger(honest(), 0, (epochs) => {
         const proposed = withOprfElement({ epochs, manifest }, override);
-        assert.deepEqual(proposed.oprfElement, witness(keyOf(8)));
-        checkOprfElements({ epochs, manifest }, [proposed]);
+        assert.deepEqual(proposed.oprfElement, elementOf(keyOf(8)));
+        checkOprfElements({ epochs, manifest }, [{ ...proposed, number: 1 }]);
         refuses('LEDGER_REFUSED', () =>
-          checkOprfElements({ epochs, manifest }, [{ ...proposed, oprfElement: MADE_UP }]),
+          checkOprfElements({ epochs, manifest }, [{ ...proposed, number: 1, oprfElement: MADE_UP }]),
         );
         refuses('LEDGER_REFUSED', () => withOprfElement({ epochs, manifest: other.manifest }, override));
       });
@@ -287,14 +329,14 @@ export async function witnessAttacks() {
       );
     },
     'receipts read for neighbours, or altered'() {
-      const issuer = issuerOf(troubled());
+      const issuer = issuerOf(tampered());
       const row = issuer.receipt(['8']);
       const undecided = issuer.receipt(['7'], { transcript: transcript(keyOf(7)) });
       assert.deepEqual(
         [row, undecided, absent()].map((each) => checkReceipt(manifest, each, suite).claim.state),
         ['present', 'undecided', 'absent'],
       );
-      for (const secret of ROWS.flatMap((_, k) => [keyOf(k), witness(keyOf(k))]))
+      for (const secret of ROWS.flatMap((_, k) => [keyOf(k), elementOf(keyOf(k))]))
         assert(!JSON.stringify(absent()).includes(toHex(secret)));
       refuses('RECEIPT_NEEDS_TRANSCRIPT', () => issuer.receipt(['99'], { absence: true }));
       const { transcript: _, ...bare } = undecided;
@@ -302,7 +344,7 @@ export async function witnessAttacks() {
         { ...row, witness: toHex(MADE_UP) },
         { ...row, key: ['1'] },
         bare,
-        { ...bare, witness: toHex(witness(keyOf(7))) },
+        { ...bare, witness: toHex(elementOf(keyOf(7))) },
       ])
         refuses('RECEIPT_NOT_PROVEN', () => checkReceipt(manifest, altered, suite));
     },
@@ -315,9 +357,13 @@ export async function witnessAttacks() {
     },
     'a break cleared by a new key'() {
       const followed = new Map();
-      const inputs = [0, 1, 2, 3];
-      trackBreaks(followed, manifest, { epoch: 0, inputs }, sighted(honest()), 0);
-      trackBreaks(followed, manifest, { epoch: 1, inputs }, sighted(rekeyed()), 1);
+      const headerOf = (epoch: number): DraftHeader => ({
+        ...honest().sealed[0]!.draft!.header,
+        epoch,
+        inputs: [0, 1, 2, 3],
+      });
+      trackBreaks(followed, manifest, headerOf(0), observations(honest()), 0);
+      trackBreaks(followed, manifest, headerOf(1), observations(rekeyed()), 1);
       assert.deepEqual(
         [...followed.values()].map(({ since, cleared, keys }) => [since, cleared, keys.length]),
         Array(6).fill([0, null, 2]),
@@ -325,12 +371,12 @@ export async function witnessAttacks() {
     },
   };
 
-  const judged = (attack) => () => {
+  const judged = (attack: () => void) => () => {
     try {
       attack();
       return [];
     } catch (error) {
-      if (error.code !== 'ERR_ASSERTION') throw error;
+      if (!(error instanceof assert.AssertionError)) throw error;
       return [`witnesses: ${error.message.replace(/\s+/g, ' ').slice(0, 160)}`];
     }
   };

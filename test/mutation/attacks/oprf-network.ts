@@ -1,8 +1,9 @@
-// Servers and one client of tags on a network that reorders. The key is dealt here, so that every tag can be held to it.
+// OPRF servers and one client on a network that reorders messages. The test knows the whole key, and checks every output against it.
 
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
+import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { encodeScalar, ORDER, scalarFromUniform, unpack } from '../../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { tagOf, witnessOf } from '../../../src/crypto/oprf/voprf.js';
@@ -11,18 +12,51 @@ import { Manifest, manifestDigest } from '../../../src/protocol/config/manifest.
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
+import type { OprfEffect } from '../../../src/protocol/oprf/effects.js';
 import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
+import type { OprfMessageBody, OprfRequest } from '../../../src/protocol/oprf/messages.js';
 import { isOprfRequest, oprfMessageCodec, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
+import type { OprfServerOptions } from '../../../src/protocol/oprf/server.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
+import type { OprfTerms } from '../../../src/protocol/oprf/terms.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 
 const suite = defaultSuite(await loadBls(), await loadRistretto());
-export const group = suite.ristretto;
-const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
+export const group = suite.ristretto!;
+const fields = { account: { type: 'integer' }, balance: { type: 'integer' } } as const;
 const schema = defineSchema({ name: 'a', version: 1, absence: 'abstain', key: ['account'], fields });
-const draw = (name) => scalarFromUniform(new Random(1).fork(name).bytes(64));
-const made = new Map();
-const once = (name, make) => made.get(name) ?? made.set(name, make()).get(name);
+const draw = (name: string) => scalarFromUniform(new Random(1).fork(name).bytes(64));
+const cache = new Map<string | number, unknown>();
+const once = <T>(name: string | number, create: () => T): T =>
+  (cache.get(name) ?? cache.set(name, create()).get(name)) as T;
+
+/** Records a violation, labelled `what`, unless the two values are deeply equal. */
+export type Check = (actual: unknown, expected: unknown, what: string) => void;
+
+/** The parameters of a network's manifest. */
+export interface NetworkTerms
+  extends Partial<Pick<OprfTerms, 'budget' | 'allowance' | 'period' | 'version'>> {
+  readonly faults?: number;
+  /** Selects one of several sharings of the same key. */
+  readonly sharing?: number;
+  /** Lists the banks in reverse order. */
+  readonly isReversed?: boolean;
+}
+
+/** An attack, given the tools with which it builds networks and checks them. */
+export type NetworkAttack = (tools: {
+  readonly seed: number;
+  readonly check: Check;
+  /** Returns the code of the error that the action throws, or `accepted`. */
+  readonly refusal: (action: () => unknown) => string;
+  readonly network: (terms?: NetworkTerms) => OprfNetwork;
+}) => void;
+
+/** Returns the reply that a Byzantine server sends instead of the honest one; null drops it, undefined keeps it. */
+export type Tamper = (reply: OprfReply) => OprfMessageBody | null | undefined;
+
+export type OprfReply = Exclude<OprfMessageBody, { readonly type: 'request' }>;
+type EffectOf<T> = Extract<OprfEffect, { readonly type: T }>;
 
 function createManifest({
   faults = 1,
@@ -32,16 +66,16 @@ function createManifest({
   version = 1,
   sharing = 0,
   isReversed = false,
-}) {
+}: NetworkTerms) {
   const ids = Array.from({ length: 3 * faults + 1 }, (_, i) => `bank-${i}`);
-  const open = once(faults, () =>
+  const consortium = once(faults, () =>
     createConsortium({ name: 'tags', ids, faults, schema, suite, random: new Random(1) }),
   );
-  const ordered = (list) => (isReversed ? list.toReversed() : list);
+  const ordered = <T>(list: readonly T[]) => (isReversed ? list.toReversed() : list);
   const key = draw(`key ${version}`);
   const polynomial = [key, ...Array.from({ length: 2 * faults }, (_, i) => draw(`${sharing} ${i}`))];
-  const guessing = { version, budget, allowance, period, commitments: polynomial.map(group.multiplyBase) };
-  const { parameters, banks } = open.manifest;
+  const oprf = { version, budget, allowance, period, commitments: polynomial.map(group.multiplyBase) };
+  const { parameters, banks } = consortium.manifest;
   const body = {
     name: 'tags',
     faults,
@@ -49,9 +83,9 @@ function createManifest({
     parameters,
     dryRun: true,
     banks: ordered(banks),
-    oprf: guessing,
+    oprf,
   };
-  const secrets = ordered(open.secrets);
+  const secrets = ordered(consortium.secrets);
   const signatures = secrets.map((each) => suite.identity.sign(each.identity, manifestDigest(body)));
   const shares = ids.map((_, i) =>
     polynomial.reduceRight((sum, each) => (sum * BigInt(i + 1) + each) % ORDER),
@@ -59,48 +93,63 @@ function createManifest({
   return { manifest: Manifest.assemble(body, signatures, suite), secrets, key, shares };
 }
 
+/** Splits concatenated values of 32 bytes. */
+export const split = (packed: Uint8Array) => unpack(packed, 'packed');
+
 /** The default period, in seconds. */
 export const DAY = 86_400;
-/** Noon, in milliseconds, so many days after the day on which a world begins. */
-export const noon = (days) => 1000 * DAY * (5.5 + days);
-/** The end of that day, in seconds. */
-export const endOf = (days) => DAY * (6 + days);
+/** Returns noon, in milliseconds, this many days after the day on which a network starts. */
+export const noon = (days: number) => 1000 * DAY * (5.5 + days);
+/** Returns the end of that day, in seconds. */
+export const endOf = (days: number) => DAY * (6 + days);
 
-/** Bank 0 is the client. `lies` has for each liar what it makes of its honest reply: another, or null. */
-export class World {
-  lies = new Map();
+/** A consortium in which every bank is a server, and bank 0 is also the client. */
+export class OprfNetwork {
+  readonly manifest: Manifest;
+  readonly shares: readonly bigint[];
+  /** The Byzantine servers, by index. */
+  readonly tamper = new Map<number, Tamper>();
   /** The share of messages that are lost. */
   loss = 0;
-  tags = new Map();
+  /** The OPRF elements that the client has obtained, by input in hexadecimal. */
+  readonly elementsByInput = new Map<string, Uint8Array>();
   /** All effects so far. */
-  effects = [];
-  disks = [];
-  servers = [];
-  #pending = [];
+  readonly effects: OprfEffect[] = [];
+  /** The budget counts that each server last persisted. */
+  readonly disks: Uint8Array[] = [];
+  readonly servers: OprfServer[] = [];
+  client!: OprfClient;
+  readonly #secrets: readonly BankSecrets[];
+  readonly #key: bigint;
+  readonly #random: Random;
+  readonly #check: Check;
+  readonly #pending: (() => void)[] = [];
   #sequence = 0;
 
-  constructor(seed, want, terms) {
-    Object.assign(
-      this,
-      { want, random: new Random(seed) },
-      once(JSON.stringify(terms), () => createManifest(terms)),
-    );
+  constructor(seed: number, check: Check, terms: NetworkTerms) {
+    const { manifest, secrets, key, shares } = once(JSON.stringify(terms), () => createManifest(terms));
+    this.manifest = manifest;
+    this.shares = shares;
+    this.#secrets = secrets;
+    this.#key = key;
+    this.#random = new Random(seed);
+    this.#check = check;
     for (const bank of this.shares.keys()) this.restart(bank);
     this.restartClient();
   }
 
-  party(bank) {
+  party(bank: number) {
     return {
       manifest: this.manifest,
       bank,
-      secrets: this.secrets[bank],
+      secrets: this.#secrets[bank]!,
       identity: suite.identity,
       now: noon(0),
     };
   }
 
-  restart(bank, options = {}) {
-    const share = encodeScalar(this.shares[bank]);
+  restart(bank: number, options: Partial<OprfServerOptions> = {}) {
+    const share = encodeScalar(this.shares[bank]!);
     this.servers[bank] = new OprfServer({
       ...this.party(bank),
       share,
@@ -113,72 +162,82 @@ export class World {
     this.client = new OprfClient({ ...this.party(0), batchSize: 3 });
   }
 
-  digests(count) {
-    return this.random.bytes(32 * count);
+  digests(count: number) {
+    return this.#random.bytes(32 * count);
   }
 
-  elements(count) {
-    return joinBytes(Array.from({ length: count }, () => group.fromUniform(this.random.bytes(64))));
+  elements(count: number) {
+    return joinBytes(Array.from({ length: count }, () => group.fromUniform(this.#random.bytes(64))));
   }
 
-  of(type) {
-    return this.effects.filter((effect) => effect.type === type);
+  of<T extends OprfEffect['type']>(type: T) {
+    return this.effects.filter((effect): effect is EffectOf<T> => effect.type === type);
   }
 
-  read(bytes) {
-    return decode(oprfMessageCodec, bytes).body;
+  /** Returns the bytes of the last message sent. */
+  lastSent() {
+    return this.of('send').at(-1)!.bytes;
   }
 
-  /** A request of bank 0 to bank 1, but for `changes`. */
-  request(blinded, changes = {}, signer = changes.client ?? 0) {
-    const heading = { client: 0, server: 1, periodEnd: endOf(0), version: this.manifest.oprf.version };
+  read(bytes: Uint8Array) {
+    return decode(oprfMessageCodec, bytes).body as OprfReply;
+  }
+
+  /** Signs a request, by default from bank 0 to bank 1. */
+  request(blinded: Uint8Array, changes: Partial<OprfRequest> = {}, signer = changes.client ?? 0) {
+    const header = { client: 0, server: 1, periodEnd: endOf(0), version: this.manifest.oprf!.version };
     return signOprfMessage(this.party(signer), {
       type: 'request',
-      ...heading,
+      ...header,
       sequence: ++this.#sequence,
       blinded,
       ...changes,
     });
   }
 
-  /** What bank 1 makes of a message: how many elements it evaluates, or why none. */
-  serve(bytes, from = 0) {
-    const effects = this.servers[1].receive(from, bytes);
+  /** Delivers a message to bank 1. Returns the number of elements that it evaluates, or its reason for evaluating none. */
+  serve(bytes: Uint8Array, from = 0) {
+    const effects = [...this.servers[1]!.receive(from, bytes)];
     for (const effect of effects) {
       if (effect.type === 'persist') this.disks[1] = effect.counts;
       if (effect.type === 'job')
-        effects.push(...this.servers[1].finish(effect.id, runOprfJob(group, effect.job)));
+        effects.push(...this.servers[1]!.finish(effect.id, runOprfJob(group, effect.job)));
     }
     this.effects.push(...effects);
-    const last = effects.at(-1);
+    const last = effects.at(-1)!;
     const reply = last.type === 'send' ? this.read(last.bytes) : last;
-    return reply.reason ?? reply.evaluated.length / 32;
+    return reply.type === 'answer' ? reply.evaluated.length / 32 : (reply as { reason: string }).reason;
   }
 
-  buy(count, changes = {}) {
+  /** Asks bank 1 to evaluate random elements. */
+  evaluate(count: number, changes: Partial<OprfRequest> = {}) {
     return this.serve(this.request(this.elements(count), changes), changes.client);
   }
 
-  /** Carries out effects of the client, and all that follows, in a random order; then as many ticks. */
-  run(effects, ticks = 0) {
-    this.#carry(0, this.client, effects);
+  /** Executes the client's effects and all that follow from them, in a random order. Then does the same for up to `ticks` ticks. */
+  run(effects: readonly OprfEffect[], ticks = 0): void {
+    this.#execute(0, this.client, effects);
     for (let steps = 0; this.#pending.length > 0; steps++) {
-      if (steps === 1000) return this.want(steps, 'fewer', 'steps without a tick');
-      this.#pending.splice(this.random.bytes(1)[0] % this.#pending.length, 1)[0]();
+      if (steps === 1000) {
+        this.#check(steps, 'fewer', 'steps without a tick');
+        return;
+      }
+      this.#pending.splice(this.#random.bytes(1)[0]! % this.#pending.length, 1)[0]!();
     }
     if (ticks > 0 && this.client.status.state === 'asking') this.run(this.client.tick(), ticks - 1);
   }
 
-  #carry(bank, machine, effects) {
+  #execute(bank: number, machine: OprfClient | OprfServer, effects: readonly OprfEffect[]): void {
     this.effects.push(...effects);
     for (const effect of effects) {
       if (effect.type === 'persist') this.disks[bank] = effect.counts;
       if (effect.type === 'send') this.#send(bank, effect);
-      if (effect.type === 'outputs') this.#judge(effect);
-      if (effect.type === 'evidence') this.want(this.lies.has(effect.server), true, 'the accused has lied');
+      if (effect.type === 'outputs') this.#checkOutputs(effect);
+      if (effect.type === 'evidence')
+        this.#check(this.tamper.has(effect.server), true, 'the accused has lied');
       if (effect.type === 'job')
         this.#pending.push(() =>
-          this.#carry(
+          this.#execute(
             bank,
             machine,
             machine.finish(effect.id, runOprfJob(group, structuredClone(effect.job))),
@@ -187,22 +246,22 @@ export class World {
     }
   }
 
-  #send(from, { to, bytes }) {
+  #send(from: number, { to, bytes }: EffectOf<'send'>) {
     const isRequest = isOprfRequest(bytes);
-    const lie = isRequest ? undefined : this.lies.get(from)?.(this.read(bytes));
-    if (lie === null || this.random.bytes(1)[0] < 256 * this.loss) return;
-    const sent = lie ? signOprfMessage(this.party(from), lie) : bytes;
-    const machine = isRequest ? this.servers[to] : this.client;
-    this.#pending.push(() => this.#carry(to, machine, machine.receive(from, sent)));
+    const change = isRequest ? undefined : this.tamper.get(from)?.(this.read(bytes));
+    if (change === null || this.#random.bytes(1)[0]! < 256 * this.loss) return;
+    const sent = change ? signOprfMessage(this.party(from), change) : bytes;
+    const machine = isRequest ? this.servers[to]! : this.client;
+    this.#pending.push(() => this.#execute(to, machine, machine.receive(from, sent)));
   }
 
-  #judge({ inputs, elements: witnesses, outputs: tags }) {
-    for (const [i, input] of unpack(inputs).entries()) {
-      const witness = witnessOf(group, this.key, input);
-      const isRight = `${unpack(witnesses)[i]} ${unpack(tags)[i]}` === `${witness} ${tagOf(input, witness)}`;
-      this.want(isRight, true, "a tag is the key's");
-      this.want(this.tags.has(toHex(input)), false, 'a tag comes twice');
-      this.tags.set(toHex(input), witness);
+  #checkOutputs({ inputs, elements, outputs }: EffectOf<'outputs'>) {
+    for (const [i, input] of split(inputs).entries()) {
+      const element = witnessOf(group, this.#key, input);
+      const isRight = `${split(elements)[i]} ${split(outputs)[i]}` === `${element} ${tagOf(input, element)}`;
+      this.#check(isRight, true, "a tag is the key's");
+      this.#check(this.elementsByInput.has(toHex(input)), false, 'a tag comes twice');
+      this.elementsByInput.set(toHex(input), element);
     }
   }
 }

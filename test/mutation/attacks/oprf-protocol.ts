@@ -1,15 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { onClients } from './oprf-clients.js';
-import { onServers } from './oprf-servers.js';
-import { World } from './oprf-network.js';
+import type { Attacks } from './attack.js';
+import { attacksOnClients } from './oprf-clients.js';
+import type { Check, NetworkAttack, NetworkTerms } from './oprf-network.js';
+import { OprfNetwork } from './oprf-network.js';
+import { attacksOnServers } from './oprf-servers.js';
 
 /**
- * Attacks on the servers and clients of tags, by the property that each tries to break.
- * Each takes a seed and returns what went wrong; what is thrown after something has is its consequence.
+ * Returns the attacks on OPRF servers and clients, titled by the property that each tries to break. The seed chooses the order of messages.
+ * An exception after a violation is taken for its consequence, and ignored.
  */
-export function askingAttacks() {
-  const refusal = (action) => {
+export function oprfProtocolAttacks(): Attacks {
+  const refusal = (action: () => unknown) => {
     try {
       action();
       return 'accepted';
@@ -18,22 +20,27 @@ export function askingAttacks() {
       throw error;
     }
   };
-  const runner = (attack) => (seed) => {
-    const violations = [];
-    const want = (got, wanted, what) => {
-      if (!isDeepStrictEqual(got, wanted))
-        violations.push(`${what}: ${JSON.stringify(got)}, not ${JSON.stringify(wanted)}`);
+  const runner =
+    (attack: NetworkAttack) =>
+    (seed = 1) => {
+      const violations: string[] = [];
+      const check: Check = (actual, expected, what) => {
+        if (!isDeepStrictEqual(actual, expected))
+          violations.push(`${what}: ${JSON.stringify(actual)}, not ${JSON.stringify(expected)}`);
+      };
+      let networks = 0;
+      const network = (terms: NetworkTerms = {}) => new OprfNetwork(100 * seed + networks++, check, terms);
+      try {
+        attack({ seed, check, refusal, network });
+      } catch (error) {
+        if (violations.length === 0) throw error;
+      }
+      return violations;
     };
-    let worlds = 0;
-    const world = (terms = {}) => new World(100 * seed + worlds++, want, terms);
-    try {
-      attack({ seed, want, refusal, world });
-    } catch (error) {
-      if (violations.length === 0) throw error;
-    }
-    return violations;
-  };
   return Object.fromEntries(
-    Object.entries({ ...onServers, ...onClients }).map(([name, attack]) => [name, runner(attack)]),
+    Object.entries({ ...attacksOnServers, ...attacksOnClients }).map(([name, attack]) => [
+      name,
+      runner(attack),
+    ]),
   );
 }

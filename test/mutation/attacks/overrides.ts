@@ -1,5 +1,5 @@
-// Attacks on overrides. Real banks begin an epoch whose chain has sealed override 1 (edition 1) and its reversal (edition 2);
-// one bank lies. Each attack gives what went wrong for the others: nothing, where the rules hold.
+// Attacks on overrides. Four real banks, one of them Byzantine, start an epoch. Earlier epochs have sealed an override (version 1 of
+// the override set) and its reversal (version 2).
 
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
@@ -7,16 +7,44 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { chainCodec, genesisChain, nextChain } from '../../../src/protocol/config/chain.js';
-import { nextOverrideSet, overrideSetId, signOverrideSet } from '../../../src/protocol/config/override-set.js';
+import {
+  nextOverrideSet,
+  type OverrideSet,
+  type OverrideSetChange,
+  type OverrideSetId,
+  type OverrideSetVersion,
+  overrideSetId,
+  signOverrideSet,
+} from '../../../src/protocol/config/override-set.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import { commitmentsDigest, draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
-import { statementDigest } from '../../../src/protocol/signing/statement.js';
+import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
+import {
+  commitmentsDigest,
+  type DraftHeader,
+  draftDigest,
+  proposalStatement,
+} from '../../../src/protocol/proposal/draft.js';
+import { type Statement, statementDigest } from '../../../src/protocol/signing/statement.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
+import type { Input } from '../../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+import type { Attacks } from './attack.js';
 
-export async function overrideAttacks() {
+/** The override sets with which each bank starts the epoch, by index. */
+type Offers = Readonly<Record<number, readonly OverrideSet[]>>;
+
+/** The circumstances of a forged draft. */
+interface DraftOptions {
+  readonly offers?: Offers;
+  /** The version in the draft's header; by default that of the imposed set. */
+  readonly version?: OverrideSetVersion | undefined;
+  /** The id in the leader's commitment; by default that of the imposed set. */
+  readonly named?: OverrideSetId;
+}
+
+export async function overrideAttacks(): Promise<Attacks> {
   const suite = defaultSuite(await loadBls());
   const schema = defineSchema({
     name: 'x',
@@ -35,60 +63,81 @@ export async function overrideAttacks() {
     parameters: { statistics: 'none' },
   });
   const codec = messageCodec(4);
-  const pen = (bank) => (digest) => suite.identity.sign(secrets[bank].identity, digest);
-  const sign = (bank, statement) => pen(bank)(statementDigest(manifest.consortiumId, statement));
-  const mark = ({ version: edition }) => overrideSetId(manifest.consortiumId, edition);
-  const after = (last, change, signers = [0, 1]) =>
+  const signerOf = (bank: number) => (digest: Uint8Array) =>
+    suite.identity.sign(secrets[bank]!.identity, digest);
+  const sign = (bank: number, statement: Statement) =>
+    signerOf(bank)(statementDigest(manifest.consortiumId, statement));
+  const idOf = ({ version }: OverrideSet) => overrideSetId(manifest.consortiumId, version);
+  const after = (last: OverrideSet | null, change: Partial<OverrideSetChange>, signers = [0, 1]) =>
     signers.reduce(
-      (register, bank) => signOverrideSet(manifest, last, register, bank, pen(bank)),
+      (overrideSet, bank) => signOverrideSet(manifest, last, overrideSet, bank, signerOf(bank)),
       nextOverrideSet(manifest, last, { until: 9, salt: new Uint8Array(32), ...change }),
     );
-  const add = [{ cells: ['1', '5'], exists: true, reason: 'other' }];
+  const add = [{ cells: ['1', '5'], exists: true, reason: 'other' }] as const;
   const first = after(null, { add });
   const reversal = after(first, { reverse: [1] });
   const next = after(reversal, { add });
-  const chain = { ...genesisChain(manifest), epoch: 5, overrides: mark(reversal) };
-  const [leader, second, third] = chain.schedule;
+  const chain = { ...genesisChain(manifest), epoch: 5, overrides: idOf(reversal) };
+  const [leader, second, third] = chain.schedule as [number, number, number];
   const dataset = Dataset.fromObjects(schema, [{ k: 1, v: 1 }]);
-  const bankOf = (index, log = []) =>
-    new Bank({ manifest, index, secrets: secrets[index], suite, chain, log });
+  const bankOf = (index: number, log: readonly Uint8Array[] = []) =>
+    new Bank({ manifest, index, secrets: secrets[index]!, suite, chain, log });
 
-  /** Up to the first vote or draft, or until nothing moves. */
-  function run(offers, liar, lie, until = 'vote') {
+  /** Runs the banks until an honest one sends a message of the type `until`, or until no message is left. */
+  function run(
+    offers: Offers,
+    byzantine: number,
+    tamper: (message: Message) => Message,
+    until: Message['type'] = 'vote',
+  ) {
     const banks = secrets.map((_, index) => bankOf(index));
-    const queue = banks.map((_, bank) => [bank, { type: 'start', dataset, overrideSets: offers[bank] }]);
-    const seen = { reached: false, refusals: [], queue, logs: banks.map(() => []) };
+    const queue = banks.map((_, bank): [number, Input] => [
+      bank,
+      { type: 'start', dataset, overrideSets: offers[bank] },
+    ]);
+    const seen = { reached: false, refusals: [] as string[], queue, logs: banks.map((): Uint8Array[] => []) };
     for (const [from, input] of queue) {
-      const { send, output, persist } = banks[from].step(input);
-      seen.logs[from].push(...persist);
-      seen.refusals.push(...output.flatMap(({ code, reason }) => code ?? reason ?? []));
+      const { send, output, persist } = banks[from]!.step(input);
+      seen.logs[from]!.push(...persist);
+      seen.refusals.push(
+        ...output.flatMap((each) => ('code' in each ? each.code : 'reason' in each ? each.reason : [])),
+      );
       for (const { to, bytes } of send) {
         const message = decode(codec, bytes);
-        if (from !== liar && message.type === until) return { ...seen, reached: true };
+        if (from !== byzantine && message.type === until) return { ...seen, reached: true };
         queue.push([
           to,
-          { type: 'message', from, bytes: from === liar ? encode(codec, lie(message)) : bytes },
+          { type: 'message', from, bytes: from === byzantine ? encode(codec, tamper(message)) : bytes },
         ]);
       }
     }
     return seen;
   }
 
-  function naming(commitment, register, overrides = mark(register)) {
-    const named = { ...commitment, overrides, overrideSet: register };
+  function withOverrides(
+    commitment: SignedCommitment,
+    overrideSet: OverrideSet | undefined,
+    overrides = idOf(overrideSet!),
+  ): SignedCommitment {
+    const { overrideSet: _, ...rest } = commitment;
+    const named: SignedCommitment = { ...rest, overrides, ...(overrideSet && { overrideSet: overrideSet }) };
     return { ...named, signature: sign(named.bank, commitmentStatement(named)) };
   }
 
-  /** A leader whose draft has this register, or none, whatever the others brought. */
-  const imposing = (register, { offers = {}, edition = register?.version, named } = {}) =>
+  /** Runs a leader whose draft has this override set, or none, whatever the others offered. */
+  const impose = (
+    overrideSet: OverrideSet | undefined,
+    { offers = {}, version = overrideSet?.version, named }: DraftOptions = {},
+  ) =>
     run(offers, leader, (message) => {
       if (message.type !== 'draft') return message;
       const commitments = message.draft.commitments.map(({ overrideSet: _, ...each }) =>
-        register && each.bank === leader ? naming(each, register, named) : each,
+        overrideSet && each.bank === leader ? withOverrides(each, overrideSet, named) : each,
       );
-      const header = {
-        ...message.draft.header,
-        overrides: edition,
+      const { overrides: _, ...honest } = message.draft.header;
+      const header: DraftHeader = {
+        ...honest,
+        ...(version && { overrides: version }),
         commitments: commitmentsDigest(commitments),
       };
       return {
@@ -98,20 +147,24 @@ export async function overrideAttacks() {
       };
     });
   const refusedDraft =
-    (...how) =>
+    (...args: Parameters<typeof impose>) =>
     () => {
-      const { reached, refusals } = imposing(...how);
+      const { reached, refusals } = impose(...args);
       if (reached) return ['overrides: an honest bank attests a draft with the wrong ones'];
       return refusals.some((code) => code.includes('overrides-wrong'))
         ? []
         : [`the attack failed for another reason: ${refusals}`];
     };
-  const withSignatures = (signatures) => ({ ...next, version: { ...next.version, signatures } });
-  const [one, two] = next.version.signatures;
+  const withSignatures = (signatures: OverrideSetVersion['signatures']): OverrideSet => ({
+    ...next,
+    version: { ...next.version, signatures },
+  });
+  const one = next.version.signatures[0]!;
+  const two = next.version.signatures[1]!;
 
   return {
     'none: the leader alone brings a valid edition': () =>
-      imposing(next).reached ? [] : ['overrides: a right draft is refused'],
+      impose(next).reached ? [] : ['overrides: a right draft is refused'],
     dropped: refusedDraft(undefined, { offers: { [second]: [next] } }),
     'held back': refusedDraft(reversal, { offers: { [second]: [next] } }),
     replayed: refusedDraft(first),
@@ -120,28 +173,33 @@ export async function overrideAttacks() {
     'signed by f': refusedDraft(withSignatures([one])),
     'signed twice by one': refusedDraft(withSignatures([one, one])),
     'a forged signature': refusedDraft(withSignatures([one, { ...two, bank: 3 }])),
-    'another value': refusedDraft({ ...next, overrides: [{ ...next.overrides[0], cells: ['1', '6'] }] }),
-    'another edition in the seal': refusedDraft(next, { edition: reversal.version }),
+    'another value': refusedDraft({ ...next, overrides: [{ ...next.overrides[0]!, cells: ['1', '6'] }] }),
+    'another edition in the seal': refusedDraft(next, { version: reversal.version }),
     'outbid by a false number': refusedDraft(reversal, {
       offers: { [second]: [next] },
-      named: { ...mark(reversal), number: 9 },
+      named: { ...idOf(reversal), number: 9 },
     }),
     'an input names what it cannot show': () => {
-      const lie = (message) =>
+      const tamper = (message: Message): Message =>
         message.type === 'commitment'
-          ? { ...message, commitment: naming(message.commitment, undefined, mark(next)) }
+          ? { ...message, commitment: withOverrides(message.commitment, undefined, idOf(next)) }
           : message;
-      return run({}, third, lie, 'draft').reached
+      return run({}, third, tamper, 'draft').reached
         ? ['overrides: an honest leader drafts what nobody attests']
         : [];
     },
     'another edition after a restart': () => {
-      const { logs, queue } = run({ [second]: [reversal] }, -1, null, 'draft');
+      const { logs, queue } = run({ [second]: [reversal] }, -1, (message) => message, 'draft');
       const bank = bankOf(second, logs[second]);
       const sent = queue
         .filter(([to]) => to === second)
-        .flatMap(([, input]) => bank.step({ ...input, overrideSets: [next, reversal] }).send);
-      return sent.some(({ bytes }) => decode(codec, bytes).commitment?.overrides.number === 2)
+        .flatMap(
+          ([, input]) =>
+            bank.step(input.type === 'start' ? { ...input, overrideSets: [next, reversal] } : input).send,
+        );
+      return sent
+        .map(({ bytes }) => decode(codec, bytes))
+        .some((each) => each.type === 'commitment' && each.commitment.overrides?.number === 2)
         ? []
         : ['overrides: a bank is lost to the epoch'];
     },

@@ -1,4 +1,4 @@
-// Four real banks whose profile is `private`, under a key that is known here, so that books are tagged without asking.
+// Four real banks under the `private` profile. The test knows the OPRF key, so it computes OPRF outputs without requests.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,26 +15,54 @@ import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { ledgerFiles } from '../../../src/node/ledger/observations.js';
+import type { StoredEpoch } from '../../../src/node/ledger/promises.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { Manifest, manifestDigest } from '../../../src/protocol/config/manifest.js';
+import type { OverrideSet } from '../../../src/protocol/config/override-set.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
+import type { OprfEffect } from '../../../src/protocol/oprf/effects.js';
 import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
+import type { Input, SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
 
-export function once(make) {
-  let made;
-  return () => (made ??= make());
+/** The values of the four banks for each key, one character a bank; `-` means that the bank lacks the key. */
+type Rows = readonly (string | readonly string[])[];
+
+/** Pairs of a digest and the false OPRF element that a bank has for it. */
+export type FalseElements = readonly (readonly [Uint8Array, Uint8Array])[];
+
+/** Returns the message that arrives instead of the one sent, or null to drop it. */
+export type Carry = (message: Message, from: number, to: number) => Message | null;
+
+interface EpochOptions {
+  readonly overrideSets?: readonly OverrideSet[];
+  readonly carry?: Carry;
 }
 
-/** @param changes properties that replace those of the default schema */
-export async function taggedWorlds(changes = {}) {
+/** The observations of one epoch. `sealed` and `requests` are indexed by bank. */
+export interface EpochRun {
+  readonly manifest: Manifest;
+  readonly datasets: readonly Dataset[];
+  readonly sealed: (SealedOutput | undefined)[];
+  readonly requests: Parameters<typeof reconcileOutcome>[0][];
+  /** Every message that was sent. */
+  readonly wire: Uint8Array[];
+}
+
+/**
+ * Creates the consortium, and the functions that run it under the `shared` profile or under a given OPRF key.
+ *
+ * @param changes properties that replace those of the default schema
+ */
+export async function createPrivateConsortium(changes: Partial<Parameters<typeof defineSchema>[0]> = {}) {
   const suite = memoisedSuite(defaultSuite(await loadBls(), await loadRistretto()));
-  const group = suite.ristretto;
+  const group = suite.ristretto!;
   const codec = messageCodec(4);
   const schema = defineSchema({
     name: 'x',
@@ -44,7 +72,7 @@ export async function taggedWorlds(changes = {}) {
     fields: { k: { type: 'integer' }, v: { type: 'integer' } },
     ...changes,
   });
-  const { manifest: open, secrets } = createConsortium({
+  const { manifest: shared, secrets } = createConsortium({
     name: 'x',
     ids: [...'abcd'],
     faults: 1,
@@ -53,26 +81,34 @@ export async function taggedWorlds(changes = {}) {
     random: new Random(1),
     parameters: { statistics: 'none' },
   });
-  const pen = (bank) => (digest) => suite.identity.sign(secrets[bank].identity, digest);
-  const plain = (k, v = 1) => Dataset.fromObjects(schema, [{ k, v }]).entries[0];
+  const signerOf = (bank: number) => (digest: Uint8Array) =>
+    suite.identity.sign(secrets[bank]!.identity, digest);
+  const plain = (k: number, v = 1) => Dataset.fromObjects(schema, [{ k, v }]).entries[0]!;
 
-  /** @param rows by key the values of the four, `-` for none */
-  const datasetsOf = (rows) =>
+  const datasetsOf = (rows: Rows) =>
     secrets.map((_, bank) =>
       Dataset.fromObjects(
         schema,
-        rows.flatMap((row, k) => (row[bank] === '-' ? [] : [{ k, v: row[bank] }])),
+        rows.flatMap((row, k) => (row[bank] === '-' ? [] : [{ k, v: row[bank]! }])),
       ),
     );
 
-  /** One epoch to its seal. `carry` gives what arrives of a message, or null. Timers run out when nothing else moves. */
-  function epoch(manifest, datasets, { overrideSets, carry = (message) => message } = {}) {
+  /** Runs one epoch to its seal. A timer fires only when no message is left. */
+  function epoch(
+    manifest: Manifest,
+    datasets: readonly Dataset[],
+    { overrideSets, carry = (message) => message }: EpochOptions = {},
+  ): EpochRun {
     const banks = secrets.map((own, index) => new Bank({ manifest, index, secrets: own, suite }));
-    const queue = datasets.map((dataset, bank) => [bank, { type: 'start', dataset, overrideSets }]);
-    const [seen, timers] = [{ manifest, datasets, sealed: [], requests: [], wire: [] }, new Map()];
+    const queue = datasets.map((dataset, bank): [number, Input] => [
+      bank,
+      { type: 'start', dataset, overrideSets },
+    ]);
+    const seen: EpochRun = { manifest, datasets, sealed: [], requests: [], wire: [] };
+    const timers = new Map<string, { from: number; id: string; at: number }>();
     let now = 0;
-    const step = (from, input) => {
-      const effects = banks[from].step(input);
+    const step = (from: number, input: Input) => {
+      const effects = banks[from]!.step(input);
       for (const { id, after } of effects.timers)
         timers.set(`${from} ${id}`, { from, id, at: now + (after ?? Infinity) });
       for (const { to, bytes } of effects.send) {
@@ -80,51 +116,54 @@ export async function taggedWorlds(changes = {}) {
         const message = carry(decode(codec, bytes), from, to);
         if (message) queue.push([to, { type: 'message', from, bytes: encode(codec, message) }]);
       }
-      seen.sealed[from] ??= effects.output.find(({ type }) => type === 'sealed');
-      for (const { request } of effects.output.filter(({ type }) => type === 'reconcile')) {
+      seen.sealed[from] ??= effects.output.find((each) => each.type === 'sealed');
+      for (const { request } of effects.output.filter((each) => each.type === 'reconcile')) {
         seen.requests[from] = request;
         queue.push([from, { type: 'reconciled', epoch: 0, outcome: reconcileOutcome(request) }]);
       }
     };
     for (;;) {
-      while (queue.length > 0) step(...queue.shift());
+      while (queue.length > 0) step(...queue.shift()!);
       const [due] = [...timers.values()].filter(({ at }) => at < 60_000).sort((a, b) => a.at - b.at);
       if (!due || seen.sealed.every(Boolean)) return seen;
-      [now, due.at] = [due.at, Infinity];
+      now = due.at;
+      due.at = Infinity;
       step(due.from, { type: 'timer', id: due.id });
     }
   }
 
-  /** The consortium under the sharing key + 2x + 3x². */
-  function under(key, parameters = {}) {
+  /** Returns the consortium under an OPRF key, which is shared by the polynomial key + 2x + 3x². */
+  function under(key: bigint, parameters: Partial<Manifest['parameters']> = {}) {
     const commitments = [key, 2n, 3n].map((each) => ristretto255.Point.BASE.multiply(each).toBytes());
     const body = {
-      ...open.body,
-      parameters: { ...open.body.parameters, ...parameters },
+      ...shared.body,
+      parameters: { ...shared.body.parameters, ...parameters },
       oprf: { version: 1, budget: 9, allowance: 0, period: 86_400, commitments },
     };
     const manifest = Manifest.assemble(
       body,
-      secrets.map((_, bank) => pen(bank)(manifestDigest(body))),
+      secrets.map((_, bank) => signerOf(bank)(manifestDigest(body))),
       suite,
     );
-    const witness = (digest) => witnessOf(group, key, digest);
+    const elementOf = (digest: Uint8Array) => witnessOf(group, key, digest);
 
-    /** @param instead pairs of a digest and the witness that this bank has for it */
-    function tagged(book, instead = []) {
-      const cache = new OprfElementCache(commitments[0]);
-      for (const digest of book.entries.flatMap((entry) => [entry.keyDigest, entry.digest])) {
-        const [, has] = instead.find(([other]) => equalBytes(other, digest)) ?? [digest, witness(digest)];
-        cache.add(digest, has);
+    function withOutputs(dataset: Dataset, instead: FalseElements = []) {
+      const cache = new OprfElementCache(commitments[0]!);
+      for (const digest of dataset.entries.flatMap((entry) => [entry.keyDigest, entry.digest])) {
+        const [, element] = instead.find(([other]) => equalBytes(other, digest)) ?? [
+          digest,
+          elementOf(digest),
+        ];
+        cache.add(digest, element);
       }
-      return cache.withOprfOutputs(book);
+      return cache.withOprfOutputs(dataset);
     }
 
-    function transcript(digest) {
-      const party = (bank) => ({
+    function transcript(digest: Uint8Array) {
+      const party = (bank: number) => ({
         manifest,
         bank,
-        secrets: secrets[bank],
+        secrets: secrets[bank]!,
         identity: suite.identity,
         now: 0,
       });
@@ -137,38 +176,51 @@ export async function taggedWorlds(changes = {}) {
           }),
       );
       const client = new OprfClient(party(0));
-      const queue = [];
-      const note = (who, effects) => queue.push(...effects.map((effect) => [who, effect]));
-      note(client, client.requestTranscript(digest));
-      for (const [who, { type, id, job, to, bytes }] of queue) {
-        const other = who === client ? servers[to] : client;
-        if (type === 'job') note(who, who.finish(id, runOprfJob(group, job)));
-        if (type === 'send') note(other, other.receive(Math.max(0, servers.indexOf(who)), bytes));
+      const queue: [OprfClient | OprfServer, OprfEffect][] = [];
+      const enqueue = (actor: OprfClient | OprfServer, effects: readonly OprfEffect[]) => {
+        for (const effect of effects) queue.push([actor, effect]);
+      };
+      enqueue(client, client.requestTranscript(digest));
+      for (const [actor, effect] of queue) {
+        if (effect.type === 'job') enqueue(actor, actor.finish(effect.id, runOprfJob(group, effect.job)));
+        if (effect.type !== 'send') continue;
+        const other = actor === client ? servers[effect.to]! : client;
+        enqueue(other, other.receive(actor instanceof OprfServer ? servers.indexOf(actor) : 0, effect.bytes));
       }
-      return queue.find(([, { type }]) => type === 'transcript')[1].transcript;
+      return queue.map(([, effect]) => effect).find((effect) => effect.type === 'transcript')!.transcript;
     }
 
-    const run = (rows, { instead = {}, ...options } = {}) =>
+    const run = (
+      rows: Rows,
+      {
+        instead = {},
+        ...options
+      }: EpochOptions & { readonly instead?: Readonly<Record<number, FalseElements>> } = {},
+    ) =>
       epoch(
         manifest,
-        datasetsOf(rows).map((book, bank) => tagged(book, instead[bank])),
+        datasetsOf(rows).map((dataset, bank) => withOutputs(dataset, instead[bank])),
         options,
       );
-    return { manifest, witness, tagged, transcript, run };
+    return { manifest, elementOf, withOutputs, transcript, run };
   }
 
-  /** What the ledger of a bank has of an epoch. */
-  function filed({ manifest, sealed }, bank, use) {
+  /** Writes a bank's ledger files of an epoch into a temporary folder, and passes them to `use`. */
+  function withLedger<T>(
+    { manifest, sealed }: EpochRun,
+    bank: number,
+    use: (epochs: Map<number, StoredEpoch>) => T,
+  ): T {
     const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
     try {
-      for (const [name, text] of ledgerFiles(manifest, 'abcd'[bank], sealed[bank]))
+      for (const [name, text] of ledgerFiles(manifest, 'abcd'[bank]!, sealed[bank]!))
         writeFileSync(join(folder, name), text);
       return use(
-        new Map([[0, { folder, manifest, seal: sealed[bank].seal, disclosurePenalties: [0, 0, 0, 0] }]]),
+        new Map([[0, { folder, manifest, seal: sealed[bank]!.seal, disclosurePenalties: [0, 0, 0, 0] }]]),
       );
     } finally {
       rmSync(folder, { recursive: true });
     }
   }
-  return { filed, suite, schema, open, secrets, pen, plain, datasetsOf, epoch, under };
+  return { withLedger, suite, schema, shared, secrets, signerOf, plain, datasetsOf, epoch, under };
 }

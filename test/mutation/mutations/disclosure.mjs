@@ -163,7 +163,7 @@ export const disclosure = [
       {
         file: 'protocol/config/chain.ts',
         find: 'decayed(penalty) + (unopened.get(bank) ?? 0)',
-        replace: 'decayed(disclosurePenalties) + 0 * (unopened.get(bank) ?? 0)',
+        replace: 'decayed(penalty) + 0 * (unopened.get(bank) ?? 0)',
       },
     ],
   }),

@@ -11,7 +11,7 @@ export const drafts = [
       {
         file: 'data/conflict/key-class.ts',
         find: 'return Math.max(Math.ceil((voters + faults + 1) / 2), faults + 1);',
-        replace: '  return Math.max(Math.ceil((voterCount + faults + 1) / 2) - 1, faults + 1);',
+        replace: '  return Math.max(Math.ceil((voters + faults + 1) / 2) - 1, faults + 1);',
       },
     ],
     rings: /^result:/,

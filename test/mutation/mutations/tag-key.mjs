@@ -259,7 +259,7 @@ export const tagKey = [
     attack: 'a second plan',
     file: 'node/setup/share-folder.ts',
     find: 'writeOnce(this.#dealt,',
-    replace: 'void (this.#dealt,',
+    replace: 'Array.of(this.#dealt,',
   },
   {
     name: 'key-one-time-from-vault',

@@ -41,7 +41,9 @@ export const views = [
     does: 'gives up after 3Δ although the Open came',
     breaks: 'termination: an honest leader has no time to wait for a silent bank',
     settings: { liars: ['silent'] },
-    edits: [{ file: 'protocol/proposal/view.ts', find: '    consensus.onLeaderAlive();\n', replace: '' }],
+    edits: [
+      { file: 'protocol/proposal/view.ts', find: 'this.parts.consensus.onLeaderAlive();\n', replace: '' },
+    ],
     rings: /^termination: .*views/,
   }),
   epochs({

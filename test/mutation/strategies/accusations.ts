@@ -1,22 +1,23 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
+import type { Evidence } from '../../../src/protocol/evidence/evidence.js';
+import type { SignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
 import { commitmentIn } from '../../../src/protocol/proposal/decoded-draft.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import { newViewStatement } from '../../../src/protocol/proposal/new-view.js';
 import { resultStatement } from '../../../src/protocol/seal/seal.js';
 import { compareSlots } from '../../../src/protocol/signing/slot.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
 import { sketchRequestStatement, sketchStatement } from '../../../src/protocol/wire/statements.js';
-import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { honestBanks } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft, trackDrafts } from '../../../src/sim/adversaries/toolkit/drafts.js';
 
 /** Strategies that accuse honest banks. */
-export function slandering() {
-  const honestOf = ({ manifest, accomplices }) =>
-    [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-
+export function accusationStrategies() {
   /** Accuses, once, whom `proofOf` makes a proof against, before everybody else. */
-  const accuser = (name, proofOf) =>
+  const accuser = (name: string, proofOf: (context: AttackContext) => Evidence | null) =>
     defineAdversary({
       name,
       attack: (outgoing, context) => {
@@ -25,26 +26,26 @@ export function slandering() {
         if (!evidence) return outgoing;
         memory.set('accused', true);
         const bytes = encode({ type: 'evidence', evidence });
-        const jury = honestOf(context).filter((bank) => bank !== evidence.accused);
-        return [...outgoing, ...jury.map((to) => ({ to, bytes }))];
+        const receivers = honestBanks(context).filter((bank) => bank !== evidence.accused);
+        return [...outgoing, ...receivers.map((to) => ({ to, bytes }))];
       },
     });
 
   const slander = accuser('slander', (context) => {
     const { bank, manifest, random, input } = context;
     if (input.type !== 'message') return null;
-    const accused = random.pick(honestOf(context));
-    const testimony = () => {
+    const accused = random.pick(honestBanks(context));
+    const signed = () => {
       const ballot = {
         phase: 'prepare',
         epoch: bank.chain.epoch,
         slot: { view: 0, index: 0 },
         value: random.bytes(32),
         electorate: null,
-      };
+      } as const;
       return { statement: ballotStatement(ballot, manifest.size), signature: random.bytes(96) };
     };
-    return { kind: 'equivocation', accused, first: testimony(), second: testimony() };
+    return { kind: 'equivocation', accused, first: signed(), second: signed() };
   });
 
   /** What an honest bank deals, beside a Commitment that it never made. */
@@ -76,12 +77,12 @@ export function slandering() {
   const slanderByProof = accuser('slander-by-proof', ({ received, input, accomplices }) => {
     if (received?.type !== 'new-view' || input.type !== 'message' || accomplices.includes(input.from))
       return null;
-    const testimony = { statement: newViewStatement(received), signature: received.signature };
-    return { kind: 'bad-proof', accused: input.from, newView: testimony };
+    const signed = { statement: newViewStatement(received), signature: received.signature };
+    return { kind: 'bad-proof', accused: input.from, newView: signed };
   });
 
   /** What honest banks signed that may be shown with its place: proposals, and requests for symbols. */
-  const signedIn = (received) => {
+  const signedIn = (received: Message | null, size: number): SignedStatement | null => {
     if (received?.type === 'draft') {
       const { header } = received.draft;
       const statement = proposalStatement(header.epoch, header.slot, draftDigest(header));
@@ -93,32 +94,38 @@ export function slandering() {
       return { statement: resultStatement(received.epoch, received), signature: received.signature };
     if (received?.type === 'sketch-request')
       return { statement: sketchRequestStatement(received), signature: received.signature };
-    return received?.type === 'vote' ? { vote: received } : null;
+    return received?.type === 'vote'
+      ? { statement: ballotStatement(received, size), signature: received.signature }
+      : null;
   };
 
   /** Accuses with two statements of one honest bank, as `pairs` makes them of what it signed. */
-  const slanderByPairs = (name, pairs) =>
+  const slanderByPairs = (
+    name: string,
+    pairs: (
+      latest: SignedStatement,
+      earlier: SignedStatement | undefined,
+      context: AttackContext,
+    ) => [SignedStatement, SignedStatement] | null,
+  ) =>
     accuser(name, (context) => {
       const { received, input, memory, accomplices, manifest } = context;
       if (input.type !== 'message' || accomplices.includes(input.from)) return null;
-      const told = signedIn(received);
-      const testimony = told?.vote
-        ? { statement: ballotStatement(told.vote, manifest.size), signature: told.vote.signature }
-        : told;
-      if (!testimony) return null;
-      const name = `${input.from}/${testimony.statement.type}`;
-      const earlier = memory.get(name);
-      memory.set(name, testimony);
-      const pair = pairs(testimony, earlier, context);
+      const signed = signedIn(received, manifest.size);
+      if (!signed) return null;
+      const name = `${input.from}/${signed.statement.type}`;
+      const earlier = memory.get(name) as SignedStatement | undefined;
+      memory.set(name, signed);
+      const pair = pairs(signed, earlier, context);
       return pair && { kind: 'equivocation', accused: input.from, first: pair[0], second: pair[1] };
     });
 
-  const slanderings = {
+  const byPairs = {
     /** Two places in which it said two things. */
     'slander-by-places': slanderByPairs('slander-by-places', (one, other) => {
       if (!other || one.statement.type === 'symbols') return null;
       const [{ slot, epoch }, past] = [one.statement, other.statement];
-      const elsewhere = epoch !== past.epoch || (slot && compareSlots(slot, past.slot) !== 0);
+      const elsewhere = epoch !== past.epoch || (slot && compareSlots(slot, past.slot!) !== 0);
       return elsewhere ? [one, other] : null;
     }),
     /** Two requests, of which it may sign as many as it likes. */
@@ -138,7 +145,7 @@ export function slandering() {
   };
 
   return {
-    ...slanderings,
+    ...byPairs,
     slander,
     'slander-by-slices': slanderBySlices,
     'slander-by-proof': slanderByProof,

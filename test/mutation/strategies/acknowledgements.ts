@@ -1,22 +1,21 @@
-import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { honestBanks, remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 
 /** Strategies that bend what banks say of slices under a draft that takes one of them in. */
-export function acknowledging() {
-  const honestOf = ({ manifest, accomplices }) =>
-    [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-
+export function acknowledgementStrategies() {
   /** Two honest banks, the same for all of the epoch: one to leave out, and another. */
-  const victimsOf = (context) => {
-    const { memory, random } = context;
-    const victims = memory.get('victims') ?? random.shuffle(honestOf(context)).slice(0, 2);
-    memory.set('victims', victims);
-    return victims;
-  };
+  const victimsOf = (context: AttackContext) =>
+    remember(
+      context,
+      'victims',
+      () => context.random.shuffle(honestBanks(context)).slice(0, 2) as [number, number],
+    );
 
   /** As leader leaves the first victim out until it is made to take it in, and does not hear these others of its messages. */
   const acceptsAllBut =
-    (types, ofOther = []) =>
-    (context) => {
+    (types: readonly Message['type'][], ofOther: readonly Message['type'][] = []) =>
+    (context: AttackContext) => {
       const { input, received } = context;
       const [left, other] = victimsOf(context);
       if (input.type !== 'message' || !received) return true;

@@ -1,15 +1,18 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ballotStatement, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
-import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
+import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { honestBanks } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 
 /** Strategies that show proofs of what was never decided, or of something that was decided elsewhere. */
-export function forging() {
-  const honestOf = ({ manifest, accomplices }) =>
-    [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-  const show = (context, to, message) => ({ to, bytes: context.encode(message) });
+export function certificateStrategies() {
+  const show = (context: AttackContext, to: number, message: Message) => ({
+    to,
+    bytes: context.encode(message),
+  });
 
   /** Once in an epoch, as soon as it hears anything: what `forge` makes, to one honest bank. */
-  const oncePerEpoch = (name, forge) =>
+  const oncePerEpoch = (name: string, forge: (context: AttackContext) => Message | null) =>
     defineAdversary({
       name,
       attack: (outgoing, context) => {
@@ -18,22 +21,22 @@ export function forging() {
         const message = forge(context);
         if (!message) return outgoing;
         context.memory.set(place, true);
-        return [...outgoing, show(context, context.random.pick(honestOf(context)), message)];
+        return [...outgoing, show(context, context.random.pick(honestBanks(context)), message)];
       },
     });
 
   /** A decision that this bank alone has signed. */
-  const ownDecision = ({ bank, index, manifest, random, sign }) => {
+  const ownDecision = ({ bank, index, manifest, random, sign }: AttackContext): Message => {
     const ballot = {
       phase: 'commit',
       epoch: bank.chain.epoch,
       slot: { view: 0, index: 0 },
       value: random.bytes(32),
       electorate: null,
-    };
+    } as const;
     const signature = sign(ballotStatement(ballot, manifest.size));
-    const { electorate, ...said } = ballot;
-    return { type: 'certificate', certificate: { ...said, attested: false, signers: [index], signature } };
+    const { electorate, ...signed } = ballot;
+    return { type: 'certificate', certificate: { ...signed, attested: false, signers: [index], signature } };
   };
   const minority = oncePerEpoch('minority', ownDecision);
 
@@ -44,20 +47,21 @@ export function forging() {
       if (context.memory.has('padded') || context.input.type !== 'message') return outgoing;
       context.memory.set('padded', true);
       const { size, quorum } = context.manifest;
-      const forged = show(context, context.random.pick(honestOf(context)), ownDecision(context));
+      const forged = show(context, context.random.pick(honestBanks(context)), ownDecision(context));
       // One byte, as there are fewer than eight banks, before the signature, with which the message ends.
-      for (let bit = size; bit < size + quorum - 1; bit++) forged.bytes[forged.bytes.length - 97] |= 1 << bit;
+      for (let bit = size; bit < size + quorum - 1; bit++)
+        forged.bytes[forged.bytes.length - 97]! |= 1 << bit;
       return [...outgoing, forged];
     },
   });
 
-  const commitIn = (received) =>
+  const commitIn = (received: Message | null) =>
     (received?.type === 'certificate' || received?.type === 'release') &&
     received.certificate.phase === 'commit'
       ? received.certificate
       : null;
 
-  let earlier = null;
+  let earlier: MessageOf<'certificate'>['certificate'] | null = null;
   const relabelling = oncePerEpoch('relabelling', ({ bank, received }) => {
     const { epoch } = bank.chain;
     earlier = commitIn(received) ?? earlier;
@@ -66,7 +70,7 @@ export function forging() {
   });
 
   /** The last commit certificate of each consortium, by its id. */
-  const known = new Map();
+  const known = new Map<string, MessageOf<'certificate'>['certificate']>();
   const importing = oncePerEpoch('importing', ({ manifest, received }) => {
     const id = toHex(manifest.consortiumId);
     const certificate = commitIn(received);
@@ -88,7 +92,7 @@ export function forging() {
       const signature = sign(timeoutStatement(epoch, view, null));
       const proof = { epoch, view, signers: [index], highSlots: [null], certificate: null, signature };
       const justification = random.chance(0.5) ? proof : null;
-      const timeout = {
+      const timeout: Message = {
         type: 'timeout',
         epoch,
         view,
@@ -97,7 +101,7 @@ export function forging() {
         justification,
         signature,
       };
-      return [...outgoing, ...honestOf(context).map((to) => show(context, to, timeout))];
+      return [...outgoing, ...honestBanks(context).map((to) => show(context, to, timeout))];
     },
   });
 

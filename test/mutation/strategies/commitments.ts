@@ -3,7 +3,7 @@ import { commitmentStatement } from '../../../src/protocol/proposal/commitment.j
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
 /** Strategies that commit to more than one thing. */
-export function committing() {
+export function commitmentStrategies() {
   /**
    * As leader drafts without one honest bank, to which the others then show its Commitment, and lets the view run out; commits to
    * something else in the next one.
@@ -12,7 +12,7 @@ export function committing() {
     name: 'recommitting',
     accepts: ({ received, input, manifest, accomplices }) => {
       const victim = [...manifest.banks.keys()].find((bank) => !accomplices.includes(bank));
-      if (received?.type === 'commitment') return input.from !== victim;
+      if (received?.type === 'commitment') return input.type !== 'message' || input.from !== victim;
       return received?.type !== 'refusal' && received?.type !== 'inclusion-request';
     },
     attack: (outgoing, { decode, encode, random, sign }) =>

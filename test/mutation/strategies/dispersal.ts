@@ -1,18 +1,19 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { dealFrom, replaceDealing } from '../../../src/sim/adversaries/toolkit/dealing.js';
 import { ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
 
 /** Strategies of dealers that hold what they deal together with as few as possible, and then keep it. */
-export function dealing() {
-  const hoarder = (name, fewer) =>
+export function dispersalStrategies() {
+  const hoarder = (name: string, fewer: number) =>
     defineAdversary({
       name,
       attack: (outgoing, { decode, manifest, accomplices, memory, random }) => {
         const others = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
         const count = manifest.quorum - accomplices.length - fewer;
-        const chosen = memory.get('chosen') ?? new Set(random.shuffle(others).slice(0, count));
-        memory.set('chosen', chosen);
+        const chosen = remember({ memory }, 'chosen', () => new Set(random.shuffle(others).slice(0, count)));
         return outgoing.filter(({ to, bytes }) => {
           const { type } = decode(bytes);
           return type === 'slices' ? accomplices.includes(to) || chosen.has(to) : type !== 'release';
@@ -25,17 +26,16 @@ export function dealing() {
     attack: (outgoing, { decode, encode, memory, index }) =>
       outgoing.map((send) => {
         const message = decode(send.bytes);
-        if (message.type === 'slices') {
-          const parts = memory.get('parts') ?? new Map();
-          memory.set('parts', parts.set(toHex(message.dispersal.signature), message.dispersal));
-        }
+        const sent = remember({ memory }, 'parts', () => new Map<string, MessageOf<'slices'>['dispersal']>());
+        if (message.type === 'slices') sent.set(toHex(message.dispersal.signature), message.dispersal);
         if (message.type !== 'draft-copy') return send;
-        const dealings = message.dispersals.map((each) => {
-          const parts = [...(memory.get('parts') ?? new Map()).values()];
-          const other = parts.find(({ signature }) => toHex(signature) !== toHex(each.part.signature));
+        const dispersals = message.dispersals.map((each) => {
+          const other = [...sent.values()].find(
+            ({ signature }) => toHex(signature) !== toHex(each.part.signature),
+          );
           return each.dealer === index && other ? { ...each, part: other } : each;
         });
-        return { ...send, bytes: encode({ ...message, dispersals: dealings }) };
+        return { ...send, bytes: encode({ ...message, dispersals }) };
       }),
   });
   /** Signs a share of its statistics that is as long as any list of numbers that can be read. */
@@ -45,7 +45,7 @@ export function dealing() {
       const { header, fragments } = dealFrom(ownData(context), read, context);
       return (receiver) => ({
         header,
-        avidFragment: { ...fragments[receiver], share: new Array(4097).fill(1n) },
+        avidFragment: { ...fragments[receiver]!, share: new Array(4097).fill(1n) },
       });
     }),
   });

@@ -5,15 +5,16 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { otherBanks } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft, ownData, trackDrafts } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { misstateField } from '../../../src/sim/datasets/falsify.js';
 
 /** Strategies after the decision: of who serves records, asks for them, or collects results. */
-export function serving() {
-  const falsified = (dataset, bytes, random) => {
+export function finalizationStrategies() {
+  const falsified = (dataset: Dataset, bytes: Uint8Array, random: Random) => {
     const entry = entryOf(dataset.schema, bytes);
     const values = misstateField(dataset.schema, entry.values, random);
-    return Dataset.fromRecords(dataset.schema, [values]).entries[0].bytes;
+    return Dataset.fromRecords(dataset.schema, [values]).entries[0]!.bytes;
   };
 
   /** Serves other records than it is asked for, under the same names. */
@@ -39,7 +40,7 @@ export function serving() {
       memory.set('flooded', true);
       const records = Array(4096).fill({ id: new Uint8Array(8), record: new Uint8Array(1) });
       const bytes = encode({ type: 'records', epoch: bank.chain.epoch, records });
-      return [...Array(20).fill({ to: outgoing[0].to, bytes }), ...outgoing];
+      return [...Array(20).fill({ to: outgoing[0]!.to, bytes }), ...outgoing];
     },
   });
 
@@ -52,9 +53,9 @@ export function serving() {
       return outgoing.map((send) => {
         const message = decode(send.bytes);
         if (message.type !== 'common-sketch' || received?.type !== 'common-sketch-request') return send;
-        const read = decodeDraft(context, [...drafts.values()].at(-1));
+        const read = decodeDraft(context, [...drafts.values()].at(-1)!)!;
         const { key, ids } = ownData(context).keyed(read.newView.sketchKey);
-        const kept = dataset.entries.filter((_, i) => !read.rows.has(ids[i])).slice(1);
+        const kept = dataset.entries.filter((_, i) => !read.rows.has(ids[i]!)).slice(1);
         const sketch = new Sketch(SketchItems.fromRecords(key, kept));
         const symbols = sketch.symbols(received.from, received.count);
         return { ...send, bytes: encode({ ...message, listed: false, symbols }) };
@@ -66,20 +67,20 @@ export function serving() {
   const greedy = defineAdversary({
     name: 'greedy',
     attack: (outgoing, context) => {
-      const { manifest, index, bank, received, encode, sign, memory } = context;
+      const { manifest, bank, received, encode, sign, memory } = context;
       const drafts = trackDrafts(outgoing, context);
       const decided =
         received?.type === 'certificate' || received?.type === 'release' ? received.certificate : null;
       const draft = [...drafts.values()].at(-1);
       if (decided?.phase !== 'commit' || !draft || memory.has('asked')) return outgoing;
       memory.set('asked', true);
-      const read = decodeDraft(context, draft);
+      const read = decodeDraft(context, draft)!;
       const { ids } = ownData(context).keyed(read.newView.sketchKey);
-      const fetch = { epoch: bank.chain.epoch, value: decided.value, ids: ids.map(fromHex) };
+      const fetch = { epoch: bank.chain.epoch, value: decided.value, ids: ids.map((id) => fromHex(id)) };
       const bytes = encode({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) });
       // The commit certificate comes to others a moment later than to this bank.
       const after = manifest.parameters.delta;
-      const others = [...manifest.banks.keys()].filter((to) => to !== index);
+      const others = otherBanks(context);
       return [...outgoing, ...others.map((to) => ({ to, bytes, after }))];
     },
   });

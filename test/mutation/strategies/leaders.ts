@@ -2,28 +2,37 @@ import { decode as decodeWith } from '../../../src/crypto/encoding/encoding.js';
 import { buildConflictTable, conflictTableCodec } from '../../../src/data/conflict/conflict.js';
 import { AttestationTally } from '../../../src/protocol/proposal/attestations.js';
 import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
+import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { hashSymbols } from '../../../src/protocol/wire/statements.js';
-import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import {
+  type AdversarialSend,
+  type AttackContext,
+  defineAdversary,
+} from '../../../src/sim/adversaries/adversary.js';
+import { honestBanks, otherBanks, remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import {
   falsifyDraft,
   holdingsOf,
   signDraft,
   withTable,
 } from '../../../src/sim/adversaries/toolkit/drafts.js';
-import { blindAttestation, countForgedVote } from '../../../src/sim/adversaries/toolkit/forged-leader.js';
+import {
+  blindAttestation,
+  countForgedVote,
+  type ForgedBallot,
+} from '../../../src/sim/adversaries/toolkit/forged-leader.js';
+
+type SignedSketch = MessageOf<'commitment'>['sketch'];
 
 /** Strategies of leaders that bend the rules of thin drafts. */
-export function leading() {
-  const victimOf = ({ memory, random, manifest, accomplices }) => {
-    const honest = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-    const victim = memory.get('victim') ?? random.pick(honest);
-    memory.set('victim', victim);
-    return victim;
-  };
+export function leaderStrategies() {
+  const victimOf = (context: AttackContext) =>
+    remember(context, 'victim', () => context.random.pick(honestBanks(context)));
 
-  const dropsAllOf = (types, context) =>
+  const dropsAllOf = (types: readonly Message['type'][], context: AttackContext) =>
     context.input.type === 'message' &&
-    types.includes(context.received?.type) &&
+    context.received !== null &&
+    types.includes(context.received.type) &&
     context.input.from === victimOf(context);
 
   /** Leaves a bank out until it is made to take it in; then hears neither its slices nor what it acknowledges. */
@@ -42,39 +51,44 @@ export function leading() {
    * As leader sends what `forge` makes of its first draft of a view, and counts the votes on that: its core would take none
    * of them, having proposed something else.
    */
-  const forgingLeader = (name, forge, accepts = () => true, vouches = false) =>
+  const forgingLeader = (
+    name: string,
+    forge: (message: MessageOf<'draft'>, context: AttackContext) => MessageOf<'draft'> | null,
+    accepts: (context: AttackContext) => boolean = () => true,
+    vouches = false,
+  ) =>
     defineAdversary({
       name,
       accepts,
       attack: (outgoing, context) => {
         const { memory, received, input, index, manifest, suite, decode, encode } = context;
         const messages = outgoing.map((send) => ({ send, message: decode(send.bytes) }));
-        const drafted = messages.find(({ message }) => message.type === 'draft')?.message;
-        let forged = memory.get('forged');
-        const sketches = memory.get('sketches') ?? new Map();
-        memory.set('sketches', sketches);
-        if (received?.type === 'commitment') sketches.set(input.from, received.sketch);
-        const said = [];
-        const lie =
+        const drafted = messages.map(({ message }) => message).find((message) => message.type === 'draft');
+        let forged = memory.get('forged') as ForgedBallot | undefined;
+        const sketches = remember(context, 'sketches', () => new Map<number, SignedSketch>());
+        if (received?.type === 'commitment' && input.type === 'message')
+          sketches.set(input.from, received.sketch);
+        const added: Message[] = [];
+        const forgery =
           drafted && forged?.view !== drafted.draft.header.slot.view ? forge(drafted, context) : null;
-        if (lie) {
-          const { header } = lie.draft;
+        if (forgery) {
+          const { header } = forgery.draft;
           const tally = new AttestationTally(manifest, suite, header);
           tally.add(index, blindAttestation({ header }, context));
           forged = { view: header.slot.view, header, tally };
           memory.set('forged', forged);
-          said.push(lie);
+          added.push(forgery);
         }
         if (!forged) return outgoing;
         if (received?.type === 'vote' && input.type === 'message' && received.slot.view === forged.view) {
-          const silentInput = vouches ? (bank) => signedFor(bank, sketches.get(bank)) : null;
-          const answer = countForgedVote(forged, input.from, received, context, silentInput);
-          if (answer) said.push(answer);
+          const nonAttester = vouches ? (bank: number) => signedFor(bank, sketches.get(bank)!) : null;
+          const answer = countForgedVote(forged, input.from, received, context, nonAttester);
+          if (answer) added.push(answer);
         }
-        const others = [...manifest.banks.keys()].filter((bank) => bank !== index);
+        const others = otherBanks(context);
         return [
           ...messages.flatMap(({ send, message }) => withoutCore(send, message, forged.view, encode)),
-          ...said.flatMap((message) => others.map((to) => ({ to, bytes: encode(message) }))),
+          ...added.flatMap((message) => others.map((to) => ({ to, bytes: encode(message) }))),
         ];
       },
     });
@@ -97,7 +111,7 @@ export function leading() {
       const { received } = context;
       if (received?.type === 'refusal' && received.acknowledgements.length > 0) return false;
       const isAttestation = received?.type === 'vote' && received.electorate !== null;
-      return !dropsAllOf(['slices', 'acknowledgement', ...(isAttestation ? ['vote'] : [])], context);
+      return !dropsAllOf(['slices', 'acknowledgement', ...(isAttestation ? ['vote' as const] : [])], context);
     },
     attack: (outgoing) => outgoing,
   });
@@ -135,33 +149,35 @@ export function leading() {
 }
 
 /** What a bank signed for with its sketch; of what a table hides of it, nothing that is true. */
-function signedFor(bank, { records, symbols, signature }) {
-  return { bank, records, symbols: hashSymbols(symbols), signature, versions: new Uint8Array(0) };
+function signedFor(bank: number, { records, symbols, signature }: SignedSketch) {
+  return { bank, records: records!, symbols: hashSymbols(symbols), signature, versions: new Uint8Array(0) };
 }
 
 /** What a core sends, without what it says of the draft that it believes it proposed. */
-function withoutCore(send, message, view, encode) {
-  const slot = message.draft?.header?.slot ?? message.certificate?.slot ?? message.slot;
-  const isOfLeader = ['draft', 'certificate', 'proposal', 'proposal-notice', 'slices'].includes(message.type);
-  if (isOfLeader && slot?.view === view) return [];
+function withoutCore(send: AdversarialSend, message: Message, view: number, encode: AttackContext['encode']) {
+  if (message.type === 'draft' && message.draft.header.slot.view === view) return [];
+  if (message.type === 'certificate' && message.certificate.slot.view === view) return [];
+  const isOfLeader =
+    message.type === 'proposal' || message.type === 'proposal-notice' || message.type === 'slices';
+  if (isOfLeader && message.slot.view === view) return [];
   if (message.type === 'forward' && message.newView.view === view) return [];
   if (message.type !== 'timeout') return [send];
   return [{ ...send, bytes: encode({ ...message, proposal: null }) }];
 }
 
 /** The draft with the class of a bank that it takes in turned round in one row. */
-function misquoted(message, context) {
+function misquoted(message: MessageOf<'draft'>, context: AttackContext) {
   const { draft, inclusionRequests } = message;
   const { manifest, random } = context;
   const { inputs, includedByRequest } = draft.header;
   const rule = classRule(manifest);
   const codec = conflictTableCodec(inputs.length, rule, Number.MAX_SAFE_INTEGER);
   const { rows } = decodeWith(codec, draft.table);
-  const place = inputs.indexOf(includedByRequest[0]);
-  const holdings = rows.map((row) => [row.id, holdingsOf(row, random)]);
+  const place = inputs.indexOf(includedByRequest[0]!);
+  const holdings = rows.map((row) => [row.id, holdingsOf(row, random)] as const);
   const [, held] = random.pick(holdings);
-  held[place] = held[place] === null ? held.find((digest) => digest !== null) : null;
+  held[place] = held[place] === null ? held.find((digest) => digest !== null)! : null;
   const table = buildConflictTable(inputs.length, holdings, rule);
-  const lie = withTable(draft, table, rule);
-  return { ...signDraft(lie, context), inclusionRequests };
+  const forgery = withTable(draft, table, rule);
+  return { ...signDraft(forgery, context), inclusionRequests };
 }

@@ -1,9 +1,10 @@
 import { leaderOf } from '../../../src/protocol/config/chain.js';
 import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
-import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { type AdversarialSend, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 
 /** Strategies around the end of a view. */
-export function timingOut() {
+export function timeoutStrategies() {
   /**
    * As leader of view 0 shows what was prepared to one bank alone, and hands the next leader its own timeout, which reports
    * nothing, before that bank can hand it one which does: the two then hold different proofs that the view is over.
@@ -18,21 +19,20 @@ export function timingOut() {
       const honest = [...manifest.banks.keys()].filter(
         (each) => !accomplices.includes(each) && each !== next,
       );
-      const told = memory.get('told') ?? random.pick(honest);
-      memory.set('told', told);
-      const said = [];
+      const chosen = remember(context, 'chosen', () => random.pick(honest));
+      const added: AdversarialSend[] = [];
       if (!memory.has('gave up')) {
         memory.set('gave up', true);
         const signature = sign(timeoutStatement(epoch, 0, null));
-        const timeout = { type: 'timeout', epoch, view: 0, certificate: null, proposal: null };
-        said.push({ to: next, bytes: encode({ ...timeout, justification: null, signature }) });
+        const timeout = { type: 'timeout', epoch, view: 0, certificate: null, proposal: null } as const;
+        added.push({ to: next, bytes: encode({ ...timeout, justification: null, signature }) });
       }
       const kept = outgoing.filter(({ to, bytes }) => {
         const message = decode(bytes);
         if (message.type === 'timeout' || message.type === 'vote') return false;
-        return message.type !== 'certificate' || (message.certificate.phase === 'prepare' && to === told);
+        return message.type !== 'certificate' || (message.certificate.phase === 'prepare' && to === chosen);
       });
-      return [...kept, ...said];
+      return [...kept, ...added];
     },
   });
   return { 'late-certificate': lateCertificate };

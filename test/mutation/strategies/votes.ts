@@ -2,7 +2,7 @@ import { ballotStatement } from '../../../src/protocol/consensus/certificate.js'
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
 /** Liars among banks that vote to all. */
-export const voting = () => ({
+export const voteStrategies = () => ({
   /** Attests to the others as an electorate of one, in the last slot of the view. */
   'lone-elector': defineAdversary({
     name: 'lone-elector',
@@ -11,7 +11,7 @@ export const voting = () => ({
         const message = decode(send.bytes);
         if (message.type !== 'vote') return send;
         const slot = { ...message.slot, index: manifest.faults + 2 };
-        const vote = { ...message, phase: 'prepare', slot, electorate: [index] };
+        const vote = { ...message, phase: 'prepare' as const, slot, electorate: [index] };
         return { ...send, bytes: encode({ ...vote, signature: sign(ballotStatement(vote, manifest.size)) }) };
       }),
   }),

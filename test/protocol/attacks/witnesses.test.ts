@@ -20,14 +20,13 @@ import { describeReceipt } from '../../../src/report/text/receipt.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
 import { Folder } from '../../cli/folder.js';
-import { taggedWorlds } from '../../mutation/attacks/private-consortium.js';
-import { witnessAttacks } from '../../mutation/attacks/oprf-epoch.js';
+import { oprfEpochAttacks } from '../../mutation/attacks/oprf-epoch.js';
+import { createPrivateConsortium } from '../../mutation/attacks/private-consortium.js';
 import { consortium, Net } from '../fixtures/network.js';
 
-const attacks: Record<string, () => string[]> = await witnessAttacks();
-// biome-ignore lint/suspicious/noExplicitAny: the fixture is untyped JavaScript
-const { suite, schema, secrets, datasetsOf, under }: any = await taggedWorlds();
-const { manifest, run, tagged, transcript } = under(5n);
+const attacks = await oprfEpochAttacks();
+const { suite, schema, secrets, datasetsOf, under } = await createPrivateConsortium();
+const { manifest, run, withOutputs, transcript } = under(5n);
 const requestOprfTranscript = vi.hoisted(() => vi.fn());
 vi.mock('../../../src/node/operator/client.js', () => ({ requestOprfTranscript }));
 
@@ -37,10 +36,10 @@ describe('an epoch under tags', () => {
   it('is sealed after as many delays as one without', async () => {
     const times = [];
     for (const guessing of [undefined, manifest.oprf]) {
-      const fixture = await consortium(4, 1, { guessing });
+      const fixture = await consortium(4, 1, { guessing: guessing ?? undefined });
       const datasets = [0, 0, 1, 1].map((i) => fixture.datasets[i]!);
       const net = new Net(fixture, {
-        datasets: guessing ? datasets.map((dataset) => tagged(dataset)) : datasets,
+        datasets: guessing ? datasets.map((dataset) => withOutputs(dataset)) : datasets,
       });
       expect(
         net
@@ -93,12 +92,12 @@ describe('an epoch under tags', () => {
 
   it('has evidence against a dealer of other witnesses than it claims, and none against an honest one', async () => {
     const fixture = await consortium(4, 1, {
-      guessing: manifest.oprf,
+      guessing: manifest.oprf!,
       parameters: { statistics: 'none' },
     });
     const { manifest: terms, sign } = fixture;
     const key = new Uint8Array(32);
-    const own = new OwnData(tagged(fixture.datasets[0]), key, ownDataScope(terms, 0, 0));
+    const own = new OwnData(withOutputs(fixture.datasets[0]!), key, ownDataScope(terms, 0, 0));
     const said = {
       bank: 0,
       epoch: 0,
@@ -145,12 +144,12 @@ describe('an epoch under tags', () => {
       quiet.mockRestore();
       folder.remove();
     });
-    const [sealed] = run(['1111', '1122', '3333', '4445']).sealed;
+    const sealed = run(['1111', '1122', '3333', '4445']).sealed[0]!;
     const { seal } = sealed;
     writeOutcome(folder.at('o'), { manifest, bank: 'a', sealed });
     folder.write('o/manifest.json', JSON.stringify(manifestDocument(manifest)));
     const signatures = [0, 1, 2, 3].flatMap(
-      (bank) => signRoot(manifest, seal, bank, secrets[bank], suite) ?? [],
+      (bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite) ?? [],
     );
     folder.write('o/signers.json', signaturesJson(manifest.banks, signatures));
     const verified = () => verifySealedTable(manifest, seal, folder.at('o/reconciled.csv'));

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { askingAttacks } from '../../mutation/attacks/oprf-protocol.js';
+import { oprfProtocolAttacks } from '../../mutation/attacks/oprf-protocol.js';
 
-const attacks: Record<string, (seed: number) => string[]> = askingAttacks();
+const attacks = oprfProtocolAttacks();
 /** Schedules of each attack. */
 const SEEDS = Number(process.env.ASKING_SEEDS ?? 1);
 

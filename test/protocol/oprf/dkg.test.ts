@@ -6,10 +6,10 @@ import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import * as protocol from '../../../src/protocol/index.js';
-import { keyAttacks } from '../../mutation/attacks/dkg.js';
+import { dkgAttacks } from '../../mutation/attacks/dkg.js';
 import { LEDGER } from '../fixtures/network.js';
 
-const attacks: Record<string, () => string[]> = await keyAttacks();
+const attacks = await dkgAttacks();
 const suite = protocol.defaultSuite(await loadBls(), await loadRistretto());
 const filled = (byte: number) => new Uint8Array(32).fill(byte);
 const all = [...'defgabc'].map((id, i) => {

@@ -18,7 +18,7 @@ import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
 import { overrideAttacks } from '../../mutation/attacks/overrides.js';
 import { consortium, LEDGER, Net } from '../fixtures/network.js';
 
-const attacks: Record<string, () => string[]> = await overrideAttacks();
+const attacks = await overrideAttacks();
 const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { manifest, suite, secrets } = fixture;
 const terms = { until: 3, salt: new Uint8Array(32).fill(7) };

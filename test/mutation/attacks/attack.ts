@@ -1,0 +1,13 @@
+// Scripted attacks run real banks, clients or servers outside the simulator. The ordinary tests run them on the sources as they are, and the mutation tests on mutated sources.
+
+/** Runs an attack, and returns one message for each rule that it broke. Most attacks ignore the seed. */
+export type Attack = (seed?: number) => readonly string[];
+
+/** Attacks by their titles. */
+export type Attacks = Readonly<Record<string, Attack>>;
+
+/** Returns a function that calls `create` on its first use, and then returns the same value. */
+export function once<T>(create: () => T): () => T {
+  let value: T | undefined;
+  return () => (value ??= create());
+}
