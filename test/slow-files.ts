@@ -11,7 +11,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/readme.test.ts',
   'test/cli/commands/reconcile.test.ts',
   'test/cli/commands/simulate.test.ts',
-  'test/cli/supervised.test.ts',
+  'test/cli/run-in-thread.test.ts',
   'test/cli/commands/reconcile-for.test.ts',
   'test/cli/commands/wrong-uses.test.ts',
   'test/node/service/service.test.ts',

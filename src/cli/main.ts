@@ -23,7 +23,7 @@ process.stderr.on('error', () => {});
 // a pipe has not read yet.
 const args = process.argv.slice(2);
 const code = LONG_RUNNING.includes(args[0] ?? '')
-  ? await (await import('./supervised.js')).supervised(args)
+  ? await (await import('./run-in-thread.js')).runInThread(args)
   : await (await import('./program.js')).run(args);
 process.exitCode = hasStdoutFailed ? 2 : code;
 

@@ -1,11 +1,12 @@
+/** The program of the thread that `runInThread` starts. */
+
 import { parentPort, workerData } from 'node:worker_threads';
 import { run } from './program.js';
 import { redirectProgress } from './progress.js';
-import type { Surroundings } from './supervised.js';
+import type { CommandThreadData } from './run-in-thread.js';
 
-/** The thread of a command that `supervised` runs. */
-const { args, isTerminal } = workerData as Surroundings;
-// Streams of a thread do not know what they end in.
+const { args, isTerminal } = workerData as CommandThreadData;
+// A thread's streams do not know whether they lead to a terminal.
 Object.assign(process.stdout, { isTTY: isTerminal });
 redirectProgress((text) => parentPort!.postMessage(text));
 process.exitCode = await run(args);

@@ -265,7 +265,7 @@ describe('a DuckDB file', () => {
     // DuckDB holds a constant once, far below its own limit; as 2,000 texts it is a gigabyte, which only the watch sees.
     await expect(
       rowsOf(path, { query: "SELECT repeat('x', 500000) FROM range(2000)", memoryMiB: 300 }),
-    ).rejects.toMatchObject({ code: 'SOURCE_TOO_LARGE', message: expect.stringContaining('was ended') });
+    ).rejects.toMatchObject({ code: 'SOURCE_TOO_LARGE', message: expect.stringContaining('was killed') });
     await expect(
       rowsOf(path, { query: 'FROM range(1000000000000000)', timeoutSeconds: 0.5 }),
     ).rejects.toThrow(/gave nothing/);

@@ -1,44 +1,48 @@
 import { setImmediate } from 'node:timers/promises';
-import { Worker } from 'node:worker_threads';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/oprf/effects.js';
+import { builtProgram, Thread } from '../../system/thread.js';
 import { RoundRobinQueue } from './round-robin-queue.js';
 import { oprfHostError } from './types.js';
 
-/** The built one, also where this file is run from its source. */
-const PROGRAM = new URL('../../../dist/node/oprf/worker.js', import.meta.url);
-
-interface Done {
+interface JobReply {
   readonly result: OprfJobResult;
   readonly backend: string;
 }
 
-let ownGroup: Promise<Ristretto> | undefined;
+let localGroup: Promise<Ristretto> | undefined;
 
-/** Threads for the arithmetic of tags, started when there is work for them. What waits is bounded by the machines that ask. */
+/**
+ * A pool of threads for OPRF arithmetic, started on demand. Waiting jobs are served round-robin by bank. The
+ * OPRF client and server bound their number.
+ */
 export class OprfJobPool {
+  /** The name of the group implementation that ran the last job. */
   backend: string | null = null;
   readonly #waiting = new RoundRobinQueue<() => void>();
-  readonly #all: Worker[] = [];
-  readonly #idle: Worker[] = [];
+  readonly #all: Thread[] = [];
+  readonly #idle: Thread[] = [];
   #running = 0;
   #isClosed = false;
 
-  /** @param limit 0 for the caller's own thread */
+  /** @param limit the maximum number of threads; with 0, jobs run on the caller's thread */
   constructor(private readonly limit: number) {}
 
   get threads(): number {
     return this.#all.length;
   }
 
-  /** @param bank for whom @throws `OPRF_THREAD_FAILED`, also once it is closed */
+  /**
+   * Runs a job on behalf of a bank.
+   * @throws `OPRF_THREAD_FAILED` if a thread dies or the pool is closed
+   */
   async run(bank: number, job: OprfJob): Promise<OprfJobResult> {
     if (this.#running < Math.max(1, this.limit)) this.#running++;
-    else await new Promise<void>((go) => this.#waiting.add(bank, go));
+    else await new Promise<void>((resume) => this.#waiting.add(bank, resume));
     try {
-      if (this.#isClosed) throw oprfHostError('OPRF_THREAD_FAILED', 'the threads were ended');
-      const { result, backend } = await (this.limit > 0 ? this.#inThread(job) : here(job));
+      if (this.#isClosed) throw oprfHostError('OPRF_THREAD_FAILED', 'the threads were stopped');
+      const { result, backend } = await (this.limit > 0 ? this.#runInThread(job) : runLocally(job));
       this.backend = backend;
       return result;
     } finally {
@@ -52,23 +56,19 @@ export class OprfJobPool {
     await Promise.all(this.#all.map((thread) => thread.terminate()));
   }
 
-  #inThread(job: OprfJob): Promise<Done> {
-    const thread = this.#idle.pop() ?? new Worker(PROGRAM, { execArgv: [] });
+  async #runInThread(job: OprfJob): Promise<JobReply> {
+    const thread = this.#idle.pop() ?? new Thread(builtProgram('node/oprf/worker.js'), { execArgv: [] });
     if (!this.#all.includes(thread)) this.#all.push(thread);
-    return new Promise((resolve, reject) => {
-      const failed = (why: unknown) => reject(oprfHostError('OPRF_THREAD_FAILED', `a thread ended: ${why}`));
-      thread.on('error', failed).on('exit', failed);
-      thread.once('message', (done: Done) => {
-        this.#idle.push(thread.off('error', failed).off('exit', failed));
-        resolve(done);
-      });
-      thread.postMessage(job);
+    const reply = await thread.request<JobReply>(job).catch((error) => {
+      throw oprfHostError('OPRF_THREAD_FAILED', `a thread ended: ${error}`);
     });
+    this.#idle.push(thread);
+    return reply;
   }
 }
 
-async function here(job: OprfJob): Promise<Done> {
-  ownGroup ??= loadRistretto();
-  const group = await setImmediate(await ownGroup);
+async function runLocally(job: OprfJob): Promise<JobReply> {
+  localGroup ??= loadRistretto();
+  const group = await setImmediate(await localGroup);
   return { result: runOprfJob(group, job), backend: group.name };
 }

@@ -1,13 +1,15 @@
+/** The program of the threads of `OprfJobPool`. It erases the secrets of each job after use. */
+
 import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { type OprfJob, runOprfJob } from '../../protocol/oprf/effects.js';
 
 try {
-  // Epochs go first. On Linux a priority is a thread's; elsewhere it would be the whole node's.
+  // Gives epochs precedence. Only on Linux is a priority per thread; elsewhere it would slow the whole node.
   if (process.platform === 'linux') setPriority(Math.min(19, getPriority() + 5));
 } catch {
-  // A sandbox may forbid it: the thread then has its equal part.
+  // A sandbox may forbid this, and the thread then keeps the normal priority.
 }
 const group = await loadRistretto();
 parentPort!.on('message', (job: OprfJob) => {

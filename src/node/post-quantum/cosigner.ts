@@ -1,13 +1,16 @@
-import { Worker } from 'node:worker_threads';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { postQuantumSeed } from '../../crypto/keys/post-quantum.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { cosignedDigest } from '../../protocol/seal/cosignatures.js';
 import { sealAtHead } from '../../protocol/seal/sealed-epoch.js';
+import { Thread } from '../../system/thread.js';
 import { locateScheme } from './schemes.js';
 
-/** One signature, and the thread ends with all that it knew. None that is faulty leaves it: such a one can give the key away. */
+/**
+ * The source of a thread that makes one signature and then exits, taking the key with it. It verifies the
+ * signature first, because a faulty one can reveal the key.
+ */
 const THREAD = `import('node:worker_threads').then(async ({ parentPort, workerData: { url, member, seed, digest, key } }) => {
   const signer = (await import(url))[member];
   const { secretKey } = signer.keygen(seed);
@@ -17,12 +20,15 @@ const THREAD = `import('node:worker_threads').then(async ({ parentPort, workerDa
   parentPort.postMessage(signature);
 });`;
 
-/** Co-signs the seals of a bank's own store, and nothing that it is only told. One at a time, in a thread. */
+/**
+ * Adds a bank's post-quantum signature to seals. It signs only seals from the bank's own store, never one
+ * that a caller supplies, and makes one signature at a time in a worker thread.
+ */
 export class Cosigner {
-  #thread: Worker | null = null;
+  #thread: Thread | null = null;
   #isClosed = false;
 
-  /** For the bank of this name; `history` is as `Node.history`. */
+  /** Creates the cosigner of the named bank. `history` reads sealed epochs, like `Node.history`. */
   constructor(
     private readonly manifest: Manifest,
     private readonly bank: string,
@@ -31,9 +37,9 @@ export class Cosigner {
   ) {}
 
   /**
-   * This bank's post-quantum signature on the seal of an epoch.
-   * @param genesisId id of the consortium's first manifest, 32 bytes
-   * @throws `COSIGNING_FAILED` with `epoch` and `reason`, `POST_QUANTUM_PACKAGE_MISSING`
+   * Returns this bank's post-quantum signature on the seal of an epoch.
+   * @param genesisId the 32-byte id of the consortium's first manifest
+   * @throws `COSIGNING_FAILED` with `epoch` and `reason`, or `POST_QUANTUM_PACKAGE_MISSING`
    */
   async sign(epoch: number, genesisId: Uint8Array): Promise<Uint8Array> {
     const { manifest } = this;
@@ -54,22 +60,20 @@ export class Cosigner {
       digest: cosignedDigest({ manifest, seal, genesisId: genesisId }),
     };
     const seed = postQuantumSeed(this.secrets, own.scheme);
-    const thread = new Worker(THREAD, {
-      eval: true,
+    this.#thread = new Thread(THREAD, {
       workerData: { ...task, seed },
       transferList: [seed.buffer as ArrayBuffer],
     });
-    this.#thread = thread;
-    return new Promise<Uint8Array>((resolve, reject) => {
-      thread.once('message', resolve);
-      thread.once('error', (error) => reject(failure(error.message)));
-      thread.once('exit', () => reject(failure('it was stopped')));
-    }).finally(() => {
+    try {
+      return await this.#thread.receive<Uint8Array>();
+    } catch (error) {
+      throw failure((error as Error).message);
+    } finally {
       this.#thread = null;
-    });
+    }
   }
 
-  /** Breaks off what is being signed, and signs no more. */
+  /** Aborts the signature in progress, and refuses further ones. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#thread?.terminate();

@@ -1,5 +1,6 @@
-import { fork } from 'node:child_process';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { Subprocess, type SubprocessEnd } from '../../system/subprocess.js';
+import { builtProgram } from '../../system/thread.js';
 import { PLAIN_DIALECT } from '../dialects/dialect.js';
 import { limitsOf, queryOf } from '../options.js';
 import type { Source, SourceOptions } from '../source.js';
@@ -44,12 +45,9 @@ export interface DecoderReply {
   readonly error?: Omit<SourceError, 'source'>;
 }
 
-/** The built program, from the sources too. */
-const PROGRAM = new URL('../../../dist/sources/sandbox/main.js', import.meta.url);
-
 /**
- * A file that is decoded in a process of its own. Decoders of binary formats believe the sizes that a file states: one that is led
- * to take all memory, to loop or to crash must not take a node with it.
+ * Opens a file that is decoded in a child process, with limits on its time and memory. Decoders of binary
+ * formats trust the sizes that a file states, and a crafted file must not take a node down.
  */
 export async function openSandboxed(
   kind: DecoderTask['kind'],
@@ -60,82 +58,52 @@ export async function openSandboxed(
   const { dialect = PLAIN_DIALECT, sheet } = options;
   const { skipLines, footerRows, columns } = dialect;
   const query = queryOf(path, options);
-  const { ask, close } = startDecoder(timeoutMs, memoryMiB);
-  const sound = async (asked: Promise<DecoderReply>): Promise<DecoderReply> => {
-    const answer = await asked;
-    if (!answer.error) return answer;
-    await close();
-    throw new ConcordatError<SourceError>(
-      { ...answer.error, source: path },
-      `${path}: ${answer.error.reason}`,
-    );
+  const decoder = new Subprocess<DecoderTask | ReadonlySet<number>, DecoderReply>(
+    builtProgram('sources/sandbox/main.js'),
+    { SystemRoot: process.env.SystemRoot, LD_LIBRARY_PATH: process.env.LD_LIBRARY_PATH, TZ: 'UTC' },
+  );
+  const request = (message: DecoderTask | ReadonlySet<number>) => decoder.request(message, timeoutMs);
+  const replyTo = async (pending: ReturnType<typeof request>): Promise<DecoderReply> => {
+    const result = await pending;
+    const reply = result.type === 'reply' ? result.reply : { error: errorOf(result, timeoutMs, memoryMiB) };
+    if (!reply.error) return reply;
+    await decoder.close();
+    throw new ConcordatError<SourceError>({ ...reply.error, source: path }, `${path}: ${reply.error.reason}`);
   };
-  const header = (await sound(ask({ kind, path, sheet, query, skipLines, footerRows, columns, memoryMiB })))
-    .header!;
+  const task = { kind, path, sheet, query, skipLines, footerRows, columns, memoryMiB };
+  const header = (await replyTo(request(task))).header!;
   const notices: string[] = [];
   const footer: SourceRow[] = [];
   async function* batches(wanted: ReadonlySet<number> = new Set(header.cells.keys())) {
-    let answer = await sound(ask(wanted));
-    while (answer.batch) {
-      const ahead = ask(wanted);
-      yield Array.isArray(answer.batch) ? answer.batch : rowsOf(answer.batch);
-      answer = await sound(ahead);
+    let reply = await replyTo(request(wanted));
+    while (reply.batch) {
+      const ahead = request(wanted);
+      yield Array.isArray(reply.batch) ? reply.batch : rowsOf(reply.batch);
+      reply = await replyTo(ahead);
     }
-    notices.push(...answer.notices!);
-    for (const row of answer.footer!) footer.push(row);
+    notices.push(...reply.notices!);
+    for (const row of reply.footer!) footer.push(row);
   }
-  return { name: path, header, notices, footer, dialect, batches, close };
+  return { name: path, header, notices, footer, dialect, batches, close: () => decoder.close() };
 }
 
-function startDecoder(timeoutMs: number, memoryMiB: number) {
-  const { SystemRoot, LD_LIBRARY_PATH } = process.env;
-  const child = fork(PROGRAM, {
-    execArgv: [],
-    env: { SystemRoot, LD_LIBRARY_PATH, TZ: 'UTC' },
-    serialization: 'advanced',
-    stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-  });
-  let hear = (_: DecoderReply): void => {};
-  let last: DecoderReply | undefined;
-  const fail = (code: SourceError['code'], reason: string): void => {
-    last ??= { error: { code, reason } };
-    hear(last);
-  };
-  const ended = new Promise<void>((resolve) => {
-    child.on('error', ({ message }) =>
-      resolve(fail('SOURCE_UNREADABLE', `its decoder does not run: ${message}`)),
-    );
-    child.on('exit', (code, signal) => {
-      if (signal === 'SIGKILL')
-        fail('SOURCE_TOO_LARGE', `its decoder was ended, as it is above ${memoryMiB} MiB ("memoryMiB")`);
-      else fail('SOURCE_UNREADABLE', `its decoder broke off (${signal ?? code}): the file may be damaged`);
-      resolve();
-    });
-  });
-  child.on('message', (answer) => hear(answer as DecoderReply));
-  const close = (): Promise<void> => {
-    fail('SOURCE_UNREADABLE', 'it is closed');
-    child.kill('SIGKILL');
-    return ended;
-  };
-  const ask = async (message: DecoderTask | ReadonlySet<number>): Promise<DecoderReply> =>
-    last ??
-    new Promise((resolve) => {
-      const timer = setTimeout(() => {
-        fail(
-          'SOURCE_UNREADABLE',
-          `its decoder gave nothing in ${timeoutMs / 1000} seconds ("timeoutSeconds")`,
-        );
-        void close();
-      }, timeoutMs);
-      hear = (answer) => {
-        clearTimeout(timer);
-        resolve(answer);
-      };
-      // Where it cannot be sent, the end of the process says why.
-      if (child.connected) child.send(message, () => {});
-    });
-  return { ask, close };
+function errorOf(end: SubprocessEnd, timeoutMs: number, memoryMiB: number): Omit<SourceError, 'source'> {
+  const unreadable = (reason: string) => ({ code: 'SOURCE_UNREADABLE', reason }) as const;
+  switch (end.type) {
+    case 'not-started':
+      return unreadable(`its decoder did not start: ${end.message}`);
+    case 'timeout':
+      return unreadable(`its decoder gave nothing in ${timeoutMs / 1000} seconds ("timeoutSeconds")`);
+    case 'closed':
+      return unreadable('it is closed');
+    case 'exited':
+      return end.status === 'SIGKILL'
+        ? {
+            code: 'SOURCE_TOO_LARGE',
+            reason: `its decoder was killed for using more than ${memoryMiB} MiB ("memoryMiB")`,
+          }
+        : unreadable(`its decoder crashed (${end.status}): the file may be damaged`);
+  }
 }
 
 function rowsOf({ first, count, typed, columns }: ColumnBatch): SourceRow[] {

@@ -1,27 +1,26 @@
-// The program that `runJobs` starts: jobs from standard input, an answer a line to standard output.
-
 import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { deserialize } from 'node:v8';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { writeChecked } from './job-output.js';
+import { connectToParent, startWatchdog } from '../../system/subprocess.js';
 import type { Job } from './jobs.js';
+import { writeChecked } from './jobs.js';
 import { loadSnarkjs } from './snarkjs.js';
 
-const parent = process.ppid;
-// Work that nobody waits for ends, also when who started it was killed. Elsewhere than on POSIX the next answer finds that out.
-setInterval(() => process.ppid === parent || process.exit(1), 500).unref();
-// snarkjs prints some of its refusals; the output is for answers.
+const parent = process.send ? connectToParent() : null;
+await startWatchdog();
+// snarkjs prints some of its errors, and standard output is reserved for results.
 console.log = console.error;
 const { curves, groth16, powersOfTau, wtns, zKey } = await loadSnarkjs();
 const phases = { 1: powersOfTau, 2: zKey };
 
-async function answer(job: Job): Promise<unknown> {
+async function run(job: Job): Promise<unknown> {
   switch (job.kind) {
     case 'prove': {
-      // Where snarkjs keeps its curve. Asked for one thread in each call, it would build a new one for every proof.
-      const kept = globalThis as { curve_bn128?: object };
-      kept.curve_bn128 ??= await curves.getCurveFromName('bn128', { singleThread: job.alone });
+      // snarkjs caches its curve in this global. If each call asked for a single thread, it would build a new
+      // curve for every proof.
+      const cache = globalThis as { curve_bn128?: object };
+      cache.curve_bn128 ??= await curves.getCurveFromName('bn128', { singleThread: job.alone });
       const witness = { type: 'mem' } as const;
       await wtns.calculate(job.input, job.wasm, witness, { memorySize: 0 });
       return (await groth16.prove(job.zkey, witness)).proof;
@@ -37,7 +36,7 @@ async function answer(job: Job): Promise<unknown> {
     case 'first-key':
       return writeChecked(job, () => zKey.newZKey(job.r1cs, job.powers, job.to));
     case 'contribute':
-      // The secret is drawn here, and ends with this process.
+      // The secret is generated here, and never leaves this process.
       return writeChecked(job, () =>
         phases[job.phase].contribute(job.from, job.to, '', randomBytes(64).toString('hex')),
       );
@@ -49,14 +48,13 @@ async function answer(job: Job): Promise<unknown> {
 }
 
 try {
+  while (parent) parent.reply(await run(await parent.next()));
   for (const job of deserialize(await buffer(process.stdin)) as Job[]) {
-    const answered = await answer(job);
+    const result = await run(job);
     await new Promise((resolve, reject) =>
-      process.stdout.write(`${JSON.stringify(answered)}\n`, (error) =>
-        error ? reject(error) : resolve(null),
-      ),
+      process.stdout.write(`${JSON.stringify(result)}\n`, (error) => (error ? reject(error) : resolve(null))),
     );
-    if (answered === false) break;
+    if (result === false) break;
   }
   process.exit(0);
 } catch (error) {

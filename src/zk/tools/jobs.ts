@@ -1,12 +1,20 @@
-import { spawn, spawnSync } from 'node:child_process';
-import { createInterface } from 'node:readline';
+/**
+ * Runs snarkjs in a child process. Jobs hold secrets, so they travel through a pipe: never in arguments, the
+ * environment or a file.
+ */
+
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { serialize } from 'node:v8';
-import { inPackage } from './peers.js';
+import { Subprocess } from '../../system/subprocess.js';
+import { builtProgram } from '../../system/thread.js';
+import { digestOf } from './formats.js';
 import { zkError } from './zk-error.js';
 
-/** One thing for snarkjs to do. Texts name files, but for `beacon`. */
+/** One task for snarkjs. All strings except `kind` and `beacon` are file paths. */
 export type Job =
-  /** Answers a proof. `alone`: on one thread, since other processes have the other cores. */
+  /** Returns a proof. With `alone` it uses a single thread, because other processes use the other cores. */
   | {
       readonly kind: 'prove';
       readonly input: object;
@@ -26,66 +34,93 @@ export type Job =
       readonly delay: number;
     }
   | { readonly kind: 'prepare'; readonly from: string; readonly to: string }
-  /** The two checks answer true, or false, and then no later job is done. */
+  /** The two checks return true or false. After false, no later job runs. */
   | { readonly kind: 'check-powers'; readonly powers: string }
   | { readonly kind: 'check-key'; readonly first: string; readonly powers: string; readonly key: string };
 
-/** Jobs hold secrets, so they go through a pipe: never into arguments, the environment or a file. */
-const COMMAND = [inPackage('dist/zk/tools/job-process.js')];
+const PROGRAM = builtProgram('zk/tools/job-process.js');
 
-/** Whether every job was answered, or the last answer is a check's false, after which no job is done. */
-const areComplete = (jobs: readonly Job[], answers: readonly unknown[]): boolean =>
-  answers.length === jobs.length || answers.at(-1) === false;
-
-function failed(said: string, end: unknown): never {
-  const reason = said.trim().split('\n').at(-1) || `it ended with ${end}`;
+function failed(stderr: string, status: unknown): never {
+  const reason = stderr.trim().split('\n').at(-1) || `it ended with ${status}`;
   zkError({ code: 'ZK_TOOL_FAILED', reason }, `snarkjs failed: ${reason}`);
 }
 
 /**
- * Does jobs in turn in a new process, and gives their answers. However it settles, the process has ended by then.
- * @param done told after each job how many are done
+ * Runs jobs in order in a new process, and returns their results. The process has ended when this settles.
+ * @param onProgress called after each job with the number of finished jobs
  * @throws `ZK_TOOL_FAILED`, `ZK_ABORTED`
  */
 export async function runJobs(
   jobs: readonly Job[],
-  done: (count: number) => void,
+  onProgress: (count: number) => void,
   signal?: AbortSignal,
 ): Promise<unknown[]> {
-  const child = spawn(process.execPath, COMMAND, { signal, killSignal: 'SIGKILL' });
-  let said = '';
-  const hear = (text: unknown): void => {
-    said = `${said}${text}`.slice(-1000);
-  };
-  const ended = new Promise((resolve) =>
-    child.on('error', hear).on('close', (code, killed) => resolve(code ?? killed)),
-  );
-  const answers: unknown[] = [];
+  const child = new Subprocess<Job, unknown>(PROGRAM);
+  const abort = (): void => void child.close();
+  signal?.addEventListener('abort', abort);
+  const results: unknown[] = [];
   try {
-    child.stderr.on('data', hear);
-    // A process that died before it had read is told by how it ended.
-    child.stdin.on('error', () => {}).end(serialize(jobs));
-    for await (const line of createInterface(child.stdout)) done(answers.push(JSON.parse(line)));
-    const end = await ended;
-    if (signal?.aborted) zkError({ code: 'ZK_ABORTED' }, 'the work was stopped');
-    return end === 0 && areComplete(jobs, answers) ? answers : failed(said, end);
+    for (const job of jobs) {
+      if (signal?.aborted) break;
+      const result = await child.request(job);
+      if (result.type === 'exited') failed(result.stderr, result.status);
+      if (result.type === 'not-started') failed(result.message, null);
+      if (result.type !== 'reply') break;
+      onProgress(results.push(result.reply));
+      if (result.reply === false) break;
+    }
   } finally {
-    child.kill('SIGKILL');
-    await ended;
+    signal?.removeEventListener('abort', abort);
+    await child.close();
   }
+  if (signal?.aborted) zkError({ code: 'ZK_ABORTED' }, 'the work was stopped');
+  return results;
 }
 
-/** {@link runJobs}, while this thread waits. */
+/** Like {@link runJobs}, but blocks this thread. */
 export function runJobsSync(jobs: readonly Job[]): unknown[] {
-  const { status, signal, error, stdout, stderr } = spawnSync(process.execPath, COMMAND, {
+  const { status, signal, error, stdout, stderr } = spawnSync(process.execPath, [fileURLToPath(PROGRAM)], {
     input: serialize(jobs),
     encoding: 'utf8',
     maxBuffer: 65536 + 1024 * jobs.length,
   });
   if (status !== 0) failed(stderr ?? '', error ?? status ?? signal);
-  const answers = stdout
+  const results = stdout
     .split('\n')
     .slice(0, -1)
     .map((line) => JSON.parse(line));
-  return areComplete(jobs, answers) ? answers : failed(stderr, status);
+  return results.length === jobs.length || results.at(-1) === false ? results : failed(stderr, status);
+}
+
+/** A job of snarkjs that writes the file `to`, in most cases from the file `from`. */
+interface WritingJob {
+  readonly kind: string;
+  readonly from?: string;
+  readonly to: string;
+}
+
+const digestAt = (file: string | undefined): string | null =>
+  file !== undefined && existsSync(file) && statSync(file).size > 0 ? digestOf(readFileSync(file)) : null;
+
+/**
+ * Runs a function of snarkjs that writes a file, and checks that it did. snarkjs reports several failures only by returning −1 or
+ * false, sometimes after it has created the file.
+ * @throws `ZK_TOOL_FAILED` if it returns −1 or false, or if the file is missing, empty, as it was before, or a copy of the input
+ */
+export async function writeChecked(
+  { kind, from, to }: WritingJob,
+  write: () => Promise<unknown>,
+): Promise<true> {
+  const fail = (what: string): never => {
+    const reason = `the step "${kind}" ${what}`;
+    return zkError({ code: 'ZK_TOOL_FAILED', reason }, reason);
+  };
+  const before = digestAt(to);
+  const returned = await write();
+  if (returned === -1 || returned === false) fail(`returned ${returned}`);
+  const after = digestAt(to);
+  if (after === null) fail('wrote no file');
+  if (after === before) fail('left its output file unchanged');
+  if (after === digestAt(from)) fail('wrote a copy of its input');
+  return true;
 }

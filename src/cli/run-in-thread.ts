@@ -1,70 +1,65 @@
-import { Worker } from 'node:worker_threads';
 import { failureLine } from '../report/terminal/failure.js';
 import { STOP_SIGNALS, StopGate, stoppedAfterWriting } from '../system/signals.js';
+import { Thread } from '../system/thread.js';
 import { progressOn } from './progress.js';
 
-/** What the thread of a command is told of the process that it is in. */
-export interface Surroundings {
+/** The data that a command's thread receives from the main thread. */
+export interface CommandThreadData {
   readonly args: readonly string[];
+  /** The shared state of the {@link StopGate}. */
   readonly phase: Int32Array<SharedArrayBuffer>;
   /** Whether standard output is a terminal. */
   readonly isTerminal: boolean;
 }
 
-/** Between two looks at how long it has been. */
+/** The interval at which the elapsed time in the progress line is updated. */
 const TICK_MS = 1000;
 
 /**
- * Runs a command in a thread of its own. An epoch is one long computation, in which no signal is heard and no line on the
- * terminal changes; here this thread does both.
- *
- * @returns the exit code
+ * Runs a command in a worker thread, and returns its exit code. An epoch is one long computation that blocks
+ * its thread, so the main thread handles signals and draws the progress line.
  */
-export async function supervised(args: readonly string[]): Promise<number> {
+export async function runInThread(args: readonly string[]): Promise<number> {
   const phase = new StopGate();
   const progress = progressOn(process.stderr);
-  const surroundings: Surroundings = {
+  const workerData: CommandThreadData = {
     args,
     phase: phase.shared,
     isTerminal: process.stdout.isTTY === true,
   };
-  const worker = new Worker(new URL('./worker.js', import.meta.url), {
-    workerData: surroundings,
+  const { worker, exited } = new Thread(new URL('./worker.js', import.meta.url), {
+    workerData,
     stdout: true,
     stderr: true,
   });
-  // Read at once, whether or not somebody takes it: a thread whose output waits does not end.
+  // Always read the output at once, because a thread with unread output never ends.
   for (const name of ['stdout', 'stderr'] as const)
     worker[name].on('data', (chunk: Buffer) => {
       progress.clear();
       process[name].write(chunk);
     });
   worker.on('message', (text: string | null) => (text === null ? progress.clear() : progress.show(text)));
-  // A command that says nothing of itself is still seen to work.
+  // Shows activity even for a command that reports no progress.
   progress.show('starting');
   const ticking = setInterval(progress.tick, TICK_MS);
 
-  let late: (typeof STOP_SIGNALS)[number] | null = null;
-  for (const each of STOP_SIGNALS)
-    process.on(each[0], () => {
+  let deferred: (typeof STOP_SIGNALS)[number] | null = null;
+  for (const [signal, exitCode] of STOP_SIGNALS)
+    process.on(signal, () => {
       if (!phase.tryStop()) {
-        late = each;
+        deferred = [signal, exitCode] as (typeof STOP_SIGNALS)[number];
         return;
       }
       progress.clear();
-      process.stderr.write(`concordat: stopped by ${each[0]}, nothing was written\n`);
-      process.exit(each[1]);
+      process.stderr.write(`concordat: stopped by ${signal}, nothing was written\n`);
+      process.exit(exitCode);
     });
 
-  let failure: unknown = null;
-  worker.on('error', (error) => {
-    failure = error;
-  });
-  const code = await new Promise<number>((done) => worker.on('exit', done));
+  const { code, error } = await exited;
   clearInterval(ticking);
   progress.clear();
-  if (failure !== null) return failed(failure);
-  return late === null ? code : stopped(late);
+  if (error !== null) return failed(error);
+  return deferred === null ? code : stopped(deferred);
 }
 
 function failed(error: unknown): number {

@@ -1,8 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { practiceCircuit } from '../../src/zk/tools/compile.js';
-import { writeChecked } from '../../src/zk/tools/job-output.js';
-import { type Job, runJobs, runJobsSync } from '../../src/zk/tools/jobs.js';
+import { type Job, runJobs, runJobsSync, writeChecked } from '../../src/zk/tools/jobs.js';
 import { Folder } from '../cli/folder.js';
 
 let folder: Folder;
