@@ -1,5 +1,6 @@
 /**
- * A bank as a process of Node: the protocol core with a durable log, over links and a clock of the host's choice.
+ * Runs a bank in a Node.js process: the protocol core with a write-ahead log, timers and links to the other
+ * banks, and optionally a signer that keeps the keys in a separate process.
  *
  * @packageDocumentation
  */

@@ -4,25 +4,25 @@ import type { Pages } from '../../data/paged/paged-records.js';
 import { systemCode } from '../storage/log-error.js';
 
 /**
- * The disk under a data set failed, or gave back other bytes. On purpose no `ConcordatError`: within an epoch that would count
- * against the peer whose message was being read.
+ * A disk failure or corruption under a dataset. It is deliberately not a `ConcordatError`, which during an
+ * epoch would be blamed on the peer whose message was being processed.
  */
 export class StorageFault extends Error {
-  /** For programs. */
+  /** The machine-readable error code. */
   readonly code = 'STORAGE_FAILED';
 
-  /** A fault of this file. */
+  /** Creates the error for one file. */
   constructor(
-    /** The file, which may have no name any more. */
+    /** The file's path. The file may already be unlinked. */
     readonly path: string,
-    /** `damaged`, or the system's code, such as `ENOSPC`. */
+    /** Either `damaged` or a system code such as `ENOSPC`. */
     readonly reason: string,
   ) {
     super(`${path}: records cannot be kept there (${reason})`);
   }
 }
 
-/** Carries out something on a file. @throws {@link StorageFault} */
+/** Runs a file operation, and converts its failure into a {@link StorageFault}. */
 export function onDisk<T>(path: string, action: () => T): T {
   try {
     return action();
@@ -32,18 +32,18 @@ export function onDisk<T>(path: string, action: () => T): T {
 }
 
 const TAG = 16;
-/** The length of the index, and its SHA-256. */
+/** The size of the file's trailer: the length of the index, and its SHA-256. */
 const TAIL = 4 + 32;
 const MAX_INDEX = 2 ** 27;
 const sha256 = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
-/** A data set has no end that its holder declares. */
+/** Closes the file of a dataset that was garbage-collected, because datasets have no `close`. */
 const unreachable = new FinalizationRegistry<number>((descriptor) => fs.close(descriptor, () => {}));
 
 /**
- * Pages in memory up to a bound, and above it in a file for its owner only. There each is followed by its GMAC (NIST SP 800-38D)
- * under a key of the file and its own number, checked at every reading: a page that is changed, moved or of another file is
- * found. The key is in the index at the file's end, so this is a checksum, and nothing against somebody who can write the file.
- * Every method throws {@link StorageFault}.
+ * Stores pages in memory up to a limit, and above it in a file that only its owner can read. In the file,
+ * each page is followed by its GMAC (NIST SP 800-38D) under a key of the file, with the page number as nonce.
+ * Every read verifies it, which detects a modified, moved or foreign page. The key is stored in the file's
+ * index, so this is a checksum and no defence against tampering. Every method throws {@link StorageFault}.
  */
 export class PageFile implements Pages {
   #memory: Uint8Array[] | null = [];
@@ -51,14 +51,16 @@ export class PageFile implements Pages {
   #key: Buffer = randomBytes(16);
   #ends = [0];
 
-  /** @param isNamed false to take its name away as soon as the file is made, so that it goes with the process */
+  /**
+   * @param isNamed false to unlink the file as soon as it is created, so that it disappears with the process
+   */
   constructor(
     readonly path: string,
     private readonly bound: number,
     private readonly isNamed = false,
   ) {}
 
-  /** A file that was {@link finish}ed, and what was said of it then. */
+  /** Opens a file that was completed by {@link finish}, and returns it with its metadata. */
   static open(path: string): { readonly pages: PageFile; readonly about: unknown } {
     const pages = new PageFile(path, 0);
     pages.#memory = null;
@@ -105,7 +107,7 @@ export class PageFile implements Pages {
     });
   }
 
-  /** Makes the file whole and durable, however small it is. Its pages can still be read. */
+  /** Writes all pages and the metadata to the file durably, however small it is. The pages stay readable. */
   finish(about: unknown): void {
     onDisk(this.path, () => {
       if (this.#memory) this.#spill();
@@ -118,7 +120,7 @@ export class PageFile implements Pages {
     if (this.#memory) this.close();
   }
 
-  /** Gives the file back, which else happens when this is collected. */
+  /** Closes the file. Otherwise that happens when this object is garbage-collected. */
   close(): void {
     const descriptor = this.#descriptor;
     this.#descriptor = null;

@@ -14,49 +14,55 @@ import { type ReadTable, TableLoader } from '../../sources/table/table-loader.js
 import { systemCode } from '../storage/log-error.js';
 import { onDisk, PageFile, StorageFault } from './page-file.js';
 
-/** How {@link readDataset} reads. */
+/** The options of {@link readDataset}. */
 export interface ReadDatasetOptions {
-  /** Leave bad rows out and list them, rather than refuse the source; false by default. */
+  /** Whether to skip and list bad rows instead of refusing the source; false by default. */
   readonly skipBadRows?: boolean;
-  /** The file that keeps records and digests from one reading to the next. Without it nothing is kept. */
+  /** The path of a state file that caches records and digests between reads. Without it nothing is cached. */
   readonly state?: string | undefined;
-  /** Bytes of records and digests above which they are on disk, beside `state` or in the temporary folder; 64 MiB by default. */
+  /**
+   * The size in bytes above which records and digests spill to disk, next to `state` or in the temporary
+   * folder; 64 MiB by default.
+   */
   readonly memoryBytes?: number;
 }
 
-/** A table as read by {@link readDataset}. */
+/** The result of {@link readDataset}. */
 export interface ReadDatasetResult extends ReadTable {
-  /** Rows that were as in the last reading, and whose records and digests were taken from it. */
+  /** The number of rows unchanged since the last read, whose records and digests were reused. */
   readonly unchanged: number;
 }
 
-/** Why a book could not be kept. `reason` is `damaged` or the system's code, such as `ENOSPC`. */
+/** A failure to store a dataset on disk. `reason` is `damaged` or a system code such as `ENOSPC`. */
 export type DatasetStorageError = {
   readonly code: 'STORAGE_FAILED';
   readonly path: string;
   readonly reason: string;
 };
 
-/** What a state file says of itself. */
+/** The metadata in a state file. */
 interface StateMetadata {
   readonly rules: string;
   readonly printKey: string;
   readonly size: number;
 }
 
-/** Raised with every change of the pages or of what a cell means. */
+/** The version of the state file. Raise it whenever the page layout or the meaning of a cell changes. */
 const FORMAT = 1;
 
 /**
- * What `readSource` gives, for a book of any size: records and digests are on disk above a bound. With a state file, every row is
- * still fetched and compared by a fingerprint, but only those that have changed are parsed and digested.
+ * Like `readSource`, but for a dataset of any size: above a limit, records and digests spill to disk. With a
+ * state file, every row is still fetched and compared by fingerprint, but only changed rows are parsed and
+ * digested.
  *
- * The state is a cache, and has all records in the clear. It is replaced by one rename, after it is durable. One that is damaged,
- * or of another schema, dialect, header or version, is not used, with a notice. Not guaranteed: anything against somebody who can
- * write to it. A disk that fails later makes the data set throw {@link StorageFault}.
+ * The state file is a cache, and holds all records unencrypted. It is replaced atomically once the new one is
+ * durable. A state that is damaged, or made for another schema, dialect, header or version, is ignored with a
+ * notice. It is not protected against anyone who can write to it. If the disk fails later, the dataset throws
+ * {@link StorageFault}.
  *
- * @param open opens the source; called again if damage shows half-way
- * @throws as `readSource` does, though a key that comes twice is found only after the last row; {@link DatasetStorageError}
+ * @param open opens the source; it is called again if the state turns out to be damaged partway through
+ * @throws the errors of `readSource`, though a duplicate key is found only after the last row; {@link
+ * DatasetStorageError}
  */
 export async function readDataset(
   schema: Schema,
@@ -75,7 +81,7 @@ export async function readDataset(
   }
 }
 
-/** @param fault why the state is not to be looked at */
+/** @param fault the reason for ignoring the state file, if any */
 async function readOnce(
   schema: Schema,
   source: Source,
@@ -113,7 +119,7 @@ async function readOnce(
     return { ...table, notices: [...table.notices, ...notices], unchanged: sorter.kept };
   } catch (error) {
     pages.close();
-    // What cannot be removed now is by the next reading.
+    // If this fails, the next read removes the file.
     await fs.promises.unlink(pages.path).catch(() => {});
     throw error;
   } finally {
@@ -123,7 +129,10 @@ async function readOnce(
   }
 }
 
-/** All that decides which record a row is. Conditions only choose rows: another day does not void the state. */
+/**
+ * Returns a digest of everything that determines how a row becomes a record. Filters only select rows, so
+ * changing them keeps the state valid.
+ */
 function rulesOf(schema: Schema, { header, dialect = PLAIN_DIALECT }: Source): string {
   const { version } = createRequire(import.meta.url)('concordat/package.json');
   const rules = [
@@ -140,7 +149,10 @@ function rulesOf(schema: Schema, { header, dialect = PLAIN_DIALECT }: Source): s
     .digest('hex');
 }
 
-/** Makes the folder, and removes what a reading left that was killed. One that still runs loses the name and keeps its file. */
+/**
+ * Creates the folder, and removes the temporary files of killed reads. A read that is still running keeps its
+ * open file.
+ */
 function prepareStateFolder(state: string): void {
   const folder = dirname(state);
   onDisk(folder, () => {
@@ -151,13 +163,16 @@ function prepareStateFolder(state: string): void {
   });
 }
 
-/** The folder is not synced: should the rename be lost, the state before it is as right, only older. */
+/**
+ * Renames the new state into place. The folder is not synced: if the rename is lost, the previous state is
+ * older but still valid.
+ */
 function publish(pages: PageFile, state: string, about: StateMetadata): void {
   pages.finish(about);
   try {
     fs.renameSync(pages.path, state);
   } catch (error) {
-    // A later reading has taken the name away, and will leave its own state.
+    // `ENOENT` means that a later read has unlinked this file, and will publish its own state.
     if (systemCode(error) !== 'ENOENT') throw new StorageFault(pages.path, systemCode(error));
   }
 }

@@ -4,7 +4,7 @@ import type { ReconfigurationSignature } from '../../protocol/reconfiguration/re
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { Clock } from './transport.js';
 
-/** The timers that a bank has set, by name. */
+/** A set of named timers, as the protocol's state machines request them. */
 export class Timers {
   readonly #cancels = new Map<string, () => void>();
 
@@ -13,7 +13,7 @@ export class Timers {
     private readonly onExpiry: (id: string) => void,
   ) {}
 
-  /** Replaces the timer of this name; null cancels it. */
+  /** Starts the timer with this id, replacing an earlier one. A null delay cancels it. */
   set(id: string, after: number | null): void {
     this.#cancels.get(id)?.();
     this.#cancels.delete(id);
@@ -30,7 +30,7 @@ export class Timers {
   }
 }
 
-/** Those who wait for the bank's signature under a succession. */
+/** The callers that wait for this bank's signature on a reconfiguration. */
 export class ReconfigurationWaiters {
   readonly #waiters = new Set<{
     readonly epoch: number;
@@ -38,7 +38,7 @@ export class ReconfigurationWaiters {
     readonly reject: (error: unknown) => void;
   }>();
 
-  /** @param put hands the request to the bank, with whom to tell of a refusal */
+  /** @param put passes the request to the bank, with a callback for a refusal */
   request(
     epoch: number,
     put: (refused: (error: unknown) => void) => void,
@@ -64,12 +64,13 @@ export class ReconfigurationWaiters {
   }
 }
 
-/** Whoever waits for the seal of an epoch. */
+/** A call of `Node.reconcile` that waits for its seal. */
 export interface PendingEpoch {
   readonly overrideSets: readonly OverrideSet[] | undefined;
   readonly resolve: (sealed: SealedOutput) => void;
   readonly reject: (error: unknown) => void;
   readonly dataset: Dataset;
   readonly expectedEpoch: number | undefined;
+  /** The epoch that the bank started with this dataset; null until then. */
   epoch: number | null;
 }

@@ -1,5 +1,6 @@
-// Several protocols share the links between banks. Every frame that a host hands to its transport starts with one byte that names
-// the protocol, its channel. This file is the only place that adds or removes that byte. The cores never see it.
+// Several protocols share the links between banks. Every frame that a host hands to its transport starts with
+// one byte that names the protocol, its channel. Only this file adds or removes that byte; the protocol's
+// state machines never see it.
 
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 

@@ -1,36 +1,39 @@
 import type { Input } from '../../protocol/wire/effects.js';
 
-/** Steps that are made durable at one go, at most, besides this bank's own inputs. */
+/** The maximum number of peer messages in one batch of steps. A batch shares one write to the log. */
 const MAX_BATCH = 64;
-/** Messages of one bank among them, at most: so long do others wait, and timers, when that bank sends without end. */
+/**
+ * Limits a batch to this many messages for each waiting peer, which bounds the time for which a flooding peer
+ * delays timers and the other peers.
+ */
 const MAX_PER_PEER = 8;
 /**
- * What one bank may have waiting. The longest message that can be read, a draft with a full table and full symbols, has 96
- * MiB: one that finds nothing of its sender waiting is taken, whatever it is, and there is room for some beside it.
+ * The maximum number of bytes queued for one peer. The longest valid message, a draft with a full conflict
+ * table and all symbols, has 96 MiB, so any valid message fits into an empty queue with room to spare.
  */
 export const MAX_QUEUED_BYTES = 1 << 27;
-/** What a message counts for besides its bytes: more than its place in memory, so that empty ones are not free. */
+/** The bytes charged for each message on top of its length, so that empty messages are not free. */
 export const MESSAGE_COST = 1 << 12;
 
-/** An input that waits for its step. */
+/** An input that waits to be stepped. */
 export interface QueuedInput {
   readonly input: Input;
-  /** Of an input that the bank may refuse: who is told. */
+  /** Called if the bank throws on this input. Without it, the error stops the node. */
   readonly onRefused?: (error: unknown) => void;
 }
 
 /**
- * What waits to be stepped. This bank's own inputs go first: the host, its timers and its disk make few of them. Messages
- * wait in a queue for each bank, and the banks take turns, so that one that floods makes itself wait, and every other
- * bank for one message of it at a time. When a bank's queue is full, what it sends is dropped.
+ * The inputs that wait to be stepped. Local inputs (from the host, timers and disk) are few and go first.
+ * Messages wait in one bounded queue for each peer, served round-robin, so a flooding peer mostly delays
+ * itself. Messages that do not fit into their queue are dropped.
  */
 export class Inbox {
   readonly #local: QueuedInput[] = [];
   readonly #queues: Queue[];
-  /** Banks with something waiting, in the order of their turns. */
+  /** The peers with queued messages, in the order in which they are served. */
   readonly #roundRobin: number[] = [];
 
-  /** @param banks of the manifest */
+  /** @param banks the number of banks in the manifest */
   constructor(banks: number) {
     this.#queues = Array.from({ length: banks }, () => new Queue());
   }
@@ -39,14 +42,15 @@ export class Inbox {
     return this.#local.length === 0 && this.#roundRobin.length === 0;
   }
 
-  /** An input of this bank's host, timers or disk. */
+  /** Queues a local input. */
   add(queued: QueuedInput): void {
     this.#local.push(queued);
   }
 
   /**
-   * A message, of one of the banks or it is ignored.
-   * @returns `full` when the first one is dropped since its sender had nothing waiting, `dropped` for those after it
+   * Queues a peer's message. A message from an unknown index is dropped.
+   * @returns `full` for the first message dropped since the peer's queue was last empty, `dropped` for later
+   * ones
    */
   receive(from: number, bytes: Uint8Array): 'taken' | 'full' | 'dropped' {
     const queue = this.#queues[from];
@@ -57,12 +61,12 @@ export class Inbox {
       return first ? 'full' : 'dropped';
     }
     if (queue.length === 0) this.#roundRobin.push(from);
-    // A view would keep all of the buffer that the transport read it from.
+    // Copies a view, which would keep the transport's whole read buffer alive.
     queue.push(bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes));
     return 'taken';
   }
 
-  /** The next inputs: all own ones, then messages, one of each bank in turn. */
+  /** Removes and returns the next batch: all local inputs, then messages round-robin by peer. */
   take(): QueuedInput[] {
     const batch = this.#local.splice(0);
     for (let room = Math.min(MAX_BATCH, MAX_PER_PEER * this.#roundRobin.length); room > 0; room--) {
@@ -75,7 +79,7 @@ export class Inbox {
     return batch;
   }
 
-  /** Forgets everything. */
+  /** Drops all queued inputs. */
   clear(): void {
     this.#local.length = 0;
     this.#roundRobin.length = 0;
@@ -83,7 +87,7 @@ export class Inbox {
   }
 }
 
-/** First in, first out; taking one out takes no longer when there are many. */
+/** A FIFO queue of messages, with amortised constant-time removal. */
 class Queue {
   overflowed = false;
   #messages: Uint8Array[] = [];

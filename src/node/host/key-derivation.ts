@@ -2,12 +2,12 @@ import { pbkdf2, scrypt } from 'node:crypto';
 import { promisify } from 'node:util';
 import type { KeyDerivation } from '../../crypto/keys/keystore-derivation.js';
 
-/** What scrypt takes for each step of its cost n, with r = 8. */
+/** The memory that scrypt needs for each unit of its cost n, with r = 8. */
 const SCRYPT_BLOCK_BYTES = 1024;
 
 /**
- * Derives the keys of keystores in threads of Node: a process goes on with its timers and links meanwhile. For
- * `openBankKeystoreWith` and `decryptKeystoreWith`.
+ * Derives keystore keys in the thread pool of Node.js, so that timers and links keep running meanwhile. Pass
+ * it to `openBankKeystoreWith` or `decryptKeystoreWith`.
  *
  * @example
  * ```ts
@@ -17,7 +17,8 @@ const SCRYPT_BLOCK_BYTES = 1024;
  *
  * const document = JSON.parse(readFileSync('bank-a.keystore.json', 'utf8'));
  * const backend = await bls.loadBls();
- * const secrets = await keys.openBankKeystoreWith(nodeKeyDerivation, document, 'correct horse battery', backend);
+ * const password = 'correct horse battery';
+ * const secrets = await keys.openBankKeystoreWith(nodeKeyDerivation, document, password, backend);
  * ```
  */
 export const nodeKeyDerivation: KeyDerivation = async (request) => {
@@ -28,11 +29,11 @@ export const nodeKeyDerivation: KeyDerivation = async (request) => {
           N: request.n,
           r: 8,
           p: 1,
-          // As much as it takes, and a little for what OpenSSL adds.
+          // The memory that scrypt needs, plus a margin for OpenSSL's overhead.
           maxmem: (request.n + 64) * SCRYPT_BLOCK_BYTES,
         })
       : await promisify(pbkdf2)(password, salt, request.iterations, length, 'sha256');
-  // Not a view of Node's pool, which others share.
+  // Copies the key, because the buffer may be a view of the shared pool of Node.js.
   const key = new Uint8Array(derived);
   derived.fill(0);
   return key;

@@ -10,37 +10,44 @@ import type { StoreOptions } from '../storage/store.js';
 import { nodeError } from './node-error.js';
 import type { Clock, Transport } from './transport.js';
 
-/** What a {@link Node} runs on. */
+/** The options of a {@link Node}. */
 export interface NodeOptions extends StoreOptions {
-  /** The bank's secret keys; their public halves must stand in the manifest. Never erased by the node. */
+  /** The bank's secret keys, which must match its public keys in the manifest. The node never erases them. */
   readonly secrets: BankSecrets;
   /** Authenticated links to the other banks. */
   readonly transport: Transport;
-  /** What sets timers; that of Node by default. */
+  /** The source of timers; `nodeClock` by default. */
   readonly clock?: Clock;
-  /** The cryptography it runs on; `defaultSuite` of the fastest BLS backend by default. */
+  /** The cryptographic suite; by default `defaultSuite` with the fastest BLS backend. */
   readonly suite?: Suite;
   /**
-   * Needed where the manifest requires proofs: what `openProver` of `concordat/zk` gives for the manifest's keys. When it fails,
-   * `onOutput` is told (`refused`, with its code or `NODE_PROVING_FAILED`), and the epoch goes on without this bank's slices.
+   * The prover, required if the manifest demands proofs: the result of `openProver` from `concordat/zk` for
+   * the manifest's keys. If it fails, `onOutput` receives `refused` with its error code or
+   * `NODE_PROVING_FAILED`, and the epoch continues without this bank's slices.
    */
   readonly prover?: Prover & {
-    /** What its proofs verify under. */
+    /** The key under which its proofs verify. */
     readonly key: VerificationKey;
   };
-  /** Needed where the profile is `private`. */
+  /** The OPRF settings, required under the `private` profile. */
   readonly oprf?: OprfOptions | undefined;
-  /** Hears, while this bank proves, how many of the proofs for a draft are done. */
+  /** Receives this bank's progress in making the proofs for a draft. */
   readonly onProving?: (done: number, total: number) => void;
-  /** Computes a result; deterministic, the same at every bank. The built-in rules by default. */
+  /**
+   * Computes an epoch's result. It must be deterministic and the same at every bank. The default applies the
+   * built-in rules.
+   */
   readonly reconcile?: (request: ReconcileRequest) => Outcome | Promise<Outcome>;
-  /** Hears of everything that happened, once it is durable. */
+  /** Receives each output, after the step that caused it is durable. */
   readonly onOutput?: (output: Output) => void;
-  /** Hears, once, that the node has stopped by itself, and why. */
+  /** Called once, with the cause, if the node stops by itself. */
   readonly onFailure?: (failure: unknown) => void;
 }
 
-/** Tells the listener. @throws `NODE_LISTENER_FAILED` */
+/**
+ * Passes an output to the listener.
+ * @throws `NODE_LISTENER_FAILED`
+ */
 export function emitOutput(options: NodeOptions, event: Output): void {
   try {
     options.onOutput?.(event);

@@ -1,3 +1,9 @@
+/**
+ * Hosts the protocol core in a real process. The core is a pure state machine; this folder feeds it messages
+ * and timers, makes each step durable before performing its effects, and runs slow work (results, proofs,
+ * reads of history) in the background.
+ */
+
 import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { loadBls } from '../../crypto/bls/bls-load.js';
@@ -31,14 +37,15 @@ import { expectEpoch, expectWait, type WaitEnd, type WaitOptions, waitFor } from
 export type { NodeOptions };
 
 /**
- * One bank as a process: {@link Bank}, its durable store, its links and its timers.
+ * One bank in a process: a {@link Bank} with its durable store, its links and its timers.
  *
  * ```ts
  * const node = await Node.open({ directory, manifest, bank: 'bank-a', secrets, transport });
  * const { seal, outcome } = await node.reconcile(dataset);
  * ```
  *
- * Stops at the first failure of its store: it then sends nothing more, and whoever waits gets the failure.
+ * The node stops at the first failure of its store. It then sends nothing more, and pending calls reject with
+ * that failure.
  */
 export class Node {
   readonly #inbox: Inbox;
@@ -53,7 +60,7 @@ export class Node {
   #working: Promise<void> | null = null;
   #failure: unknown = null;
   #closing: Promise<void> | null = null;
-  /** A dataset that waits until this bank may begin. */
+  /** The dataset for the next epoch, held until this bank may start it. */
   #readyDataset: Dataset | null = null;
 
   private constructor(
@@ -70,7 +77,8 @@ export class Node {
   }
 
   /**
-   * Opens the store, restores the bank from it, begins to listen, and asks the other banks what was sealed meanwhile.
+   * Opens the store, restores the bank from it, starts listening, and asks the other banks for the seals that
+   * it missed.
    * @throws {@link NodeError}, `LogError`, `OprfHostError` or `OprfProtocolError`
    */
   static async open(options: NodeOptions): Promise<Node> {
@@ -104,66 +112,71 @@ export class Node {
     }
   }
 
-  /** Where the chain goes on: what a store of the successor of this manifest begins with, after `ConfigurationHistory.succeed`. */
+  /**
+   * The chain state after the last seal. After `ConfigurationHistory.succeed`, the store for the successor
+   * manifest starts from it.
+   */
   get next(): ChainState {
     return this.core.next;
   }
 
-  /** The epoch under way, or the next one to start. */
+  /** The epoch in progress, or else the next one to start. */
   get epoch(): number {
     return this.core.chain.epoch;
   }
 
-  /** Whether this bank lost its log, and follows without signing anything. */
+  /** Whether this bank lost its log, and therefore follows the protocol without signing. */
   get abstains(): boolean {
     return this.core.abstains;
   }
 
-  /** Every fault this bank has proof of. */
+  /** The evidence that this bank holds of other banks' faults. */
   get evidence(): readonly Evidence[] {
     return this.core.evidence;
   }
 
-  /** Null where the profile is `shared`. */
+  /** The node's OPRF client and server; null under the `shared` profile. */
   get oprf(): NodeOprf | null {
     return this.#oprf;
   }
 
-  /** @internal Grows with all that its log makes durable: a signer knows an older copy by it. */
+  /** @internal A number that grows with every durable log entry. A signer uses it to detect a rollback. */
   get position(): number {
     return this.store.chain.epoch * 2 ** 24 + this.store.entries.length;
   }
 
-  /** @internal Evaluations in its counts on disk: the same for those. */
+  /** @internal The number of OPRF evaluations in the counts on disk, also used to detect a rollback. */
   get granted(): number {
     return this.#oprf?.granted ?? 0;
   }
 
-  /** Why the node stopped by itself; null while it has not. */
+  /** The error that stopped the node; null while it runs. */
   get failure(): unknown {
     return this.#failure;
   }
 
-  /** Waits until everything that has reached this node so far was handled and is durable. */
+  /** Waits until every input received so far has been handled and is durable. */
   async settled(): Promise<void> {
     while (this.#working || this.#tasks.size > 0 || this.#oprf?.tracker.tasks.size)
       await Promise.all([this.#working, ...this.#tasks, this.#oprf?.tracker.settled()]);
   }
 
   /**
-   * Takes part in the next epoch with these records, and waits for its seal. After a restart in an epoch, with the same
-   * records as before. They are plain ones: under the private profile, the node first buys the tags that they lack,
-   * and waits for renewals of the budget if it has to.
+   * Takes part in the next epoch with these records, and waits for its seal. After a restart in the middle of
+   * an epoch, pass the same records again. Pass plain records: under the private profile, the node first
+   * requests the missing OPRF evaluations, waiting for budget renewals if necessary.
    *
-   * A bank without its log begins once it has heard enough others. `outcome` is null when this bank is behind; compare
-   * its `root` with `seal.root` before you use it. A result may be given again after a crash.
+   * A bank that lost its log starts only after enough other banks have replied. `outcome` is null if this
+   * bank is behind; otherwise compare its `root` with `seal.root` before you use it. A result may be
+   * delivered again after a crash.
    *
-   * The wait ends by `signal` or `timeoutMs` with `NODE_WAIT_OVER`. An epoch that has begun goes on: what this bank signed
-   * stands, the others count on it, and its seal comes as the output `sealed`; until then the node is busy. One that had not
-   * begun is not begun. After a seal keep the node open for the others for `lingerMs`.
+   * `signal` and `timeoutMs` end the wait with `NODE_WAIT_OVER`. An epoch that has not started is cancelled.
+   * One that has started continues, because the other banks rely on what this bank has signed. Its seal then
+   * arrives as the output `sealed`, and the node is busy until then. After a seal, keep the node open for
+   * `lingerMs` to serve the other banks.
    *
-   * @throws {@link NodeError}; `WAL_CONFLICT` when the records are others than before the restart and this bank leads
-   * (one that does not is left out of the inputs then); or why the node stopped
+   * @throws {@link NodeError}; `WAL_CONFLICT` if this bank leads and the records differ from those before the
+   * restart (a bank that does not lead is left out of the inputs instead); or the error that stopped the node
    */
   async reconcile(dataset: Dataset, wait: WaitOptions = {}): Promise<SealedOutput> {
     expectWait(wait);
@@ -195,7 +208,7 @@ export class Node {
     }
   }
 
-  /** Nobody waits for the run any more: forgotten if it has not begun. */
+  /** Handles the end of the caller's wait: cancels the epoch unless it has started, and returns the error. */
   #abandon(by: WaitEnd): unknown {
     const began = typeof this.#run?.epoch === 'number';
     if (!began) [this.#run, this.#readyDataset] = [null, null];
@@ -205,10 +218,10 @@ export class Node {
   }
 
   /**
-   * Signs that `successor` succeeds this manifest from `epoch` on, once it is durable that it did: see
-   * `reconfigurationStatement` for what that promises. A quorum of these signatures makes a `Reconfiguration`.
-   * @throws `WAL_CONFLICT` when this bank has signed something of that epoch or later, or another successor;
-   * `WAL_TOO_FAR_AHEAD` when that epoch is later than the one after the next to be sealed
+   * Signs that `successor` replaces this manifest from `epoch` on, and resolves once that is durable. See
+   * `reconfigurationStatement` for what the signature promises. A quorum of them makes a `Reconfiguration`.
+   * @throws `WAL_CONFLICT` if this bank has signed another successor, or anything in that epoch or a later
+   * one; `WAL_TOO_FAR_AHEAD` if that epoch is more than one after the next to be sealed
    */
   signReconfiguration(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
     if (this.#failure) return Promise.reject(this.#failure);
@@ -217,17 +230,20 @@ export class Node {
     );
   }
 
-  /** Asks the others again what was sealed: for a host that knows it was cut off. */
+  /** Asks the other banks again for missed seals. Call it after a known loss of connectivity. */
   catchUp(): void {
     this.#enqueue({ input: { type: 'catch-up' } });
   }
 
-  /** A page of encoded sealed epochs from `epoch` on; null where the store begins later. @throws `LogError` */
+  /**
+   * Returns a page of encoded sealed epochs from `epoch` on, or null if the stored history starts later.
+   * @throws `LogError`
+   */
   history(epoch: number): Promise<Uint8Array[] | null> {
     return this.store.page(epoch);
   }
 
-  /** Stops listening, finishes what has reached it, and closes the store. */
+  /** Stops listening, handles the inputs already received, and closes the store. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -242,7 +258,8 @@ export class Node {
     const clean = this.#failure === null;
     this.#stop(closed);
     try {
-      // Whoever closes has had the result of an epoch that is over, and is not given it again.
+      // The caller has received the result of the finished epoch, so it must not be delivered again on
+      // reopening.
       if (clean && this.core.next.epoch > this.store.chain.epoch)
         await this.store.advance(this.core.next, []);
     } finally {
@@ -270,7 +287,10 @@ export class Node {
     this.#wake();
   }
 
-  /** One loop at a time: a step's effects are carried out before the next step's. */
+  /**
+   * Starts the step loop unless it is running. With a single loop, effects happen in the order of their
+   * steps.
+   */
   #wake(): void {
     if (this.#working || this.#failure) return;
     this.#working = this.#loop().finally(() => {
@@ -300,7 +320,7 @@ export class Node {
         this.#perform(await DurableEffects.persist(this.store, this.core, steps));
         if (batch.some(({ input }) => 'request' in input)) this.#historyRequests.answered();
         this.#answerHistoryRequest();
-        // Steps that ask for nothing to be kept wait for nothing: timers and links would, for as long as messages come.
+        // A step that persists nothing never yields, so a stream of messages would starve timers and links.
         if (this.#busy) await setImmediate();
       }
     } catch (error) {
@@ -318,7 +338,10 @@ export class Node {
     }
   }
 
-  /** Only what contradicts the log throws, and then nothing was signed. */
+  /**
+   * Starts the epoch. This fails only for the wrong epoch or a conflict with the log, before anything is
+   * signed.
+   */
   #start(dataset: Dataset): Effects[] {
     this.#readyDataset = null;
     try {
@@ -353,7 +376,7 @@ export class Node {
     if (event.type === 'prove') return; // its witnesses are not for a listener, which may log them
     if (event.type === 'reconcile') this.#inBackground(this.#reconcile(event.epoch, event.request));
     if (event.type === 'history-request') this.#historyRequests.add(event.request);
-    // What was under way was dropped: it begins again, without signatures, once other banks have been heard.
+    // The bank dropped the epoch in progress. It restarts without signing, once other banks have replied.
     if (event.type === 'amnesia' && typeof this.#run?.epoch === 'number')
       this.#readyDataset = this.#run.dataset;
     emitOutput(this.options, event);
@@ -371,7 +394,7 @@ export class Node {
     }
   }
 
-  /** Goes on beside the steps. A failure stops the node. */
+  /** Runs a task concurrently with the steps. Its failure stops the node. */
   #inBackground(task: Promise<void>): void {
     const done = task.catch((error) => this.#stop(error)).finally(() => this.#tasks.delete(done));
     this.#tasks.add(done);
@@ -388,14 +411,14 @@ export class Node {
     }
   }
 
-  /** Begins to answer the next bank that asked for sealed epochs, unless one is being answered. */
+  /** Starts answering the next history request, unless one is being answered. */
   #answerHistoryRequest(): void {
     const request = this.#failure ? null : this.#historyRequests.next();
     if (request)
       this.#inBackground(readHistoryResponse(this.store, request).then((input) => this.#enqueue({ input })));
   }
 
-  /** Sends nothing any more. */
+  /** Stops the node for good, and rejects all pending calls. */
   #stop(failure: unknown): void {
     if (this.#failure) return;
     this.#failure = failure;

@@ -7,7 +7,8 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import { nodeError } from './node-error.js';
 
 /**
- * The index of the bank whose secrets these are. An identity key that stays in a token shows itself by a signature.
+ * Returns a bank's index, after checking that the secrets match its keys in the manifest. An identity key
+ * inside a PKCS#11 token is checked with a test signature.
  * @throws `NODE_BANK_UNKNOWN` or `NODE_KEYS_MISMATCH`
  */
 export function ownIndex(manifest: Manifest, bank: string, secrets: BankSecrets, suite: Suite): number {

@@ -11,12 +11,15 @@ import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
 import { nodeError } from './node-error.js';
 import type { NodeOptions } from './node-options.js';
 
-/** Claims that are verified before messages and timers get their turn again. */
+/** The number of claims verified before yielding to messages and timers. */
 const CLAIMS_PER_BATCH = 16;
-/** Chunks that are proven before it is asked again whether anybody still waits for them. */
+/** The number of chunks proved before checking that the proofs are still needed. */
 const CHUNKS_PER_BATCH = 16;
 
-/** @throws `NODE_PROVER_UNFIT` */
+/**
+ * Checks that there is a prover with the manifest's keys, if the manifest requires proofs.
+ * @throws `NODE_PROVER_UNFIT`
+ */
 export function expectProver({
   manifest: { proofs },
   prover,
@@ -28,19 +31,22 @@ export function expectProver({
   throw nodeError({ code: 'NODE_PROVER_UNFIT' }, text);
 }
 
-/** A bank's work on proofs, beside its steps. What is asked in a view is given up when that is over. */
+/** Makes and verifies zero-knowledge proofs in the background. Work is abandoned when its view ends. */
 export class ProofRunner {
-  /** Counts the ends of views. */
+  /** Incremented whenever a view ends. */
   #generation = 0;
   #closed = false;
 
-  /** @param onResult takes an answer, or the output that says why there is none */
+  /** @param onResult receives the answer to a request, or a `refused` output if the work failed */
   constructor(
     private readonly options: NodeOptions,
     private readonly onResult: (result: ProofAnswer | Extract<Output, { type: 'refused' }>) => void,
   ) {}
 
-  /** Hears every output. Returns the work that it begins, if any; that rejects only if `tell` throws. */
+  /**
+   * Observes an output of the bank, and returns the work that it starts, if any. The promise rejects only if
+   * `onResult` throws.
+   */
   onOutput(output: Output): Promise<void> | null {
     if (output.type === 'view' || output.type === 'agreed') this.#generation++;
     if (output.type !== 'prove' && output.type !== 'verify') return null;
@@ -54,7 +60,7 @@ export class ProofRunner {
     );
   }
 
-  /** Begins no further batch. */
+  /** Prevents further batches from starting. */
   close(): void {
     this.#closed = true;
   }
@@ -78,7 +84,7 @@ export class ProofRunner {
       const made = await this.options.prover!.prove(batch, (done) =>
         this.options.onProving?.(at + done, request.witnesses.length),
       );
-      // Whatever the prover is: a false proof, once signed, is evidence against this bank.
+      // Never trusts the prover: an invalid proof, once signed, is evidence against this bank.
       const claims = batch.map((witness, i) => ({ signals: publicSignals(witness), proof: made[i]! }));
       if (this.#findFalse(claims) !== null)
         throw nodeError({ code: 'NODE_PROVER_UNFIT' }, 'its proofs do not verify');

@@ -2,19 +2,22 @@ import type { HistoryRequest, Input } from '../../protocol/wire/effects.js';
 import type { BankStore } from '../storage/store.js';
 
 /**
- * Requests for sealed epochs that wait for their answer: of each bank the latest, since whoever asks again has given up on
- * the answer before. One answer, of up to 4 MiB, is in memory at a time; the banks take turns.
+ * The history requests that wait for a response. Only each bank's latest is kept, because a new request
+ * supersedes the earlier one. Banks are served in turn, so that only one response (up to 4 MiB) is in memory
+ * at a time.
  */
 export class HistoryRequestQueue {
   readonly #waiting = new Map<number, HistoryRequest>();
   #answering = false;
 
-  /** Somebody asks. */
   add(request: HistoryRequest): void {
     this.#waiting.set(request.to, request);
   }
 
-  /** The next one to answer, until {@link HistoryRequestQueue.answered}; null when there is none, or one is being answered. */
+  /**
+   * Returns the next request to answer. Returns null if there is none, or if the previous one has not been
+   * marked as {@link HistoryRequestQueue.answered}.
+   */
   next(): HistoryRequest | null {
     if (this.#answering) return null;
     for (const request of this.#waiting.values()) {
@@ -25,13 +28,16 @@ export class HistoryRequestQueue {
     return null;
   }
 
-  /** The answer has left, or there is none. */
+  /** Marks the current request as finished, whether or not a response was sent. */
   answered(): void {
     this.#answering = false;
   }
 }
 
-/** What a store has for a request. @throws `LogError` */
+/**
+ * Reads the response to a history request from the store.
+ * @throws `LogError`
+ */
 export async function readHistoryResponse(store: BankStore, request: HistoryRequest): Promise<Input> {
   const epochs = await store.page(request.epoch);
   return epochs

@@ -24,32 +24,42 @@ import {
 import type { Transport } from './transport.js';
 import type { WaitOptions } from './wait.js';
 
-/** What a {@link RemoteSignerNode} runs on. */
+/** The options of a {@link RemoteSignerNode}. */
 export interface RemoteSignerNodeOptions {
   /** The manifest of the bank's consortium. */
   readonly manifest: Manifest;
-  /** Who holds the keys. It is closed with the node. */
+  /** The signer that holds the bank's keys. It is closed with the node. */
   readonly signer: Signer;
-  /** Links to the other banks, all of which run a signer, in their host's process or apart. */
+  /** The links to the other banks. Every one of them must also run a signer, local or remote. */
   readonly transport: Transport;
-  /** Hears what happened in epochs; not the work that the signer does itself (`reconcile`, `prove`, `verify`, `recall`). */
+  /**
+   * Receives the outputs of epochs, except the requests for work that the signer handles itself (`reconcile`,
+   * `prove`, `verify`, `history-request`).
+   */
   readonly onOutput?: (output: Output) => void;
-  /** Hears what happened to tags. */
+  /** Receives the events of the OPRF client and server. */
   readonly onOprf?: (event: OprfEvent) => void;
-  /** Hears what happened in the other services. */
+  /** Receives the events of the signer's other services. */
   readonly onEvent?: (service: string, event: unknown) => void;
-  /** Hears, once, that the signer has stopped or is gone. Close this node then, and open another when it is back. */
+  /**
+   * Called once if the signer stops or becomes unreachable. Close this node then, and open a new one when the
+   * signer is back.
+   */
   readonly onFailure?: (failure: unknown) => void;
 }
 
 /**
- * A bank's host without a secret key or a log: it has the links, brings the records, and takes the results. All else is the
- * {@link Signer}'s, whose errors every method may reject with. An epoch goes on there while no host is connected.
+ * A bank's host that holds no secret key and no log. It carries messages, supplies records and receives
+ * results. The protocol runs in the {@link Signer}, whose errors any method may reject with. An epoch
+ * continues in the signer while no host is connected.
  */
 export class RemoteSignerNode {
   private constructor(private readonly options: RemoteSignerNodeOptions) {}
 
-  /** Joins links and signer. @throws what the transport throws */
+  /**
+   * Starts the transport and connects it to the signer.
+   * @throws whatever the transport throws
+   */
   static async open(options: RemoteSignerNodeOptions): Promise<RemoteSignerNode> {
     const { signer, transport, onOutput, onOprf, onEvent, onFailure } = options;
     await transport.start((from, bytes) => {
@@ -58,7 +68,7 @@ export class RemoteSignerNode {
         if (channel === 'signer') signer.deliver(from, message);
         else onOutput?.(channelRefusal(from, channel));
       } catch (error) {
-        // The listener threw, and a transport must not be thrown at.
+        // The listener threw. The error must not reach the transport.
         onFailure?.(error);
       }
     });
@@ -74,12 +84,12 @@ export class RemoteSignerNode {
     return new RemoteSignerNode(options);
   }
 
-  /** Where the bank stands in its epochs. */
+  /** Returns the bank's progress and the evidence that it holds. */
   status(): Promise<Pick<Node, 'epoch' | 'next' | 'abstains' | 'evidence'>> {
     return this.#epochs({ type: 'status' });
   }
 
-  /** As {@link Node.reconcile}. Over a socket the records may have 256 MiB. */
+  /** Like {@link Node.reconcile}. Over a socket, the records are limited to 256 MiB. */
   async reconcile(
     dataset: Dataset,
     { epoch, overrideSets = [] }: Pick<WaitOptions, 'epoch' | 'overrideSets'> = {},
@@ -92,7 +102,7 @@ export class RemoteSignerNode {
     );
   }
 
-  /** As {@link Node.oprf}. Share, counts and witnesses are the signer's. */
+  /** Like {@link Node.oprf}. The signer holds the key share, the usage counts and the cached elements. */
   get oprf(): NodeOprf | null {
     return (
       this.options.manifest.oprf && {
@@ -104,72 +114,88 @@ export class RemoteSignerNode {
     );
   }
 
-  /** As {@link Node.catchUp}. */
+  /** Like {@link Node.catchUp}. */
   catchUp(): Promise<void> {
     return this.#epochs({ type: 'catch-up' });
   }
 
-  /** As {@link Node.history}. */
+  /** Like {@link Node.history}. */
   history(epoch: number): Promise<Uint8Array[] | null> {
     return this.#epochs({ type: 'history', epoch });
   }
 
-  /** As `Cosigner.sign`: the signer co-signs the seal that it has itself, for the consortium that its own configuration names. */
+  /**
+   * Like `Cosigner.sign`. The signer uses the seal in its own store and the consortium in its own
+   * configuration.
+   */
   cosign(epoch: number): Promise<Uint8Array> {
     return this.#epochs({ type: 'cosign', epoch });
   }
 
-  /** The signature for receipts, 64 bytes, on the root of a seal that the signer has itself. @throws `SIGNER_REFUSED` */
+  /**
+   * Returns the 64-byte signature that receipts need, on the root of a seal in the signer's own store.
+   * @throws `SIGNER_REFUSED`
+   */
   signRoot(epoch: number): Promise<Uint8Array> {
     return this.#epochs({ type: 'sign-root', epoch });
   }
 
-  /** For a host that comes back: waits for the epoch that was last asked for since the signer started; null if none was. */
+  /**
+   * Waits for the seal of the epoch last requested since the signer started, or returns null if there was
+   * none. A host calls this after reconnecting.
+   */
   latest(): Promise<SealedOutput | null> {
     return this.#epochs({ type: 'latest' });
   }
 
-  /** As {@link Node.signReconfiguration}, for a successor that the signer's operator has named to it. */
+  /** Like {@link Node.signReconfiguration}. The signer's operator must have configured this successor. */
   signReconfiguration(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
     return this.#epochs({ type: 'succeed', successor: successor.consortiumId, epoch });
   }
 
-  /** As `ReplicaHost.submit`. */
+  /** Like `ReplicaHost.submit`. */
   submit(operations: readonly Operation[], atomic = true): Promise<readonly OperationOutcome[]> {
     return this.#replica({ type: 'submit', operations: [...operations], atomic });
   }
 
-  /** What the replica's state has under a key, after the last entry that it executed. */
+  /** Returns the value under a key in the replica's state, as of the last executed entry. */
   get(key: string): Promise<Uint8Array | null> {
     return this.#replica({ type: 'get', key });
   }
 
-  /** As `ReplicaHost.status`. */
+  /** Like `ReplicaHost.status`. */
   replicaStatus(): Promise<ReplicaStatus & Readonly<Record<'intact', boolean>>> {
     return this.#replica({ type: 'status' });
   }
 
-  /** As `ReplicaHost.health`. */
+  /** Like `ReplicaHost.health`. */
   health(): Promise<Health> {
     return this.#replica({ type: 'health' });
   }
 
-  /** As `ReplicaHost.metrics`. */
+  /** Like `ReplicaHost.metrics`. */
   metrics(): Promise<string> {
     return this.#replica({ type: 'metrics' });
   }
 
-  /** As `ReplicaHost.exportAudit`. */
+  /** Like `ReplicaHost.exportAudit`. */
   exportAudit(from = 0): Promise<AuditDocument> {
     return this.#replica({ type: 'audit', from });
   }
 
-  /** Votes, and tells where the decision stands then. Its outputs come to `onEvent`, each with its `id`. @throws `DecisionError` */
+  /**
+   * Casts a vote, and returns the decision's state after it. The decision's outputs go to `onEvent`, each
+   * with its `id`.
+   * @throws `DecisionError`
+   */
   vote(vote: VoteRequest): Promise<DecisionResult> {
     return this.#decisions({ ...vote, type: 'vote' });
   }
 
-  /** Where a decision stands; null if this bank has not voted in it. After a restart of the signer this also has it go on. */
+  /**
+   * Returns a decision's state, or null if this bank has not voted in it. After a restart of the signer, this
+   * also resumes the decision.
+   */
   decision(id: string): Promise<DecisionResult | null> {
     return this.#decisions({ type: 'result', id });
   }

@@ -1,3 +1,8 @@
+/**
+ * The requests that a host sends to its signer's services. Each union is encoded by position, so new members
+ * go at the end.
+ */
+
 import {
   bool,
   bytes,
@@ -20,7 +25,7 @@ import { type OverrideSet, overrideSetCodec } from '../../protocol/config/overri
 import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../replication/decisions/votes.js';
 import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
 
-/** Records as their canonical bytes. Digests do not travel: whoever reads computes them. */
+/** Encodes a dataset as its canonical records. Digests are not sent: the reader computes them. */
 export const datasetCodec = (schema: Schema): Codec<Dataset> => {
   const record = bytes(1 << 28, 'record');
   return {
@@ -35,7 +40,9 @@ export const datasetCodec = (schema: Schema): Codec<Dataset> => {
   };
 };
 
-/** The requests that a host may send to the service of epochs. None names the consortium: the signer's configuration does. */
+/**
+ * The requests to the epoch service. None names the consortium, which comes from the signer's configuration.
+ */
 export const epochRequestCodec = (schema: Schema) =>
   union<{
     status: object;
@@ -71,7 +78,7 @@ export const epochRequestCodec = (schema: Schema) =>
     'oprf-status': struct({}),
   });
 
-/** What a host may ask of a replica. */
+/** The requests to the replica service. */
 export const replicaRequestCodec = union<{
   status: object;
   submit: { readonly operations: Operation[]; readonly atomic: boolean };
@@ -88,21 +95,21 @@ export const replicaRequestCodec = union<{
   audit: struct({ from: u53 }),
 });
 
-/** A bank's opinion, as its host gives it to the signer. */
+/** A vote that a host asks its signer to cast. */
 export interface VoteRequest {
-  /** Names the decision, 1 to 128 bytes. */
+  /** The decision's id, 1 to 128 bytes. */
   readonly id: string;
-  /** The question, up to 4,096 bytes; the same in every attempt. */
+  /** The question, up to 4,096 bytes. It must be the same in every attempt. */
   readonly subject: string;
-  /** From 1, and later than the last. */
+  /** The attempt number, from 1. It must be higher than the previous one. */
   readonly attempt: number;
-  /** A bank that is locked votes for its lock instead. */
+  /** The bank's choice. A locked bank votes for its lock instead. */
   readonly choice: DecisionChoice;
-  /** Why, for people. */
+  /** A human-readable justification. */
   readonly reason: string;
 }
 
-/** What a host may ask of the service of decisions. */
+/** The requests to the decision service. */
 export const decisionRequestCodec = union<{ vote: VoteRequest; result: { readonly id: string } }>({
   vote: struct<VoteRequest>({
     id: text(128, 'id'),

@@ -1,62 +1,67 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
 /**
- * All that a host can ask of whoever holds its bank's keys. There is no request for a signature: the machines that sign run
- * behind this interface, with their logs and timers. `LocalSigner` is one in this process, `connectSigner` reaches one in another.
+ * The interface between a host and the holder of its bank's keys. It has no request for a signature: the
+ * state machines that sign run behind it, with their own logs and timers. `LocalSigner` runs in this process;
+ * `connectSigner` reaches a signer in another one.
  */
 export interface Signer {
-  /** Names who hears from it from now on; null for nobody, and then what it says waits, up to 128 MiB. */
+  /** Sets the listener. While it is null, the signer buffers up to 128 MiB of messages and events. */
   attach(listener: SignerListener | null): void;
-  /** Bytes that the link with bank `from` delivered. The signer finds out by itself whether they are that bank's. Never throws. */
+  /** Passes on bytes received from bank `from`. The signer authenticates them itself. Never throws. */
   deliver(from: number, bytes: Uint8Array): void;
   /**
-   * A request in the encoding of a service. It waits until other banks have confirmed the signer's record, and is answered when
-   * all that it led to is durable.
-   * @throws {@link SignerError}, an encoding error, or what the service throws
+   * Sends an encoded request to a service. The request waits until other banks have confirmed the signer's
+   * record, and is answered once all its effects are durable.
+   * @throws {@link SignerError}, an encoding error, or whatever the service throws
    */
   call(service: string, request: Uint8Array): Promise<unknown>;
   /**
-   * Has the identity key say that links under this public key, of at most 1,024 bytes, are the bank's. Waits for no other bank.
-   * @param transport names the kind of link, such as `tls`; at most 64 bytes
-   * @returns what `verifyLinkEndorsement` takes; it holds for as long as the signer's operator has said
+   * Signs, with the identity key, that a link key of at most 1,024 bytes belongs to this bank. This needs no
+   * confirmation from other banks.
+   * @param transport the kind of link, such as `tls`; at most 64 bytes
+   * @returns an endorsement for `verifyLinkEndorsement`, valid for the signer's `endorsementMs`
    */
   endorse(transport: string, key: Uint8Array): Promise<Uint8Array>;
-  /** Ends the use of it: a signer of this process stops, one in another goes on. */
+  /** Stops a local signer, or disconnects from a remote one, which keeps running. */
   close(): Promise<void>;
 }
 
-/** Who hears from a {@link Signer}. One that throws stops it. */
+/** The receiver of a {@link Signer}'s messages and events. A listener that throws stops the signer. */
 export interface SignerListener {
-  /** Bytes for the link with a bank. */
+  /** Sends bytes to the bank with this index. */
   send(to: number, bytes: Uint8Array): void;
-  /** What happened in a service, once it is durable. */
+  /** Receives an event of a service, after it is durable. */
   event(service: string, event: unknown): void;
-  /** The signer has stopped by itself, or cannot be reached any more. */
+  /** Called when the signer has stopped by itself or has become unreachable. */
   failed(failure: unknown): void;
 }
 
-/** Why a signer does not run, or does not do what it is asked. What its files throw is a `LogError`. */
+/** The errors of a signer. Its files throw `LogError` instead. */
 export type SignerError =
-  /** Its record is older than what it has said, or a copy of it runs elsewhere. `by` names what showed that. */
+  /**
+   * The signer's record is older than messages that it has sent, or a copy of the signer runs elsewhere. `by`
+   * names what revealed this.
+   */
   | { readonly code: 'SIGNER_ROLLED_BACK'; readonly by: 'anchor' | 'log' | 'peer' }
   /** The record was declared lost, and this service has no safe way to vote again under this manifest. */
   | { readonly code: 'SIGNER_CANNOT_RESUME'; readonly service: string }
-  /** An option has a value that it cannot run with. */
+  /** An option has an invalid value. */
   | { readonly code: 'SIGNER_OPTION'; readonly option: string }
-  /** Its operator has not allowed this: a service, a successor, operations or a vote. */
+  /** The signer's operator has not allowed this service, successor, operation or vote. */
   | { readonly code: 'SIGNER_REFUSED'; readonly what: string }
-  /** Another host is connected, or too many requests wait. */
+  /** Another host is connected, or too many requests are pending. */
   | { readonly code: 'SIGNER_BUSY' }
-  /** A frame on the socket is longer than `limit` bytes, or as many wait for an end that does not read. */
+  /** A frame on the socket, or the backlog for an end that does not read, exceeds `limit` bytes. */
   | { readonly code: 'SIGNER_TOO_LARGE'; readonly limit: number }
-  /** The socket cannot be made or reached, or has ended. What was asked may have been done. */
+  /** The socket cannot be created or reached, or has closed. A pending request may have been executed. */
   | { readonly code: 'SIGNER_UNREACHABLE'; readonly path: string }
-  /** Something in the signer's process threw what has no code; its operator is told what. */
+  /** The signer's process threw an error without a code. Only its operator sees the details. */
   | { readonly code: 'SIGNER_FAILED' }
-  /** It was closed. */
+  /** The signer was closed. */
   | { readonly code: 'SIGNER_CLOSED' };
 
-/** An error of a signer, to be thrown or to reject with. */
+/** Creates a {@link SignerError}. */
 export function signerError(
   detail: SignerError,
   message: string,

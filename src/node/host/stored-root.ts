@@ -7,9 +7,10 @@ import type { Node } from './node.js';
 import { signerError } from './signer.js';
 
 /**
- * `signRoot` for the seal that a node has in its own store: whoever asks names the epoch, and no root.
- * @returns 64 bytes
- * @throws `SIGNER_REFUSED` without that seal, or for a bank that was no executor; `LogError`
+ * Applies `signRoot` to a seal in the node's own store. The caller names only the epoch, so it cannot obtain
+ * a signature on a root of its choice.
+ * @returns the 64-byte signature
+ * @throws `SIGNER_REFUSED` if the seal is missing or the bank was not one of its executors; `LogError`
  */
 export async function signStoredRoot(
   node: Pick<Node, 'history'>,

@@ -1,32 +1,32 @@
 /**
- * Links to the other banks: reliable, authenticated and confidential. Messages may be reordered, and lost when a bank
- * restarts. How they travel is the host's choice; nothing here encrypts.
+ * Reliable, authenticated and confidential links to the other banks. Messages may be reordered, and may be
+ * lost when a bank restarts. The node does not encrypt: that is the transport's job.
  */
 export interface Transport {
   /**
-   * Begins to deliver. `receive` never throws and may be called at any time.
-   * @param receive `from` must be the index of the bank the link belongs to, whatever stands in the bytes
+   * Starts delivering messages. `receive` never throws, and may be called at any time.
+   * @param receive its `from` must be the index of the authenticated peer, whatever the bytes claim
    */
   start(receive: (from: number, bytes: Uint8Array) => void): void | Promise<void>;
   /**
-   * Sends to the bank of this index; does not wait until it arrives. A node keeps nothing that it has sent: how much may wait
-   * for a bank that reads slowly is for the transport to bound, and there is no way yet to tell the node to slow down.
+   * Sends bytes to the bank with this index, without waiting for delivery. The node keeps no copy and has no
+   * backpressure, so the transport must bound what it queues for a slow peer.
    */
   send(to: number, bytes: Uint8Array): void;
-  /** Delivers and sends nothing more. */
+  /** Stops delivering and sending. */
   stop(): void | Promise<void>;
 }
 
-/** Durations, from a monotonic clock. No two banks' clocks need to agree. */
+/** A source of timers on a monotonic clock. The clocks of different banks need not agree. */
 export interface Clock {
-  /** Calls back once, after so many milliseconds; returns what cancels it. */
+  /** Calls `callback` once after the delay. Returns a function that cancels the timer. */
   after(milliseconds: number, callback: () => void): () => void;
 }
 
-/** What `setTimeout` takes: it fires at once when it is given more. */
+/** The longest delay that `setTimeout` accepts. With a longer one it fires at once. */
 const MAX_TIMEOUT = 2 ** 31 - 1;
 
-/** The timers of Node. They keep the process alive until the node is closed. */
+/** The timers of Node.js. They keep the process alive until the node is closed. */
 export const nodeClock: Clock = {
   after(milliseconds, callback) {
     let timer: NodeJS.Timeout;

@@ -4,28 +4,34 @@ import { gracePeriodOf } from '../../protocol/sync/epoch-sync.js';
 import { nodeError } from './node-error.js';
 import type { Clock } from './transport.js';
 
-/** How long a caller waits for the seal of an epoch. What is left out does not end the wait. */
+/** The options of `Node.reconcile`. Without `signal` and `timeoutMs`, the call waits indefinitely. */
 export interface WaitOptions {
   /** Ends the wait when it is aborted. */
   readonly signal?: AbortSignal;
-  /** Milliseconds after which the wait ends, from 0. */
+  /** The number of milliseconds, from 0, after which the wait ends. */
   readonly timeoutMs?: number;
-  /** The epoch that the records are for: where the bank has caught up beyond it, none is begun (`NODE_EPOCH_OTHER`). */
+  /**
+   * The epoch that the records are meant for. If the next epoch is another one, the call fails with
+   * `NODE_EPOCH_OTHER`.
+   */
   readonly epoch?: number;
-  /** Signed registers of overrides, at most 64: the bank brings the latest that may hold. After a restart, also those of before. */
+  /**
+   * Up to 64 signed override sets, of which the bank submits the latest that may apply. After a restart,
+   * include those passed before.
+   */
   readonly overrideSets?: readonly OverrideSet[];
 }
 
 /**
- * Milliseconds for which a node stays open after its own seal, so that every bank that it is connected with has from it what
- * it needs for its own result. One that closes earlier counts to the f banks that may fail.
+ * Returns the number of milliseconds for which a node should stay open after its own seal, so that connected
+ * banks can get what they need for their results. A node that closes earlier counts among the f faulty banks.
  */
 export const lingerMs = (manifest: Manifest): number => gracePeriodOf(manifest) + manifest.parameters.delta;
 
-/** What ended a wait. */
+/** The reason why a wait ended. */
 export type WaitEnd = 'aborted' | 'timeout';
 
-/** Refuses a time that is none: a timer would take it for the shortest one. */
+/** Rejects an invalid `timeoutMs`, which a timer would treat as the shortest delay. */
 export function expectWait({ timeoutMs = 0 }: WaitOptions): void {
   if (typeof timeoutMs !== 'number' || !(timeoutMs >= 0 && timeoutMs <= MAX_WAIT))
     throw nodeError(
@@ -34,18 +40,18 @@ export function expectWait({ timeoutMs = 0 }: WaitOptions): void {
     );
 }
 
-/** Refuses to begin another epoch than the caller meant. */
+/** Checks that the next epoch is the one that the caller named, if any. */
 export function expectEpoch(epoch: number | undefined, next: number): void {
   if (epoch !== undefined && epoch !== next)
     throw nodeError({ code: 'NODE_EPOCH_OTHER', epoch, next }, `the next epoch is ${next}, not ${epoch}`);
 }
 
-/** The longest time that timers of hosts take, in milliseconds. */
+/** The longest delay that a timer accepts, in milliseconds. */
 const MAX_WAIT = 2 ** 31 - 1;
 
 /**
- * The same promise, but that it rejects with what `end` makes of the reason once the wait is over. Leaves neither a timer nor
- * a listener behind.
+ * Returns a promise that settles like `result`, or rejects with `end(reason)` if the wait is aborted or times
+ * out first. It leaves no timer or listener behind.
  */
 export function waitFor<T>(
   result: Promise<T>,

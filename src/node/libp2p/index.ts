@@ -1,5 +1,5 @@
 /**
- * Links between banks over libp2p 3, by optional packages.
+ * Links between banks over libp2p 3. They need optional packages.
  *
  * @packageDocumentation
  */

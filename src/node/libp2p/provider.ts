@@ -20,14 +20,14 @@ type Socket = Parameters<ReturnType<NonNullable<Libp2pOptions['connectionProtect
 type Stream = Awaited<ReturnType<Connection['newStream']>>;
 
 const PROTOCOL = '/concordat/1';
-/** For libp2p's own limits and deadlines: those of the link layer hold in their place, and have names in the log. */
+/** Disables libp2p's own limits. Those of the link layer apply instead, and are reported by name. */
 const UNLIMITED = 2 ** 31 - 1;
-/** That the other end may send before the link layer first writes to it. */
+/** The number of bytes that the other end may send before the link layer first writes to it. */
 const MAX_UNADMITTED_BYTES = 2048;
-/** That may wait below the stream: twice yamux's largest window. */
+/** The limit on write buffers below the stream: twice the largest window of yamux. */
 const BUFFER_BYTES = 1 << 25;
 
-/** libp2p with one stream a connection. */
+/** Opens a libp2p provider that uses one stream for each connection. */
 export const openLibp2p: OpenProvider = async (listen, accept) => {
   polyfillWithResolvers();
   const sockets = new Map<string, { caller: InboundConnection | null; secured: boolean; lift(): void }>();
@@ -51,7 +51,7 @@ export const openLibp2p: OpenProvider = async (listen, accept) => {
       maxDialQueueLength: UNLIMITED,
       inboundUpgradeTimeout: 120_000, // as Node's for TLS
     },
-    // The one hook that sees a connection of either direction before its first byte.
+    // This is the only hook that sees a connection in either direction before its first byte.
     connectionProtector: () => ({
       async protect(socket: Socket) {
         const name = nameOf(socket);
@@ -69,7 +69,8 @@ export const openLibp2p: OpenProvider = async (listen, accept) => {
       },
     }),
   });
-  // Every stranger and every restart has a new id. Deleting fails only while the node stops, and its store goes with it.
+  // Every outsider and every restart has a new peer id, so the peer store would grow without bound. Deleting
+  // fails only while the node stops.
   node.addEventListener(
     'peer:disconnect',
     ({ detail }) => void node.peerStore.delete(detail).catch(() => {}),
@@ -83,7 +84,10 @@ export const openLibp2p: OpenProvider = async (listen, accept) => {
   });
   await node.start();
 
-  /** libp2p gives two dials of one address at one time the same connection; each manifest needs its own. */
+  /**
+   * The dials in progress. libp2p merges concurrent dials of one address, but each manifest needs its own
+   * connection.
+   */
   const dials = new Map<string, Promise<Connection>>();
   return {
     key: node.peerId.publicKey!.raw,
@@ -116,7 +120,10 @@ export const openLibp2p: OpenProvider = async (listen, accept) => {
   };
 };
 
-/** Ends a connection that sends more than a handshake needs, before libp2p works on it. Returns what lifts the bound. */
+/**
+ * Aborts a connection that sends more than a handshake needs, before libp2p processes it. Returns a function
+ * that lifts the limit.
+ */
 function limitUntilAdmitted(socket: Socket): () => void {
   let left = MAX_UNADMITTED_BYTES;
   socket.maxWriteBufferLength = BUFFER_BYTES;
@@ -131,7 +138,7 @@ function limitUntilAdmitted(socket: Socket): () => void {
   };
 }
 
-/** One stream, which the caller opens. */
+/** Returns a multiplexer that allows one stream, opened by the dialer. */
 function boundedYamux() {
   const factory = yamux()();
   factory.createStreamMuxer = (encrypted) => {
@@ -143,9 +150,9 @@ function boundedYamux() {
 }
 
 /**
- * This yamux answers every frame with a window update, which doubles what a small message costs, and has no option for it. Its
- * specification leaves the moment to the receiver: here it is after a quarter of the smallest window. The method is not part of
- * libp2p's interface; where it is missing, only the saving is lost.
+ * Sends a window update only after a quarter of the smallest window, as the yamux specification allows. This
+ * implementation otherwise answers every frame with one, which doubles the cost of small messages. The method
+ * is not part of libp2p's interface; if it is missing, only the saving is lost.
  */
 function batchWindowUpdates(stream: Stream & { sendWindowUpdate?: () => void }): void {
   const update = stream.sendWindowUpdate?.bind(stream);
@@ -161,11 +168,14 @@ function batchWindowUpdates(stream: Stream & { sendWindowUpdate?: () => void }):
   };
 }
 
-/** @param onWrite the link layer writes only to a caller that it has admitted */
+/**
+ * @param onWrite called on every write; the link layer writes to an incoming connection only after admitting
+ * it
+ */
 function secureStreamOf(stream: Stream, connection: Connection, onWrite?: () => void): SecureStream | null {
   const { remotePeer } = connection;
   if (remotePeer.type !== 'Ed25519') return null;
-  // Not from inside one of libp2p's own calls.
+  // Deferred, so that it never runs inside one of libp2p's own calls.
   const destroy = () => queueMicrotask(() => connection.abort(new Error('ended')));
   return {
     key: remotePeer.publicKey.raw,
@@ -173,7 +183,7 @@ function secureStreamOf(stream: Stream, connection: Connection, onWrite?: () => 
     listen({ data, drain, closed }) {
       batchWindowUpdates(stream);
       stream.addEventListener('message', (event) => data(event.data.subarray()));
-      // At `drain` the stream begins to send what it holds, and may be full again before it is through.
+      // On `drain` the stream first sends its own buffer, which may fill it again.
       stream.addEventListener('drain', () => setImmediate(() => stream.writableNeedsDrain || drain()));
       stream.addEventListener('remoteCloseWrite', closed);
       stream.addEventListener('close', closed);
@@ -192,7 +202,7 @@ function secureStreamOf(stream: Stream, connection: Connection, onWrite?: () => 
   };
 }
 
-/** Names are resolved as for any socket, the hosts file included. */
+/** Converts an address, resolving its name like any socket would, including through the hosts file. */
 async function multiaddrOf({ host, port }: Address): Promise<Multiaddr> {
   const { address, family } = await lookup(host);
   return multiaddr(`/ip${family}/${address}/tcp/${port}`);

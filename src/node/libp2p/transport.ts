@@ -7,10 +7,12 @@ const INSTALL =
   'npm install libp2p@3.5.2 @libp2p/tcp@11.0.30 @chainsafe/libp2p-noise@17.0.0 @chainsafe/libp2p-yamux@8.0.1 @multiformats/multiaddr@13.0.3';
 
 /**
- * Links over libp2p (TCP, Noise, yamux), with the options and the behaviour of `tlsTransport`. The peer id is that of a key made
- * at the start, for which the identity key in the manifest vouches. There is no discovery, relay or other protocol.
+ * Creates a transport over libp2p (TCP, Noise, yamux), with the options and behaviour of `tlsTransport`. The
+ * peer id comes from an ephemeral key that the identity key in the manifest endorses. There is no discovery,
+ * relay or other protocol.
  *
- * `start` loads the packages, or throws `LINK_PACKAGES`. On Node 20 it defines the global `Promise.withResolvers`, which they need.
+ * `start` loads the packages, or throws `LINK_PACKAGES`. On Node.js 20 it defines the global
+ * `Promise.withResolvers`, which they need.
  * @throws `LINK_OPTION`
  */
 export function libp2pTransport(options: LinkOptions): PeerTransport {

@@ -7,13 +7,16 @@ import type { OprfHostContext, TaskTracker } from './context.js';
 import { OprfElementFile, split32 } from './element-file.js';
 import { type OprfEvaluationResult, oprfHostError } from './types.js';
 
-/** The end of an errand. Only that of a transcript gives up, as `exhausted` or `stalled`. */
+/** The way in which a task ended. Only a task for a transcript gives up, as `exhausted` or `stalled`. */
 type TaskEnd = OprfEvaluationResult['end'] | 'exhausted' | 'stalled';
 
-/** The longest pause while the budget is used up, in units of `patienceMs`: the clock may be corrected, or a server repaired. */
+/**
+ * The longest pause while the budget is exhausted, in units of `patienceMs`. It is bounded because a clock
+ * may be corrected or a server repaired.
+ */
 const MAX_PAUSE = 10;
 
-/** The buying for one book, or without one for a transcript. */
+/** A request for the evaluations that one dataset lacks or, if `dataset` is null, for a transcript. */
 interface ClientTask {
   readonly dataset: Dataset | null;
   readonly resolve: (result: { end: TaskEnd; obtained: number; transcript: Uint8Array | null }) => void;
@@ -21,20 +24,21 @@ interface ClientTask {
   total: number;
   obtained: number;
   transcript: Uint8Array | null;
-  /** Since a batch was last completed; and how much of that with replies of n − f servers. */
+  /** The time since a batch was last completed. */
   quietMs: number;
+  /** The part of `quietMs` during which n − f servers replied without granting the request. */
   refusedMs: number;
-  /** The renewal that the last `waiting` event named; undefined if tags have come since. */
+  /** The renewal time in the last `waiting` event; undefined if outputs have arrived since. */
   reported?: number | null | undefined;
 }
 
-/** A bank's `OprfClient` with its timers, and with what it bought on disk. */
+/** Runs a bank's `OprfClient`: drives its timers and jobs, and stores the elements that it obtains. */
 export class OprfClientHost {
   readonly file: OprfElementFile;
   readonly #client: OprfClient;
   readonly #serialized: ReturnType<TaskTracker['serializer']>;
   readonly #patienceMs: number;
-  /** Servers that owe a reply, and what ends the wait for it. */
+  /** The servers with an outstanding reply, each with the function that cancels its timeout. */
   readonly #awaited = new Map<number, () => void>();
   #task: ClientTask | null = null;
   #jobs = 0;
@@ -48,7 +52,7 @@ export class OprfClientHost {
     this.#patienceMs = options.patienceMs ?? Math.max(30_000, 10 * party.manifest.parameters.delta);
   }
 
-  /** Buys what the book lacks, in the place of whatever was being bought. */
+  /** Obtains the evaluations that a dataset lacks, superseding the current task. */
   async evaluate(book: Dataset): Promise<OprfEvaluationResult> {
     const { end, obtained: bought } = await this.#begin(book, (task) => {
       const { digests, total } = this.file.cache.missing(book);
@@ -120,7 +124,7 @@ export class OprfClientHost {
     this.#task = null;
   }
 
-  /** Asks again after a pause that doubles; if the budget is used up, when it is renewed. */
+  /** Schedules a retry with exponential backoff or, if the budget is exhausted, at its renewal. */
   #scheduleTick(task: ClientTask): void {
     const { party, now } = this.context;
     const { faults, parameters } = party.manifest;
@@ -158,7 +162,7 @@ export class OprfClientHost {
     });
   }
 
-  /** Tells the host what is missing and when it will be there, unless that is unchanged. */
+  /** Reports how many outputs are missing and when they are expected, unless that is unchanged. */
   #reportWait(task: ClientTask, { renewsAt }: OprfClientStatus): void {
     if (task.reported === renewsAt) return;
     task.reported = renewsAt;

@@ -3,36 +3,36 @@ import type { FileSystem } from '../storage/file-system.js';
 import type { OprfJobPool } from './job-pool.js';
 import type { OprfEvent, OprfOptions } from './types.js';
 
-/** As much of a `Bank` as tags go by. */
+/** The part of a `Bank` that the OPRF host reads. */
 export interface BankProgress {
   readonly next: { readonly epoch: number };
   readonly hasAmnesia: boolean;
 }
 
-/** What the serving and the buying side of a bank share. */
+/** The dependencies that the OPRF client and server of a bank share. */
 export interface OprfHostContext {
   readonly party: Omit<OprfParty, 'now'>;
-  /** The bank's. */
+  /** The bank's name. */
   readonly name: string;
   readonly options: OprfOptions;
   readonly fs: FileSystem;
   readonly pool: OprfJobPool;
   readonly tracker: TaskTracker;
-  /** The wall clock, in milliseconds since 1970. */
+  /** Returns the wall-clock time in Unix milliseconds. */
   now(): number;
   after(milliseconds: number, callback: () => void): () => void;
   send(to: number, bytes: Uint8Array): void;
   emit(event: OprfEvent): void;
 }
 
-/** What is under way. After the first failure no step begins. */
+/** Tracks asynchronous tasks. After the first failure, no serialised step starts. */
 export class TaskTracker {
   failure: unknown = null;
   readonly tasks = new Set<Promise<unknown>>();
 
   constructor(private readonly onFailure: (failure: unknown) => void) {}
 
-  /** The same task, whose failure is heard also where nobody waits for it. */
+  /** Tracks a task, so that its failure is reported even if nobody awaits it. Returns the same task. */
   track<T>(task: Promise<T>): Promise<T> {
     const over = task
       .catch((error) => {
@@ -45,7 +45,7 @@ export class TaskTracker {
     return task;
   }
 
-  /** What takes steps one after the other, each with its writes. */
+  /** Returns a function that runs asynchronous steps one after another. */
   serializer(): <T>(step: () => T | Promise<T>) => Promise<T> {
     let last: Promise<unknown> = Promise.resolve();
     return (step) => {

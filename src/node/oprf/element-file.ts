@@ -10,9 +10,9 @@ import { openOptionalFile } from './optional-file.js';
 
 const codec = union<{
   witnesses: { readonly rows: Uint8Array };
-  /** A batch that is about to be paid for. */
+  /** A batch that is about to be charged to the budget. */
   begun: { readonly inputs: Uint8Array };
-  /** Of the books that went into epochs. */
+  /** The size of the largest dataset that went into an epoch. */
   largest: { readonly records: number };
 }>({
   witnesses: struct({ rows: bytes(1 << 30, 'witnesses') }),
@@ -21,19 +21,25 @@ const codec = union<{
 });
 type Entry = Decoded<typeof codec>;
 
-/** Witnesses in a record of a file that is written anew. */
+/** The number of elements in each record when the file is rewritten. */
 const SEGMENT = 1 << 13;
-/** Batches that are remembered as begun: more than a client has under way, fewer than a server answers again. */
+/**
+ * The number of begun batches remembered: more than a client has in flight, and fewer than a server answers
+ * again for free.
+ */
 const MAX_BEGUN = 8;
-/** Witnesses beyond what books need for which no file is written anew, and bytes of the file for a witness at most. */
+/** The number of surplus elements that are tolerated before the file is rewritten. */
 const [SLACK, ROW_BYTES] = [1024, 256];
 
-/** The pieces of 32 bytes in a row. */
+/** Splits bytes into pieces of 32. */
 export const split32 = (row: Uint8Array): Uint8Array[] =>
   Array.from({ length: row.length / 32 }, (_, i) => row.subarray(32 * i, 32 * i + 32));
 const keyOf = (piece: Uint8Array): string => Buffer.from(piece).toString('latin1');
 
-/** The file `witnesses`: what a bank has bought under one key, appended batch by batch. One call at a time. */
+/**
+ * The file of OPRF elements that a bank has obtained under one key, appended batch by batch. Its name on disk
+ * is `witnesses`. Calls must not overlap.
+ */
 export class OprfElementFile {
   readonly cache: OprfElementCache;
   largest = 0;
@@ -44,7 +50,7 @@ export class OprfElementFile {
     this.cache = new OprfElementCache(oprfTermsOf(context.party.manifest).commitments[0]!);
   }
 
-  /** Of a damaged file what stands before the damage is kept. */
+  /** Loads the file. If it is damaged, the elements before the damage are kept. */
   async open(): Promise<void> {
     const { fs, options, name, emit: tell } = this.context;
     const path = join(options.directory, 'witnesses');
@@ -56,7 +62,7 @@ export class OprfElementFile {
       tell({ type: 'cache-dropped', reason: found, kept: this.cache.size });
   }
 
-  /** @returns how many were new */
+  /** Stores elements, and returns the number that were new. */
   async add(
     all: Iterable<{ digest: Uint8Array; oprfElement: Uint8Array; tag?: Uint8Array }>,
   ): Promise<number> {
@@ -72,8 +78,9 @@ export class OprfElementFile {
   }
 
   /**
-   * What to ask for, call by call. A batch that may have been paid for is free only as it was, so it goes first and whole, unless the
-   * book has no use any more for most of what it would bring.
+   * Groups the missing inputs into requests. A batch that may already have been charged is free only if it is
+   * repeated exactly, so such batches go first and whole, unless the dataset no longer needs most of their
+   * missing inputs.
    */
   plan(lacking: Uint8Array): Uint8Array[] {
     const open = this.#begun
@@ -95,12 +102,16 @@ export class OprfElementFile {
     return [...again, new Uint8Array(Buffer.from([...rest].join(''), 'latin1'))];
   }
 
-  /** The book under tags, for an epoch. @throws `OPRF_ELEMENTS_MISSING` */
+  /**
+   * Returns the dataset with its OPRF outputs, and prunes the cache if it has grown too large.
+   * @throws `OPRF_ELEMENTS_MISSING`
+   */
   async withOutputs(dataset: Dataset): Promise<Dataset> {
     const { cache } = this;
     const evaluated = cache.withOprfOutputs(dataset);
     if (dataset.size > this.largest) await this.record({ type: 'largest', records: dataset.size });
-    // Tags are dear: an export that is cut short or wrong for a day must not cost those of the real book.
+    // Evaluations are expensive, so one day's truncated or wrong export must not evict the elements of the
+    // real dataset.
     const isUsual = evaluated.size >= 0.9 * this.largest;
     if (cache.size > (isUsual ? 3 : 6) * this.largest + SLACK) {
       cache.prune(dataset, Math.ceil(this.largest / 2));

@@ -1,3 +1,9 @@
+/**
+ * Runs the threshold OPRF of the private profile in a node: a server that evaluates other banks' blinded
+ * inputs within their budgets, and a client that obtains the outputs for this bank's records. The state
+ * machines are in `protocol/oprf`; this folder adds files, timers and threads.
+ */
+
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -25,10 +31,13 @@ import {
   oprfHostError,
 } from './types.js';
 
-/** Messages of one bank that may wait, a megabyte: four times what an honest one has under way. */
+/**
+ * The maximum number of queued messages from one bank: about a megabyte, four times what an honest bank has
+ * in flight.
+ */
 export const MAX_QUEUED_OPRF_MESSAGES = 64;
 
-/** The node that tags are for. */
+/** The options that an OPRF host takes from its node. */
 interface OprfHostOptions extends StoreOptions {
   readonly oprf?: OprfOptions | undefined;
   readonly secrets: BankSecrets;
@@ -37,7 +46,10 @@ interface OprfHostOptions extends StoreOptions {
   readonly clock: Pick<OprfHostContext, 'after'>;
 }
 
-/** Refuses options that do not fit the manifest. @throws `OPRF_MISCONFIGURED` */
+/**
+ * Checks that the OPRF options fit the manifest.
+ * @throws `OPRF_MISCONFIGURED`
+ */
 export function expectOprfOptions({
   manifest,
   oprf: tags,
@@ -53,13 +65,16 @@ export function expectOprfOptions({
     throw oprfHostError('OPRF_MISCONFIGURED', 'threads is a whole number from 0, and patienceMs one from 1');
 }
 
-/** The tags of a node that has any. @throws `OPRF_MISCONFIGURED` */
+/**
+ * Returns a node's OPRF interface.
+ * @throws `OPRF_MISCONFIGURED` if the node has none
+ */
 export function expectOprf(host: NodeOprf | null): NodeOprf {
   if (!host) throw oprfHostError('OPRF_MISCONFIGURED', 'the manifest has the shared profile');
   return host;
 }
 
-/** Server and client of tags beside a bank's epochs, on its links. Their messages have queues of their own. */
+/** A bank's OPRF server and client. They share the node's links, but have their own message queues. */
 export class OprfHost implements NodeOprf {
   readonly tracker: TaskTracker;
   readonly #context: OprfHostContext;
@@ -68,7 +83,7 @@ export class OprfHost implements NodeOprf {
   readonly #inbox = new RoundRobinQueue<{ from: number; message: Uint8Array }>();
   #isReading = false;
   #isDraining = false;
-  /** Stands for the buying that an epoch waits for, which `buy` must not supersede. */
+  /** Identifies the request that an epoch is waiting for, which `evaluate` must not supersede. */
   #preparation: object | null = null;
   #lock: FileLock | null = null;
 
@@ -97,7 +112,10 @@ export class OprfHost implements NodeOprf {
     this.#client = new OprfClientHost(this.#context);
   }
 
-  /** To be closed also when this throws. The lock keeps the nodes of two manifests from granting one budget each. */
+  /**
+   * Locks the folder and opens its files. Call `close` even if this throws. The lock keeps the nodes of two
+   * manifests from each granting a full budget.
+   */
   async open(): Promise<void> {
     const {
       fs,
@@ -123,12 +141,12 @@ export class OprfHost implements NodeOprf {
     };
   }
 
-  /** Evaluations in the counts on disk. */
+  /** The number of evaluations in the counts on disk. */
   get granted(): number {
     return this.#server.granted;
   }
 
-  /** Queues a message of the channel `oprf`. */
+  /** Queues a message from the `oprf` channel. */
   receive(from: number, bytes: Uint8Array): void {
     if (!this.node.manifest.banks[from]) return;
     if (bytes.length > MAX_OPRF_MESSAGE) this.#context.emit({ type: 'refused', from, code: 'OPRF_TOO_LONG' });
@@ -138,7 +156,10 @@ export class OprfHost implements NodeOprf {
     if (!this.#isReading) this.tracker.track(this.#read());
   }
 
-  /** Notes in the counts where the bank stands, before its log does: counts that are behind the log are then an old copy. */
+  /**
+   * Records the bank's progress in the counts before the log does, so that counts behind the log are known to
+   * be an old copy.
+   */
   recordProgress(): Promise<void> {
     return this.#server.recordProgress(this.bank);
   }
@@ -148,7 +169,7 @@ export class OprfHost implements NodeOprf {
     return this.#client.evaluate(this.#expectPlainDataset(dataset));
   }
 
-  /** Buys for an epoch that is about to begin, however many periods that takes. */
+  /** Obtains the outputs for an epoch that is about to start, however many budget periods that takes. */
   async prepare(dataset: Dataset): Promise<void> {
     this.#expectPlainDataset(dataset);
     const preparation = {};
@@ -158,17 +179,20 @@ export class OprfHost implements NodeOprf {
     });
   }
 
-  /** No epoch waits for the tags of `prepare` any more. They are still bought, unless another dataset is given. */
+  /**
+   * Notes that no epoch waits for `prepare` any more. Its request continues until another dataset supersedes
+   * it.
+   */
   abandon(): void {
     this.#preparation = null;
   }
 
-  /** The book as the bank is given it for its next epoch, once `prepare` is done. */
+  /** Returns the dataset with its OPRF outputs, for the next epoch. `prepare` must have finished. */
   withOutputs(dataset: Dataset): Promise<Dataset> {
     return this.#client.withFile((file) => file.withOutputs(dataset));
   }
 
-  /** Keeps the witnesses that came with other banks' records. */
+  /** Stores the OPRF elements that came with other banks' records. */
   learn(outcome: Outcome | null): void {
     const learned = outcome?.learnedElements;
     if (learned) void this.#client.withFile((file) => file.add(learned));
@@ -178,19 +202,19 @@ export class OprfHost implements NodeOprf {
     return this.#client.transcript(expectBytes(digest, 32, 'key digest'));
   }
 
-  /** The node is closing: what is under way ends by itself, and no message of the bank to itself brings more. */
+  /** Stops sending, even to this bank itself, so that the work in progress runs out while the node closes. */
   drain(): void {
     this.#isDraining = true;
   }
 
-  /** Sends and begins nothing any more. */
+  /** Fails the current request, stops the threads, and prevents further steps. */
   stop(failure: unknown): void {
     this.tracker.failure ??= failure;
     this.#client.stop(failure);
     this.tracker.track(this.#context.pool.close());
   }
 
-  /** Stops, and lets go of its folder. */
+  /** Stops, erases the key share and releases the folder. */
   async close(reason: unknown): Promise<void> {
     this.stop(reason);
     await this.tracker.settled();
@@ -198,7 +222,7 @@ export class OprfHost implements NodeOprf {
     await this.#client.file.close().finally(() => this.#lock?.release());
   }
 
-  /** Before any budget is spent on it. */
+  /** Validates a dataset before any budget is spent on it. */
   #expectPlainDataset(dataset: Dataset): Dataset {
     if (dataset.oprf || !equalBytes(dataset.schema.digest, this.node.manifest.schema.digest))
       throw oprfHostError(
@@ -208,7 +232,10 @@ export class OprfHost implements NodeOprf {
     return dataset;
   }
 
-  /** One message in a turn of the event loop: an epoch waits for one signature to be checked and one to be made. */
+  /**
+   * Handles one message in each turn of the event loop, so that an epoch is delayed by at most one signature
+   * check and one signature.
+   */
   async #read(): Promise<void> {
     this.#isReading = true;
     while (!this.#inbox.isEmpty) {

@@ -4,8 +4,9 @@ import type { LogError } from '../storage/log-error.js';
 import { LogFile, type LogIdentity } from '../storage/log-file.js';
 
 /**
- * Opens a file that a node can do without, or says why not. Records before a damaged one have been given by then.
- * @throws `LOG_FAILED`; `LOG_FOREIGN` for the file of another bank or version, which is not ours to replace
+ * Opens a log file that a node can do without, or returns the reason why it is unusable. The records before a
+ * damaged one have been passed to `onRecord` by then.
+ * @throws `LOG_FAILED`; `LOG_FOREIGN` for a file of another bank or version, which must not be replaced
  */
 export async function openOptionalFile(
   fs: FileSystem,

@@ -1,4 +1,7 @@
-/** A queue for each bank, which take turns: one that brings much makes itself wait, and the others for one item at a time. */
+/**
+ * One queue for each bank, served round-robin, so that a bank with many items delays the others by only one
+ * item at a time.
+ */
 export class RoundRobinQueue<T> {
   readonly #queues = new Map<number, T[]>();
 
@@ -14,7 +17,7 @@ export class RoundRobinQueue<T> {
     this.#queues.set(bank, [...(this.#queues.get(bank) ?? []), item]);
   }
 
-  /** There has to be one. */
+  /** Removes and returns the next item. The queue must not be empty. */
   take(): T {
     const [bank, queue] = this.#queues.entries().next().value!;
     this.#queues.delete(bank);

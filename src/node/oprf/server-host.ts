@@ -9,16 +9,25 @@ import type { BankProgress, OprfHostContext, TaskTracker } from './context.js';
 import { openOptionalFile } from './optional-file.js';
 import { type OprfEvent, oprfHostError } from './types.js';
 
-/** The one record of `counts`. The file is replaced whole, so that none that is cut short reads as an earlier one. */
+/**
+ * The only record in the `counts` file. The file is always replaced whole, so a truncated file cannot pass
+ * for an earlier state.
+ */
 interface SavedCounts {
-  /** Of the key. */
+  /** The version of the OPRF key. */
   version: number;
-  /** Written before the log comes to this epoch: counts that are behind the log are an old copy. */
+  /**
+   * The bank's next epoch, written before the log reaches it. Counts that are behind the log are therefore an
+   * old copy.
+   */
   reached: number;
-  /** Their sum, which a bank without its share could not read from the counts. */
+  /** The total of the counts, which a bank without its share could not compute from them. */
   granted: number;
   wereLost: boolean;
-  /** Null before any were made, and after a loss until the bank has its share. */
+  /**
+   * The server's encoded counts. Null before the first are made, and after a loss until the bank has its
+   * share.
+   */
   counts: Uint8Array | null;
 }
 
@@ -30,9 +39,12 @@ const codec = struct<SavedCounts>({
   counts: nullable(bytes(1 << 20, 'counts')),
 });
 
-/** A bank's `OprfServer` with its counts on disk. Nothing is evaluated before it is durable that it was charged. */
+/**
+ * Runs a bank's `OprfServer` and persists its usage counts. No request is evaluated before its charge is
+ * durable.
+ */
 export class OprfServerHost {
-  /** Evaluations in the counts on disk. */
+  /** The number of evaluations in the counts on disk. */
   granted = 0;
   readonly #serialized: ReturnType<TaskTracker['serializer']>;
   readonly #share: Uint8Array | null;
@@ -40,7 +52,7 @@ export class OprfServerHost {
   readonly #identity: LogIdentity;
   #saved: SavedCounts;
   #server: OprfServer | null = null;
-  /** Whether the counts were given up for the bank's present lack of a log. */
+  /** Whether the counts were already discarded for the bank's current amnesia. */
   #hasAmnesia = false;
 
   /** @param epoch the next epoch of the bank's log */
@@ -72,7 +84,10 @@ export class OprfServerHost {
     return this.#saved.wereLost;
   }
 
-  /** @param store the folder of the bank's log, where an empty file says that there have been counts beside it */
+  /**
+   * Restores the counts, or marks them as lost if they are missing or old.
+   * @param store the folder of the bank's log, where an empty marker file records that counts have existed
+   */
   async open(store: string, bank: BankProgress): Promise<void> {
     const { fs, options } = this.context;
     const { epoch } = bank.next;
@@ -91,7 +106,8 @@ export class OprfServerHost {
     this.#hasAmnesia = bank.hasAmnesia;
     if (bank.hasAmnesia) this.#discardCounts('log-lost');
     else if (!found) {
-      // Guessed one way it refills allowances. Guessed the other way, at f + 1 banks alike, it ends them for all.
+      // Assuming a first share would refill allowances. Assuming a loss, at f + 1 banks, would end them for
+      // everyone.
       if (!hasServed && isFirstShare === null && file === 'missing')
         throw oprfHostError(
           'OPRF_MISCONFIGURED',
@@ -109,14 +125,14 @@ export class OprfServerHost {
     });
   }
 
-  /** Before the log is told where the bank stands. */
+  /** Records the bank's progress in the counts. It must be called before the log records that progress. */
   async recordProgress({ next: { epoch }, hasAmnesia: forgotten }: BankProgress): Promise<void> {
     const isLoss = forgotten && !this.#hasAmnesia;
     this.#hasAmnesia = forgotten;
     if (!isLoss && epoch <= this.#saved.reached) return;
     await this.#serialized(() => {
       this.#saved.reached = Math.max(epoch, this.#saved.reached);
-      // An old copy of the log comes with an old copy of the counts.
+      // If the log was rolled back, the counts probably were too.
       if (isLoss) {
         this.#discardCounts('log-lost');
         this.#startServer();
@@ -145,7 +161,7 @@ export class OprfServerHost {
   #startServer(): void {
     if (!this.#share) return;
     const old = this.#server;
-    // Its jobs still have its copy of the share.
+    // Running jobs still use the old server's copy of the share.
     if (old) void this.context.tracker.settled().then(() => old.erase());
     const counts = this.#saved.counts ?? (this.#saved.wereLost ? 'lost' : 'new');
     this.#server = new OprfServer({

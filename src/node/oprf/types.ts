@@ -2,100 +2,131 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { OprfUsage } from '../../protocol/oprf/server.js';
 
-/** What a node needs where the profile is `private`. */
+/** The OPRF settings that a node needs under the `private` profile. */
 export interface OprfOptions {
-  /** The bank's share under this manifest, 32 bytes, which are copied. Null where it is lost: the bank then answers nobody. */
+  /**
+   * The bank's 32-byte share of the OPRF key under this manifest; it is copied. Pass null if it is lost, and
+   * the bank answers no requests.
+   */
   readonly share: Uint8Array | null;
-  /** Has `counts` and `witnesses`. **The same folder under every manifest** of this bank, and not that of a store. */
+  /**
+   * The folder for the files `counts` and `witnesses`. It must be **the same under every manifest** of this
+   * bank, and not a store's directory.
+   */
   readonly directory: string;
   /**
-   * That the bank had no share of this key under an earlier manifest, so that there are no counts to be found when this store is
-   * first opened. True by default at a founding; under a successor it has to be said if there are none. False takes them for lost.
-   * Said wrongly, and with the counts gone, it grants all allowances again.
+   * Whether the bank held no share of this key under an earlier manifest, so that no counts exist when this
+   * store is first opened. The default is true at genesis. Under a successor manifest it must be given if
+   * there are no counts; false treats them as lost. A wrong `true` with missing counts grants all allowances
+   * again.
    */
   readonly isFirstShare?: boolean | undefined;
-  /** Most threads for arithmetic; as many as there are cores by default. With 0 it holds up the thread of epochs. */
+  /**
+   * The maximum number of threads for OPRF arithmetic; the number of cores by default. With 0, the arithmetic
+   * blocks the main thread.
+   */
   readonly threads?: number | undefined;
-  /** Milliseconds without a reply after which a server is suspected; 10Δ by default, and then 30 s at least. */
+  /**
+   * The milliseconds without a reply after which a server is reported as silent. The default is 10Δ, but at
+   * least 30 s.
+   */
   readonly patienceMs?: number | undefined;
-  /** The wall clock by which budgets are renewed, in milliseconds since 1970; `Date.now` by default. */
+  /** The wall clock that renews budgets, in Unix milliseconds; `Date.now` by default. */
   readonly now?: (() => number) | undefined;
-  /** Hears what happens. One that throws stops the node. */
+  /** Receives OPRF events. If it throws, the node stops. */
   readonly onEvent?: (event: OprfEvent) => void;
 }
 
-/** What happened to tags. Banks are named by their indices. */
+/** An event of a node's OPRF client or server. Banks are named by index. */
 export type OprfEvent =
-  /** So many of the tags that a book lacked are bought and on disk. */
+  /** `done` of the `total` outputs that a dataset lacked have been obtained and stored. */
   | { readonly type: 'progress'; readonly done: number; readonly total: number }
-  /** No more tags are to be had for now. The node keeps those that it has, and asks again by itself. */
+  /** The servers grant no more evaluations for now. The node keeps what it has, and retries by itself. */
   | ({ readonly type: 'waiting' } & OprfWait)
-  /** A server signed a false answer: for `verifyOprfEvidence`. The node does not keep it. */
+  /** A server signed a false answer. The evidence is for `verifyOprfEvidence`; the node does not store it. */
   | { readonly type: 'evidence'; readonly server: number; readonly evidence: Uint8Array }
-  /** A server has not replied for `patienceMs`, which proves nothing. */
+  /** A server has not replied for `patienceMs`. This is not proof of a fault. */
   | { readonly type: 'silent'; readonly server: number }
   /** A message was dropped. */
   | { readonly type: 'refused'; readonly from: number; readonly code: string }
-  /** What this server has granted is not known: it grants nothing in this period and the next, and no allowance under this key. */
+  /**
+   * This server's usage counts are lost. It grants nothing in this period and the next, and no allowance
+   * under this key.
+   */
   | { readonly type: 'counts-lost'; readonly reason: 'missing' | 'damaged' | 'old' | 'log-lost' }
-  /** Of the tags on disk only `kept` are of use; the others are bought again. */
+  /** Only `kept` of the stored elements are usable. The others are requested again. */
   | { readonly type: 'cache-dropped'; readonly reason: 'damaged' | 'other-key'; readonly kept: number };
 
-/** A bank's wait for tags that servers do not grant yet. Times are in milliseconds since 1970, and rest on the servers' word. */
+/**
+ * A bank's wait for evaluations that the servers do not grant yet. Times are in Unix milliseconds, as the
+ * servers claim them.
+ */
 export interface OprfWait {
-  /** The number of tags that the dataset still lacks. */
+  /** The number of OPRF outputs that the dataset still lacks. */
   readonly lacking: number;
-  /** The time at which the budget is renewed. Null if servers refuse without saying that it is used up. */
+  /**
+   * The time at which the budget is renewed. Null if the servers refuse without saying that it is exhausted.
+   */
   readonly renewsAt: number | null;
-  /** The renewal whose budget covers the last of these tags; null with `renewsAt`. */
+  /** The time of the renewal whose budget covers the last missing output; null if `renewsAt` is. */
   readonly completeAt: number | null;
 }
 
-/** How the buying for one book ended. */
+/** The result of requesting the evaluations for one dataset. */
 export interface OprfEvaluationResult {
-  /** `done`: every record has its tags. `superseded`: another book was given. */
+  /** The outcome: `done` if every record has its outputs, or `superseded` if another dataset was passed. */
   readonly end: 'done' | 'superseded';
-  /** Tags that were bought. */
+  /** The number of new outputs obtained. */
   readonly obtained: number;
 }
 
-/** Where a bank stands with tags. It holds no secret. */
+/** The state of a bank's OPRF client and server. It contains no secret. */
 export interface OprfStatus {
-  /** What this bank's server has granted each bank; nothing without a share. */
+  /** The evaluations that this bank's server has granted to each bank; empty without a key share. */
   readonly usage: readonly OprfUsage[];
-  /** Whether its counts under this key were lost. */
+  /** Whether the usage counts under this key were lost. */
   readonly countsLost: boolean;
-  /** Tags that it keeps. */
+  /** The number of cached OPRF elements. */
   readonly cached: number;
-  /** Whether it has yet to bring records to an epoch under this key. */
+  /** Whether the bank has not yet contributed records to an epoch under this key. */
   readonly isFirst: boolean;
-  /** What does the arithmetic; null before there was any. */
+  /** The name of the group implementation; null before the first job. */
   readonly backend: string | null;
-  /** Threads that were started for it. */
+  /** The number of threads started for OPRF arithmetic. */
   readonly threads: number;
 }
 
-/** A node's tags. Methods reject with {@link OprfHostError}, or with why the node stopped. */
+/**
+ * The OPRF interface of a node. Methods reject with {@link OprfHostError}, or with the error that stopped the
+ * node.
+ */
 export interface NodeOprf {
   /**
-   * Buys the tags that these plain records lack, ahead of their epoch. `reconcile` does it otherwise, and then begins so much later
-   * than the other banks. Waits until it has them all: through renewals of the budget, and while more than f servers are silent.
+   * Obtains the OPRF outputs that these plain records lack, ahead of their epoch. Otherwise `reconcile`
+   * obtains them, and starts that much later than the other banks. It waits until all have arrived: through
+   * budget renewals, and while more than f servers are silent.
    */
   evaluate(dataset: Dataset): Promise<OprfEvaluationResult>;
-  /** For a receipt of absence: what `verifyOprfTranscript` takes, of a plain key digest of 32 bytes. It costs one evaluation. */
+  /**
+   * Returns the transcript for a plain 32-byte key digest, which a receipt of absence needs and
+   * `verifyOprfTranscript` checks. It costs one evaluation.
+   */
   transcript(keyDigest: Uint8Array): Promise<Uint8Array>;
-  /** Where the bank stands. */
+  /** Returns the state of the client and server. */
   status(): Promise<OprfStatus>;
 }
 
-/** Why a node does not do what it is asked about tags. Its files throw `LogError`, its machines `OprfProtocolError`. */
+/** An error of a node's OPRF host. Its files throw `LogError`, and its state machines `OprfProtocolError`. */
 export interface OprfHostError {
-  /** Options or records do not fit the manifest; what is asked is not to be had now; a thread has died, and the node with it. */
+  /**
+   * `OPRF_MISCONFIGURED`: the options or records do not fit the manifest. `OPRF_UNAVAILABLE`: the request
+   * cannot be served now. `OPRF_THREAD_FAILED`: a worker thread died, which stops the node.
+   */
   readonly code: 'OPRF_MISCONFIGURED' | 'OPRF_UNAVAILABLE' | 'OPRF_THREAD_FAILED';
-  /** For people. */
+  /** A human-readable explanation. */
   readonly reason: string;
 }
 
-/** An error of tags at a host, to be thrown or to reject with. */
+/** Creates an {@link OprfHostError}. */
 export const oprfHostError = (code: OprfHostError['code'], reason: string): ConcordatError<OprfHostError> =>
   new ConcordatError<OprfHostError>({ code, reason }, `tags: ${reason}`);

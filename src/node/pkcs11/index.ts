@@ -1,5 +1,5 @@
 /**
- * A bank's keys in a PKCS#11 token, by the optional package `pkcs11js`.
+ * Keeps a bank's keys in a PKCS#11 token. It needs the optional package `pkcs11js`.
  *
  * @packageDocumentation
  */

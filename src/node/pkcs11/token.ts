@@ -5,24 +5,24 @@ import { identity } from '../../crypto/keys/identity.js';
 import { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 
-/** Why a token is not used. */
+/** The errors of a {@link Token}. */
 export type TokenError =
-  /** The optional package is not there, or not built for this machine. */
+  /** The optional package is missing, or not built for this machine. */
   | { readonly code: 'TOKEN_PACKAGE_MISSING'; readonly install: string }
-  /** Not as many tokens of that label, or keys of that bank, as there should be. */
+  /** There is not exactly one token with that label, or one key of that bank. */
   | { readonly code: 'TOKEN_LOOKUP'; readonly what: 'token' | 'key'; readonly found: number }
-  /** The token would give a key away. */
+  /** A key in the token is extractable or not marked as sensitive. */
   | { readonly code: 'TOKEN_KEY_EXPOSED' }
-  /** It refused; `reason` is its own word, such as `CKR_PIN_INCORRECT`. */
+  /** The token refused an operation. `reason` is its own error, such as `CKR_PIN_INCORRECT`. */
   | { readonly code: 'TOKEN_FAILED'; readonly operation: string; readonly reason: string };
 
-/** Which token. */
+/** The options that select and unlock a token. */
 export interface TokenOptions {
-  /** Path of its maker's PKCS#11 library. */
+  /** The path of the vendor's PKCS#11 library. */
   readonly module: string;
   /** The token's label. */
   readonly label: string;
-  /** The PIN of its user. It is tried once. */
+  /** The user PIN. It is tried only once. */
   readonly pin: string;
 }
 
@@ -31,7 +31,7 @@ type Template = { type: number; value?: number | boolean | string | Uint8Array }
 type Begin = (session: Handle, mechanism: object, key: Handle) => void;
 type Finish = (session: Handle, input: Uint8Array, output: Uint8Array) => Uint8Array;
 
-/** As much of `pkcs11js` as is used. */
+/** The part of `pkcs11js` that this file uses. */
 interface Library {
   load(path: string): void;
   C_Initialize(): void;
@@ -57,7 +57,7 @@ interface Library {
 const PACKAGE = 'pkcs11js';
 const INSTALL = 'npm install pkcs11js@2.1.6';
 
-// Numbers of PKCS #11 3.0; the package lacks those of Edwards curves.
+// Constants from PKCS #11 3.0. The package lacks those for Edwards curves.
 const CKA = {
   class: 0,
   token: 1,
@@ -92,7 +92,7 @@ const template = (
   values: Partial<Record<keyof typeof CKA, number | boolean | string | Uint8Array>>,
 ): Template =>
   Object.entries(values).map(([name, value]) => ({ type: CKA[name as keyof typeof CKA], value }));
-/** The same memory, so that overwriting one overwrites both. */
+/** Returns a `Buffer` over the same memory, so that erasing one erases both. */
 const view = (bytes: Uint8Array): Uint8Array => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 function fail(detail: TokenError, message: string, cause?: unknown): never {
@@ -114,11 +114,12 @@ function tokenOperation<T>(operation: string, action: () => T): T {
 }
 
 /**
- * A session with a token that has `CKM_EDDSA` and `CKM_AES_GCM`; one at a time for a library in a process. Every method throws
- * {@link TokenError}.
+ * A session with a PKCS#11 token that supports `CKM_EDDSA` and `CKM_AES_GCM`. A process can have one session
+ * for each library at a time. Every method throws {@link TokenError}.
  *
- * The identity key signs inside the token. PKCS#11 has no BLS and no VRF, so the other four keys are only kept under a key of the
- * token, and are in this process's memory while it runs. Not guaranteed: anything against who has the PIN and reaches the token.
+ * The identity key signs inside the token. PKCS#11 supports neither BLS nor a VRF, so the other four keys are
+ * only encrypted under a key in the token, and are in this process's memory while it runs. None of this
+ * protects against someone who has the PIN and access to the token.
  */
 export class Token {
   private constructor(
@@ -156,8 +157,9 @@ export class Token {
   }
 
   /**
-   * Puts the identity key into the token, and encrypts the others under an AES-256 key that the token makes. Neither can be read
-   * back. Keys of this bank that the token has already are used again, unless it would give them away or does not sign as the bank.
+   * Imports the identity key into the token, and encrypts the other keys under an AES-256 key that the token
+   * generates. Neither token key can be read back. Existing token keys of this bank are reused; the call
+   * fails if they are extractable or do not sign as the bank.
    * @returns 188 bytes for {@link Token.unwrap}: public identity key, nonce, ciphertext
    */
   enrol(secrets: BankSecrets): Uint8Array {
@@ -186,7 +188,7 @@ export class Token {
           secrets.use('identity', (key) =>
             library.C_CreateObject(session, template({ ...signing, value: view(key) })),
           );
-        // Now, while the operator still has the keystore at hand. The signature is thrown away.
+        // Tests the key now, while the operator still has the keystore. The signature is discarded.
         this.#sign(this.#key(CKO.privateKey, id), id, randomBytes(KEY));
         const wrapping = template({ ...kept, valueLength: KEY, encrypt: true, decrypt: true, wrap: false });
         if (this.#find(CKO.secretKey, id).length === 0)
@@ -201,14 +203,17 @@ export class Token {
     }
   }
 
-  /** What a signer runs on, until the token is closed. */
+  /**
+   * Decrypts the wrapped keys, and returns the secrets and the suite for a signer. The suite works until the
+   * token is closed.
+   */
   unwrap(
     wrapped: Uint8Array,
     suite: Suite,
   ): {
-    /** The four keys, and random bytes in place of the identity key. */
+    /** The four decrypted keys, with random bytes in place of the identity key. */
     readonly secrets: BankSecrets;
-    /** As given, but that identity signatures are the token's; each is verified before it is used. */
+    /** The given suite, with identity signatures made by the token. Each is verified before use. */
     readonly suite: Suite;
   } {
     const { library, session } = this;
@@ -252,7 +257,7 @@ export class Token {
     return tokenOperation('sign', () => {
       library.C_SignInit(session, { mechanism: CKM.eddsa }, key);
       const signature = new Uint8Array(library.C_Sign(session, view(message), Buffer.alloc(64)));
-      // A faulty Ed25519 signature beside the right one can give the key away.
+      // A faulty Ed25519 signature, together with the correct one, can reveal the key.
       if (!identity.verify(id, message, signature)) throw new Error('its signature does not verify');
       return signature;
     });

@@ -15,7 +15,10 @@ const MODULES = {
   'slh-dsa-128s': ['slh-dsa.js', 'slh_dsa_sha2_128s'],
 } as const;
 
-/** Module and export of a scheme. @throws `POST_QUANTUM_PACKAGE_MISSING` */
+/**
+ * Returns the module URL and the export name that implement a scheme.
+ * @throws `POST_QUANTUM_PACKAGE_MISSING`
+ */
 export function locateScheme(name: PostQuantumName): { url: string; member: string } {
   const [file, member] = MODULES[name];
   try {
@@ -30,7 +33,8 @@ export function locateScheme(name: PostQuantumName): { url: string; member: stri
 }
 
 /**
- * A scheme of the optional package `@noble/post-quantum`. Signing is hedged with the system's randomness, and not in constant time.
+ * Loads a signature scheme from the optional package `@noble/post-quantum`. Signing is hedged with system
+ * randomness, and is not constant-time.
  * @throws `POST_QUANTUM_PACKAGE_MISSING`
  */
 export async function loadPostQuantum(name: PostQuantumName): Promise<PostQuantumScheme> {
@@ -48,7 +52,11 @@ export async function loadPostQuantum(name: PostQuantumName): Promise<PostQuantu
   };
 }
 
-/** The scheme of these banks, once their keys are found cross-signed; null where they have none. @throws `CROSS_SIGNATURE_INVALID` */
+/**
+ * Loads the banks' post-quantum scheme and verifies their cross-signatures. Returns null if they have no such
+ * keys.
+ * @throws `CROSS_SIGNATURE_INVALID`
+ */
 export async function checkedScheme(banks: readonly KeyOwner[]): Promise<PostQuantumScheme | null> {
   const name = schemeOf(banks);
   if (!name) return null;

@@ -1,6 +1,9 @@
 import type { Transport } from '../host/transport.js';
 
-/** Links among so many hosts in one process, by index: for rehearsals and tests. What is sent to a host that does not listen is lost. */
+/**
+ * Creates in-process transports for this many hosts, by index, for dry runs and tests. A message to a host
+ * that is not listening is lost.
+ */
 export function localTransports(hosts: number): readonly Transport[] {
   const receivers = new Map<number, (from: number, bytes: Uint8Array) => void>();
   return Array.from({ length: hosts }, (_, index) => ({

@@ -17,41 +17,53 @@ import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { DurableEntries, ReplicaStore } from '../../replication/state/store.js';
 import { type Clock, nodeClock, type Transport } from '../host/transport.js';
 
-/** What a {@link ReplicaHost} runs on. */
+/** The options of a {@link ReplicaHost}. */
 export interface ReplicaHostOptions extends Omit<ReplicaOptions, 'log' | 'executor' | 'random'> {
-  /** Signs in this bank's name, and checks what others signed. */
+  /** Signs for this bank, and verifies the signatures of the others. */
   readonly authenticator: Authenticator;
-  /** State and logs of this replica, such as a `SqliteStore`. */
+  /** The store for this replica's state and logs, such as a `SqliteStore`. */
   readonly store: ReplicaStore;
-  /** 32 bytes that name the consortium. */
+  /** The consortium's 32-byte id. */
   readonly consortium: Uint8Array;
-  /** Operations between checkpoints, the same at all replicas. */
+  /** The number of operations between checkpoints. It must be the same at all replicas. */
   readonly interval?: number;
   /** Authenticated links to the other replicas. */
   readonly transport: Transport;
-  /** Signatures that the engine has made and checked, kept up to date by its maker: the metrics add them to those of batches. */
+  /**
+   * Live counters of the signatures that the engine has made and verified. The metrics add them to those for
+   * batches.
+   */
   readonly engineWork?: { readonly signatures: number; readonly verifications: number };
-  /** What sets timers; that of Node by default. */
+  /** The source of timers; `nodeClock` by default. */
   readonly clock?: Clock;
-  /** Hears of everything that happened, once it is durable. */
+  /** Receives the outputs of each batch of steps, after it is durable. */
   readonly onOutput?: (output: readonly ReplicaOutput[]) => void;
-  /** Hears, once, that the replica has stopped by itself, and why: its store failed, or has to be replaced. */
+  /** Called once, with the cause, if the replica stops because its store failed or has to be replaced. */
   readonly onFailure?: (failure: unknown) => void;
 }
 
-/** Where a replica stands, and what its host knows of the store. */
+/** A replica's status, together with the integrity of its store. */
 export interface ReplicaHostStatus extends ReplicaStatus {
-  /** False once state or audit log were found altered, which stops the replica; `inspected` says how much was looked at. */
+  /**
+   * False once the state or the audit log was found altered, which stops the replica. `inspected` says how
+   * much was checked.
+   */
   readonly intact: boolean;
 }
 
-/** Why operations were not done. */
+/** The errors of {@link ReplicaHost.submit}. */
 export type ReplicaHostError =
-  /** No replica takes them, for this reason. */
+  /** The replicas refuse the operations, for this reason. */
   | { readonly code: 'SUBMISSION_REFUSED'; readonly reason: string }
-  /** Whether they were done is not known: the number of their batch was used for something else. */
+  /**
+   * It is unknown whether the operations were executed, because their batch number was used for something
+   * else.
+   */
   | { readonly code: 'SUBMISSION_UNKNOWN' }
-  /** The replica was closed or has stopped. What was submitted goes on when it runs again, and is done once. */
+  /**
+   * The replica was closed or has stopped. Submitted operations resume when it runs again, and are executed
+   * once.
+   */
   | { readonly code: 'REPLICA_STOPPED' };
 
 interface Waiter {
@@ -59,15 +71,16 @@ interface Waiter {
   readonly reject: (error: unknown) => void;
 }
 
-/** The client of this replica, by the name under which it is one. */
+/** The name of the replica's built-in client. */
 const LOCAL_CLIENT = '';
-/** Entries after which the log of a client that is never idle is compacted all the same. */
+/** The number of entries after which a client's log is compacted even if the client is never idle. */
 const MAX_CLIENT_LOG = 256;
 
 /**
- * One replica as a process: its core, its store, its links, its timers, and a client for the bank's own operations.
+ * One replica in a process: its state machine, store, links and timers, and a client for the bank's own
+ * operations.
  *
- * Inputs that come while others are carried out are stepped together, and become durable in one transaction.
+ * Inputs that arrive together are stepped as a batch, and become durable in one transaction.
  */
 export class ReplicaHost {
   readonly #executor: Executor;
@@ -80,12 +93,12 @@ export class ReplicaHost {
   readonly #metrics = new ReplicationMetrics();
   readonly #counted: ReturnType<typeof countedAuthenticator>;
   #intact = true;
-  /** Entries of the client's log since it was compacted. */
+  /** The number of entries in the client's log since it was compacted. */
   #logged = 0;
   #inbox: ReplicaInput[] = [];
   #scheduled = false;
   #stopped = false;
-  /** The last one that was given: those of an earlier run may still come back. */
+  /** The last ticket issued. It starts above those of an earlier run, whose results may still arrive. */
   #ticket: number;
 
   private constructor(private readonly options: ReplicaHostOptions) {
@@ -117,8 +130,8 @@ export class ReplicaHost {
   }
 
   /**
-   * Restores a replica from its store, and begins to listen.
-   * @throws `EngineError`, `StoreError`, or what the transport throws
+   * Restores a replica from its store, and starts listening.
+   * @throws `EngineError`, `StoreError`, or whatever the transport throws
    */
   static async open(options: ReplicaHostOptions): Promise<ReplicaHost> {
     const host = new ReplicaHost(options);
@@ -128,17 +141,20 @@ export class ReplicaHost {
     return host;
   }
 
-  /** Where the replica stands. */
+  /** The replica's current status. */
   get status(): ReplicaHostStatus {
     return { ...this.#replica.status, intact: this.#intact };
   }
 
-  /** How well it is, and what is least so. */
+  /** The replica's health score, and its weakest component. */
   get health(): Health {
     return healthOf(this.status, this.#metrics, this.#stopped);
   }
 
-  /** All that was counted since it was opened, in the text format of Prometheus. Rates are the scraper's to take. */
+  /**
+   * Returns the metrics since the host was opened, in the Prometheus text format. Rates are left to the
+   * scraper.
+   */
   metrics(): string {
     const { store, engineWork } = this.options;
     const storageBytes = this.#stopped ? undefined : store.bytes;
@@ -152,7 +168,7 @@ export class ReplicaHost {
   }
 
   /**
-   * The audit log from entry `from` up to the last stable checkpoint, signed: what `concordat verify` checks.
+   * Exports the signed audit log from entry `from` up to the last stable checkpoint, for `concordat verify`.
    * @throws `AuditExportError`, `AuditError`
    */
   exportAudit(from = 0): AuditDocument {
@@ -160,16 +176,16 @@ export class ReplicaHost {
     return exportAudit({ store, engine: engine.name, bank: index, authenticator: this.#counted, from });
   }
 
-  /** The state after the last entry that was executed here, and the audit log. */
+  /** Read access to the state after the last executed entry, and to the audit log. */
   get state(): Pick<Executor, 'get' | 'audit' | 'auditHead' | 'dropAudit'> {
     return this.#executor;
   }
 
   /**
-   * Has operations done at all replicas, and waits until this one has executed them.
-   * @param atomic whether they are done all or not at all, as by default; if not, each stands alone
-   * @returns what became of each
-   * @throws `ClientError` for more than a batch has room for, or {@link ReplicaHostError}
+   * Submits operations to all replicas, and waits until this one has executed them.
+   * @param atomic whether they succeed or fail together, as by default, or each on its own
+   * @returns the outcome of each operation
+   * @throws `ClientError` if they do not fit into one batch, or {@link ReplicaHostError}
    */
   submit(operations: readonly Operation[], atomic = true): Promise<readonly OperationOutcome[]> {
     if (this.#stopped) return Promise.reject(hostError({ code: 'REPLICA_STOPPED' }));
@@ -186,25 +202,29 @@ export class ReplicaHost {
   }
 
   /**
-   * Takes the request of a `Client` that runs elsewhere, and believes `maxByzantine + 1` replicas. Answers come to `onOutput`, as `reply` with
-   * this name. A bank has one client: whose runs elsewhere does not {@link ReplicaHost.submit}.
-   * @param client any name but the empty one
+   * Accepts a request from a remote `Client`, which trusts a result once `maxByzantine + 1` replicas report
+   * it. Replies go to `onOutput` as `reply` with this client's name. A bank has only one client, so a bank
+   * with a remote client must not call {@link ReplicaHost.submit}.
+   * @param client any non-empty name
    */
   request(client: string, bytes: Uint8Array): void {
     this.#enqueue({ type: 'request', client, bytes });
   }
 
-  /** How many replicas may lie on its engine. */
+  /** The number of Byzantine replicas that the engine tolerates. */
   get maxByzantine(): number {
     return this.#replica.maxByzantine;
   }
 
-  /** Gives leadership to another replica, before maintenance: if this one leads, and its engine lets it choose. */
+  /**
+   * Transfers leadership to another replica, for example before maintenance. It has an effect only if this
+   * replica leads and its engine supports transfers.
+   */
   transfer(to: number): void {
     this.#enqueue({ type: 'transfer', to });
   }
 
-  /** Stops listening. What is durable goes on when the replica is opened again; the store stays open. */
+  /** Stops listening, and leaves the store open. Durable work resumes when the replica is opened again. */
   async close(): Promise<void> {
     this.#stop(hostError({ code: 'REPLICA_STOPPED' }));
     await this.options.transport.stop();
@@ -221,7 +241,7 @@ export class ReplicaHost {
     });
   }
 
-  /** Steps all that has come, makes it durable at one go, and then does what the steps ask for. */
+  /** Steps all queued inputs, makes them durable in one write, and then performs their effects. */
   #stepReplica(): void {
     const inputs = this.#inbox;
     this.#inbox = [];
@@ -243,8 +263,8 @@ export class ReplicaHost {
   }
 
   /**
-   * A step of the client: its requests go to the replica beside it.
-   * @throws `ClientError`, and then nothing has happened
+   * Steps the built-in client, whose requests go to the local replica.
+   * @throws `ClientError`, in which case nothing has changed
    */
   #stepClient(input: ClientInput): void {
     const { persist, send, timers, output } = this.#client.step(input);
@@ -262,7 +282,10 @@ export class ReplicaHost {
     });
   }
 
-  /** What has waited too long goes to the others too: one replica alone cannot replace a leader that passes it over. */
+  /**
+   * Routes a client request. Overdue requests are also relayed to the other replicas, because one replica
+   * alone cannot replace a leader that censors it.
+   */
   #request(to: number, bytes: Uint8Array): void {
     if (to === this.options.index) this.#enqueue({ type: 'request', client: LOCAL_CLIENT, bytes });
     else {
@@ -291,7 +314,7 @@ export class ReplicaHost {
     this.#timers.set(id, cancel);
   }
 
-  /** What fails here leaves it open what is durable: nothing more is sent. */
+  /** Runs an action, and stops the replica if it fails, because it is then unknown what is durable. */
   #guard(action: () => void): void {
     if (this.#stopped) return;
     try {

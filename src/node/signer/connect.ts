@@ -18,14 +18,14 @@ import {
 
 type HostFrame = Decoded<typeof hostFrameCodec>;
 
-/** How long the signer is given to notice that its host leaves, so that the next one finds the place free. */
+/** The time that `close` gives the signer to notice the disconnection, so that it accepts the next host. */
 const CLOSING_MS = 5000;
 
 const errorOf = ({ detail, message }: SerializedError): Error => new ConcordatError(detail, message);
 
 /**
- * The signer that listens on a Unix socket. When the connection ends, all that waits is rejected and the listener is told; it is not
- * made again by itself.
+ * Connects to a signer on a Unix socket. If the connection ends, pending calls are rejected and the listener
+ * is notified. It does not reconnect.
  * @throws `SIGNER_UNREACHABLE` or `SIGNER_BUSY`
  */
 export async function connectSigner(path: string): Promise<Signer> {
@@ -78,7 +78,8 @@ export async function connectSigner(path: string): Promise<Signer> {
       if (failure) next?.failed(failure);
       else send({ type: next ? 'attach' : 'detach' });
     },
-    // What no frame has room for is no envelope: the signer is given an empty one, and says so.
+    // A message too long for a frame cannot be a valid envelope. The signer gets an empty one, and reports it
+    // as forged.
     deliver: (from, bytes) =>
       send({
         type: 'deliver',

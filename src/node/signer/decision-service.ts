@@ -18,18 +18,24 @@ import { LogFile } from '../storage/log-file.js';
 import { expectRecordIntact } from './replica-service.js';
 import type { RunningService, ServiceContext, SignerService } from './service.js';
 
-/** What the signer's operator says of decisions. Rule and rounds are those of new ones, and the same at all banks. */
+/**
+ * The options of {@link decisionService}. `rule` and `rounds` apply to new decisions, and must be the same at
+ * all banks.
+ */
 export interface DecisionServiceOptions extends Pick<DecisionOptions, 'rule' | 'rounds' | 'timeoutMs'> {
-  /** Whether the host may give this as the bank's opinion. Only `true` permits; a promise does not. */
+  /** Decides whether the host may cast this vote for the bank. Only `true` permits it; a promise does not. */
   readonly permit: (vote: VoteRequest) => boolean;
 }
 
-/** Messages of each bank that are kept for decisions not yet put here, and bytes of each. Banks repeat what is dropped. */
+/**
+ * The number of messages buffered from each bank for decisions that this bank has not voted in yet. Banks
+ * resend those that are dropped.
+ */
 const [MAX_EARLY, MAX_EARLY_BYTES] = [64, 1 << 14];
 
 const recordCodec = struct({ terms: termsCodec, entries: list(bytes(1 << 24, 'entry'), 1 << 16) });
 
-/** A decision that this bank has voted in. It is restored from its log when somebody first speaks of it. */
+/** A decision that this bank has voted in. Its state machine is restored from the log on first use. */
 interface DecisionState {
   readonly terms: DecisionTerms;
   readonly log: Uint8Array[];
@@ -37,8 +43,8 @@ interface DecisionState {
 }
 
 /**
- * Decisions as the service `decisions` of a signer. An id is bound to its terms for good, so that no second question is signed under it.
- * Every decision stays in log and memory for as long as the manifest is in force.
+ * Returns the signer service `decisions`. An id is permanently bound to its terms, so that no second question
+ * is signed under it. Every decision stays in the log and in memory while the manifest is in force.
  */
 export function decisionService(options: DecisionServiceOptions): SignerService {
   return {
@@ -99,7 +105,7 @@ class DecisionService implements RunningService {
     const request = decode(decisionRequestCodec, bytes);
     if (request.type === 'vote') this.#vote(request);
     const state = this.#byId.get(request.id);
-    // Taken first: a later one may have votes that are not durable yet.
+    // Reads the result before waiting, because a later result may include votes that are not durable yet.
     const result = state ? this.#restored(state).result : null;
     await this.#done;
     return result;

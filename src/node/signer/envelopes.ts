@@ -18,11 +18,11 @@ import { keyedHash } from '../../crypto/hashes/hash.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 
-/** Bytes that name one run of a signer. */
+/** The length of an incarnation: the random id of one run of a signer. */
 export const INCARNATION_BYTES = 16;
 const MAC_LENGTH = 16;
 
-/** How far a signer's record was when it said something. Only that signer can make or check the mac. */
+/** The count of a signer's record when it sent a message. Only that signer can create or verify the MAC. */
 export interface Stamp {
   readonly count: number;
   readonly incarnation: Uint8Array;
@@ -32,13 +32,13 @@ export interface Stamp {
 const incarnation = fixed(INCARNATION_BYTES, 'incarnation');
 export const stampCodec = struct<Stamp>({ count: u53, incarnation, mac: fixed(MAC_LENGTH, 'mac') });
 
-/** What signers say to each other. */
+/** The messages between signers. */
 export const envelopeCodec = union<{
-  /** Of a service. */
+  /** A message of a service. */
   message: { readonly stamp: Stamp; readonly service: string; readonly bytes: Uint8Array };
-  /** Which stamp of mine is the highest that you have seen? */
+  /** Asks for the highest stamp that the receiver has seen from the sender. */
   ask: { readonly incarnation: Uint8Array };
-  /** The answer to that incarnation. */
+  /** Reports that stamp to the incarnation that asked. */
   seen: { readonly incarnation: Uint8Array; readonly stamp: Stamp | null };
 }>({
   message: struct({ stamp: stampCodec, service: text(32, 'service'), bytes: bytes(1 << 27, 'message') }),
@@ -49,8 +49,9 @@ export const envelopeCodec = union<{
 export type Envelope = Decoded<typeof envelopeCodec>;
 
 /**
- * Authenticates from signer to signer, past both hosts: HMAC-SHA-256 cut to 128 bits, under a key for each direction that follows
- * from the X25519 keys of the manifest. Not guaranteed: secrecy, order, or that an envelope comes once.
+ * Authenticates messages from signer to signer, so that neither host can forge them. Uses HMAC-SHA-256
+ * truncated to 128 bits, with a key for each direction derived from the manifest's X25519 keys. It provides
+ * no secrecy, ordering or replay protection.
  */
 export class EnvelopeAuthenticator {
   readonly #keys = new Map<number, { readonly out: Uint8Array; readonly into: Uint8Array }>();
@@ -68,7 +69,7 @@ export class EnvelopeAuthenticator {
     return joinBytes([macOf(this.#keysWith(to).out, body), body]);
   }
 
-  /** Null for all that the signer of bank `from` did not make for this one. */
+  /** Returns the envelope, or null unless the signer of bank `from` sealed it for this signer. */
   open(from: number, sealed: Uint8Array): Envelope | null {
     if (from === this.self || !this.manifest.banks[from]) return null;
     const body = sealed.subarray(MAC_LENGTH);
@@ -84,7 +85,7 @@ export class EnvelopeAuthenticator {
     return { count, incarnation, mac: mac.subarray(0, MAC_LENGTH) };
   }
 
-  /** Whether a signer with this bank's keys made it. */
+  /** Returns whether a signer with this bank's keys created the stamp. */
   isOwn({ count, incarnation, mac }: Stamp): boolean {
     return equalSecrets(mac, this.stamp(count, incarnation).mac);
   }

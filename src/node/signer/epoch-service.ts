@@ -13,10 +13,16 @@ import { expectOprf } from '../oprf/host.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
 import type { SignerService } from './service.js';
 
-/** What the signer's operator says of epochs. The result is computed in the signer, which signs none that it is only told. */
+/**
+ * The options of {@link epochService}. The signer computes each result itself, and never signs one supplied
+ * by the host.
+ */
 export interface EpochServiceOptions
   extends Pick<NodeOptions, 'chain' | 'keepEpochs' | 'prover' | 'reconcile'> {
-  /** Manifests that the host may have signed as successors; none by default, since a successor may name any keys. */
+  /**
+   * The manifests that the host may ask to have signed as successors. There are none by default, because a
+   * successor can name any keys.
+   */
   readonly successors?: readonly Manifest[];
   /**
    * The consortium's first manifest, whose id every post-quantum co-signature names. By default the signer's own manifest. Required
@@ -25,10 +31,13 @@ export interface EpochServiceOptions
   readonly firstManifest?: Manifest;
 }
 
-/** Outputs that ask for work, which is done here. */
+/** The outputs that request work. The signer does that work itself, so the host does not see them. */
 const WORK_OUTPUTS: ReadonlySet<string> = new Set(['reconcile', 'prove', 'verify', 'history-request']);
 
-/** Reconciliation as the service `epochs` of a signer: a {@link Node}, with its journal, its lock and its certificates. */
+/**
+ * Returns the signer service `epochs`, which runs reconciliation: a {@link Node} with its write-ahead log,
+ * its lock and its certificates.
+ */
 export function epochService({
   successors = [],
   firstManifest,
@@ -43,7 +52,8 @@ export function epochService({
           { code: 'SIGNER_OPTION', option: 'firstManifest' },
           'this manifest succeeds another and has post-quantum keys: co-signatures need `firstManifest`',
         );
-      // Never the host's word: a co-signature under another id would pass this seal off as that of another consortium of the same banks.
+      // The host never supplies this id: a co-signature under another one would pass the seal off as that of
+      // another consortium of the same banks.
       const firstId = (firstManifest ?? context.manifest).consortiumId;
       const node = await Node.open({
         ...options,
@@ -55,7 +65,7 @@ export function epochService({
             context.emit({ type: 'oprf', event });
           },
         },
-        // A log that is missing is made, and then found to be behind the record.
+        // A missing log is created, and `resume` then finds that it is behind the record.
         log: context.lost ? 'lost' : 'init',
         onOutput: (output) => {
           if (!WORK_OUTPUTS.has(output.type)) context.emit(output);

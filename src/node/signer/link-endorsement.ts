@@ -4,19 +4,19 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 
-/** A bank's word that links under a key are its own. */
+/** A bank's signed claim that a link key belongs to it. */
 export interface LinkEndorsement {
   /** The bank's index in the manifest. */
   readonly bank: number;
   /** The kind of link that the key is for. */
   readonly transport: string;
-  /** The public key, as that kind of link encodes it. */
+  /** The public key, in the encoding of that kind of link. */
   readonly key: Uint8Array;
-  /** Milliseconds since 1970, by the signer's clock, from which on it no longer holds. */
+  /** The expiry time by the signer's clock, in Unix milliseconds. */
   readonly expires: number;
 }
 
-/** What a host names of an endorsement. */
+/** The codecs of the fields of an endorsement that the host supplies. */
 export const LINK_KEY_FIELDS = { transport: text(64, 'transport'), key: bytes(1024, 'link key') };
 const bodyCodec = struct<LinkEndorsement>({ bank: u16, ...LINK_KEY_FIELDS, expires: u53 });
 const signedCodec = struct({ body: bodyCodec, signature: fixed(64, 'signature') });
@@ -24,7 +24,10 @@ const signedCodec = struct({ body: bodyCodec, signature: fixed(64, 'signature') 
 const digestOf = (manifest: Manifest, body: LinkEndorsement): Uint8Array =>
   hash('link-key', manifest.consortiumId, encode(bodyCodec, body));
 
-/** An endorsement as it travels. @throws an encoding error */
+/**
+ * Signs and encodes an endorsement.
+ * @throws an encoding error
+ */
 export function endorseLink(
   manifest: Manifest,
   body: LinkEndorsement,
@@ -34,9 +37,12 @@ export function endorseLink(
 }
 
 /**
- * What an endorsement says, if a bank of this manifest signed it for this kind of link and it has not expired; else null. Never throws.
- * Not guaranteed: that who shows it has the secret of `key`; compare `key` with what the handshake proved. None can be revoked.
- * @param now milliseconds since 1970
+ * Returns an endorsement's content if a bank of this manifest signed it for this kind of link and it has not
+ * expired, and otherwise null. Never throws.
+ *
+ * This does not show that the presenter holds the secret of `key`: compare `key` with the key that the
+ * handshake proved. Endorsements cannot be revoked.
+ * @param now the current time in Unix milliseconds
  */
 export function verifyLinkEndorsement(
   manifest: Manifest,

@@ -1,3 +1,9 @@
+/**
+ * The signer holds a bank's keys and runs every state machine that signs, so that a compromised host cannot
+ * make the bank equivocate. It also detects being restored from an old backup: it stamps its messages with a
+ * durable counter, and at startup asks the other signers for the highest stamp that they have seen.
+ */
+
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { loadBls } from '../../crypto/bls/bls-load.js';
@@ -19,28 +25,35 @@ import { rolledBack, SignerRecord } from './record.js';
 import type { RunningService, SignerService } from './service.js';
 
 const DAY = 86_400_000;
-/** What requests that have no answer yet may count for together, and each besides its bytes. */
+/** The limit on the total size of pending requests. Each is charged `CALL_COST` on top of its length. */
 const MAX_CALL_BYTES = 1 << 29;
 const CALL_COST = 1 << 19;
-/** Counts of tags among the positions, under no service's name. In a sum, a log that is ahead of the record would hide older counts. */
+/**
+ * The name under which the record stores the number of granted OPRF evaluations; part of the on-disk format.
+ * It is separate from the log's position, because in a sum a newer log could hide rolled-back counts.
+ */
 const GRANTED = 'tags-granted';
 
-/** What a service said, until the record has it. */
+/** A message or event of a service, held back until the record covers it. */
 interface HeldOutput {
   readonly cost: number;
   readonly release: (listener: SignerListener, stamp: Stamp) => void;
 }
 
 /**
- * A {@link Signer} in this process. Given to a `RemoteSignerNode` it is a bank with a local keystore; behind `serveSigner` it is out of
- * its host's reach.
+ * A {@link Signer} in this process. Passed to a `RemoteSignerNode`, it gives a bank with a local keystore;
+ * behind `serveSigner`, it is isolated from the host.
  *
- * Nothing that a service says leaves before n − f − 1 other signers have said, to this run, that they know of nothing later than
- * the record, nor before log, record and anchor are durable. It stops at the first failure of a file, a service or a token.
+ * A service's messages and events are released only after n − f − 1 other signers have confirmed to this run
+ * that they have seen nothing later than the record, and after log, record and anchor are durable. The signer
+ * stops at the first failure of a file, a service or a token.
  */
 export class LocalSigner implements Signer {
   readonly #incarnation = new Uint8Array(randomBytes(INCARNATION_BYTES));
-  /** The count that this run found. It stays until the record is confirmed: restarts must not carry an old copy forward. */
+  /**
+   * The record's count at startup. The count is frozen until the record is confirmed, so that repeated
+   * restarts cannot advance an old copy.
+   */
   readonly #initialCount: number;
   readonly #suite: Suite;
   readonly #envelopes: EnvelopeAuthenticator;
@@ -68,7 +81,8 @@ export class LocalSigner implements Signer {
   ) {
     this.#initialCount = record.count;
     this.#envelopes = new EnvelopeAuthenticator(options.manifest, index, options.secrets);
-    // A machine would take the failure of a token for a bad message, and go on from the middle of a step.
+    // Stops the signer if a token fails. A state machine would mistake the failure for a bad message, and
+    // continue from the middle of a step.
     const sign: Suite['identity']['sign'] = (key, message) => {
       try {
         return suite.identity.sign(key, message);
@@ -81,8 +95,8 @@ export class LocalSigner implements Signer {
   }
 
   /**
-   * Takes the record, which no other process has, and restores the services.
-   * @throws `SignerError`, `NodeError`, `LogError`, or what a service throws
+   * Locks and reads the record, and restores the services.
+   * @throws `SignerError`, `NodeError`, `LogError`, or whatever a service throws
    */
   static async open(options: SignerOptions): Promise<LocalSigner> {
     const { manifest, bank, secrets, services = [epochService()], endorsementMs = DAY } = options;
@@ -173,7 +187,9 @@ export class LocalSigner implements Signer {
     );
   }
 
-  /** Waits until what has reached it so far was handled, and what may leave has left. */
+  /**
+   * Waits until every input received so far has been handled, and all releasable output has been released.
+   */
   async settled(): Promise<void> {
     for (const service of this.#services.values()) await service.settled();
     await this.#writing;
@@ -228,7 +244,10 @@ export class LocalSigner implements Signer {
     this.#services.set(service, running);
   }
 
-  /** Time stands still for services until they can be heard: they would give up on banks that were never asked. */
+  /**
+   * Starts a service's timer, but only after confirmation. Otherwise services would time out on banks that
+   * never received their messages.
+   */
   #after(milliseconds: number, callback: () => void): () => void {
     const { clock = nodeClock } = this.options;
     let cancel = (): void => void this.#waiting.delete(begin);
@@ -252,7 +271,10 @@ export class LocalSigner implements Signer {
       }
   }
 
-  /** The only way out for what services say. All that comes while one write is under way shares the next. Never rejects. */
+  /**
+   * Saves the record and releases held output; nothing else releases it. Output that arrives during a write
+   * shares the next write. Never rejects.
+   */
   #flush(): Promise<void> {
     if (this.#isFlushScheduled) return this.#writing;
     this.#isFlushScheduled = true;
@@ -275,7 +297,7 @@ export class LocalSigner implements Signer {
       else this.#hold(cost - MESSAGE_COST, release);
   }
 
-  /** @returns whether a log has grown */
+  /** Copies each service's position into the record, and returns whether any has changed. */
   #recordPositions(): boolean {
     let grown = false;
     const note = (name: string, position: number): void => {
@@ -299,7 +321,10 @@ export class LocalSigner implements Signer {
         this.#send(bank, { type: 'ask', incarnation: this.#incarnation });
   }
 
-  /** Also before this signer is confirmed itself: all may start at once. */
+  /**
+   * Reports the highest stamp seen from a peer. This happens even before confirmation, because all signers
+   * may start at once.
+   */
   #reportSeen(to: number, incarnation: Uint8Array): void {
     this.#send(to, { type: 'seen', incarnation, stamp: this.record.seen[to] ?? null });
   }

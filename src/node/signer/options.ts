@@ -5,44 +5,49 @@ import type { OprfOptions } from '../oprf/types.js';
 import type { StoreOptions } from '../storage/store.js';
 import type { SignerService } from './service.js';
 
-/** What a signer runs on. All of it is its operator's word, none its host's. */
+/** The options of a signer. They come from its operator, never from its host. */
 export interface SignerOptions
   extends Pick<StoreOptions, 'directory' | 'manifest' | 'bank' | 'fileSystem' | 'processes'> {
-  /** The bank's keys, from a keystore or a token. Never erased by the signer. */
+  /** The bank's keys, from a keystore or a token. The signer never erases them. */
   readonly secrets: BankSecrets;
-  /** The cryptography it runs on, that of the token if there is one; `defaultSuite` by default. */
+  /** The cryptographic suite; `defaultSuite` by default. With a token, pass the token's suite. */
   readonly suite?: Suite;
   /**
-   * `existing`, the default: it goes on. `new`: no signer of this bank has run under this manifest. `lost`: the record is gone,
-   * damaged or old; the bank then abstains from epochs as one without its log does, and no other service runs.
+   * The expected state of the signer's record. `existing`, the default, resumes from it. `new` means that no
+   * signer of this bank has run under this manifest. `lost` means that the record is missing, damaged or old:
+   * the bank then abstains from epochs like one that lost its log, and no other service may run.
    */
   readonly record?: 'existing' | 'new' | 'lost';
   /**
-   * A second folder, outside `directory`, that is never restored from a backup: it counts along, so that every older copy of the
-   * record is refused. Null for none; then other banks alone notice one, as far as they have heard this bank.
+   * A second folder, outside `directory`, that is never restored from a backup. It mirrors the record's
+   * counter, so that any older copy of the record is refused. With null, only the other banks can detect a
+   * rollback, and only as far as they have received this bank's messages.
    */
   readonly anchor: string | null;
-  /** For the service of epochs, where the profile is `private`. */
+  /** The OPRF settings of the epoch service, required under the `private` profile. */
   readonly oprf?: OprfOptions | undefined;
-  /** The machines that sign; `[epochService()]` by default. */
+  /** The services to run; `[epochService()]` by default. */
   readonly services?: readonly SignerService[];
-  /** Milliseconds for which an endorsement of a link key holds; a day by default. */
+  /** The lifetime of a link key's endorsement in milliseconds; one day by default. */
   readonly endorsementMs?: number;
-  /** What sets timers; that of Node by default. */
+  /** The source of timers; `nodeClock` by default. */
   readonly clock?: Clock;
-  /** Hears what its operator should know, each notice once in a run. */
+  /** Receives notices for the operator, each at most once in a run. */
   readonly onNotice?: (notice: SignerNotice) => void;
-  /** Hears, once, that the signer has stopped by itself, and why. */
+  /** Called once, with the cause, if the signer stops by itself. */
   readonly onFailure?: (failure: unknown) => void;
 }
 
-/** What a signer tells its operator. */
+/** A notice from a signer to its operator. */
 export type SignerNotice =
-  /** Enough other banks know of nothing later than the record: it begins to speak. */
+  /** Enough other banks have seen nothing later than the record, so the signer starts sending. */
   | { readonly type: 'confirmed' }
-  /** What came in this bank's name (−1: no bank's) is not of its signer: a host forged it, or the bank runs no signer. */
+  /**
+   * A message in this bank's name (−1 for an unknown bank) failed authentication: a host forged it, or that
+   * bank runs no signer.
+   */
   | { readonly type: 'forged'; readonly from: number }
-  /** This bank speaks to a service that does not run here. */
+  /** This bank sent a message to a service that does not run here. */
   | { readonly type: 'unserved'; readonly from: number }
-  /** Too much waited for a host or for confirmation; the oldest was dropped, as a network may. */
+  /** Too much output was waiting for a host or for confirmation, and the oldest was dropped. */
   | { readonly type: 'overflow' };

@@ -8,14 +8,14 @@ import { LogFile } from '../storage/log-file.js';
 import { type Stamp, stampCodec } from './envelopes.js';
 import type { SignerOptions } from './options.js';
 
-/** Bytes from which on a file of values is replaced by its last one. */
+/** The file size in bytes at which a file of values is compacted to its latest value. */
 const COMPACT_AT = 1 << 20;
 
 const stateCodec = struct({
   count: u53,
   /** Whether an earlier record of this bank and manifest was declared lost. */
   lost: bool,
-  /** Whether another bank has shown this one to be old. */
+  /** Whether another bank has shown this record to be out of date. */
   superseded: bool,
   positions: list(struct({ service: text(32, 'service'), position: u53 }), 256),
   seen: list(nullable(stampCodec), 1 << 16),
@@ -27,14 +27,14 @@ const ROLLBACK_REASONS = {
   peer: 'another bank has heard more of this one than the record has: it is an old copy, or a second signer runs',
 } as const;
 
-/** The error of a signer whose memory is not all that it has said. */
+/** Creates the error for a signer whose files are older than messages that it has sent. */
 export const rolledBack = (by: keyof typeof ROLLBACK_REASONS): Error =>
   signerError(
     { code: 'SIGNER_ROLLED_BACK', by },
     `${ROLLBACK_REASONS[by]}; bring back the latest files, or declare the record lost`,
   );
 
-/** One durable value, in a folder that one process has. */
+/** A durable value in a file that this process has locked. */
 interface DurableValue {
   readonly initial: Uint8Array | null;
   write(value: Uint8Array): Promise<void>;
@@ -53,7 +53,8 @@ async function openDurableValue(
   const lock = await FileLock.acquire(fs, `${path}.lock`, options.processes);
   let [file, found]: [LogFile | null, Uint8Array | null] = [null, null];
   try {
-    // A start as lost may have failed after it put record and anchor aside: that is no clean slate.
+    // A start with `lost` may have failed after moving the record and anchor aside. That must not pass for a
+    // new signer.
     if (options.record === 'new' && (await fileOperation(path, 'look', () => fs.exists(`${path}.lost`))))
       throwLogError(
         { code: 'LOG_EXISTS', path: directory },
@@ -83,8 +84,9 @@ async function openDurableValue(
 }
 
 /**
- * How far a signer has come: a count, where the log of each service stood at that count, and the highest stamp seen of each other
- * bank. Written in the order log, record, anchor, so that after a crash none is behind the one after it.
+ * A signer's durable progress: a counter, the position of each service's log at that count, and the highest
+ * stamp seen from each other bank. Writes go to the log, the record and the anchor in that order, so after a
+ * crash none is behind a later one.
  */
 export class SignerRecord {
   count = 0;
@@ -138,7 +140,8 @@ export class SignerRecord {
     }
     if (record === 'lost') {
       this.lost = true;
-      // Above every earlier count, as no write takes less than a microsecond. If the clock is behind, other banks refuse it.
+      // Exceeds every earlier count, because no write takes less than a microsecond. If the clock is behind,
+      // the other banks reject the record.
       this.count = Date.now() * 1000;
       return;
     }
@@ -147,7 +150,7 @@ export class SignerRecord {
     if (anchor && !anchor.initial && this.count > 0) throw rolledBack('anchor');
   }
 
-  /** Makes it durable as it is now; one call at a time. */
+  /** Makes the current state durable. Calls must not overlap. */
   async save(): Promise<void> {
     const { count, lost, superseded, seen } = this;
     const positions = [...this.positions].map(([service, position]) => ({ service, position }));

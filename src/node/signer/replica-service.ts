@@ -7,17 +7,23 @@ import { replicaRequestCodec } from '../host/signer-requests.js';
 import { ReplicaHost, type ReplicaHostOptions } from '../replication/replica-host.js';
 import type { ServiceContext, SignerService } from './service.js';
 
-/** What the signer's operator says of its replica. The store is the operator's to close. */
+/** The options of {@link replicaService}. The caller is responsible for closing the store. */
 export interface ReplicaServiceOptions
   extends Omit<
     ReplicaHostOptions,
     'index' | 'replicas' | 'consortium' | 'transport' | 'clock' | 'onOutput' | 'onFailure'
   > {
-  /** Whether the host may have this operation signed in the bank's name. Only `true` permits; a promise does not. */
+  /**
+   * Decides whether the host may submit this operation for the bank. Only `true` permits it; a promise does
+   * not.
+   */
   readonly permit: (operation: Operation) => boolean;
 }
 
-/** @throws `SIGNER_CANNOT_RESUME` for a machine that cannot find out what it has voted for */
+/**
+ * Refuses to run a service after a loss of the record, for services that cannot recover their past votes.
+ * @throws `SIGNER_CANNOT_RESUME`
+ */
 export function expectRecordIntact({ lost }: ServiceContext, service: string): void {
   if (lost)
     throw signerError(
@@ -27,9 +33,10 @@ export function expectRecordIntact({ lost }: ServiceContext, service: string): v
 }
 
 /**
- * The operations log on any engine as the service `replica` of a signer. Operations are executed in the signer, so that it signs no
- * checkpoint that it is only told.
- * @param setUp adds machine, `permit` and a store in the context's folder to `replicaSetup(engine, context)`
+ * Returns the signer service `replica`, which runs the operations log on any engine. The signer executes
+ * operations itself, so it never signs a checkpoint supplied by the host.
+ * @param setUp returns `replicaSetup(engine, context)` plus the state machine, `permit` and a store in the
+ * context's folder
  */
 export function replicaService(
   setUp: (context: ServiceContext) => ReplicaServiceOptions | Promise<ReplicaServiceOptions>,
@@ -75,11 +82,14 @@ export function replicaService(
   };
 }
 
-/** The same store, with a number in it that has grown whenever one of its logs has: an older copy has a lower one. */
+/**
+ * Wraps a store with a durable counter that grows whenever one of its logs does, so that an older copy has a
+ * lower count.
+ */
 function withPosition(inner: ReplicaStore): { store: ReplicaStore; found: number; position: () => number } {
   const mark = inner.log('position');
   let count = mark.entries[0] ? decode(u53, mark.entries[0]) : 0;
-  // An earlier process may have died between an entry and its mark.
+  // An earlier process may have died between appending an entry and updating the counter.
   let grown = true;
   const store: ReplicaStore = {
     get: (name) => inner.get(name),

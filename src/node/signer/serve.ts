@@ -17,15 +17,18 @@ import {
   SOCKET_VERSION,
 } from './socket-frames.js';
 
-/** Longer paths are cut by some systems, in silence. */
+/** The maximum length of a socket's path in bytes. Some systems silently truncate longer ones. */
 const MAX_PATH = 103;
 
 /**
- * Offers a signer to one host at a time on a Unix socket, for its owner and its group. The socket's folder must be closed to others
- * and not writable by the group (0750 at most). A host that sends nonsense is disconnected, and the signer goes on.
- * @param onError hears why a connection was refused or ended, and errors whose text the host is not told
- * @returns what stops listening; the signer stays open
- * @throws `SIGNER_OPTION` for an unfit place, `SIGNER_UNREACHABLE` where the socket cannot be made or is in use
+ * Serves a signer to one host at a time on a Unix socket that its owner and group can use. The socket's
+ * folder must have mode 0750 or stricter. A host that sends malformed data is disconnected, and the signer
+ * keeps running.
+ * @param onError receives the reasons for refused or ended connections, and errors whose text is withheld
+ * from the host
+ * @returns a function that stops listening; the signer stays open
+ * @throws `SIGNER_OPTION` for an unsuitable path, `SIGNER_UNREACHABLE` if the socket cannot be created or is
+ * in use
  */
 export async function serveSigner(
   signer: Signer,
@@ -99,7 +102,10 @@ export async function serveSigner(
     });
 }
 
-/** Checks the place, and takes away the socket of a signer that was killed: no other file, and none that somebody listens on. */
+/**
+ * Validates the path, and removes a stale socket left by a killed signer. Other files and live sockets are
+ * left alone.
+ */
 async function prepareSocketPath(path: string): Promise<void> {
   const invalid = (why: string) =>
     signerError({ code: 'SIGNER_OPTION', option: 'socket' }, `${path}: ${why}`);

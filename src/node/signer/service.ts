@@ -6,58 +6,68 @@ import type { OprfOptions } from '../oprf/types.js';
 import type { FileSystem } from '../storage/file-system.js';
 import type { Processes } from '../storage/processes.js';
 
-/** What a signer gives to each of its services. */
+/** The environment that a signer provides to each of its services. */
 export interface ServiceContext {
   /** The manifest in force. */
   readonly manifest: Manifest;
-  /** The bank's name in it. */
+  /** The bank's name in the manifest. */
   readonly bank: string;
-  /** And its index. */
+  /** The bank's index in the manifest. */
   readonly index: number;
-  /** Its keys. With a token `identity` is a stand-in: sign through `suite.identity`. */
+  /** The bank's keys. With a token, `identity` is a placeholder, so always sign through `suite.identity`. */
   readonly secrets: BankSecrets;
-  /** The cryptography to sign with. */
+  /** The cryptographic suite to sign with. */
   readonly suite: Suite;
-  /** This service's own folder, which exists. */
+  /** The service's own folder, which already exists. */
   readonly directory: string;
-  /** For the service of epochs, where the profile is `private`. */
+  /** The OPRF settings of the epoch service, under the `private` profile. */
   readonly oprf?: OprfOptions | undefined;
-  /** Where files are. */
+  /** The file system to use. */
   readonly fileSystem: FileSystem;
-  /** How locks find out who holds them. */
+  /** The process table that lock files use to check their owners. */
   readonly processes: Processes;
-  /** The signer's timers: the host can ring none. */
+  /** The signer's timers, which the host cannot trigger. */
   readonly clock: Clock;
-  /** To the same service of the other signers. `from` is true whatever the host does; it may drop, delay and repeat. */
+  /**
+   * The links to the same service at the other signers. The host can drop, delay and repeat messages, but
+   * cannot forge their sender.
+   */
   readonly transport: Transport;
-  /** Whether the service may have signed what its log does not have. */
+  /** Whether the service may have signed something that is missing from its log. */
   readonly lost: boolean;
-  /** To be told the position of the log as it was found, and what was `granted`, before anything is added. @throws `SIGNER_ROLLED_BACK` */
+  /**
+   * Checks for a rollback. The service must call it with its initial position and `granted` count, before it
+   * writes anything.
+   * @throws `SIGNER_ROLLED_BACK`
+   */
   resume(position: number, granted?: number): void;
-  /** Tells the host what happened: plain data without secrets. */
+  /** Sends an event to the host. It must be plain data without secrets. */
   emit(event: unknown): void;
   /** Stops the signer. */
   onFailure(failure: unknown): void;
 }
 
-/** A machine that signs, with the host that makes its log durable before it sends. */
+/** A state machine that runs inside a signer. It must make its log durable before it sends. */
 export interface SignerService {
-  /** Up to 32 lower-case letters, the same at all banks. */
+  /** The service's name: up to 32 lower-case letters, the same at all banks. */
   readonly name: string;
-  /** Restores it. */
+  /** Restores the service from its folder and starts it. */
   open(context: ServiceContext): Promise<RunningService>;
 }
 
-/** A service that runs. */
+/** A started {@link SignerService}. */
 export interface RunningService {
-  /** A durable number that has grown if its log has. */
+  /** Returns a durable number that grows whenever the service's log does. */
   position(): number;
-  /** Of the one service that serves tags: the evaluations in its durable counts. */
+  /**
+   * Returns the number of OPRF evaluations in the durable counts. Only the service with the OPRF server has
+   * this.
+   */
   granted?(): number;
-  /** Answers the host with plain data. Anything may be in `request`. */
+  /** Answers an untrusted request of the host with plain data. */
   call(request: Uint8Array): Promise<unknown>;
-  /** Waits until what has reached it was handled. */
+  /** Waits until every input received so far has been handled. */
   settled(): Promise<void>;
-  /** Stops it, and closes its files. */
+  /** Stops the service and closes its files. */
   close(): Promise<void>;
 }

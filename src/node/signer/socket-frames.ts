@@ -4,14 +4,14 @@ import { bytes, decode, encode, struct, text, u16, u32, u53, union } from '../..
 import { signerError } from '../host/signer.js';
 import { LINK_KEY_FIELDS } from './link-endorsement.js';
 
-/** Bytes in a frame from a host, at most. */
+/** The maximum length in bytes of a frame from a host. */
 export const MAX_REQUEST = 1 << 28;
-/** Bytes in a frame from a signer, and that may wait for either end to read, at most. */
+/** The maximum length in bytes of a frame from a signer, and of the unread backlog in either direction. */
 export const MAX_RESPONSE = 1 << 30;
-/** Of what follows on the socket. */
+/** The version of the protocol on the socket. */
 export const SOCKET_VERSION = 1;
 
-/** All that a signer reads from its socket, strictly. */
+/** The frames that a host sends. The signer decodes them strictly. */
 export const hostFrameCodec = union<{
   deliver: { readonly from: number; readonly bytes: Uint8Array };
   call: { readonly id: number; readonly service: string; readonly request: Uint8Array };
@@ -26,13 +26,15 @@ export const hostFrameCodec = union<{
   detach: struct({}),
 });
 
-/** An error as it travels. */
+/** An error as it is sent over the socket. */
 export interface SerializedError {
   readonly detail: { readonly code: string };
   readonly message: string;
 }
 
-/** What a signer writes, as a structured clone: a host trusts its signer, and never the other way round. */
+/**
+ * The frames that a signer sends. They are structured clones, which is safe because a host trusts its signer.
+ */
 export type SignerFrame =
   | { readonly type: 'hello'; readonly version: number }
   | { readonly type: 'send'; readonly to: number; readonly bytes: Uint8Array }
@@ -44,10 +46,13 @@ export type SignerFrame =
 const tooLarge = (limit: number): Error =>
   signerError({ code: 'SIGNER_TOO_LARGE', limit }, `more than ${limit} bytes on the signer's socket`);
 
-/** Frames that may wait to be written: small ones take more memory than their bytes. */
+/** The maximum number of unwritten frames. A byte limit alone would miss the overhead of small frames. */
 const MAX_UNWRITTEN = 1 << 17;
 
-/** What writes frames, each behind its length. It ends the connection when the other end has left too much unread. */
+/**
+ * Returns a function that writes length-prefixed frames. It ends the connection if the other end leaves too
+ * much unread.
+ */
 export function frameWriter(socket: Socket): (frame: Uint8Array) => void {
   let unwritten = 0;
   return (frame) => {
@@ -58,7 +63,10 @@ export function frameWriter(socket: Socket): (frame: Uint8Array) => void {
   };
 }
 
-/** Reads frames, each into memory of its own. One that is too long, or at which `onFrame` throws, ends the connection. */
+/**
+ * Reads length-prefixed frames, each into its own buffer. Ends the connection if a frame is too long or
+ * `onFrame` throws.
+ */
 export function readFrames(socket: Socket, limit: number, onFrame: (frame: Uint8Array) => void): void {
   const head = new Uint8Array(4);
   let [into, filled] = [head, 0];

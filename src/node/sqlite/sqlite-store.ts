@@ -1,16 +1,16 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { DurableEntries, ReplicaStore } from '../../replication/state/store.js';
 
-/** Why a file cannot be used as a store. */
+/** The errors from opening an SQLite store. */
 export type SqliteError =
-  /** The optional package that reads and writes it is not there, or not built for this machine. */
+  /** The optional package is missing, or not built for this machine. */
   | { readonly code: 'SQLITE_PACKAGE_MISSING'; readonly install: string }
-  /** Another process has it open: two replicas with one state would contradict each other. */
+  /** Another process has the file open. Two replicas with one state would contradict each other. */
   | { readonly code: 'SQLITE_IN_USE'; readonly path: string }
-  /** It is a database of something else, or of another version of this one. */
+  /** The file is a database of another application, or of another version of this one. */
   | { readonly code: 'SQLITE_FOREIGN'; readonly path: string };
 
-/** As much of `better-sqlite3` as is used. */
+/** The part of `better-sqlite3` that this file uses. */
 interface Database {
   prepare(sql: string): Statement;
   pragma(text: string, options?: { readonly simple: boolean }): unknown;
@@ -25,7 +25,7 @@ interface Statement {
 }
 
 const INSTALL = 'npm install better-sqlite3@12';
-/** "CcdR": tells the file from databases of others. */
+/** "CcdR" in ASCII, which distinguishes the file from the databases of other applications. */
 const APPLICATION_ID = 0x43636452;
 const VERSION = 2;
 
@@ -35,10 +35,10 @@ const toUint8Array = (bytes: unknown): Uint8Array => {
 };
 
 /**
- * The state of a replica and its logs in one SQLite file, by the optional package `better-sqlite3` 12.
+ * Stores a replica's state and logs in one SQLite file, using the optional package `better-sqlite3` 12.
  *
- * What a transaction wrote is on the disk when it returns, as far as the disk keeps what it says (`synchronous = FULL`). Not
- * guaranteed: that nobody altered the file; a replica finds that out when it reads.
+ * A transaction is durable when it returns, provided that the disk honours syncs (`synchronous = FULL`). The
+ * store does not detect tampering; the replica does when it reads.
  */
 export class SqliteStore implements ReplicaStore {
   readonly #get: Statement;
@@ -56,8 +56,8 @@ export class SqliteStore implements ReplicaStore {
   }
 
   /**
-   * Opens a file, or makes it.
-   * @throws {@link SqliteError}, or what SQLite says of the file
+   * Opens or creates a file.
+   * @throws {@link SqliteError}, or an error of SQLite
    */
   static async open(path: string): Promise<SqliteStore> {
     const Database = await load();
@@ -111,7 +111,7 @@ export class SqliteStore implements ReplicaStore {
     };
   }
 
-  /** What the file takes, in bytes; what was removed is used again before it grows. */
+  /** The file's size in bytes. Freed pages are reused before it grows. */
   get bytes(): number {
     const pragma = (name: string): number => this.database.pragma(name, { simple: true }) as number;
     return pragma('page_count') * pragma('page_size');
@@ -128,7 +128,7 @@ export class SqliteStore implements ReplicaStore {
 }
 
 async function load(): Promise<new (path: string, options: object) => Database> {
-  // A name that compilers do not follow: the package need not be there, nor its types.
+  // A variable hides the import from the compiler, so neither the package nor its types need to be installed.
   const name: string = 'better-sqlite3';
   try {
     const { default: Database } = (await import(name)) as {
@@ -146,7 +146,7 @@ async function load(): Promise<new (path: string, options: object) => Database> 
 }
 
 function prepare(database: Database, path: string): void {
-  // Held from the first write until it is closed, and so by one process at a time.
+  // The lock is held from the first write until the file is closed, which keeps other processes out.
   database.pragma('locking_mode = EXCLUSIVE');
   database.pragma('journal_mode = WAL');
   database.pragma('synchronous = FULL');

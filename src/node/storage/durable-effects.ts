@@ -3,8 +3,9 @@ import type { Effects, OutgoingMessage, Output, TimerRequest } from '../../proto
 import type { BankStore } from './store.js';
 
 /**
- * What steps ask for, after what they ask to be kept has become durable. Nothing else has messages to send, and nobody but
- * {@link DurableEffects.persist} makes one: a message cannot leave before its signature is in the log.
+ * The effects of steps whose log entries are already durable. The node sends only from an instance of this
+ * class, and only {@link DurableEffects.persist} creates one, so no message can leave before its signature is
+ * in the log.
  */
 export class DurableEffects {
   private constructor(
@@ -13,7 +14,10 @@ export class DurableEffects {
     readonly output: readonly Output[],
   ) {}
 
-  /** Sealed epochs first: a chain in the log that the history does not lead to could be shown to nobody. */
+  /**
+   * Makes the steps durable. Seals are written first, because a log ahead of the history would leave the bank
+   * unable to prove its chain.
+   */
   static async persist(store: BankStore, bank: Bank, steps: readonly Effects[]): Promise<DurableEffects> {
     const output = steps.flatMap((step) => step.output);
     for (const event of output) {

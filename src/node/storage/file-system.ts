@@ -4,48 +4,54 @@ import { dirname, resolve } from 'node:path';
 
 /** A file that is open for reading and writing. */
 export interface OpenFile {
-  /** Bytes in it. */
+  /** Returns the file's size in bytes. */
   size(): Promise<number>;
-  /** Fills `into` from `position` on; returns how many bytes there were, fewer than asked for only at the end. */
+  /**
+   * Fills `into` from `position` on, and returns the number of bytes read. Reads fewer only at the end of the
+   * file.
+   */
   read(into: Uint8Array, position: number): Promise<number>;
-  /** Returns how many bytes were written, which may be fewer than were given. */
+  /** Writes at `position`, and returns the number of bytes written, which may be fewer than were given. */
   write(bytes: Uint8Array, position: number): Promise<number>;
-  /** Cuts the file to so many bytes. */
+  /** Truncates the file to this length. */
   truncate(length: number): Promise<void>;
   /** Returns once content and size are on stable storage, as far as the operating system can tell. */
   sync(): Promise<void>;
-  /** Gives the file back; it is not used after that. */
+  /** Closes the file. */
   close(): Promise<void>;
 }
 
 /**
- * What a bank's store needs of a file system. Failures are thrown as Node does, with a system `code` such as `ENOSPC`.
- * Tests put a file system here that fails, tears and forgets at every point.
+ * The file operations that a bank's store needs. Failures are thrown as in Node.js, with a system `code` such
+ * as `ENOSPC`. Tests substitute a file system that injects failures, torn writes and lost writes.
  */
 export interface FileSystem {
   /**
-   * Makes a directory, and those above it, for its owner only (0700), where they are not there. Their names are durable
-   * after it, also those that an earlier process made and did not live to make durable.
+   * Creates a directory and its missing parents with mode 0700. Afterwards their names are durable, including
+   * those that an earlier process created without syncing.
    */
   makeDirectory(path: string): Promise<void>;
-  /** Opens a file that must exist, or makes an empty one for its owner only (0600), over an earlier one of that name. */
+  /** Opens an existing file, or creates an empty one with mode 0600, truncating any file of that name. */
   open(path: string, mode: 'existing' | 'empty'): Promise<OpenFile>;
-  /** Whether there is a file or a directory of that name. */
+  /** Returns whether a file or directory exists at this path. */
   exists(path: string): Promise<boolean>;
-  /** Replaces `to`, in one step for whoever looks. */
+  /** Renames a file, atomically replacing `to`. */
   rename(from: string, to: string): Promise<void>;
-  /** Gives a file a second name. @throws `EEXIST` when that name is taken */
+  /**
+   * Creates a hard link.
+   * @throws `EEXIST` if `to` exists
+   */
   link(from: string, to: string): Promise<void>;
-  /** Takes a file's name away; the change lasts after {@link FileSystem.syncDirectory}. */
+  /** Unlinks a file. The change is durable after {@link FileSystem.syncDirectory}. */
   remove(path: string): Promise<void>;
   /** Makes the names in a directory durable. */
   syncDirectory(path: string): Promise<void>;
 }
 
-/** How a directory refuses to be synced in which no process of this bank can have made anything. */
+/** The errors from syncing a directory in which no process of this bank can have created anything. */
 const FOREIGN_DIRECTORY_CODES: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EINVAL']);
 
-/** The file system of the machine. */
+/** The real file system. */
 export const nodeFileSystem: FileSystem = {
   async makeDirectory(path) {
     const made = await fs.mkdir(path, { recursive: true, mode: 0o700 });

@@ -1,28 +1,32 @@
 import { createHash } from 'node:crypto';
 
-/** Bytes of a record, at most: a step may have to keep a draft and slices of all dealers. */
+/**
+ * The maximum length of a record in bytes. One step may have to persist a draft and the slices of all
+ * dealers.
+ */
 export const MAX_FRAME = 1 << 30;
-/** Length and its check stand before the record, the check of the record behind it. */
+/** The bytes before a record: its length, and a checksum of the length. */
 export const HEAD = 8;
+/** The bytes after a record: its checksum. */
 export const TAIL = 16;
-/** What a disk writes whole or not at all, at least. */
+/** The smallest unit that a disk writes atomically. */
 const SECTOR = 512;
-/** Fewer zeros than this at a frame's edge may be what was written. */
+/** A shorter run of zeros at the edge of a frame may be real data. */
 const MIN_ZEROS = 16;
 
 /**
- * A running digest over a file's frames. Each frame's checks cover all frames before it, so that a lost, repeated, moved
- * or exchanged frame is found as surely as a changed one.
+ * A running digest over a file's frames. Each frame's checksums cover all earlier frames, so a lost, repeated
+ * or reordered frame is detected as reliably as a modified one.
  */
 export class FrameChain {
   #state: Uint8Array;
 
-  /** @param seed what stands before the first frame */
+  /** @param seed the bytes that precede the first frame */
   constructor(seed: Uint8Array) {
     this.#state = digest(seed, new Uint8Array(0));
   }
 
-  /** The frame of a record that comes next. */
+  /** Returns the frame for the next record. */
   frame(record: Uint8Array): Uint8Array {
     const frame = new Uint8Array(HEAD + record.length + TAIL);
     new DataView(frame.buffer).setUint32(0, record.length);
@@ -32,18 +36,18 @@ export class FrameChain {
     return frame;
   }
 
-  /** The length that the next frame's head gives for its record; null when the head is not what was written. */
+  /** Returns the record length in the next frame's head, or null if the head is invalid. */
   lengthIn(head: Uint8Array): number | null {
     const length = new DataView(head.buffer, head.byteOffset, head.byteLength).getUint32(0);
     return length <= MAX_FRAME && equal(head.subarray(4, HEAD), this.#headCheck(length)) ? length : null;
   }
 
-  /** Whether this is what was written of the next record. */
+  /** Returns whether `tail` is the right checksum for the next record. */
   accepts(record: Uint8Array, tail: Uint8Array): boolean {
     return equal(tail, this.#next(record).subarray(0, TAIL));
   }
 
-  /** Goes on after a record that was written, or accepted. */
+  /** Moves the chain past a record that was written or accepted. */
   advance(record: Uint8Array): void {
     this.#state = this.#next(record);
   }
@@ -60,8 +64,8 @@ export class FrameChain {
 }
 
 /**
- * Whether a last frame that does not verify was never written whole, and so never made durable: some sector of it has
- * nothing but zeros, which is what a file has where it was made longer before its bytes came. Rot leaves no such sector.
+ * Returns whether an invalid last frame is a torn write, which never became durable. The sign is a sector of
+ * zeros, left when a file grows before its data is written. Bit rot leaves no such sector.
  *
  * @param bytes the end of the file, from `position` on
  */
@@ -74,7 +78,6 @@ export function wasNeverWritten(bytes: Uint8Array, position: number): boolean {
   return false;
 }
 
-/** Whether all bytes are zero. */
 export function isZero(bytes: Uint8Array): boolean {
   return bytes.every((byte) => byte === 0);
 }

@@ -4,21 +4,24 @@ import type { FileSystem } from './file-system.js';
 import { type DroppedTail, LogFile, type LogIdentity } from './log-file.js';
 import { decodeOrCorrupt, historyRecordCodec, throwCorrupt } from './records.js';
 
-/** The file `history` of a store: sealed epochs, each followed by why records were disclosed in it. Throws `LogError`. */
+/**
+ * A store's `history` file: the sealed epochs, each followed by the reasons why records were disclosed in it.
+ * Methods throw `LogError`.
+ */
 export class HistoryFile {
-  /** Pages are read beside the bank's steps; pruning moves what they read. So they take turns. */
+  /** Serialises reading and pruning. Pages are read in the background, and pruning moves their records. */
   #turn: Promise<unknown> = Promise.resolve();
 
   private constructor(
     readonly file: LogFile,
     readonly dropped: DroppedTail | null,
-    /** Where each seal stands in the file, also those before epochs that were skipped. */
+    /** The file offset of every seal, including those before skipped epochs. */
     private offsets: number[],
-    /** The last of them are those of the epochs from `first` up to `next`, without a gap. */
+    /** The contiguous epochs, from `first` up to but excluding `next`, that the last offsets belong to. */
     readonly span: { first: number; next: number },
   ) {}
 
-  /** @param begin the epoch that an empty history begins with */
+  /** @param begin the first epoch of an empty history */
   static async open(
     fs: FileSystem,
     path: string,
@@ -43,26 +46,26 @@ export class HistoryFile {
     return new HistoryFile(log, dropped, offsets, span ?? { first: begin, next: begin });
   }
 
-  /** Seals in the file. */
+  /** The number of seals in the file. */
   get sealed(): number {
     return this.offsets.length;
   }
 
-  /** Keeps an encoded sealed epoch, if it is the next one. */
+  /** Appends an encoded sealed epoch if it is the next one, and otherwise does nothing. */
   async append(epoch: number, sealed: Uint8Array): Promise<void> {
     if (epoch !== this.span.next) return;
     this.offsets.push(await this.file.append(encode(historyRecordCodec, { type: 'sealed', epoch, sealed })));
     this.span.next++;
   }
 
-  /** Goes on at this epoch, unless it has come so far. */
+  /** Skips ahead to this epoch, unless the history has already reached it. */
   async skip(epoch: number): Promise<void> {
     if (epoch <= this.span.next) return;
     await this.file.append(encode(historyRecordCodec, { type: 'skipped', epoch }));
     Object.assign(this.span, { first: epoch, next: epoch });
   }
 
-  /** Drops all that stands before the last `keep` seals, in one step whenever the machine stops. */
+  /** Atomically drops everything before the last `keep` seals. */
   prune(keep: number): Promise<void> {
     return this.#serialized(async () => {
       if (this.offsets.length <= keep) return;
@@ -74,7 +77,7 @@ export class HistoryFile {
     });
   }
 
-  /** As `BankStore.page`. */
+  /** Implements `BankStore.page`. */
   page(epoch: number): Promise<Uint8Array[] | null> {
     return this.#serialized(async () => {
       const { file, span, offsets: places } = this;

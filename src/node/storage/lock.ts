@@ -4,23 +4,26 @@ import type { FileSystem } from './file-system.js';
 import { fileOperation, systemCode, throwLogError } from './log-error.js';
 import { nodeProcesses, type Processes, type ProcessIdentity } from './processes.js';
 
-/** Bytes of a lock at most: more of a file than that is not read. */
+/** The maximum number of bytes read from a lock file. */
 const MAX_LOCK = 1024;
-/** Guards of guards at most: that many processes died one after the other while they took an old lock away. */
+/**
+ * The maximum depth of guards on guards. Each level means that a process died while removing a stale lock.
+ */
 const MAX_GUARDS = 16;
 
 /**
- * A file that says which process has a bank's store open. A bank that runs twice signs twice, and is then proven faulty.
+ * A lock file that names the process which has a bank's store open. A bank that ran twice would equivocate,
+ * and be proven faulty.
  *
- * The file appears with its content, by a hard link, and only if there is none. What a process left behind that runs no
- * more is taken away, by one process at a time. One that cannot be known to have ended, as of another machine, stays: its
- * operator has to. The lock keeps out mistakes; it does not replace giving each bank one place to run.
+ * The file is created atomically with its content, by a hard link. The lock of a dead process is removed
+ * automatically. If its death cannot be established, for example on another machine, the operator has to
+ * remove the lock. The lock prevents mistakes; it is no substitute for running each bank in one place.
  */
 export class FileLock {
   private constructor(
     private readonly fs: FileSystem,
     private readonly path: string,
-    /** Unlike that of any other lock, at whatever time. */
+    /** The file's content, which a nonce makes unique. */
     private readonly text: string,
   ) {}
 
@@ -34,7 +37,8 @@ export class FileLock {
     const own = `${path}.${processes.self.pid}.${nonce}`;
     const text = JSON.stringify({ ...processes.self, nonce });
     await write(fs, own, text).catch(async (error) => {
-      // On a full disk every try would leave a file. The first failure is the one to tell.
+      // On a full disk, each attempt would otherwise leave a file behind. The original error is the one to
+      // report.
       await fs.remove(own).catch(() => {});
       throw error;
     });
@@ -48,7 +52,7 @@ export class FileLock {
     }
   }
 
-  /** Lets go of the store, unless the lock was taken away meanwhile: another process may have it then. */
+  /** Releases the lock, unless it was removed meanwhile and may now belong to another process. */
   async release(): Promise<void> {
     if ((await read(this.fs, this.path)) === this.text)
       await fileOperation(this.path, 'remove', () => this.fs.remove(this.path));
@@ -56,9 +60,9 @@ export class FileLock {
 }
 
 /**
- * Takes away what a process left that runs no more. Each lock has a guard, named after its content, and only who holds it
- * may take that lock away, after a second look: otherwise two that found the same old lock would each take away the
- * other's new one. A guard is a lock as well, and what a process left of it that died there is taken away in the same way.
+ * Removes the lock of a dead process. A remover first takes a guard file named after the lock's content, and
+ * then reads the lock again. Without the guard, two processes that found the same stale lock could each
+ * remove the other's new one. A guard is itself a lock, so a stale guard is removed in the same way.
  */
 class StaleLockRemover {
   constructor(
@@ -84,7 +88,10 @@ class StaleLockRemover {
     }
   }
 
-  /** What stands in a lock whose process runs no more; null when there is none any more. */
+  /**
+   * Returns the content of a dead process's lock, or null if the file is gone. Throws if the owner may be
+   * alive.
+   */
   async #readIfStale(path: string): Promise<string | null> {
     const text = await read(this.fs, path);
     if (text === null) return null;
@@ -131,14 +138,14 @@ async function write(fs: FileSystem, path: string, text: string): Promise<void> 
     const written = await fileOperation(path, 'write', () => file.write(bytes, 0));
     if (written !== bytes.length)
       throwLogError({ code: 'LOG_FAILED', path, operation: 'write', cause: 'short' }, 'written in part');
-    // After the machine stopped, an empty lock would be nobody's, and nobody could take it away.
+    // After a power failure, an empty lock would name no owner and could never be removed automatically.
     await fileOperation(path, 'fsync', () => file.sync());
   } finally {
     await file.close();
   }
 }
 
-/** Its text, null when it is gone. */
+/** Returns a lock's content, or null if the file is gone. */
 async function read(fs: FileSystem, path: string): Promise<string | null> {
   try {
     const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));

@@ -1,27 +1,33 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/** Why a bank's store could not be opened, or does not go on. */
+/** The errors of a bank's store. */
 export type LogError =
-  /** There is no log: say so, by `log: 'new'`, `'init'` or `'lost'`, and only if it is true. */
+  /** There is no log. State why with `log: 'new'`, `'init'` or `'lost'`, but only if that is true. */
   | { readonly code: 'LOG_MISSING'; readonly path: string }
-  /** `log` is none of the words that a store knows. */
+  /** The `log` option has an unknown value. */
   | { readonly code: 'LOG_STATE_UNKNOWN'; readonly path: string; readonly state: unknown }
-  /** `keepEpochs` is no whole number from 2. */
+  /** `keepEpochs` is not an integer of at least 2. */
   | { readonly code: 'LOG_KEEP_INVALID'; readonly path: string; readonly keepEpochs: unknown }
-  /** There is a log where a new one was to be made. */
+  /** A log already exists where a new one was to be created. */
   | { readonly code: 'LOG_EXISTS'; readonly path: string }
-  /** Another process has the store open, or one did on a machine that cannot be asked. */
+  /** Another process has the store open, or had it open on a machine that cannot be checked. */
   | { readonly code: 'LOG_LOCKED'; readonly path: string; readonly owner: string }
-  /** The file is none of ours, or of another version, consortium or bank. */
+  /** The file is not a log, or belongs to another format version, consortium or bank. */
   | { readonly code: 'LOG_FOREIGN'; readonly path: string; readonly what: string }
-  /** The file is empty, or a record that had been made durable is not what was written. Restore nothing older: go on with `log: 'lost'`. */
+  /**
+   * The file is empty, or a durable record is damaged. Do not restore an older copy: continue with `log:
+   * 'lost'`.
+   */
   | {
       readonly code: 'LOG_CORRUPT';
       readonly path: string;
       readonly offset: number;
       readonly reason: string;
     }
-  /** The operating system refused. What was not made durable was not sent; the store takes nothing any more. */
+  /**
+   * A file operation failed. Nothing was sent that had not become durable, and the store accepts no more
+   * writes.
+   */
   | {
       readonly code: 'LOG_FAILED';
       readonly path: string;
@@ -31,7 +37,7 @@ export type LogError =
   /** The store was closed. */
   | { readonly code: 'LOG_CLOSED'; readonly path: string };
 
-/** What to do about a log that does not have all that was signed. */
+/** The advice for a log that lacks something which the bank has signed. */
 export const RECOVERY_ADVICE = "go on with log: 'lost', never with an older copy";
 
 /** Throws a {@link LogError}. */
@@ -39,13 +45,13 @@ export function throwLogError(detail: LogError, message: string, cause?: unknown
   throw new ConcordatError<LogError>(detail, `${detail.path}: ${message}`, { cause });
 }
 
-/** The system code of an error of Node's, such as `ENOSPC`. */
+/** Returns the system code of a Node.js error, such as `ENOSPC`. */
 export function systemCode(error: unknown): string {
   const code = (error as { code?: unknown } | null)?.code;
   return typeof code === 'string' ? code : 'unknown';
 }
 
-/** Carries out one operation of the file system; what it throws becomes `LOG_FAILED`. */
+/** Runs a file operation, and converts its failure into `LOG_FAILED`. */
 export async function fileOperation<T>(
   path: string,
   operation: string,

@@ -6,31 +6,35 @@ import type { FileSystem, OpenFile } from './file-system.js';
 import { FrameChain, HEAD, isZero, MAX_FRAME, TAIL, wasNeverWritten } from './frames.js';
 import { fileOperation, type LogError, RECOVERY_ADVICE, throwLogError } from './log-error.js';
 
-/** Version of the file format; another one is refused. */
+/** The version of the file format. Other versions are refused. */
 const FORMAT_VERSION = 1;
-/** `0x89`, so that no text is taken for it, and line ends that a transfer as text would change. */
+/**
+ * Starts with `0x89` so that no text file matches, and contains line ends that a text-mode transfer would
+ * alter.
+ */
 const MAGIC = Uint8Array.of(0x89, ...Buffer.from('CONCORDAT\r\n\x1a\n', 'latin1'));
 const MAX_HEADER = 256;
 const KINDS = ['log', 'history', 'record', 'anchor', 'counts', 'witnesses'];
 
-/** Whose a file is, and what for. Stands in its header; a file of anybody else is refused. */
+/** The owner and purpose of a file, stored in its header. A file with another identity is refused. */
 export interface LogIdentity {
   /**
-   * `log`: what the bank must not contradict; `history`: what was sealed; `record` and `anchor`: how far a signer has come;
-   * `counts` and `witnesses`: tags that it has granted, and bought.
+   * The file's purpose. `log` is the write-ahead log, and `history` holds the seals. `record` and `anchor`
+   * hold a signer's progress. `counts` holds the OPRF evaluations that the bank has granted, and `witnesses`
+   * the OPRF elements that it has obtained.
    */
   readonly kind: 'log' | 'history' | 'record' | 'anchor' | 'counts' | 'witnesses';
-  /** 32 bytes. */
+  /** The consortium's 32-byte id. */
   readonly consortiumId: Uint8Array;
   /** The bank's name in its manifest. */
   readonly bank: string;
 }
 
-/** The end of a file that was dropped because it had never been made durable. */
+/** A torn write at the end of a file, which was dropped because it had never become durable. */
 export interface DroppedTail {
-  /** Where in the file it began, in bytes. */
+  /** The byte offset at which the dropped data started. */
   readonly offset: number;
-  /** How long it was. */
+  /** The number of bytes dropped. */
   readonly bytes: number;
 }
 
@@ -49,16 +53,18 @@ function encodeHeader({ kind, consortiumId, bank }: LogIdentity): Uint8Array {
 /**
  * An append-only file of records, each durable before {@link LogFile.append} returns.
  *
- * Form: magic, then frames `length (4) ‖ check of the length (4) ‖ record ‖ check (16)`, the first of which is the header
- * with format version, kind, consortium and bank. Checks are truncated SHA-256 and chained. They find what disks and
- * people do to files by mistake, not what somebody does who may write to them: he has the bank's secrets as well.
+ * The format is a magic number, then frames `length (4) ‖ checksum of the length (4) ‖ record ‖ checksum
+ * (16)`. The first frame is the header, with format version, kind, consortium and bank. Checksums are
+ * chained, truncated SHA-256. They detect accidents but not tampering: anyone who can write the file also has
+ * the bank's secrets.
  *
- * At most one frame is ever on its way to the disk. So when the machine stops, the last frame alone may be there in part:
- * it is dropped, and said so; nobody was told of it. Anything else that is not what was written is corruption, and
- * refused. A file that ends early between two frames looks like a shorter one: that a file system may not do.
+ * At most one frame is being written at any time, so a crash can tear only the last frame. That frame is
+ * dropped and reported; nothing that depends on it was sent. Any other damage is corruption, and the file is
+ * refused. Truncation exactly between two frames cannot be detected, so the file system must not lose synced
+ * data.
  *
- * After any failure the file takes nothing more: what the disk then holds is not known, and a second `fsync` that
- * succeeds would prove nothing.
+ * After any failure the file accepts no more writes: the state of the disk is unknown, and a second `fsync`
+ * that succeeded would prove nothing.
  */
 export class LogFile {
   #failure: unknown = null;
@@ -66,7 +72,7 @@ export class LogFile {
 
   private constructor(
     private readonly fs: FileSystem,
-    /** Where it is, as it was opened. */
+    /** The path with which the file was opened. */
     readonly path: string,
     private readonly identity: LogIdentity,
     private file: OpenFile,
@@ -75,7 +81,7 @@ export class LogFile {
   ) {}
 
   /**
-   * Makes a file with these records. It is there as a whole or not at all, whenever the machine stops.
+   * Atomically creates a file with these records.
    * @throws {@link LogError} `LOG_EXISTS` or `LOG_FAILED`
    */
   static async create(
@@ -89,7 +95,7 @@ export class LogFile {
     return LogFile.overwrite(fs, path, identity, records);
   }
 
-  /** @internal As {@link LogFile.create}, in the place of whatever has that name. */
+  /** @internal Like {@link LogFile.create}, but replaces an existing file. */
   static async overwrite(
     fs: FileSystem,
     path: string,
@@ -101,7 +107,7 @@ export class LogFile {
   }
 
   /**
-   * Opens a file, giving each of its records with its place, and drops an end that never became durable.
+   * Opens a file, passes each record and its offset to `onRecord`, and drops a torn last frame.
    * @throws {@link LogError} `LOG_MISSING`, `LOG_FOREIGN`, `LOG_CORRUPT` or `LOG_FAILED`
    */
   static async open(
@@ -130,9 +136,10 @@ export class LogFile {
       }
       const dropped = end < size ? { offset: end, bytes: size - end } : null;
       if (dropped) await fileOperation(path, 'truncate', () => file.truncate(end));
-      // What an earlier process wrote may still be in memory only, and this one is about to build on it.
+      // An earlier process's writes may still be only in the page cache, and this process is about to rely on
+      // them.
       await fileOperation(path, 'fsync', () => file.sync());
-      // So may its name: a process that was killed after a rename has not made the new file the one of that name for good.
+      // The same holds for the file's name, if that process was killed just after a rename.
       await fileOperation(path, 'fsync', () => fs.syncDirectory(dirname(path)));
       return { log: new LogFile(fs, path, identity, file, chain, end), dropped };
     } catch (error) {
@@ -141,15 +148,16 @@ export class LogFile {
     }
   }
 
-  /** Bytes in the file. */
+  /** The file's size in bytes. */
   get size(): number {
     return this.end;
   }
 
   /**
-   * Adds a record. Once this returns, it is durable; when it throws, it may or may not be, and nothing can be added.
-   * @returns the record's place, for {@link LogFile.read}
-   * @throws {@link LogError} `LOG_FAILED` or `LOG_CLOSED`, this time and ever after
+   * Appends a record durably. If this throws, the record may or may not be durable, and no more can be
+   * appended.
+   * @returns the record's offset, for {@link LogFile.read}
+   * @throws {@link LogError} `LOG_FAILED` or `LOG_CLOSED`, on this and every later call
    */
   append(record: Uint8Array): Promise<number> {
     return this.#exclusively(async () => {
@@ -169,7 +177,7 @@ export class LogFile {
     });
   }
 
-  /** Replaces all records by these, in one step: after a stop of the machine the file has the old ones or the new ones. */
+  /** Atomically replaces all records: after a crash, the file has either the old or the new ones. */
   replace(records: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
     return this.#exclusively(async () => {
       const written = await LogFile.#write(this.fs, this.path, this.identity, records);
@@ -182,8 +190,8 @@ export class LogFile {
   }
 
   /**
-   * The records from a place on, one in memory at a time. All are checked anew: what has rotted since the file was opened must
-   * not get a fresh check in a copy.
+   * Yields the records from an offset on, one in memory at a time. All checksums are verified again, so that
+   * data which has rotted since opening does not get a fresh checksum in a copy.
    * @throws {@link LogError} `LOG_CORRUPT` or `LOG_FAILED`
    */
   async *records(from: number): AsyncIterable<Uint8Array> {
@@ -200,8 +208,9 @@ export class LogFile {
   }
 
   /**
-   * The record at a place that {@link LogFile.append} or {@link LogFile.open} gave; its check is not read again.
-   * @throws {@link LogError} `LOG_CORRUPT` when the file does not go that far, or `LOG_FAILED`
+   * Reads the record at an offset from {@link LogFile.append} or {@link LogFile.open}, without verifying its
+   * checksum again.
+   * @throws {@link LogError} `LOG_CORRUPT` if the file is too short, or `LOG_FAILED`
    */
   async read(offset: number): Promise<Uint8Array> {
     const { path } = this;
@@ -219,7 +228,7 @@ export class LogFile {
     return read(offset + HEAD, Math.min(length, this.end)); // no more than there is, whatever stands there now
   }
 
-  /** Closes the file; it takes nothing more. */
+  /** Closes the file. Later writes throw `LOG_CLOSED`. */
   async close(): Promise<void> {
     const { path } = this;
     this.#failure ??= closed(path);
@@ -270,7 +279,10 @@ export class LogFile {
     }
   }
 
-  /** Checks that the file is this bank's; returns where its first record stands. A header was never written in part. */
+  /**
+   * Verifies the header against the identity, and returns the offset of the first record. A header is never
+   * torn, because files are created atomically.
+   */
   static async #readHeader(
     path: string,
     file: OpenFile,
@@ -282,7 +294,7 @@ export class LogFile {
       throwLogError({ code: 'LOG_FOREIGN', path, what }, `this is not the log of ${identity.bank}: ${what}`);
     const magic = new Uint8Array(MAGIC.length);
     await fileOperation(path, 'read', () => file.read(magic, 0));
-    // Emptied by a copy that failed or a disk that was full, or never written: whose it was cannot be told any more.
+    // A failed copy or a full disk can leave an empty file, whose owner is then unknown.
     if (isZero(magic))
       throwLogError(
         { code: 'LOG_CORRUPT', path, offset: 0, reason: 'empty' },
@@ -315,7 +327,7 @@ function decodeHeader(header: Uint8Array) {
   }
 }
 
-/** The record of the frame at `offset`; null when the file ends there, or in a frame that never became durable. */
+/** Returns the record in the frame at `offset`, or null at the end of the file or at a torn last frame. */
 async function readFrame(
   path: string,
   file: OpenFile,

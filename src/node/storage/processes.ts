@@ -2,61 +2,65 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { systemCode } from './log-error.js';
 
-/** Names a process so that no other, before or after it, has the same name. */
+/** Identifies a process uniquely, across machines and over time. */
 export interface ProcessIdentity {
-  /** The machine's name. */
+  /** The host name. */
   readonly host: string;
-  /** The process's number, unique on the machine while it runs. */
+  /** The process id, which is unique on the machine while the process runs. */
   readonly pid: number;
-  /** Boot of the machine and start of the process, as far as the system tells; else empty. */
+  /** The boot id and the process's start time; empty if the system does not report them. */
   readonly started: string;
-  /** The installed system that runs on the machine, the same after a boot; empty or missing where that is not told. */
+  /** The machine id, which survives reboots; empty or missing if unknown. */
   readonly machine?: string;
-  /** Where the number is this process's: containers of one machine number theirs apart. Empty or missing as above. */
+  /** The pid namespace, because containers number their processes separately; empty or missing if unknown. */
   readonly namespace?: string;
-  /** Boot, device and inode of a file on which the process has an exclusive `flock(2)` for life; else empty or missing. */
+  /**
+   * The boot id, device and inode of a file on which the process holds an exclusive `flock(2)` for its
+   * lifetime; empty or missing if there is none.
+   */
   readonly flock?: string;
 }
 
-/** What a lock has to know of processes. */
+/** The view of running processes that a lock file needs. */
 export interface Processes {
-  /** The process that this code runs in. */
+  /** The identity of the current process. */
   readonly self: ProcessIdentity;
-  /** Whether a process that had this name is running still; null when that cannot be found out from here. */
+  /** Returns whether this process is still running, or null if that cannot be determined from here. */
   isRunning(name: ProcessIdentity): boolean | null;
 }
 
-/** What an operating system tells of itself. */
+/** The facts that {@link processesOf} reads from the operating system. */
 export interface OperatingSystem {
-  /** As `process.platform` names it. */
+  /** The value of `process.platform`. */
   readonly platform: string;
   readonly host: string;
   readonly pid: number;
-  /** A descriptor that whoever started this process opened for it alone, and tried to `flock`. */
+  /** A file descriptor that the launcher opened for this process alone, and tried to `flock`. */
   readonly flockFd?: string | undefined;
-  /** What a file of the system has, trimmed; empty where there is none. */
+  /** Returns the trimmed content of a system file, or an empty string if it is missing. */
   read(path: string): string;
-  /** What a symbolic link of the system says; empty where there is none. */
+  /** Returns the target of a symbolic link, or an empty string if it is missing. */
   link(path: string): string;
-  /** As `process.kill(pid, 0)`: throws `ESRCH` where no process with this number can be seen. */
+  /** Like `process.kill(pid, 0)`: throws `ESRCH` if no process with this id is visible. */
   probe(pid: number): void;
 }
 
-/** Linux gives this number to the processes' namespace of the machine itself, which containers are not in. */
+/** The root pid namespace on Linux, which containers are not in. */
 const ROOT_PID_NAMESPACE = 'pid:[4026531836]';
 
 /**
- * The processes of a system. Only of one that this process could see, if it ran, can be said that it does not: on Linux one
- * with the same host name, `/etc/machine-id` and pid namespace, and either of this boot, or of an earlier one and in no
- * container. Elsewhere host name and number have to do: systems without pid namespaces show every process, but two
- * machines of one name would pass for one.
+ * Returns the process table of a system. A process is declared dead only if it would be visible from here
+ * when alive. On Linux it must have the same host name, `/etc/machine-id` and pid namespace, and belong
+ * either to this boot, or to an earlier boot outside any container. Other systems have only the host name and
+ * pid, so two machines with the same name would be confused.
  *
- * One that cannot be seen has ended if this process has the exclusive `flock` that it had: a kernel gives that to one at a time, whatever
- * their containers, and takes it from none that lives, even paused. That it is held is read from the kernel, by `proc_pid_fdinfo(5)`.
+ * An invisible process is also dead if this process holds the exclusive `flock` that it held. The kernel
+ * grants that lock to one process at a time, across containers, and never takes it from a live process, even
+ * a paused one. Whether the lock is held is read from `proc_pid_fdinfo(5)`.
  */
 export function processesOf(system: OperatingSystem): Processes {
   const { platform, host, pid } = system;
-  /** By `proc_pid_stat(5)` in ticks since the boot; elsewhere a process's number has to do. */
+  /** Returns the boot id and start time in ticks, from `proc_pid_stat(5)`. Empty on other systems. */
   const startOf = (pid: number): string => {
     const boot = system.read('/proc/sys/kernel/random/boot_id');
     const stat = system.read(`/proc/${pid}/stat`);
@@ -78,7 +82,7 @@ export function processesOf(system: OperatingSystem): Processes {
       if (systemCode(error) === 'ESRCH') return false;
       if (systemCode(error) !== 'EPERM') return null;
     }
-    // A number is given out again: it is the same process only if it started then.
+    // Process ids are reused, so the start time must match as well.
     const now = startOf(name.pid);
     return now === '' || name.started === '' || now === name.started;
   };

@@ -4,14 +4,16 @@ import { type ChainState, chainCodec, checkpointsCodec } from '../../protocol/co
 import { RECOVERY_ADVICE, throwLogError } from './log-error.js';
 
 const MAX_ENTRY = 1 << 29;
-/** Entries in a record. */
+/** The maximum number of entries in a record. */
 const MAX_ENTRIES = 1 << 16;
-/** Bytes of entries from which on the next record begins. */
+/** The size in bytes at which a record is closed and the next one begins. */
 const RECORD_BYTES = 1 << 24;
 
 const entriesCodec = list(bytes(MAX_ENTRY, 'entry'), MAX_ENTRIES, 'entries') as Codec<readonly Uint8Array[]>;
 
-/** What a log has: where the chain was, its checkpoints, then what steps asked to be kept. */
+/**
+ * The records of the `log` file: the chain state, its checkpoints, and then the entries that steps persisted.
+ */
 export const logRecordCodec = union<{
   chain: { readonly chain: ChainState };
   step: { readonly entries: readonly Uint8Array[] };
@@ -22,11 +24,11 @@ export const logRecordCodec = union<{
   checkpoints: struct({ checkpoints: checkpointsCodec }),
 });
 
-/** What a history has: every sealed epoch, and why records were disclosed in it. */
+/** The records of the `history` file: each sealed epoch, and the reasons why records were disclosed in it. */
 export const historyRecordCodec = union<{
   sealed: { readonly epoch: number; readonly sealed: Uint8Array };
   disclosed: { readonly entries: readonly Uint8Array[] };
-  /** The bank went on at a checkpoint: the next seal is of this epoch. */
+  /** The bank jumped to a checkpoint, so the next seal belongs to this epoch. */
   skipped: { readonly epoch: number };
 }>({
   sealed: struct({ epoch: u53, sealed: bytes(MAX_ENTRY, 'sealed epoch') }),
@@ -34,7 +36,7 @@ export const historyRecordCodec = union<{
   skipped: struct({ epoch: u53 }),
 });
 
-/** Entries in order, as many to a record as it takes. */
+/** Splits entries, in order, into groups that each fit into one record. */
 export function splitIntoRecords(entries: readonly Uint8Array[]): Uint8Array[][] {
   const records: Uint8Array[][] = [];
   let [part, bytes]: [Uint8Array[], number] = [[], 0];
@@ -47,7 +49,10 @@ export function splitIntoRecords(entries: readonly Uint8Array[]): Uint8Array[][]
   return records;
 }
 
-/** A record that verifies and does not decode was written by something else than this version. */
+/**
+ * Runs a decoder, and converts its failure into `LOG_CORRUPT`. A record with a valid checksum that does not
+ * decode was not written by this version.
+ */
 export function decodeOrCorrupt(path: string, offset: number, read: () => void): void {
   try {
     read();
@@ -57,7 +62,7 @@ export function decodeOrCorrupt(path: string, offset: number, read: () => void):
   }
 }
 
-/** Throws `LOG_CORRUPT` for a record that is as it was written, and cannot be right. */
+/** Throws `LOG_CORRUPT` for a record whose checksum is valid but whose content is not. */
 export function throwCorrupt(path: string, offset: number, reason: string): never {
   return throwLogError(
     { code: 'LOG_CORRUPT', path, offset, reason },

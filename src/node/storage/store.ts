@@ -1,3 +1,8 @@
+/**
+ * A bank's durable state: the write-ahead log that keeps it from contradicting itself after a crash, and the
+ * history of seals. Both are append-only files with chained checksums, guarded by a lock file.
+ */
+
 import { join } from 'node:path';
 import { type Codec, type Decoded, decode, encode } from '../../crypto/encoding/encoding.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
@@ -27,42 +32,51 @@ import {
 } from './records.js';
 
 /**
- * What the store is to find. `existing`: the log of this bank, which it goes on with. `new`: none, since this bank has
- * never signed anything under this manifest. `init`: the log if there is one, else as `new`, so that a service starts with one
- * word every time; where the disk was lost, or is not mounted, the bank then finds out by the first seal with its signature
- * that it did not begin here, and may have contradicted itself in the epoch under way. `lost`: the log is gone or damaged; what
- * is left of it is put aside.
+ * The state in which the caller expects to find the log.
+ *
+ * - `existing`: the log exists, and the bank resumes from it.
+ * - `new`: there is no log, because the bank has never signed under this manifest.
+ * - `init`: `existing` if there is a log, and otherwise `new`, so that a service can always start the same
+ * way. If the disk was lost or is not mounted, the bank notices only at the first seal with its own
+ * signature, and may have contradicted itself in the current epoch.
+ * - `lost`: the log is missing or damaged. Its remains are moved aside.
  */
 export type LogState = 'existing' | 'new' | 'init' | 'lost';
 const LOG_STATES: readonly LogState[] = ['existing', 'new', 'init', 'lost'];
 
-/** Where a bank's store is, and whose. */
+/** The location and owner of a bank's store. */
 export interface StoreOptions {
-  /** Of this bank and manifest alone; made if it is not there. */
+  /** The directory, used for this bank and manifest only. It is created if missing. */
   readonly directory: string;
   /** The manifest of the bank's consortium. */
   readonly manifest: Manifest;
   /** The bank's name in the manifest. */
   readonly bank: string;
-  /** `existing` by default. */
+  /** The expected state of the log; `existing` by default. */
   readonly log?: LogState;
-  /** Where a new or lost log begins: of a manifest that succeeds another, its first epoch. The founding by default. */
+  /**
+   * The chain state at which a new or lost log starts; genesis by default. For a successor manifest, pass the
+   * state at its first epoch.
+   */
   readonly chain?: ChainState;
   /**
-   * Sealed epochs that the history keeps, from 2; all by default. When it has twice as many, the older ones go, with the
-   * requests for which records were disclosed in them. A bank that was away for longer starts from a checkpoint.
+   * The number of sealed epochs to keep, at least 2; all by default. When the history holds twice as many,
+   * the older ones are pruned, along with the requests for which records were disclosed in them. A bank that
+   * was away for longer starts from a checkpoint.
    */
   readonly keepEpochs?: number;
-  /** Where files are; that of Node by default. */
+  /** The file system; `nodeFileSystem` by default. */
   readonly fileSystem?: FileSystem;
-  /** How the lock finds out who holds it; the processes of this machine by default. */
+  /** The process table that the lock file uses to check its owner; `nodeProcesses` by default. */
   readonly processes?: Processes;
 }
 
 /**
- * A bank's durable state, in a directory of its own: `log`, the entries of the epoch under way, `history`, the sealed
- * epochs, and `lock`. Both files are append-only ({@link LogFile}); the log is replaced when an epoch begins, so that it
- * holds one epoch, and the history grows by a sealed epoch each until it is pruned (`keepEpochs`).
+ * A bank's durable state, in its own directory: `log` holds the entries of the current epoch, `history` the
+ * sealed epochs, and `lock` the owning process. The log and the history are each a {@link LogFile}. The log
+ * is replaced whenever an epoch begins; the history grows until it is pruned (`keepEpochs`).
+ *
+ * After a write has failed, every later write to that file fails too.
  */
 export class BankStore {
   readonly #entryCodec: Codec<LogEntry>;
@@ -84,11 +98,11 @@ export class BankStore {
     this.dropped = [log.dropped, history.dropped].flatMap((tail) => tail ?? []);
   }
 
-  /** Ends of the two files that had never become durable, and were dropped when the store was opened. */
+  /** The torn writes that were dropped from the two files when the store was opened. */
   readonly dropped: readonly DroppedTail[];
 
   /**
-   * Opens the store, which no other process has open.
+   * Locks and opens the store.
    * @throws `LogError`
    */
   static async open(options: StoreOptions): Promise<BankStore> {
@@ -123,25 +137,25 @@ export class BankStore {
     }
   }
 
-  /** Where the bank goes on: the epoch that was under way. */
+  /** The chain state at the start of the log's epoch, from which the bank resumes. */
   get chain(): ChainState {
     return this.#chain;
   }
 
-  /** What is in the log, oldest first. */
+  /** The log's entries, oldest first. */
   get entries(): readonly Uint8Array[] {
     return this.#entries;
   }
 
-  /** Epochs in the history. */
+  /** The number of epochs in the history. */
   get sealed(): number {
     return this.history.sealed;
   }
 
   /**
-   * Makes what steps asked to be kept durable, in as many records as it takes: after a crash in between the log has the first
-   * of them. Drafts and slices that other banks make up may come to more than one record takes.
-   * @throws `LogError`, and then ever after
+   * Appends entries to the log durably. Drafts and slices from other banks can exceed one record, so this may
+   * write several; a crash in between leaves a prefix of the entries.
+   * @throws `LogError`
    */
   async append(entries: readonly Uint8Array[]): Promise<void> {
     for (const part of splitIntoRecords(entries)) {
@@ -151,8 +165,9 @@ export class BankStore {
   }
 
   /**
-   * As {@link append}, and goes over to a later epoch: of what was kept of earlier ones, the log has what still counts.
-   * @throws `LogError`, and then ever after
+   * Like {@link append}, but first moves the log to a later epoch, keeping only the entries that outlive
+   * their epoch.
+   * @throws `LogError`
    */
   async advance(chain: ChainState, entries: readonly Uint8Array[]): Promise<void> {
     const decoded = this.#entries.map((bytes) => ({ bytes, entry: decode(this.#entryCodec, bytes) }));
@@ -176,36 +191,45 @@ export class BankStore {
     if (this.sealed >= 2 * this.keepEpochs) await this.compact();
   }
 
-  /** Keeps a sealed epoch, unless it is kept already. @throws `LogError`, and then ever after */
+  /**
+   * Appends a sealed epoch to the history, unless it is already there.
+   * @throws `LogError`
+   */
   async appendSeal({ epoch, seal }: SealedOutput): Promise<void> {
     await this.history.append(epoch, encodeSealedEpoch(this.manifest, { seal }));
   }
 
-  /** The bank goes on at the checkpoint of this epoch, without the seals before it. @throws `LogError`, and then ever after */
+  /**
+   * Records that the bank jumped to this epoch's checkpoint, without the seals before it.
+   * @throws `LogError`
+   */
   skip(epoch: number): Promise<void> {
     return this.history.skip(epoch);
   }
 
-  /** Prunes the history to `keepEpochs` now. @throws `LogError`, and then ever after */
+  /**
+   * Prunes the history to `keepEpochs` now.
+   * @throws `LogError`
+   */
   compact(): Promise<void> {
     return this.history.prune(this.keepEpochs);
   }
 
-  /** What a bank is told for which there is no {@link BankStore.page}. */
+  /** The checkpoints to offer a bank that asks for epochs which were pruned. */
   get offer(): CheckpointOffer {
     return { first: this.history.span.first, checkpoints: this.#checkpoints };
   }
 
   /**
-   * Encoded sealed epochs from `epoch` on, as many as go into one answer; none when nothing later is sealed. Null when the
-   * history begins after `epoch`: an answer without epochs would say that there are none.
+   * Returns the encoded sealed epochs from `epoch` on, as many as fit into one response. The list is empty if
+   * nothing later is sealed. Returns null if the history starts after `epoch`.
    * @throws `LogError`
    */
   async page(epoch: number): Promise<Uint8Array[] | null> {
     return this.history.page(epoch);
   }
 
-  /** Closes the files and lets go of the directory. */
+  /** Closes the files and releases the lock. */
   async close(): Promise<void> {
     try {
       await this.log.file.close();
@@ -230,7 +254,10 @@ function identityOf({ manifest, bank }: StoreOptions, kind: (typeof FILES)[numbe
   return { kind, consortiumId: manifest.consortiumId, bank };
 }
 
-/** The log is made last: without it the store is as good as not there, and is made again. */
+/**
+ * Creates the store's files. The log comes last, so that a crash in between leaves a store that counts as
+ * missing.
+ */
 async function create(fs: FileSystem, directory: string, options: StoreOptions): Promise<void> {
   const path = join(directory, 'log');
   if (await exists(fs, path))
@@ -247,7 +274,10 @@ async function create(fs: FileSystem, directory: string, options: StoreOptions):
   await log.close();
 }
 
-/** A bank that has sealed epochs has signed something: its log is lost, and it must not begin as a new one. */
+/**
+ * Removes an empty history. A bank with sealed epochs has signed something, so it must not start as a new
+ * one.
+ */
 async function removeEmpty(fs: FileSystem, path: string, identity: LogIdentity): Promise<void> {
   let records = 0;
   const { log } = await LogFile.open(fs, path, identity, () => records++);
@@ -263,7 +293,7 @@ async function removeEmpty(fs: FileSystem, path: string, identity: LogIdentity):
 const exists = (fs: FileSystem, path: string): Promise<boolean> =>
   fileOperation(path, 'look', () => fs.exists(path));
 
-/** Puts what there is beside its place, where a person may look at it. */
+/** Renames the store's files to `NAME.lost-N`, where an operator can inspect them. */
 async function setAside(fs: FileSystem, directory: string): Promise<void> {
   for (const name of FILES) {
     const path = join(directory, name);

@@ -11,36 +11,38 @@ import { type FileSystem, nodeFileSystem } from './file-system.js';
 import { historyRecordCodec } from './records.js';
 import { openHistory, openLog, type StoreOptions } from './store.js';
 
-/** What {@link verifyStore} found. */
+/** The findings of {@link verifyStore}. */
 export interface StoreReport {
-  /** The epoch at which the bank goes on. */
+  /** The epoch at which the bank resumes. */
   readonly epoch: number;
-  /** Statements in the log that the bank has signed. */
+  /** The number of signed statements in the log. */
   readonly signed: number;
-  /** Seals in the history. */
+  /** The number of seals in the history. */
   readonly sealed: number;
-  /** The epoch from which on it has them without a gap. */
+  /** The first epoch from which the history has no gap. */
   readonly first: number;
-  /** Epochs of the checkpoints, ascending. */
+  /** The epochs of the checkpoints, in ascending order. */
   readonly checkpoints: readonly number[];
-  /** Bytes of both files that count. */
+  /** The number of valid bytes in both files. */
   readonly bytes: number;
-  /** Bytes at their ends that were never written whole, or are being written: no fault. */
+  /**
+   * The number of bytes at the ends of the files that are torn or still being written. They are not a fault.
+   */
   readonly unfinished: number;
-  /** What does not hold, in words; the first 100. None in a sound store. */
+  /** Descriptions of the first 100 faults; empty for a sound store. */
   readonly faults: readonly string[];
 }
 
 /**
- * Checks a store: every record of both files, every seal under the manifest and after the one before, checkpoints against the
- * seals that are still there, and that the log has one statement for each place. Takes no lock and changes nothing, so that
- * the node may run. Cannot tell an older copy of both files from the present ones.
- * @throws `LogError` when a file is missing, foreign or not what was written
+ * Verifies a store: every record of both files, every seal against the manifest and its predecessor, the
+ * checkpoints against the remaining seals, and that the log holds no conflicting statements. It takes no lock
+ * and changes nothing, so the node may be running. It cannot detect that both files are an older copy.
+ * @throws `LogError` if a file is missing, foreign or corrupt
  */
 export async function verifyStore(options: StoreOptions, suite: Suite): Promise<StoreReport> {
   const { manifest, directory, fileSystem = nodeFileSystem } = options;
   const fs = readOnly(fileSystem);
-  // In this order: a running node writes its history first.
+  // Reads the log first, because a running node writes its history first.
   const log = await openLog(fs, directory, options);
   await log.file.close();
   const history = await openHistory(fs, options, log.chain);
@@ -97,7 +99,7 @@ export async function verifyStore(options: StoreOptions, suite: Suite): Promise<
   };
 }
 
-/** Opening a file drops an unfinished end; on this file system that has no effect. */
+/** Wraps a file system so that it ignores writes. Opening a log would otherwise truncate a torn end. */
 function readOnly(fs: FileSystem): FileSystem {
   const nothing = async (): Promise<void> => {};
   return {

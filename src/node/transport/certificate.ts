@@ -1,6 +1,6 @@
 import { generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
 
-/** One value in DER, of fewer than 256 bytes. */
+/** Encodes one DER value of fewer than 256 bytes. */
 function der(tag: number, ...parts: Uint8Array[]): Uint8Array {
   const body = Buffer.concat(parts);
   return Uint8Array.of(tag, ...(body.length < 128 ? [] : [0x81]), body.length, ...body);
@@ -8,15 +8,15 @@ function der(tag: number, ...parts: Uint8Array[]): Uint8Array {
 
 const [INTEGER, BITS, OID, TEXT, UTC_TIME, TIME, SEQUENCE, SET] = [2, 3, 6, 12, 23, 24, 48, 49] as const;
 
-/** The 32 bytes of an Ed25519 public key; null for another kind. */
+/** Returns the 32 bytes of an Ed25519 public key, or null for any other kind of key. */
 export const rawKey = (key: KeyObject | undefined): Uint8Array | null =>
   key?.asymmetricKeyType === 'ed25519'
     ? new Uint8Array(key.export({ type: 'spki', format: 'der' }).subarray(-32))
     : null;
 
 /**
- * A fresh Ed25519 key in a self-signed certificate (RFC 5280, RFC 8410), both as PEM. Node's TLS has no raw public keys
- * (RFC 7250); nothing in the certificate but the key is looked at.
+ * Generates an Ed25519 key and a self-signed certificate (RFC 5280, RFC 8410), both as PEM. The TLS of
+ * Node.js lacks raw public keys (RFC 7250); peers read only the key from the certificate.
  */
 export function generateCertificate(): { key: string; cert: string; publicKey: Uint8Array } {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');

@@ -2,8 +2,8 @@ import { isIPv6 } from 'node:net';
 import { badOption } from './link-error.js';
 
 /**
- * Connections that the system may hold until the node takes them; it grants no more than its own bound. What comes beyond is
- * dropped there, a bank's call like any other, and is in no count of ours. Node's default is 511.
+ * The length of the TCP accept queue, subject to the system's own limit. The system drops further
+ * connections, from banks too, and no counter here sees them. The default of Node.js is 511.
  */
 export const BACKLOG = 4096;
 
@@ -15,7 +15,10 @@ export interface Address {
 export const formatAddress = ({ host, port }: Address): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
-/** Reads `host:port` or `[v6]:port`. @throws `LINK_OPTION` */
+/**
+ * Parses `host:port` or `[v6]:port`.
+ * @throws `LINK_OPTION`
+ */
 export function parseAddress(text: string, option: string, lowestPort = 1): Address {
   const [, v6, name, digits] = /^(?:\[(.+)\]|([\w.-]+)):(\d{1,5})$/.exec(text) ?? [];
   const [host, port] = [v6 && isIPv6(v6) ? v6 : name, Number(digits)];
@@ -23,37 +26,42 @@ export function parseAddress(text: string, option: string, lowestPort = 1): Addr
   return { host, port };
 }
 
-/** An encrypted stream of bytes to whoever has the secret of `key`. */
+/** An encrypted byte stream to the holder of the secret for `key`. */
 export interface SecureStream {
-  /** The Ed25519 key that the handshake proved, 32 bytes. */
+  /** The 32-byte Ed25519 key that the handshake proved. */
   readonly key: Uint8Array;
-  /** Begins to read; calls nothing before it has returned. */
+  /** Starts reading. No callback is called before this returns. */
   listen(events: { data(bytes: Uint8Array): void; drain(): void; closed(): void }): void;
-  /** Takes the bytes; false if no more should be written until `drain`. Never throws. */
+  /**
+   * Writes the bytes. Returns false if the caller should wait for `drain` before writing more. Never throws.
+   */
   write(bytes: Uint8Array): boolean;
   /** Ends the connection at once. */
   destroy(): void;
 }
 
-/** A caller, from the moment that TCP accepts it. */
+/** The callbacks for an incoming connection, from the moment that TCP accepts it. */
 export interface InboundConnection {
-  /** Its handshake is done. */
+  /** Called when the handshake has completed. */
   secured(pipe: SecureStream): void;
-  /** Its connection has closed. */
+  /** Called when the connection has closed. */
   closed(): void;
 }
 
-/** What differs between transports: an open port, and handshakes under a key made for the occasion. Knows nothing of banks. */
+/**
+ * The part that differs between TLS and libp2p: a listening port, and handshakes under an ephemeral key. It
+ * knows nothing about banks.
+ */
 export interface ConnectionProvider {
-  /** The public link key, 32 bytes. */
+  /** The 32-byte public link key. */
   readonly key: Uint8Array;
   readonly bound: Address;
-  /** Rejects when the signal aborts. */
+  /** Connects to an address. Rejects if the signal aborts. */
   dial(address: Address, signal: AbortSignal): Promise<SecureStream>;
   close(): Promise<void>;
 }
 
-/** Opens a port. `knock` is called for each connection before a byte of it is looked at. */
+/** Opens a port. `accept` is called for each incoming connection before any of its bytes are processed. */
 export type OpenProvider = (
   listen: Address,
   accept: (from: Address, destroy: () => void) => InboundConnection,

@@ -6,11 +6,14 @@ import { badOption, linkError } from './link-error.js';
 import type { VerifiedPeer } from './peer.js';
 import type { LinkRefusal, Membership } from './types.js';
 
-/** Ties link keys to the identity keys of a manifest: this bank's, and those of others. */
+/**
+ * Binds link keys to the identity keys of a manifest: obtains this bank's endorsement, and verifies those of
+ * its peers.
+ */
 export class Credentials {
   /** This bank's index. */
   readonly self: number;
-  /** The frame that says who this bank is; null before the first `renew`. */
+  /** The frame that authenticates this bank; null before the first `renew`. */
   hello: Uint8Array | null = null;
   readonly #incarnation = new Uint8Array(randomBytes(16));
   #renewAt = Number.POSITIVE_INFINITY;
@@ -24,12 +27,15 @@ export class Credentials {
     if (this.self < 0) throw badOption('bank', 'is no bank of the manifest');
   }
 
-  /** Whether half of the endorsement's time is over. */
+  /** Whether half of the endorsement's lifetime has passed. */
   get isRenewalDue(): boolean {
     return !this.#renewing && Date.now() >= this.#renewAt;
   }
 
-  /** Has the key endorsed, and gives the new greeting. @throws `LINK_IDENTITY`, or what the signer throws */
+  /**
+   * Obtains a new endorsement of the link key, and returns the new hello frame.
+   * @throws `LINK_IDENTITY`, or whatever the signer throws
+   */
   async renew(key: Uint8Array): Promise<Uint8Array> {
     const { manifest, bank } = this.membership;
     this.#renewing = true;
@@ -54,9 +60,9 @@ export class Credentials {
   }
 
   /**
-   * Who greets so.
-   * @param key what the handshake proved
-   * @param expected the bank that it must be; any other than this one if left out
+   * Returns the bank that sent a hello, or the reason for refusing it.
+   * @param key the link key that the handshake proved
+   * @param expected the index that the sender must have; by default any bank but this one
    */
   verify(
     { endorsement, incarnation }: Hello,
@@ -78,7 +84,8 @@ export class Credentials {
   async #endorse(key: Uint8Array): Promise<Uint8Array> {
     const { manifest, identity: own } = this.membership;
     if ('endorse' in own) return own.endorse(this.transport, key);
-    // Who reads the link key from this process reads the identity key too: an end would add only a need for right clocks.
+    // Anyone who can read the link key from this process can also read the identity key, so an expiry would
+    // only add a dependence on clocks.
     const body = { bank: this.self, transport: this.transport, key, expires: Number.MAX_SAFE_INTEGER };
     return endorseLink(manifest, body, (digest) =>
       own.use('identity', (secret) => identity.sign(secret, digest)),

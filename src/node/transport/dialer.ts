@@ -6,7 +6,7 @@ import type { Peer } from './peer.js';
 import type { SharedPort } from './port.js';
 import type { LinkRefusal } from './types.js';
 
-/** Calls one bank while its link is down, with exponential back-off and jitter. */
+/** Dials one bank while its link is down, with exponential backoff and jitter. */
 export class Dialer {
   address: Address | null = null;
   #running = false;
@@ -26,7 +26,7 @@ export class Dialer {
 
   start(): void {
     this.#running = true;
-    // The lower index goes first, so that two that start together seldom shake hands twice.
+    // The lower index dials first, so that two banks that start together seldom connect twice.
     if (this.credentials.self < this.peer.index) void this.#dial();
     else this.scheduleDial(true);
   }
@@ -38,7 +38,7 @@ export class Dialer {
     this.scheduleDial(true);
   }
 
-  /** Dials after a pause; after the shortest if `afresh`. */
+  /** Schedules the next dial after the backoff delay. */
   scheduleDial(resetBackoff: boolean): void {
     clearTimeout(this.#backoff);
     if (resetBackoff) this.#failures = 0;
@@ -72,7 +72,10 @@ export class Dialer {
     this.scheduleDial(false);
   }
 
-  /** Null once the peer has the link. `over` is called as soon as the signal must no longer end it. */
+  /**
+   * Connects and authenticates. Returns null once the peer has adopted the link, or else the reason for the
+   * failure. Calls `detach` as soon as the signal must no longer end the connection.
+   */
   async #connect(address: Address, signal: AbortSignal, detach: () => void): Promise<LinkRefusal | null> {
     const { peer, port, credentials } = this;
     const stream = await port.provider?.dial(address, signal).catch(() => null);

@@ -1,6 +1,7 @@
 /**
- * A frame begins with 4 · value + kind in unsigned LEB128, of at most seven bytes. For `message` and `greeting` the value is the
- * length of the body that follows. `ack` says that all messages below this number have come, `next` which number the next has.
+ * A frame starts with 4 · value + kind in unsigned LEB128, at most seven bytes long. For `message` and
+ * `hello`, the value is the length of the body that follows. `ack` acknowledges all messages below this
+ * sequence number, and `next` sets the sequence number of the next message.
  */
 const KINDS = ['message', 'greeting', 'ack', 'next'] as const;
 export type FrameKind = (typeof KINDS)[number];
@@ -23,16 +24,19 @@ export interface LinkFrame {
 
 type FrameError = 'malformed' | 'too-large';
 
-/** Cuts a stream into frames. Holds at most twice what has come of one frame, whatever length it announces. */
+/**
+ * Splits a stream into frames. It buffers at most twice the bytes received of a frame, whatever length the
+ * frame announces.
+ */
 export class FrameReader {
   #header = 0;
   #digits = 0;
   #open: { kind: FrameKind; value: number; body: Uint8Array; filled: number } | null = null;
 
-  /** @param check judges a header before any of its body is kept */
+  /** @param check validates a header before any of its body is buffered */
   constructor(private readonly check: (kind: FrameKind, value: number) => FrameError | null) {}
 
-  /** The frames that end in this chunk. Nothing more may be read after a fault. */
+  /** Yields the frames that end in this chunk. The reader must not be used after it has yielded an error. */
   *read(chunk: Uint8Array): Generator<LinkFrame | FrameError, unknown> {
     for (let at = 0; at < chunk.length; ) {
       if (!this.#open) {

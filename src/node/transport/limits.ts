@@ -1,28 +1,40 @@
 import { badOption } from './link-error.js';
 
-/** Bounds of a transport, each a positive whole number below 2³¹. Banks should agree on the first and on the heartbeat. */
+/**
+ * The limits of a transport, each a positive integer below 2³¹. Banks should agree on `maxMessageBytes` and
+ * `heartbeatMs`.
+ */
 export interface LinkLimits {
-  /** Of one message; 128 MiB and 1 KiB for a signer's envelope. */
+  /** The maximum size of a message. The default is 128 MiB, plus 1 KiB for a signer's envelope. */
   readonly maxMessageBytes: number;
-  /** That wait for one peer; 256 MiB. Beyond, the oldest messages are given up. At least `maxMessageBytes`. */
+  /**
+   * The maximum bytes queued for one peer, above which the oldest messages are dropped. It must be at least
+   * `maxMessageBytes`; 256 MiB by default.
+   */
   readonly maxQueuedBytes: number;
-  /** Likewise; 16,384. */
+  /** The maximum number of messages queued for one peer; 16,384 by default. */
   readonly maxQueuedMessages: number;
-  /** Callers that have not yet said who they are; 128. Beyond, the oldest of the address that has most is closed. */
+  /**
+   * The maximum number of unauthenticated connections; 128 by default. Above it, the oldest connection from
+   * the address with the most is closed.
+   */
   readonly maxHandshakes: number;
-  /** From connecting until the bank is known, however many bytes come; 10 s. */
+  /** The time that a connection has to authenticate, however many bytes it sends; 10 s by default. */
   readonly handshakeMs: number;
-  /** Between two signs of life; 5 s. */
+  /** The interval between heartbeats; 5 s by default. */
   readonly heartbeatMs: number;
-  /** Without one, a link is ended; 30 s. At least three heartbeats. */
+  /** The silence after which a link is closed. It must be at least three heartbeats; 30 s by default. */
   readonly silenceMs: number;
-  /** At which a frame must come that takes longer than `silenceMs`; 1,024. */
+  /** The minimum rate for a frame that takes longer than `silenceMs` to arrive; 1,024 by default. */
   readonly minBytesPerSecond: number;
-  /** The first pause between dials, which doubles; 100 ms. Up to half of each is left out by chance. */
+  /**
+   * The first delay between dials, which then doubles; 100 ms by default. Jitter shortens each delay by up to
+   * half.
+   */
   readonly minBackoffMs: number;
-  /** The longest; 5 s. */
+  /** The longest delay between dials; 5 s by default. */
   readonly maxBackoffMs: number;
-  /** That a stop waits for acknowledgements; 2 s. */
+  /** The time for which `stop` waits for acknowledgements; 2 s by default. */
   readonly lingerMs: number;
 }
 
@@ -40,7 +52,10 @@ const DEFAULTS: LinkLimits = {
   lingerMs: 2000,
 };
 
-/** These limits, checked, with the defaults for the rest. @throws `LINK_OPTION` */
+/**
+ * Validates the given limits, and fills in the defaults.
+ * @throws `LINK_OPTION`
+ */
 export function linkLimits(given: Partial<LinkLimits> = {}): LinkLimits {
   const limits = { ...DEFAULTS, ...given };
   for (const [name, value] of Object.entries(limits)) {

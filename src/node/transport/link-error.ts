@@ -1,16 +1,16 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/** Why a transport cannot be made or started. */
+/** The errors from creating or starting a transport. */
 export type LinkError =
-  /** This option or argument is wrong, such as `peers.north` or `limits.silenceMs`. */
+  /** The named option or argument, such as `peers.north` or `limits.silenceMs`, is invalid. */
   | { readonly code: 'LINK_OPTION'; readonly option: string }
   /** The port cannot be opened. */
   | { readonly code: 'LINK_LISTEN'; readonly address: string }
-  /** The secrets or the signer are not this bank's under this manifest. */
+  /** The secrets or the signer do not belong to this bank under this manifest. */
   | { readonly code: 'LINK_IDENTITY'; readonly bank: string }
-  /** It was started or stopped before, or its manifest runs on this port already. */
+  /** The transport was already started or stopped, or its manifest already runs on this port. */
   | { readonly code: 'LINK_STARTED' }
-  /** Optional packages are missing; `install` is the command. */
+  /** Optional packages are missing. `install` is the command that installs them. */
   | { readonly code: 'LINK_PACKAGES'; readonly install: string };
 
 export const linkError = (detail: LinkError, message: string, cause?: unknown) =>

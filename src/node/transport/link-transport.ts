@@ -1,3 +1,11 @@
+/**
+ * The link layer: reliable, ordered and authenticated delivery among the banks of a manifest, over
+ * connections that may break. A connection provider (TLS or libp2p) supplies encrypted streams under an
+ * ephemeral key, and each end proves with an endorsement by its identity key that this key is its own.
+ * Messages are numbered, and queued until they are acknowledged, so a new connection resumes where the last
+ * one stopped. The framing is our own.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress, type OpenProvider, parseAddress } from './connection-provider.js';
 import { Credentials } from './credentials.js';
@@ -13,8 +21,8 @@ import type { LinkOptions, LinkStatus, Membership, PeerTransport } from './types
 type Receive = (from: number, bytes: Uint8Array) => void;
 
 /**
- * The link layer over a carrier. Opens nothing before its start.
- * @param kind names the carrier in endorsements
+ * Creates a transport over a connection provider. Nothing is opened before `start`.
+ * @param kind the provider's name in endorsements
  * @throws `LINK_OPTION`
  */
 export function linkTransport(kind: string, open: OpenProvider, options: LinkOptions): PeerTransport {

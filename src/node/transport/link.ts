@@ -5,15 +5,20 @@ import { type FrameKind, FrameReader, frameHeader, type LinkFrame } from './fram
 import type { LinkLimits } from './limits.js';
 import type { LinkRefusal } from './types.js';
 
-/** All that is read of somebody who is not yet known. */
+/** The maximum size of a hello, which is all that is read from an unauthenticated peer. */
 const MAX_HELLO_BYTES = 256;
-/** So that no count which begins at a peer's `next` outgrows a header. */
+/**
+ * The highest sequence number accepted, so that counting on from a peer's `next` never overflows a header.
+ */
 const MAX_NUMBER = 2 ** 46;
 
-/** The first frame of each end, the caller's first; sent again with a renewed endorsement. */
+/**
+ * The first frame in each direction; the dialer sends its own first. It is sent again when the endorsement is
+ * renewed.
+ */
 export interface Hello {
   readonly consortium: Uint8Array;
-  /** Names one run of a transport, in which its messages are numbered. */
+  /** The random id of one run of a transport. Sequence numbers restart with each run. */
   readonly incarnation: Uint8Array;
   readonly endorsement: Uint8Array;
 }
@@ -31,7 +36,7 @@ export function helloFrame(greeting: Hello): Uint8Array {
 
 export type LinkEndReason = LinkRefusal | 'closed';
 
-/** Who hears a link. Until one has `frame`, all but a greeting ends it. */
+/** The receiver of a link's events. While the handler has no `frame`, any frame but a hello ends the link. */
 export interface LinkHandler {
   hello(greeting: Hello): void;
   ended(reason: LinkEndReason): void;
@@ -39,11 +44,11 @@ export interface LinkHandler {
   drain?(): void;
 }
 
-/** One connection: its frames, and whether it lives. */
+/** One connection, with its framing and its detection of dead or slow peers. */
 export class Link {
   #ended = false;
   #blocked = false;
-  /** Heartbeats and bytes since the last progress. */
+  /** The number of heartbeats, and of bytes received, since the last progress. */
   #beats = 0;
   #bytes = 0;
 
@@ -84,7 +89,10 @@ export class Link {
     if (!this.#ended) this.#blocked = !this.stream.write(chunk);
   }
 
-  /** Heartbeats are counted and no clock is read, so that a process which was itself busy blames nobody. */
+  /**
+   * Ends the link if the peer is silent or too slow. It counts heartbeats instead of reading a clock, so that
+   * a pause of this process is not blamed on the peer.
+   */
   heartbeat(): void {
     const { heartbeatMs, silenceMs, minBytesPerSecond } = this.limits;
     if (this.#bytes * 1000 >= minBytesPerSecond * silenceMs) this.#beats = this.#bytes = 0;

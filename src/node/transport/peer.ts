@@ -4,14 +4,17 @@ import type { Hello, Link, LinkEndReason } from './link.js';
 import type { LinkReporter } from './reporter.js';
 import type { LinkRefusal, PeerStatus } from './types.js';
 
-/** Written at one go; other peers have their turn after it. */
+/** The number of bytes written before yielding to the other peers. */
 const BATCH_BYTES = 1 << 18;
-/** For which an acknowledgement waits for a message to travel with. */
+/** The time for which an acknowledgement waits to be piggybacked on a message. */
 const ACK_DELAY_MS = 1000;
-/** In one heartbeat. Each costs a verification, and an honest bank sends one in half a day. */
+/**
+ * The maximum number of renewals in one heartbeat. Each costs a signature check, and an honest bank sends one
+ * in half a day.
+ */
 const MAX_RENEWALS = 16;
 
-/** What a greeting proved. */
+/** The facts that a valid hello establishes. */
 export interface VerifiedPeer {
   readonly bank: number;
   readonly incarnation: string;
@@ -21,22 +24,22 @@ export interface VerifiedPeer {
 export interface PeerContext {
   readonly limits: LinkLimits;
   readonly reporter: LinkReporter;
-  /** Null once the transport stops. */
+  /** Returns the message callback, or null once the transport stops. */
   receiver(): ((from: number, bytes: Uint8Array) => void) | null;
   verify(greeting: Hello, link: Link): VerifiedPeer | LinkRefusal;
-  /** The link has ended; `lasted` if it had seen a whole heartbeat. */
+  /** Called when the link has ended. `lasted` is true if it survived a whole heartbeat interval. */
   down(lasted: boolean): void;
 }
 
-/** What begins anew with each connection. */
+/** The state that is reset with each connection. */
 interface Connection {
   readonly link: Link;
   readonly preferred: boolean;
   expires: number;
-  /** Numbers of the next message, out and in. */
+  /** The sequence numbers of the next outgoing and incoming messages. */
   nextOutgoing: number;
   nextIncoming: number;
-  /** What is left to write of a message. */
+  /** The remainder of a partly written message. */
   unwritten: Uint8Array | null;
   renewal: Uint8Array | null;
   renewals: number;
@@ -45,10 +48,13 @@ interface Connection {
   hasWritten: boolean;
 }
 
-/** All between this bank and one other that outlasts a connection: the queue, the numbers of messages, the counters. */
+/**
+ * The state for one other bank that outlasts connections: the send queue, the sequence numbers and the
+ * counters.
+ */
 export class Peer {
   reason: LinkEndReason | null = null;
-  /** Messages by number, from `#first` on without a gap. */
+  /** The unacknowledged messages by sequence number, contiguous from `#first`. */
   readonly #queue = new Map<number, Uint8Array>();
   readonly #sent = { messages: 0, bytes: 0, framedBytes: 0 };
   readonly #received = { messages: 0, bytes: 0, framedBytes: 0 };
@@ -56,7 +62,7 @@ export class Peer {
   #first = 0;
   /** No message from this number on was ever written. */
   #written = 0;
-  /** The peer's incarnation, and the number below which its messages were delivered. */
+  /** The peer's incarnation, and the sequence number below which its messages were delivered. */
   #incarnation = '';
   #delivered = 0;
   #pendingAck: { messages: number; bytes: number; timer: NodeJS.Timeout } | null = null;
@@ -73,7 +79,7 @@ export class Peer {
     return this.#current !== null;
   }
 
-  /** Whether a stop has something to wait for. */
+  /** Whether there are messages or acknowledgements that `stop` should wait for. */
   get busy(): boolean {
     return this.up && (this.#queue.size > 0 || this.#pendingAck !== null);
   }
@@ -100,8 +106,8 @@ export class Peer {
   }
 
   /**
-   * Takes a link in place of the one that there is. When two banks dial each other at once, both keep the `preferred` one,
-   * which the lower index dialled.
+   * Replaces the current link with a new one. If two banks dial each other at once, both keep the `preferred`
+   * link, which is the one dialed by the lower index.
    */
   adopt(link: Link, { incarnation, expires }: VerifiedPeer, preferred: boolean): void {
     const old = this.#current;
@@ -136,7 +142,8 @@ export class Peer {
     this.#current = current;
     old?.link.end('closed');
     this.#schedule(queueMicrotask);
-    // A bank that restarted behind a half-open link has forgotten what it was told: its host has to hear of that.
+    // A bank that restarted behind a half-open link has lost what it was sent, so the host must get an `up`
+    // event.
     if (old && !hasRestarted) return;
     this.reason = null;
     this.#counts.connects++;
@@ -144,7 +151,7 @@ export class Peer {
     this.context.reporter.emit({ type: 'up', bank: this.bank, address: link.address });
   }
 
-  /** Sends this greeting between two messages. */
+  /** Sends a renewed hello between two messages. */
   renew(greeting: Uint8Array): void {
     if (this.#current) this.#current.renewal = greeting;
     this.flush();
@@ -167,7 +174,7 @@ export class Peer {
     while (this.#queue.size > 0) this.#shift();
   }
 
-  /** Writes one batch, if the link takes it. A heartbeat is an acknowledgement that nobody waits for. */
+  /** Writes one batch if the link is writable. A heartbeat is sent as a redundant acknowledgement. */
   flush(heartbeat = false): void {
     const current = this.#current;
     if (!current?.link.writable) return;
@@ -196,7 +203,7 @@ export class Peer {
     if (size >= BATCH_BYTES) this.#schedule(setImmediate);
   }
 
-  /** Begins the next message; false if there is none. */
+  /** Starts writing the next message. Returns false if there is none. */
   #beginMessage(current: Connection, put: (part: Uint8Array) => void): boolean {
     const number = Math.max(current.nextOutgoing, this.#first);
     const message = this.#queue.get(number);

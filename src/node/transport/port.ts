@@ -15,7 +15,7 @@ import type { LinkRefusal } from './types.js';
 /** The transport of one manifest, as its port sees it. */
 export interface PortUser {
   readonly consortium: Uint8Array;
-  /** Takes the link of a caller over, or says why not. */
+  /** Adopts an incoming link, or returns the reason for refusing it. */
   admit(greeting: Hello, link: Link): LinkEndReason | null;
   heartbeat(): void;
 }
@@ -25,7 +25,10 @@ interface PendingHandshake {
   refuse(reason: LinkRefusal | null): void;
 }
 
-/** A listening port, open while it has a tenant, and the callers that have not yet said who they are. */
+/**
+ * A listening port that the transports of several manifests share. It is open while it has a user, and it
+ * holds incoming connections until they authenticate.
+ */
 export class SharedPort {
   provider: ConnectionProvider | null = null;
   readonly #users = new Set<PortUser>();
@@ -118,7 +121,10 @@ export class SharedPort {
     };
   }
 
-  /** Refusing the newcomer would let idle connections shut every bank out. */
+  /**
+   * Closes the oldest pending connection from the address with the most. Refusing the newest instead would
+   * let idle connections lock every bank out.
+   */
   #evictOne(): void {
     const counts = new Map<string, number>();
     for (const { host } of this.#pending) counts.set(host, (counts.get(host) ?? 0) + 1);

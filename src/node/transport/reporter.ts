@@ -1,6 +1,6 @@
 import { LINK_REFUSALS, type LinkEvent, type LinkRefusal } from './types.js';
 
-/** Counts every refusal, and tells of them at a rate that no stranger can raise. */
+/** Counts every refusal, and rate-limits the events so that an attacker cannot flood the log. */
 export class LinkReporter {
   readonly counts = Object.fromEntries(Object.keys(LINK_REFUSALS).map((reason) => [reason, 0])) as Record<
     LinkRefusal,
@@ -19,7 +19,7 @@ export class LinkReporter {
     if (!before) this.emit({ ...event, count: 1 });
   }
 
-  /** Tells what was held back. */
+  /** Emits one summary for each kind of refusal that was suppressed since the last call. */
   flush(): void {
     for (const [key, event] of this.#suppressed) {
       if (event.count === 0) this.#suppressed.delete(key);

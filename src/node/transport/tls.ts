@@ -11,16 +11,18 @@ import type { LinkOptions, PeerTransport } from './types.js';
 const ALPN = 'concordat/1';
 
 /**
- * Links over TLS 1.3 (RFC 8446). Each end proves a key made at its start, for which its identity key in the manifest vouches:
- * there is no certificate to make and no authority to trust. Opens nothing before `start`.
- * Not guaranteed: a way through a proxy that ends TLS; secrecy of sizes and times.
+ * Creates a transport over TLS 1.3 (RFC 8446). Each end proves an ephemeral key that its identity key in the
+ * manifest endorses, so there is no certificate to manage and no authority to trust. Nothing is opened before
+ * `start`.
+ *
+ * It does not work through a proxy that terminates TLS, and does not hide the sizes or timing of messages.
  * @throws `LINK_OPTION`
  */
 export function tlsTransport(options: LinkOptions): PeerTransport {
   return linkTransport('tls', openTls, options);
 }
 
-/** TLS 1.3 with a certificate at both ends, and no resumption. */
+/** Opens a TLS 1.3 provider with mutual certificates and no session resumption. */
 export const openTls: OpenProvider = async (listen, accept) => {
   const { key, cert, publicKey } = generateCertificate();
   const context = {
@@ -30,7 +32,8 @@ export const openTls: OpenProvider = async (listen, accept) => {
     minVersion: 'TLSv1.3',
     secureOptions: constants.SSL_OP_NO_TICKET,
   } as const;
-  // No chain is asked for. The handshake still proves the key, and the link layer admits only keys that the manifest vouches for.
+  // No certificate chain is required. The handshake still proves the key, and the link layer admits only
+  // endorsed keys.
   const terms = { rejectUnauthorized: false, ALPNProtocols: [ALPN] };
   const secureContext = createSecureContext(context);
   const inbound = new Map<string, InboundConnection>();
@@ -54,7 +57,8 @@ export const openTls: OpenProvider = async (listen, accept) => {
   });
   server.on('tlsClientError', (_, socket) => socket.destroy());
   await once(server.listen({ ...listen, backlog: BACKLOG }), 'listening');
-  // A connection that could not be accepted, for want of descriptors perhaps; the port stays open.
+  // Counts a connection that could not be accepted, for example for lack of file descriptors. The port stays
+  // open.
   server.on('error', () => accept({ host: 'unknown', port: 0 }, () => {}).closed());
   const { address: host, port } = server.address() as AddressInfo;
 

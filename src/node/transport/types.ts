@@ -5,100 +5,123 @@ import type { Transport } from '../host/transport.js';
 import type { LinkLimits } from './limits.js';
 
 /**
- * A {@link Transport} among the banks of one manifest that says how it fares.
+ * A {@link Transport} among the banks of one manifest, with status reporting. It can be started only once.
  *
- * While both ends run, a message arrives once and in order, however often the connection breaks, or its sender reports
- * `queue-full` or `too-large`. After a restart of the receiver, what it had not acknowledged comes again. Not guaranteed: that
- * what waits outlives its sender, or that what was acknowledged is on a disk. It starts once.
+ * While both ends run, each message arrives exactly once and in order, however often the connection breaks,
+ * unless the sender reports `queue-full` or `too-large`. After the receiver restarts, unacknowledged messages
+ * are delivered again. Queued messages do not survive a restart of the sender, and an acknowledgement does
+ * not mean that a message is on disk.
  */
 export interface PeerTransport extends Transport {
-  /** Listens and begins to dial; waits for no peer. @throws `LinkError`, or what the signer throws */
+  /**
+   * Starts listening and dialing, without waiting for any peer.
+   * @throws `LinkError`, or whatever the signer throws
+   */
   start(receive: (from: number, bytes: Uint8Array) => void): Promise<void>;
   /**
-   * Queues a message, also before the start. The bytes are not copied: leave them as they are. No state of a peer makes it throw.
-   * @throws `LINK_OPTION` when `to` is no bank of the manifest
+   * Queues a message, even before the start. The bytes are not copied, so do not modify them. A peer's state
+   * never makes this throw.
+   * @throws `LINK_OPTION` if `to` is not a bank of the manifest
    */
   send(to: number, bytes: Uint8Array): void;
-  /** Delivers nothing more, gives peers that are up `lingerMs` to take what waits, and closes. May be called again. */
+  /**
+   * Stops delivering, gives connected peers `lingerMs` to receive queued messages, and closes. It is
+   * idempotent.
+   */
   stop(): Promise<void>;
-  /** How things stand now. Counters run from the start. */
+  /** Returns the current status. Counters are totals since the start. */
   status(): LinkStatus;
-  /** Replaces the addresses that are dialled. Links that are up and queues stay. @throws `LINK_OPTION`, and changes nothing then */
+  /**
+   * Replaces the addresses to dial, keeping open links and queues.
+   * @throws `LINK_OPTION`, in which case nothing changes
+   */
   setPeers(peers: Membership['peers']): void;
   /**
-   * A transport for another manifest, with its banks and their indexes, on the same port and with the same limits and `onEvent`.
-   * Both run side by side and no message crosses over; the port is open while any of them runs.
+   * Returns a transport for another manifest that shares this one's port, limits and `onEvent`. The two run
+   * side by side and no message crosses between them. The port stays open while either runs.
    * @throws `LINK_OPTION`
    */
   beside(membership: Membership): PeerTransport;
 }
 
-/** Who a bank is under one manifest, and where the others are. */
+/** A bank's identity under one manifest, and the addresses of the other banks. */
 export interface Membership {
-  /** Its banks get in, and nobody else. */
+  /** The manifest. Only its banks are admitted. */
   readonly manifest: Manifest;
-  /** This bank's name in it. */
+  /** This bank's name in the manifest. */
   readonly bank: string;
-  /** What vouches for the link key: the bank's own secrets, or its signer. Banks may differ in this. */
+  /** The endorser of the link key: the bank's own secrets, or its signer. Each bank chooses for itself. */
   readonly identity: BankSecrets | Pick<Signer, 'endorse'>;
-  /** `host:port` or `[v6]:port` by the name of the bank. One that is left out is not dialled, but may call. The own is ignored. */
+  /**
+   * Each bank's `host:port` or `[v6]:port`, by name. An omitted bank is not dialed, but may connect. This
+   * bank's own entry is ignored.
+   */
   readonly peers: Readonly<Record<string, string>>;
 }
 
-/** What a {@link PeerTransport} is made of. */
+/** The options of a {@link PeerTransport}. */
 export interface LinkOptions extends Membership {
-  /** `host:port` or `[v6]:port` to listen on; port 0 takes a free one. */
+  /** The `host:port` or `[v6]:port` to listen on. Port 0 picks a free one. */
   readonly listen: string;
-  /** Those that differ from the defaults. */
+  /** The limits that differ from the defaults. */
   readonly limits?: Partial<LinkLimits> | undefined;
-  /** For the log; holds no secret and no text of a peer's. Must not throw. */
+  /** Receives events for logging. They contain no secret and no text from a peer. It must not throw. */
   readonly onEvent?: ((event: LinkEvent) => void) | undefined;
 }
 
-/** Every name under which a connection or a message is given up, with its meaning: a closed set, fit for a label of a metric. */
+/**
+ * Every reason for dropping a connection or a message, with its description. The set is closed, so the names
+ * can label a metric.
+ */
 export const LINK_REFUSALS = {
-  /** Nonsense, or a port scan. */
+  /** Caused by garbage or a port scan. */
   handshake: 'it did not speak this transport',
   /** See `handshakeMs`. */
   'handshake-timeout': 'it did not say in time who it is',
   /** See `maxHandshakes`. */
   crowded: 'too many connections had not yet said who they are',
-  /** Also a copied endorsement. */
+  /** Includes an endorsement copied from another connection. */
   stranger: 'no bank of the manifest vouches for its key',
-  /** Usual for a while when the manifest changes. */
+  /** Expected for a while during a reconfiguration. */
   'other-manifest': 'it named a manifest that does not run here',
-  /** Addresses are mixed up. */
+  /** Usually caused by mixed-up addresses. */
   'wrong-bank': 'it is another bank than was dialled, or this bank itself',
-  /** Only with a signer. */
+  /** Occurs only with a signer, because other endorsements never expire. */
   expired: 'the endorsement of its key has expired, or a clock is wrong',
-  /** Of a dial. */
+  /** Reported only for outgoing connections. */
   unreachable: 'it is down, cannot be reached, or does not speak this transport',
-  /** Of a dial. */
+  /** Reported only for outgoing connections. */
   rejected: 'it hung up on our greeting; its log says why',
-  /** Of a bank that was let in. */
+  /** Reported only for a bank that was admitted. */
   malformed: 'it sent what is no frame, or acknowledged what was not sent',
   /** See `maxMessageBytes`. */
   'too-large': 'a message was over the limit',
   /** See `minBytesPerSecond`. */
   'too-slow': 'a frame came too slowly',
-  /** A half-open link. */
+  /** Indicates a half-open connection. */
   silent: 'nothing was heard for too long',
   /** See `maxQueuedBytes`. */
   'queue-full': 'the oldest message that waited for it was given up',
-  /** Tried again at every heartbeat. */
+  /** The renewal is retried at every heartbeat. */
   'not-renewed': 'the signer did not renew the endorsement of our key',
 } as const;
 
 /** A key of {@link LINK_REFUSALS}. */
 export type LinkRefusal = keyof typeof LINK_REFUSALS;
 
-/** What a log should say. */
+/** An event of a transport, for logging. */
 export type LinkEvent =
-  /** The bank of this name has proven itself, from or at `address`. Told again, with no `down` between, if it restarted unnoticed. */
+  /**
+   * The bank has authenticated itself, from or at `address`. Repeated without a `down` in between if it
+   * restarted unnoticed.
+   */
   | { readonly type: 'up'; readonly bank: string; readonly address: string }
-  /** Its link has ended. */
+  /** The link to the bank has ended. */
   | { readonly type: 'down'; readonly bank: string; readonly reason: LinkRefusal | 'closed' }
-  /** The first of a reason and bank is told at once, further ones once a heartbeat as their `count`, with the last `address`. */
+  /**
+   * A connection or message was dropped. The first for each reason and bank is reported at once. Further ones
+   * are summed in `count` once a heartbeat, with the last `address`.
+   */
   | {
       readonly type: 'refused';
       readonly reason: LinkRefusal;
@@ -107,52 +130,55 @@ export type LinkEvent =
       readonly count: number;
     };
 
-/** One direction between two banks. */
+/** The traffic in one direction between two banks. */
 export interface LinkTraffic {
-  /** Messages, each once. */
+  /** The number of messages, without retransmissions. */
   readonly messages: number;
-  /** Their own bytes, as the simulator counts them. */
+  /** The payload bytes of those messages, as the simulator counts them. */
   readonly bytes: number;
-  /** With frames, acknowledgements, heartbeats and repetitions; without handshakes and what encryption and TCP add. */
+  /**
+   * The bytes including framing, acknowledgements, heartbeats and retransmissions, but not handshakes or the
+   * overhead of encryption and TCP.
+   */
   readonly framedBytes: number;
 }
 
-/** How it stands with one other bank. */
+/** The status of the link to one other bank. */
 export interface PeerStatus {
-  /** Its name. */
+  /** The bank's name. */
   readonly bank: string;
-  /** Its index in the manifest. */
+  /** The bank's index in the manifest. */
   readonly index: number;
-  /** Where it is dialled; null if it is not. */
+  /** The address that is dialed, or null if there is none. */
   readonly address: string | null;
-  /** `connecting` while a dial is under way, `down` between two. */
+  /** The link's state: `connecting` during a dial, and `down` between dials. */
   readonly state: 'up' | 'connecting' | 'down';
-  /** When it last came up or went down, in milliseconds since 1970. */
+  /** The time at which the link last came up or went down, in Unix milliseconds. */
   readonly since: number;
-  /** Why the last link or dial ended; null while it is up, and at first. */
+  /** The reason why the last link or dial ended; null initially and while the link is up. */
   readonly reason: LinkRefusal | 'closed' | null;
-  /** How often it came up. */
+  /** The number of times that the link came up. */
   readonly connects: number;
-  /** Messages that it has not acknowledged. */
+  /** The number of messages that the bank has not acknowledged. */
   readonly queuedMessages: number;
-  /** Their bytes. */
+  /** The total size of those messages in bytes. */
   readonly queuedBytes: number;
-  /** Messages for it that were given up. */
+  /** The number of messages for the bank that were dropped. */
   readonly dropped: number;
-  /** To it. */
+  /** The traffic to the bank. */
   readonly sent: LinkTraffic;
-  /** From it. */
+  /** The traffic from the bank. */
   readonly received: LinkTraffic;
 }
 
-/** A transport at one moment; plain data. */
+/** A snapshot of a transport's state, as plain data. */
 export interface LinkStatus {
-  /** `host:port` as bound; null while the port is closed. */
+  /** The bound `host:port`, or null while the port is closed. */
   readonly listening: string | null;
-  /** Callers that have not yet said who they are. */
+  /** The number of incoming connections that have not yet authenticated. */
   readonly handshakes: number;
   /** All other banks, in the order of the manifest. */
   readonly peers: readonly PeerStatus[];
-  /** How often each happened, under all manifests on this port. */
+  /** The number of refusals for each reason, over all manifests on this port. */
   readonly refusals: Readonly<Record<LinkRefusal, number>>;
 }

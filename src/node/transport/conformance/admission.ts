@@ -4,14 +4,17 @@ import type { Manifest } from '../../../protocol/config/manifest.js';
 import type { LinkOptions } from '../types.js';
 import { type ConformanceCases, type Harness, upTo } from './harness.js';
 
-/** Bank e posing as bank a: its copy of the manifest has the true id, and its own keys in the place of a's. */
+/**
+ * Returns options for bank e posing as bank a: its copy of the manifest has the real id, but e's keys in
+ * place of a's.
+ */
 function impostor({ banks: { manifest, successor, secrets } }: Harness): Partial<LinkOptions> {
   const banks = manifest.banks.with(0, { ...successor.banks[0]!, id: 'a' });
   const forged: Manifest = Object.create(manifest, { body: { value: { ...manifest.body, banks } } });
   return { manifest: forged, identity: secrets('e') };
 }
 
-/** Who gets in, and what the others can do. */
+/** The cases about authentication and resistance to outsiders. */
 export const ADMISSION: ConformanceCases = {
   async "a caller with a stranger's key neither speaks nor hears"(harness) {
     const b = await harness.bank('b');
@@ -104,7 +107,8 @@ export const ADMISSION: ConformanceCases = {
     const sockets: Socket[] = [];
     for (const _ of upTo(20)) {
       sockets.push(...upTo(50).map(() => harness.socket(b)));
-      // A caller is connected as soon as the system has queued it, which may be long before the transport sees it.
+      // A client is connected as soon as the system has queued it, which may be long before the transport
+      // sees it.
       await harness.until('each caller waits or was refused', () => {
         const { handshakes, refusals } = b.transport.status();
         ok(handshakes <= 50, 'callers are over their bound');

@@ -7,15 +7,18 @@ import { Harness } from './harness.js';
 export interface ConformanceCase {
   /** The property, as a sentence. */
   readonly name: string;
-  /** Rejects if it does not hold, with an `AssertionError` or what the transport threw. Closes what it opened. */
+  /**
+   * Checks the property and closes what it opened. Rejects with an `AssertionError` or the transport's error.
+   */
   readonly run: () => Promise<void>;
 }
 
 /**
- * The contract of a {@link PeerTransport} as cases. They bring their own banks and listen on 127.0.0.1; one opens 1,000 sockets.
- * For transports over TCP. Not guaranteed: that a handshake is sound, or that memory is bounded where `status` says so.
- * @param create makes the transport under test, not started
- * @param timeoutMs for which a case waits for one thing to happen; 30 s
+ * Returns the test cases for the contract of a {@link PeerTransport} over TCP. They bring their own banks and
+ * listen on 127.0.0.1; one opens 1,000 sockets. They cannot show that a handshake is sound, or that memory is
+ * really bounded as `status` reports.
+ * @param create creates the transport under test, without starting it
+ * @param timeoutMs the time for which a case waits for each condition; 30 s by default
  */
 export function transportConformance(
   create: (options: LinkOptions) => PeerTransport | Promise<PeerTransport>,

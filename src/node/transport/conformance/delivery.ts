@@ -2,7 +2,7 @@ import { deepStrictEqual, ok, strictEqual } from 'node:assert';
 import { randomBytes } from 'node:crypto';
 import { type ConformanceCases, upTo } from './harness.js';
 
-/** What becomes of messages. */
+/** The cases about the delivery of messages. */
 export const DELIVERY: ConformanceCases = {
   async 'banks that dial each other at once deliver in order, under the index of the sender'(harness) {
     const [a, b, c] = [await harness.bank('a'), await harness.bank('b'), await harness.bank('c')];
@@ -51,7 +51,7 @@ export const DELIVERY: ConformanceCases = {
   async 'broken connections lose nothing and repeat nothing'(harness) {
     const { a, b, relay } = await harness.pair({ heartbeatMs: 10_000 });
     for (const round of upTo(3)) {
-      // One that has come and may be unacknowledged, and one of which the network loses the end.
+      // Sends one message that arrives but may be unacknowledged, and one whose end the network loses.
       a.send(1, 2 * round);
       await harness.until('all has arrived', () => b.received.length > 2 * round);
       let left = 100_000;

@@ -9,7 +9,7 @@ import type { LinkEvent, LinkOptions, LinkRefusal, PeerStatus, PeerTransport } f
 import { Relay } from './relay.js';
 import { type TestBankName, type TestBanks, testBanks } from './test-banks.js';
 
-/** No deadline passes by itself on a busy machine; a case that is about one shortens it. */
+/** Limits under which no deadline expires on a busy machine. A case about a deadline shortens it. */
 const LIMITS = {
   heartbeatMs: 50,
   silenceMs: 600_000,
@@ -19,7 +19,7 @@ const LIMITS = {
   lingerMs: 1,
 };
 
-/** A transport that runs, with all that came out of it. */
+/** A running transport, with the messages and events that it has produced. */
 export class Endpoint {
   readonly received: { from: number; bytes: Uint8Array }[] = [];
 
@@ -28,7 +28,7 @@ export class Endpoint {
     readonly events: LinkEvent[],
   ) {}
 
-  /** Each message as `from:text`. */
+  /** The received messages, each as `from:text`. */
   get texts(): string[] {
     return this.received.map(({ from, bytes }) => `${from}:${Buffer.from(bytes).toString().trimEnd()}`);
   }
@@ -37,7 +37,7 @@ export class Endpoint {
     return this.transport.status().listening!;
   }
 
-  /** Sends a text, filled with blanks to this length. */
+  /** Sends a text, padded with spaces to `length`. */
   send(to: number, text: string | number, length = 0): void {
     this.transport.send(to, new TextEncoder().encode(String(text).padEnd(length)));
   }
@@ -46,7 +46,7 @@ export class Endpoint {
     return this.transport.status().peers.find(({ bank }) => bank === name)!;
   }
 
-  /** How often both the counters and the log have it. */
+  /** Returns the number of refusals with this reason that both the counters and the events show. */
   refused(reason: LinkRefusal): number {
     const reported = this.events.reduce(
       (sum, event) => sum + (event.type === 'refused' && event.reason === reason ? event.count : 0),
@@ -111,7 +111,7 @@ export class Harness {
     return relay;
   }
 
-  /** Bank a, which has dialled bank b through a relay. */
+  /** Starts banks a and b, and waits until a has connected to b through a relay. */
   async pair(limits: Partial<LinkLimits> = {}, ofA: Partial<LinkOptions> = {}) {
     const b = await this.bank('b', { limits });
     const relay = await this.relay(b.address);
@@ -124,7 +124,9 @@ export class Harness {
     return { a, b, relay };
   }
 
-  /** Endorses as a signer does, for the bank of this index, with the identity key of `by`. */
+  /**
+   * Returns a fake signer that endorses keys for the bank with this index, using the identity key of `by`.
+   */
   signer(by: TestBankName, bank: number, lifeMs = 86_400_000) {
     const sign = (digest: Uint8Array) =>
       this.banks.secrets(by).use('identity', (key) => identity.sign(key, digest));
@@ -134,14 +136,17 @@ export class Harness {
     };
   }
 
-  /** Plain TCP to a bank. */
+  /** Opens a plain TCP connection to a bank. */
   socket(to: Endpoint): Socket {
     const socket = connect(parseAddress(to.address, 'listening')).resume();
     this.cleanups.push(() => socket.destroy());
     return socket.on('error', () => socket.destroy());
   }
 
-  /** Counts its pauses, and so waits longer on a busy machine. */
+  /**
+   * Waits until a condition holds. It counts pauses instead of reading a clock, so it waits longer on a busy
+   * machine.
+   */
   async until(what: string, holds: () => boolean, atLeastMs = 0): Promise<void> {
     for (let left = Math.max(this.timeoutMs, atLeastMs); !holds(); left -= 10) {
       ok(left > 0, `waited in vain until ${what}`);
@@ -149,7 +154,7 @@ export class Harness {
     }
   }
 
-  /** Waits until an end has heard all of this and nothing else. */
+  /** Waits until an endpoint has received these texts, and asserts that it received no others. */
   async expectTexts(end: Endpoint, expected: readonly string[]): Promise<void> {
     await this.until('all has arrived', () => end.received.length >= expected.length);
     deepStrictEqual(end.texts, expected);

@@ -2,13 +2,16 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { parseAddress } from '../connection-provider.js';
 
-/** The network in front of one bank: an address that outlasts its restarts, and sees the bytes of TCP both ways. */
+/**
+ * A TCP proxy in front of one bank. Its address outlasts the bank's restarts, and it can read, alter or cut
+ * traffic.
+ */
 export class Relay {
   address = '';
-  /** Where connections go; they are closed while it is null. */
+  /** The address to forward to. New connections are closed while it is null. */
   target: string | null = null;
   connections = 0;
-  /** Sees each chunk before it goes on, and may alter it. */
+  /** Receives each chunk before it is forwarded, and may alter it. */
   tap: (chunk: Uint8Array) => void = () => {};
   readonly #sockets = new Set<Socket>();
   readonly #frozen = new WeakSet<Socket>();
@@ -27,12 +30,12 @@ export class Relay {
     return relay;
   }
 
-  /** Breaks the connections that there are, and loses what is under way. */
+  /** Breaks all current connections, losing the data in flight. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** The connections that there are read nothing more, and neither end learns that the other has closed. */
+  /** Makes all current connections half-open: nothing is forwarded, and neither end sees the other close. */
   freeze(): void {
     for (const socket of this.#sockets) this.#frozen.add(socket.unpipe().pause());
   }

@@ -7,18 +7,18 @@ import { defaultSuite } from '../../../protocol/signing/suite.js';
 
 export type TestBankName = 'a' | 'b' | 'c' | 'd' | 'e';
 
-/** Five banks for a rehearsal. */
+/** Five banks with throwaway keys, and two manifests. */
 export interface TestBanks {
-  /** Of a, b, c and d. */
+  /** The manifest of a, b, c and d. */
   readonly manifest: Manifest;
-  /** Of e, c, b and a: one has gone, one has come, and every index has changed. */
+  /** The manifest of e, c, b and a: one bank has left, one has joined, and the indices are reordered. */
   readonly successor: Manifest;
   secrets(bank: TestBankName): BankSecrets;
 }
 
 let cached: Promise<TestBanks> | undefined;
 
-/** Made once in a process. */
+/** Returns the test banks, which are created once in a process. */
 export function testBanks(): Promise<TestBanks> {
   cached ??= createTestBanks();
   return cached;
