@@ -244,7 +244,7 @@ export const succeedsOption = (): Option =>
 
 /**
  * Applies `--proofs` to a simulation or a dry run, which makes real proofs under the development keys.
- * @throws `ZK_PACKAGE_MISSING`
+ * @throws `ZK_PACKAGE_MISSING`, `ZK_DEVELOPMENT_KEY_MISSING`
  */
 export async function dryRunProofs(
   proofs: ProofsMode | undefined,

@@ -1,14 +1,14 @@
 /**
- * The cryptographic primitives: bytes in, bytes out. Nothing here knows what a bank is.
+ * The cryptographic primitives. They work on bytes and integers and do not depend on the protocol.
  *
- * Whatever is given, a function returns or throws a `ConcordatError`: beside the codes that its description names,
- * {@link ArgumentError} or {@link BytesError} for an argument of another type than it takes.
+ * For any input, a function either returns or throws a `ConcordatError`. Besides the codes that it documents,
+ * it may throw {@link ArgumentError} or {@link BytesError} for an argument of the wrong type.
  *
  * @packageDocumentation
  */
 
 /**
- * BLS signatures on BLS12-381, keys in G1, with proofs of possession; two backends that give the same bytes.
+ * BLS signatures on BLS12-381, with keys in G1 and proofs of possession. Two backends produce the same bytes.
  *
  * @example
  * ```ts
@@ -29,7 +29,7 @@ export * as bls from './bls/bls-exports.js';
 export type { ArgumentError } from './encoding/argument.js';
 export type { BytesError } from './encoding/bytes.js';
 /**
- * Strict encoding: one value has one byte form, and every other form is refused.
+ * Canonical binary encoding: each value has one byte form, and decoding rejects every other.
  *
  * @example
  * ```ts
@@ -47,7 +47,7 @@ export type { BytesError } from './encoding/bytes.js';
 export * as encoding from './encoding/encoding-exports.js';
 export { ConcordatError, isConcordatError } from './encoding/error.js';
 /**
- * The prime-order subgroup of Baby Jubjub: points, scalars, hashing to it.
+ * The prime-order subgroup of Baby Jubjub: points, scalars and hashing to the group.
  *
  * @example
  * ```ts
@@ -78,7 +78,7 @@ export { HASH_DOMAINS, type HashDomain, hash, keyedHash } from './hashes/hash.js
 export * as vrf from './hashes/vrf.js';
 export { identity } from './keys/identity.js';
 /**
- * A bank's secrets from one mnemonic, and keystores that hold it encrypted.
+ * Derivation of a bank's secret keys from one mnemonic, and encrypted keystores for that mnemonic.
  *
  * @example
  * ```ts
@@ -93,7 +93,7 @@ export { identity } from './keys/identity.js';
  */
 export * as keys from './keys/keys-exports.js';
 /**
- * Trees of RFC 6962: inclusion of one and of many leaves, and consistency of two trees.
+ * Merkle trees of RFC 6962, with inclusion proofs, multiproofs and consistency proofs.
  *
  * @example
  * ```ts
@@ -108,24 +108,24 @@ export * as keys from './keys/keys-exports.js';
  */
 export * as merkle from './merkle/merkle.js';
 /**
- * The verifiable oblivious pseudorandom function of RFC 9497, ristretto255-SHA512, under a key that is shared.
+ * The verifiable oblivious pseudorandom function (OPRF) of RFC 9497, ristretto255-SHA512, under a threshold key.
  *
  * @example
  * ```ts
  * import { oprf } from 'concordat/crypto';
  *
  * const group = await oprf.loadRistretto();
- * const commitments = [5n, 3n].map((each) => group.multiplyBase(each)); // of 5 + 3x; in earnest, nobody knows them
+ * const commitments = [5n, 3n].map((each) => group.multiplyBase(each)); // to 5 + 3x, which is normally secret
  * const batch = { inputs: new Uint8Array(32), seed: crypto.getRandomValues(new Uint8Array(32)) };
  * const blinded = oprf.blind(group, batch);
  * const shares = [8n, 11n].map((share, holder) => ({ holder, ...oprf.blindEvaluate(group, share, blinded) }));
- * const { witnesses } = oprf.combine(group, commitments, batch, blinded, shares);
- * console.log(witnesses.join() === oprf.witnessOf(group, 5n, batch.inputs).join()); // true
+ * const { elements } = oprf.combine(group, commitments, batch, blinded, shares);
+ * console.log(elements.join() === oprf.oprfElementOf(group, 5n, batch.inputs).join()); // true
  * ```
  */
 export * as oprf from './oprf/oprf-exports.js';
 /**
- * Proofs in zero knowledge that a commitment hides the statistics of committed rows: all but the prover, which is in `concordat/zk`.
+ * Zero-knowledge proofs that a commitment hides the statistics of committed rows. The prover is in `concordat/zk`.
  *
  * @example
  * ```ts
@@ -133,10 +133,10 @@ export * as oprf from './oprf/oprf-exports.js';
  *
  * const draw = (length = 32) => crypto.getRandomValues(new Uint8Array(length));
  * const blinding = pedersen.blinding(draw(48));
- * const commitment = pedersen.commit([2n, 7n, 25n], blinding); // of 3, which all hold, and 4
+ * const commitment = pedersen.commit([2n, 7n, 25n], blinding); // count, sum and squares of 3 (common) and 4
  * const subject = { binding: draw(), columns: [{ mandatory: true, min: 0n, max: 9n }] };
  * const { committed, witnesses } = proofs.prepareStatistics(subject, [{ salt: draw(), values: [4n] }], blinding, draw());
- * const proof = { ...committed, proofs: proofs.simulateProofs(witnesses) }; // in earnest: a prover, and a ceremony's key
+ * const proof = { ...committed, proofs: proofs.simulateProofs(witnesses) }; // production uses a real prover
  *
  * const claims = proofs.claimsOf(subject, proof);
  * console.log(claims !== null && proofs.developmentKey().verifyBatch(claims, draw())); // true
@@ -145,7 +145,7 @@ export * as oprf from './oprf/oprf-exports.js';
  */
 export * as proofs from './proofs/proofs-exports.js';
 /**
- * Pedersen commitments to vectors, which add up as what they commit to does.
+ * Pedersen vector commitments. They are additively homomorphic.
  *
  * @example
  * ```ts
@@ -173,7 +173,7 @@ export * as pedersen from './sharing/pedersen.js';
  */
 export * as shamir from './sharing/shamir-exports.js';
 /**
- * Verifiable secret sharing, by Feldman's and by Pedersen's commitments.
+ * Verifiable secret sharing (VSS) with Feldman or Pedersen commitments.
  *
  * @example
  * ```ts
@@ -189,7 +189,7 @@ export * as shamir from './sharing/shamir-exports.js';
  */
 export * as sharing from './sharing/verifiable-sharing.js';
 /**
- * Reed-Solomon coding over GF(2^8): any k of n fragments give back the whole.
+ * Reed-Solomon erasure coding over GF(2^8): any k of n fragments reconstruct the payload.
  *
  * @example
  * ```ts
@@ -203,7 +203,7 @@ export * as sharing from './sharing/verifiable-sharing.js';
  */
 export * as erasure from './slices/erasure.js';
 /**
- * Verifiable dispersal of a payload: fragments, and shares of the key that opens it.
+ * Verifiable dispersal of an encrypted payload. Each slice is a fragment of the ciphertext and a share of its key.
  *
  * @example
  * ```ts
@@ -213,9 +213,9 @@ export * as erasure from './slices/erasure.js';
  * const [payload, context] = [Uint8Array.of(1, 2, 3), Uint8Array.of(9)];
  * const dealt = slices.deal({ ...shape, payload, context, entropy: crypto.getRandomValues(new Uint8Array(32)) });
  *
- * const dealing = slices.Dealing.accept(dealt.header, context, shape, 1 << 20); // at a receiver
- * console.log(slices.checkSlice(dealing, dealt.slices[3]!)); // valid
- * console.log(slices.open(dealing, dealt.slices.slice(1, 3)).verdict); // opened
+ * const dispersal = slices.Dispersal.accept(dealt.header, context, shape, 1 << 20); // at a receiver
+ * console.log(slices.checkSlice(dispersal, dealt.slices[3]!)); // valid
+ * console.log(slices.open(dispersal, dealt.slices.slice(1, 3)).verdict); // opened
  * ```
  */
 export * as slices from './slices/slices.js';

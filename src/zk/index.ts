@@ -1,6 +1,7 @@
 /**
- * Making proofs of statistics, and the ceremony that makes their keys. It needs Node and the optional packages `snarkjs` and
- * `circom2`, which it runs in processes of their own. Verifying needs none of this: see `proofs` in `concordat/crypto`.
+ * The Groth16 prover for proofs of statistics, and the trusted-setup ceremony that generates its keys. Both
+ * need Node and the optional packages `snarkjs` and `circom2`, which run in child processes. Verification
+ * needs none of these: see `proofs` in `concordat/crypto`.
  *
  * @packageDocumentation
  */
@@ -16,7 +17,7 @@ export {
   startCeremony,
   verifyCeremony,
 } from './ceremony/ceremony.js';
-export type { CeremonyOptions } from './ceremony/ceremony-options.js';
+export type { CeremonyOptions } from './ceremony/ceremony-folder.js';
 export type { CeremonyError } from './ceremony/transcript.js';
 export { openProver, type ProverOptions, type SnarkProver } from './prover/prover.js';
 export type { ZkError } from './tools/zk-error.js';

@@ -4,8 +4,8 @@ import { nobleBls } from '../../src/crypto/bls/bls-noble.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { createBankKeystore, openBankKeystoreWith } from '../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../src/crypto/keys/keys.js';
+import type { KeyDerivationRequest } from '../../src/crypto/keys/keystore.js';
 import { decryptKeystoreWith } from '../../src/crypto/keys/keystore.js';
-import type { KeyDerivationRequest } from '../../src/crypto/keys/keystore-derivation.js';
 import { nodeKeyDerivation } from '../../src/node/host/key-derivation.js';
 import { randomness } from '../crypto/fixtures/sharing-fixture.js';
 

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { encodePoint, ORDER } from '../../src/crypto/groups/babyjubjub.js';
+import { secretSum } from '../../src/crypto/groups/polynomial.js';
 import {
   type ChunkWitness,
   type Column,
@@ -13,7 +14,7 @@ import {
 } from '../../src/crypto/proofs/chunk.js';
 import { CIRCUIT_DIGEST } from '../../src/crypto/proofs/circuit-constants.js';
 import { FIELD, poseidon } from '../../src/crypto/proofs/poseidon.js';
-import { combination, pedersen } from '../../src/crypto/sharing/sharing-basis.js';
+import { pedersen } from '../../src/crypto/sharing/sharing-basis.js';
 import { circuitInput } from '../../src/zk/prover/circuit-input.js';
 import { type Circuit, compile } from '../../src/zk/tools/compile.js';
 import { type System, systemOf } from './constraint-system.js';
@@ -65,7 +66,7 @@ function recommit(input: Input, alter = (_figures: bigint[]): unknown => null): 
     total((i) => values[i]![c]! ** 2n),
   ]);
   alter(figures);
-  const { x, y } = combination(
+  const { x, y } = secretSum(
     pedersen(6),
     [...figures, input.blinding].map((each) => mod(each, ORDER)),
   ).toAffine();

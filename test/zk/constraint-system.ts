@@ -2,8 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { FIELD } from '../../src/crypto/proofs/poseidon.js';
-import { compile, sourceOf } from '../../src/zk/tools/compile.js';
-import { type Combination, constraintsOf } from '../../src/zk/tools/constraints.js';
+import { type Combination, compile, constraintsOf, sourceOf } from '../../src/zk/tools/compile.js';
 import { sectionsOf } from '../../src/zk/tools/formats.js';
 import { inPackage } from '../../src/zk/tools/peers.js';
 

@@ -13,9 +13,10 @@ import {
   startCeremony,
   verifyCeremony,
 } from '../../zk/ceremony/ceremony.js';
-import type { CeremonyOptions } from '../../zk/ceremony/ceremony-options.js';
+import type { CeremonyOptions } from '../../zk/ceremony/ceremony-folder.js';
+import { cacheDevelopmentZkey } from '../../zk/prover/development-zkey.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
-import { type JsonFlag, printPage, warn, withJsonFailure } from '../output.js';
+import { type JsonFlag, printLines, printPage, warn, withJsonFailure } from '../output.js';
 import { progressOn } from '../progress.js';
 
 const banksOf = (files: readonly string[]) => files.map((file) => readSetupFile(file, ['keys']).keys);
@@ -70,6 +71,21 @@ export function define(command: Command): void {
     .requiredOption('--beacon <hex>', 'the public random value that --beacon-source described')
     .action((folder: string, flags: JsonFlag & { beacon: string }) =>
       run(folder, flags, (options) => finishPhase(options, flags.beacon.toLowerCase())),
+    );
+
+  command
+    .command('development-key')
+    .description('Generate the insecure proving key for simulations and dry runs, and cache it.')
+    .option('--json', 'print the path of the key as JSON')
+    .action((flags: JsonFlag) =>
+      withJsonFailure(flags, async () => {
+        const progress = progressOn(process.stderr);
+        progress.show('generating the development proving key');
+        const file = await cacheDevelopmentZkey().finally(progress.clear);
+        printLines(flags, { file }, [
+          `Wrote ${file}. Its trapdoor is public: anybody can prove anything under it.`,
+        ]);
+      }),
     );
 }
 

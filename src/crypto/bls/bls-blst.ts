@@ -3,61 +3,62 @@ import { ConcordatError } from '../encoding/error.js';
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
 import { areParallel, distinctMessages, expectSecretKey, provePossession } from './bls-core.js';
 
-/** A point of blst that has a byte form. */
+/** A curve point of blst that can be serialized. */
 export interface Serialized {
-  /** Compressed by default. */
+  /** Serializes the point, in compressed form by default. */
   toBytes(compress?: boolean): Uint8Array;
 }
 
 /** The part of `@chainsafe/blst` that is used, so that the types do not need the optional package. */
 export interface BlstModule<P extends Serialized = Serialized, S extends Serialized = Serialized> {
-  /** Big-endian scalars; refuses zero and the order or more. */
+  /** Secret keys: big-endian scalars, above zero and below the group order. */
   readonly SecretKey: {
-    /** A key of its 32 bytes. */
+    /** Decodes a secret key from 32 bytes. */
     fromBytes(bytes: Uint8Array): {
-      /** Its point of G1. */
+      /** Returns the public key, a point of G1. */
       toPublicKey(): P;
-      /** Its signature, a point of G2. */
+      /** Returns the signature of a message, a point of G2. */
       sign(message: Uint8Array): S;
     };
   };
-  /** Points of G1; on the curve, in the subgroup and not infinity only when told to validate. */
+  /** Public keys: points of G1. The checks for the curve, the subgroup and infinity need `validate`. */
   readonly PublicKey: {
-    /** A point of its 48 bytes. */
+    /** Decodes a public key from 48 bytes. */
     fromBytes(bytes: Uint8Array, validate?: boolean): P;
   };
-  /** Points of G2; checked only when told to. */
+  /** Signatures: points of G2. They are validated only on request. */
   readonly Signature: {
-    /** A point of its 96 bytes. */
+    /** Decodes a signature from 96 bytes. */
     fromBytes(bytes: Uint8Array, validate?: boolean, checkInfinity?: boolean): S;
   };
-  /** The sum of signatures. */
+  /** Adds signatures. */
   aggregateSignatures(signatures: S[], groupCheck?: boolean): S;
-  /** Verify of the suite, in the domain of its signatures. */
+  /** The ciphersuite's Verify, with its domain separation tag for signatures. */
   verify(message: Uint8Array, key: P, signature: S): boolean;
-  /** FastAggregateVerify of the suite. */
+  /** The ciphersuite's FastAggregateVerify. */
   fastAggregateVerify(message: Uint8Array, keys: P[], signature: S): boolean;
-  /** AggregateVerify of the suite. */
+  /** The ciphersuite's AggregateVerify. */
   aggregateVerify(messages: Uint8Array[], keys: P[], signature: S): boolean;
-  /** Sums of keys and of compressed signatures under the same random weights; throws on a signature that is none. */
+  /** Sums keys and compressed signatures with the same random weights. Throws on a malformed signature. */
   aggregateWithRandomness(sets: { readonly pk: P; readonly sig: Uint8Array }[]): {
     readonly pk: P;
     readonly sig: S;
   };
-  /** Whether all of these hold, checked as one sum under random weights. */
+  /** Verifies all sets at once, as one sum with random weights. */
   verifyMultipleAggregateSignatures(
     sets: { readonly msg: Uint8Array; readonly pk: P; readonly sig: S }[],
   ): boolean;
 }
 
 /**
- * {@link Bls} over the native blst library: signs in about 0.4 ms and verifies in about 1.
+ * Implements {@link Bls} with the native blst library. Signing takes about 0.4 ms and verifying about 1 ms.
  *
- * What blst computes with a secret, keys and signatures, is C and assembly that is written to take constant time. The
- * checks and copies around it are JavaScript, of which nothing is promised.
+ * blst derives public keys and signs in C and assembly that is written to run in constant time. The
+ * JavaScript checks and copies around it have no such guarantee.
  *
- * Its domain is fixed to the signatures of the suite, so proofs of possession go through the JavaScript
- * implementation, which is not constant-time. blst checks points only when told to: here every point is checked once, where it is decoded.
+ * blst's domain separation tag is fixed to that of signatures, so proofs of possession use the JavaScript
+ * implementation, which is not constant-time. blst validates points only on request; this adapter validates
+ * each point once, when it decodes it.
  * @param blst the module `@chainsafe/blst`
  */
 export function blstBls<P extends Serialized, S extends Serialized>(blst: BlstModule<P, S>): Bls {
@@ -73,7 +74,7 @@ export function blstBls<P extends Serialized, S extends Serialized>(blst: BlstMo
     return point;
   };
 
-  // The length comes first: blst also takes the 192 bytes of the uncompressed form, a second encoding.
+  // Check the length first, because blst would also accept the uncompressed form of 192 bytes.
   const decodeSignature = (signature: Uint8Array): S => {
     if (signature.length !== 96) throw new RangeError('a signature is 96 bytes');
     return blst.Signature.fromBytes(signature, true, true);
@@ -103,7 +104,7 @@ export function blstBls<P extends Serialized, S extends Serialized>(blst: BlstMo
     aggregate(signatures) {
       if (!Array.isArray(signatures) || signatures.length === 0)
         throw new ConcordatError<BlsError>({ code: 'BLS_AGGREGATE_EMPTY' }, 'no signatures to aggregate');
-      // Not `map`, here and below: it passes over the holes of a sparse array.
+      // `Array.from` here and below, because `map` skips the holes of a sparse array.
       const decoded = Array.from(signatures as readonly Uint8Array[], (signature, index) => {
         try {
           return decodeSignature(signature);
@@ -138,7 +139,7 @@ export function blstBls<P extends Serialized, S extends Serialized>(blst: BlstMo
     verifyBatch(keys, messages, signatures) {
       if (!areParallel(keys, messages, signatures)) return false;
       const distinct = distinctMessages(messages);
-      // The length comes first here too: what is weighted is decoded inside blst.
+      // Check the lengths here too, because `aggregateWithRandomness` decodes the signatures itself.
       if (distinct === null || Array.from(signatures).some((each) => each?.length !== 96)) return false;
       try {
         const sets = distinct.map(({ message, places }) => ({

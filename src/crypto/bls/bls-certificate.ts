@@ -1,32 +1,35 @@
+// Quorum certificates: an aggregate BLS signature on one message, with the set of its signers.
 import { expectList, expectObject } from '../encoding/argument.js';
 import { areAscending, bitmapCodec } from '../encoding/bitmap.js';
 import { toHex } from '../encoding/bytes.js';
 import { type Codec, encodingError, fixed, u16 } from '../encoding/encoding.js';
 import { ConcordatError } from '../encoding/error.js';
-import { bisect } from './bisection.js';
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
+import { bisect } from './bls-batch.js';
 
-/** Constant-size proof that many signed one message: an aggregate signature and whose signatures are in it. */
+/** A compact proof that several parties signed one message: their aggregate signature and their indices. */
 export interface Certificate {
-  /** Ascending indices into the list of keys that it is checked against. */
+  /** The signers, as ascending indices into the list of keys that the certificate is verified against. */
   readonly signers: readonly number[];
   /** Aggregate BLS signature, 96 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** Most keys that signers of a certificate are chosen from. */
+/** The maximum number of possible signers of a certificate. */
 export const MAX_MEMBERS = 2 ** 16 - 1;
 
 /**
- * The strict encoding of a certificate whose signers are among `members`: their number in two bytes, big-endian, the
- * bitmap of the signers in ⌈members/8⌉, the signature in 96. One made for another number is refused, as is a padding
- * bit. That the signature is one, and the signers are enough, is for {@link verifyCertificate} to say.
+ * Returns the canonical codec for certificates with `members` possible signers. The layout is `members` (2
+ * bytes, big-endian), the bitmap of signers (⌈members/8⌉ bytes) and the signature (96 bytes). Decoding
+ * rejects a different member count and set padding bits. It does not check the signature or the number of
+ * signers; {@link verifyCertificate} does.
  * @throws `EncodingError` `ENCODING_OUT_OF_RANGE` unless `members` is from 1 to {@link MAX_MEMBERS}.
  */
 export function certificateCodec(members: number): Codec<Certificate> {
   if (!(Number.isInteger(members) && members >= 1 && members <= MAX_MEMBERS))
     encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'members' });
-  const [bitmap, signature] = [bitmapCodec(members), fixed(96, 'signature')];
+  const bitmap = bitmapCodec(members);
+  const signature = fixed(96, 'signature');
   return {
     write: (writer, certificate) => {
       expectObject(certificate, 'certificate');
@@ -43,7 +46,7 @@ export function certificateCodec(members: number): Codec<Certificate> {
   };
 }
 
-/** Encoding a key takes a copy; the keys of a consortium come back every time. */
+/** Caches the hex form of each key, because the same keys occur in every certificate. */
 const names = new WeakMap<ProvenKey, string>();
 
 function nameOf(key: ProvenKey): string {
@@ -52,18 +55,18 @@ function nameOf(key: ProvenKey): string {
   return name;
 }
 
-/** So put that a threshold which is no number is never reached. */
+/** Whether `count` reaches the threshold. A threshold that is not a number is never reached. */
 const isReached = (threshold: number, count: number): boolean =>
   typeof threshold === 'number' && count >= threshold;
 
 /**
- * Whether at least `threshold` owners of `keys`, each with a key of its own, all signed `message`. False on anything
- * malformed: signers that are not ascending indices of `keys`, too few of them, two with one key, a signature that is
- * none.
+ * Checks that at least `threshold` of the `keys`, all distinct, signed `message`. Returns false for any
+ * malformed certificate: signers that are not ascending indices of `keys`, too few signers, two signers with
+ * the same key, or an invalid signature.
  *
- * Not guaranteed: that each signer's own signature is in it. Signers who collude can exchange parts among each other;
- * that all of them stand behind the message together is what the aggregate proves.
- * @throws `ArgumentError` `ARGUMENT_WRONG_TYPE` when `bls` is no backend, and nothing else.
+ * Not guaranteed: that the aggregate contains each signer's individual signature. Colluding signers can shift
+ * parts among themselves; the aggregate proves only that they jointly endorse the message.
+ * @throws `ArgumentError` `ARGUMENT_WRONG_TYPE` if `bls` is not a backend, and nothing else.
  */
 export function verifyCertificate(
   bls: Bls,
@@ -85,12 +88,12 @@ export function verifyCertificate(
 }
 
 /**
- * Gathers many signatures over one message and checks them lazily: one aggregate check when enough are there. Only when
- * that fails are the bad ones searched for, by halving, and dropped for good: k bad ones among m cost at most
- * 2k·log₂(m/k) + 2k aggregate checks, the one of the rest included.
+ * Collects signatures on one message and verifies them lazily, with one aggregate check once enough have
+ * arrived. If that check fails, it finds the bad signatures by bisection and drops their signers permanently.
+ * Finding k bad signatures among m takes at most 2k·log₂(m/k) + 2k aggregate checks, including the final one.
  *
- * Bad is what makes the sum bad. Errors that cancel out, which only signers who collude can make, leave a sum that holds
- * for all of them, and nobody is named; `findInvalid` checks each signature for itself.
+ * A signature counts as bad only if it makes a sum invalid. Colluding signers can submit errors that cancel
+ * out; the sum is then valid and nobody is reported. Use `findInvalid` to check signatures individually.
  */
 export class SignatureCollector {
   readonly #signatures = new Map<number, Uint8Array>();
@@ -98,9 +101,10 @@ export class SignatureCollector {
   #good = new Set<number>();
 
   /**
-   * @param keys everybody who may sign; signers are indices into it
-   * @param message what all of them sign
-   * @throws `ArgumentError` `ARGUMENT_WRONG_TYPE` when `bls` is no backend or `keys` no list.
+   * Creates an empty collector.
+   * @param keys the keys of all possible signers; a signer is an index into this list
+   * @param message the message that they sign
+   * @throws `ArgumentError` `ARGUMENT_WRONG_TYPE` if `bls` is not a backend or `keys` is not an array.
    */
   constructor(
     private readonly bls: Bls,
@@ -112,9 +116,10 @@ export class SignatureCollector {
   }
 
   /**
-   * Keeps the first signature of each signer, and none of one whose first was found bad.
+   * Adds a signature without verifying it. Only the first signature of each signer counts, even if it turns
+   * out to be bad.
    * @param signature untrusted
-   * @throws {@link BlsError} `BLS_SIGNER_UNKNOWN` when no key has this index.
+   * @throws {@link BlsError} `BLS_SIGNER_UNKNOWN` if no key has this index.
    */
   add(signer: number, signature: Uint8Array): void {
     if (!Number.isSafeInteger(signer) || this.keys[signer] === undefined)
@@ -125,17 +130,19 @@ export class SignatureCollector {
     if (!this.#bad.has(signer) && !this.#signatures.has(signer)) this.#signatures.set(signer, signature);
   }
 
-  /** Signers whose signature is here and not known to be bad, ascending. */
+  /** The signers whose signature has arrived and is not known to be bad, ascending. */
   get signers(): number[] {
     return [...this.#signatures.keys()].sort((a, b) => a - b);
   }
 
-  /** Signers whose signature does not verify, ascending. Not a proof: a link may have done it. */
+  /**
+   * The signers whose signature failed, ascending. This is not evidence: the network may have corrupted it.
+   */
   get bad(): number[] {
     return [...this.#bad].sort((a, b) => a - b);
   }
 
-  /** A certificate by all whose good signatures are here, at least `needed`; null while there are not so many. */
+  /** Returns a certificate of all valid signatures so far, or null if there are fewer than `needed`. */
   aggregate(needed: number): Certificate | null {
     for (;;) {
       const { signers } = this;
@@ -145,10 +152,12 @@ export class SignatureCollector {
         this.#good = new Set(signers);
         return { signers, signature };
       }
-      // What held before holds still: the bad ones are among the others. Were there none, nobody could be dropped.
+      // Signatures that passed before are still valid, so only the others are suspects. Without suspects,
+      // nobody can be dropped.
       const suspects = signers.filter((signer) => !this.#good.has(signer));
       if (suspects.length === 0) return null;
-      // Two halves that hold and do not together have keys that cancel out, all of them liars': none honest is dropped.
+      // Two halves can pass separately and fail together only if their keys cancel out. Such keys all belong
+      // to Byzantine signers, so no honest signer is dropped.
       for (const signer of bisect(suspects, (part) => this.#verifiedSum(part) !== null)) {
         this.#signatures.delete(signer);
         this.#bad.add(signer);
@@ -156,13 +165,13 @@ export class SignatureCollector {
     }
   }
 
-  /** The sum of these signers' signatures; null when it does not verify. */
+  /** Returns the aggregate of these signers' signatures, or null if it does not verify. */
   #verifiedSum(signers: readonly number[]): Uint8Array | null {
     let sum: Uint8Array;
     try {
       sum = this.bls.aggregate(signers.map((signer) => this.#signatures.get(signer)!));
     } catch {
-      return null; // a signature that is no point of the group: found by halving, too
+      return null; // A signature is not a group element. Bisection finds it too.
     }
     const keys = signers.map((signer) => this.keys[signer]!);
     return this.bls.fastAggregateVerify(keys, this.message, sum) ? sum : null;

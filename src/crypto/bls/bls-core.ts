@@ -1,18 +1,22 @@
+// The core operations of draft-irtf-cfrg-bls-signature-05 on noble's curve, shared by both backends. Section
+// numbers refer to that draft.
 import type { WeierstrassPoint } from '@noble/curves/abstract/weierstrass.js';
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { numberToBytesBE } from '@noble/curves/utils.js';
 import { expectAnyBytes, toHex } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 
-/** Why a BLS key, proof or signature was refused. No secret is ever in the facts. */
+/**
+ * The reasons for rejecting a BLS key, proof of possession or signature. The details never contain a secret.
+ */
 export type BlsError =
-  /** Not 32 bytes, zero, or not below the group order. */
+  /** The secret key is not 32 bytes, is zero, or is not below the group order. */
   | { readonly code: 'BLS_SECRET_KEY_INVALID' }
-  /** A public key that is not 48 bytes, no point of the subgroup, or the neutral element. */
+  /** The public key is not 48 bytes, is not in the subgroup, or is the point at infinity. */
   | { readonly code: 'BLS_KEY_INVALID'; readonly reason: 'length' | 'point' | 'infinity' }
-  /** The proof of possession is not one of this key. */
+  /** The proof of possession does not match the key. */
   | { readonly code: 'BLS_POSSESSION_NOT_PROVEN' }
-  /** The signature at `index` of a list is no point of the subgroup. */
+  /** The signature at `index` is not a point of the subgroup. */
   | { readonly code: 'BLS_SIGNATURE_INVALID'; readonly index: number }
   /** There is nothing to aggregate. */
   | { readonly code: 'BLS_AGGREGATE_EMPTY' }
@@ -20,30 +24,30 @@ export type BlsError =
   | { readonly code: 'BLS_SIGNER_UNKNOWN' };
 
 /**
- * Domain of signatures over messages (draft-irtf-cfrg-bls-signature-05 §4.2.3). noble's default is the NUL suite of
- * the basic scheme, under which rogue keys are an attack: so every hash here names its domain.
+ * The domain separation tag for signatures on messages (§4.2.3). Every hash here passes its tag explicitly,
+ * because noble defaults to the basic scheme, which is open to rogue-key attacks.
  */
 export const SIGNATURE_DST = 'BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_';
 
 /**
- * Domain of proofs of possession (same clause). Apart from {@link SIGNATURE_DST}, so that no signature a bank gives
- * on somebody's message can serve as a proof of possession, nor the reverse.
+ * The domain separation tag for proofs of possession (§4.2.3). It differs from {@link SIGNATURE_DST}, so that
+ * a signature cannot serve as a proof of possession or the reverse.
  */
 export const POSSESSION_DST = 'BLS_POP_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_';
 
 const scheme = bls12_381.longSignatures;
 
-/** A point of G1, where public keys live. */
+/** A point of G1, the group of public keys. */
 export type PublicPoint = ReturnType<typeof scheme.getPublicKey>;
-/** A point of G2, where signatures and hashed messages live. */
+/** A point of G2, the group of signatures and hashed messages. */
 export type SignaturePoint = ReturnType<typeof scheme.sign>;
 
 const finite = (point: WeierstrassPoint<unknown>): boolean => !point.is0();
 
 /**
- * Returns `secretKey` when it is 32 bytes, big-endian, of a scalar in [1, r). noble reduces larger ones modulo r, so
- * that two secrets would be one key; blst refuses them.
- * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`, without a word about the value.
+ * Returns `secretKey` if it is a 32-byte big-endian scalar in [1, r). The check keeps the backends
+ * consistent: noble would reduce a larger scalar modulo r, whereas blst rejects it.
+ * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`, which does not reveal the value.
  */
 export function expectSecretKey(secretKey: Uint8Array): Uint8Array {
   if (secretKey instanceof Uint8Array && secretKey.length === 32 && isBelowOrder(secretKey)) return secretKey;
@@ -55,7 +59,10 @@ export function expectSecretKey(secretKey: Uint8Array): Uint8Array {
 
 const ORDER = numberToBytesBE(bls12_381.fields.Fr.ORDER, 32);
 
-/** Whether 0 < scalar < r: byte by byte and all of them, since a number or a string of a secret cannot be overwritten. */
+/**
+ * Whether 0 < scalar < r. Compares all bytes directly, because a bigint or string made from a secret cannot
+ * be erased.
+ */
 function isBelowOrder(scalar: Uint8Array): boolean {
   let borrow = 0;
   let any = 0;
@@ -70,10 +77,12 @@ const keyInvalid = (reason: 'length' | 'point' | 'infinity'): ConcordatError<Bls
   new ConcordatError<BlsError>({ code: 'BLS_KEY_INVALID', reason }, `invalid BLS public key: ${reason}`);
 
 /**
- * KeyValidate (§2.5): the point of a compressed public key, on the curve, in the subgroup, not infinity.
+ * KeyValidate (§2.5): decodes a compressed public key, and checks that it is on the curve, in the subgroup
+ * and not infinity.
  *
- * The length is checked first because the decoder would take the uncompressed form too, a second encoding of the same
- * key; infinity is refused because it adds nothing to an aggregate, so that a bank with that key "signs" everything.
+ * The length is checked first, because the decoder would also accept the uncompressed form of the same key.
+ * Infinity is rejected because it adds nothing to an aggregate, so its owner would count as a signer of
+ * everything.
  * @param publicKey 48 bytes
  * @throws {@link BlsError} `BLS_KEY_INVALID`.
  */
@@ -90,8 +99,8 @@ export function decodePublicKey(publicKey: Uint8Array): PublicPoint {
 }
 
 /**
- * The point of a compressed signature, on the curve and in the subgroup; null for anything else. Infinity is null
- * too: it is the signature of no secret key, and satisfies the pairing check of keys that cancel out.
+ * Decodes a compressed signature. Returns null unless it is on the curve, in the subgroup and not infinity.
+ * No secret key produces infinity, but it would pass the pairing check for keys that cancel out.
  * @param signature 96 bytes
  */
 export function decodeSignature(signature: Uint8Array): SignaturePoint | null {
@@ -103,12 +112,14 @@ export function decodeSignature(signature: Uint8Array): SignaturePoint | null {
   }
 }
 
-/** hash_to_point: a message on G2 (RFC 9380, BLS12381G2_XMD:SHA-256_SSWU_RO_) in the domain `dst`. */
+/**
+ * Hashes a message to G2 with the domain separation tag `dst` (RFC 9380, BLS12381G2_XMD:SHA-256_SSWU_RO_).
+ */
 export const hashToPoint = (message: Uint8Array, dst: string): SignaturePoint => scheme.hash(message, dst);
 
 /**
- * CoreSign (§2.6). Not constant-time: JavaScript's integers are not. A bank whose votes others can time signs them with
- * blst; proofs of possession, one for each key, are made here whatever the backend.
+ * CoreSign (§2.6). Not constant-time, because it uses bigints: a bank whose votes can be timed should sign
+ * with blst. Both backends use this function for proofs of possession, of which there is one per key.
  * @returns 96 bytes
  * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
  */
@@ -118,8 +129,8 @@ export function coreSign(secretKey: Uint8Array, message: Uint8Array, dst: string
 }
 
 /**
- * CoreVerify (§2.7) under a key that {@link decodePublicKey} returned, or a sum of such keys; false for a sum that is
- * infinity, and on anything malformed. Never throws.
+ * CoreVerify (§2.7) under a key from {@link decodePublicKey}, or a sum of such keys. Returns false if the key
+ * is infinity or any argument is malformed. Never throws.
  */
 export function coreVerify(
   key: PublicPoint,
@@ -133,7 +144,7 @@ export function coreVerify(
 }
 
 /**
- * SkToPk (§2.4), 48 bytes.
+ * SkToPk (§2.4): returns the 48-byte public key of a secret key.
  * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
  */
 export const publicKeyOf = (secretKey: Uint8Array): Uint8Array =>
@@ -148,13 +159,16 @@ export function provePossession(secretKey: Uint8Array): Uint8Array {
   return coreSign(secretKey, publicKeyOf(secretKey), POSSESSION_DST);
 }
 
-/** A message and the places of a list at which it stands. */
+/** A message and the indices at which it occurs in a list. */
 export interface DistinctMessage {
   readonly message: Uint8Array;
   readonly places: number[];
 }
 
-/** Each message once, since each costs a pairing; null when one is no bytes. */
+/**
+ * Groups equal messages, since each distinct message costs a pairing. Returns null if one is not a
+ * Uint8Array.
+ */
 export function distinctMessages(messages: readonly Uint8Array[]): DistinctMessage[] | null {
   const distinct = new Map<string, DistinctMessage>();
   for (const [place, message] of messages.entries()) {
@@ -167,7 +181,7 @@ export function distinctMessages(messages: readonly Uint8Array[]): DistinctMessa
   return [...distinct.values()];
 }
 
-/** Whether these are lists of one length, not empty: what belongs together stands at the same place in each. */
+/** Whether all arguments are non-empty arrays of the same length. */
 export function areParallel(...lists: readonly unknown[]): boolean {
   const [first] = lists;
   return (

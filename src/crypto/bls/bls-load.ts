@@ -3,18 +3,18 @@ import { type BlstModule, blstBls } from './bls-blst.js';
 import { nobleBls } from './bls-noble.js';
 import { failedSelfTest } from './bls-self-test.js';
 
-/** A `string`, not a literal: a bundler for the browser must neither resolve nor include the native package. */
+/** Computed at run time, so that a browser bundler neither resolves nor includes the native package. */
 const nativePackage: string = ['@chainsafe', 'blst'].join('/');
 
-/** Libraries that have passed the self-test: it is run once in a process. */
+/** The modules that have passed the self-test, which runs once per process. */
 const passed = new WeakSet<BlstModule>();
 
 const fallBack = (fallback: string): Bls => ({ ...nobleBls, fallback });
 
 /**
- * The fastest BLS backend that works: blst where its optional package is installed, has a binary for the platform and
- * passes a known-answer test, else the JavaScript one. Never rejects; `name` says which one it is, and `fallback` why it
- * is not blst.
+ * Loads the fastest BLS backend that works. That is blst if its optional package is installed, has a binary
+ * for this platform and passes a known-answer test, and noble otherwise. Never rejects: `name` identifies the
+ * backend, and `fallback` says why blst is not used.
  * @param prefer `'noble'` does not try blst
  */
 export async function loadBls(prefer: 'noble' | 'blst' = 'blst'): Promise<Bls> {

@@ -4,7 +4,9 @@ import { ConcordatError } from '../encoding/error.js';
 import type { Bls } from './bls.js';
 import { hashToPoint } from './bls-core.js';
 
-/** Why a domain was refused: it is no well-formed text of 1 to 255 bytes in UTF-8. */
+/**
+ * The error for a namespace or domain separation tag that is not well-formed text of 1 to 255 bytes in UTF-8.
+ */
 export type NamespaceError = { readonly code: 'BLS_DOMAIN_INVALID'; readonly argument: string };
 
 function domainBytes(domain: string, argument: string): Uint8Array {
@@ -17,12 +19,12 @@ function domainBytes(domain: string, argument: string): Uint8Array {
 }
 
 /**
- * The same backend for one purpose: what it signs and verifies is the message with the purpose's name before it, so that no
- * signature serves for another purpose, nor for Ethereum, whose suite this is and under whose signatures bare messages stand.
- * It goes wherever a backend does: collectors, certificates, batches. Keys, their proofs and sums of signatures are the same.
+ * Wraps a backend so that it prefixes every message with a namespace. A signature is then valid for that
+ * purpose only, and not for Ethereum, which signs bare messages with the same ciphersuite. The result works
+ * wherever a backend does. Keys, proofs of possession and aggregation are unchanged.
  *
- * What is signed is one byte with the length of the name, the name, and the message.
- * @param namespace 1 to 255 bytes, such as `example.org/transfers/1`; one application's should not begin another's purpose
+ * The signed bytes are the length of the namespace (one byte), the namespace and the message.
+ * @param namespace 1 to 255 bytes, unique to the application and purpose, such as `example.org/transfers/1`
  * @throws {@link NamespaceError}, `ArgumentError`
  */
 export function inNamespace(bls: Bls, namespace: string): Bls {
@@ -30,7 +32,7 @@ export function inNamespace(bls: Bls, namespace: string): Bls {
   const name = domainBytes(namespace, 'namespace');
   const prefix = Uint8Array.of(name.length, ...name);
   const named = (message: Uint8Array): Uint8Array =>
-    // Whatever is no message stays none: the backend says so as it does of any.
+    // A malformed message is passed on unchanged, so that the backend rejects it as usual.
     message instanceof Uint8Array ? concatBytes(prefix, message) : message;
   const all = (messages: readonly Uint8Array[]): readonly Uint8Array[] =>
     Array.isArray(messages) ? Array.from(messages as Uint8Array[], named) : messages;
@@ -46,8 +48,8 @@ export function inNamespace(bls: Bls, namespace: string): Bls {
 }
 
 /**
- * hash_to_curve of RFC 9380, suite BLS12381G2_XMD:SHA-256_SSWU_RO_: the point of G2 that signatures on a message are made of.
- * @param domain the domain separation tag, 1 to 255 bytes: one of the caller's own, for what is not a signature of the suite
+ * Hashes a message to G2: hash_to_curve of RFC 9380, suite BLS12381G2_XMD:SHA-256_SSWU_RO_.
+ * @param domain the caller's own domain separation tag, 1 to 255 bytes
  * @returns 96 bytes, compressed
  * @throws {@link NamespaceError}, `BytesError`
  */

@@ -12,10 +12,10 @@ import {
   decodePublicKey,
   decodeSignature,
   distinctMessages,
-  expectSecretKey,
   hashToPoint,
   type PublicPoint,
   provePossession,
+  publicKeyOf,
   SIGNATURE_DST,
   type SignaturePoint,
 } from './bls-core.js';
@@ -24,10 +24,12 @@ const G1 = bls12_381.G1.Point;
 const G2 = bls12_381.G2.Point;
 const { Fp12 } = bls12_381.fields;
 
-/** Decompressing and checking the subgroup costs a tenth of a verification; a consortium's keys come back every time. */
+/**
+ * Caches decoded keys. Decoding costs a tenth of a verification, and the same keys are used again and again.
+ */
 const points = new WeakMap<ProvenKey, PublicPoint>();
 
-/** The keys' points, or null when one of them is no {@link ProvenKey}. */
+/** Returns the points of the keys, or null if one of them is not a {@link ProvenKey}. */
 function pointsOf(keys: readonly ProvenKey[]): PublicPoint[] | null {
   const found: PublicPoint[] = [];
   for (const key of keys) {
@@ -46,16 +48,16 @@ const sum = (keys: readonly PublicPoint[]): PublicPoint =>
   keys.reduce((total, key) => total.add(key), G1.ZERO);
 
 /**
- * Whether the product of e(keys[i], H(message i)) is e(G, signature). One pairing a distinct message:
- * e(k₁, H(m))·e(k₂, H(m)) = e(k₁ + k₂, H(m)).
+ * Checks that the product of e(keys[i], H(message i)) equals e(G, signature). It takes one pairing per
+ * distinct message, since e(k₁, H(m))·e(k₂, H(m)) = e(k₁ + k₂, H(m)).
  */
 function pairingHolds(
   keys: readonly PublicPoint[],
   distinct: readonly DistinctMessage[],
   signature: SignaturePoint,
 ): boolean {
-  // Points at infinity have the factor one, and noble would throw on them. Keys of one owner can cancel out, and in a
-  // batch what a liar calls signatures.
+  // A pair with a point at infinity contributes the factor one, and noble would throw on it. This happens if
+  // keys of one owner cancel out, or forged signatures in a batch do.
   const pairs = [{ g1: G1.BASE.negate(), g2: signature }];
   for (const { message, places } of distinct) {
     const key = sum(places.map((place) => keys[place]!));
@@ -65,9 +67,9 @@ function pairingHolds(
 }
 
 /**
- * Weights of 128 bits, one for each term, from a hash of all that is checked: Bellare, Garay and Rabin's small exponents
- * (1998), made without drawing any as Fiat and Shamir do. Zero has the probability 2^-128 and would only leave out a
- * term.
+ * Derives a 128-bit weight for each term from a hash of the whole batch. This is the small-exponents test of
+ * Bellare, Garay and Rabin (1998), made deterministic with the Fiat-Shamir heuristic. A weight of zero has
+ * probability 2^-128 and would only omit its term.
  */
 function batchWeights(
   keys: readonly ProvenKey[],
@@ -82,13 +84,13 @@ function batchWeights(
 }
 
 /**
- * {@link Bls} in JavaScript: runs everywhere, browsers included; signs in about 18 ms and verifies in about 26.
- * Not constant-time.
+ * The JavaScript implementation of {@link Bls}, which also runs in browsers. Signing takes about 18 ms and
+ * verifying about 26 ms. Not constant-time.
  */
 export const nobleBls: Bls = {
   name: 'noble',
 
-  publicKey: (secretKey) => bls12_381.longSignatures.getPublicKey(expectSecretKey(secretKey)).toBytes(),
+  publicKey: publicKeyOf,
 
   sign: (secretKey, message) => coreSign(secretKey, message, SIGNATURE_DST),
 
@@ -111,13 +113,13 @@ export const nobleBls: Bls = {
         );
       total = total.add(point);
     }
-    // noble encodes infinity only in the coordinates of its own constant.
+    // noble can encode infinity only in the coordinates of its own constant.
     return (total.is0() ? G2.ZERO : total).toBytes();
   },
 
   fastAggregateVerify(keys, message, signature) {
     const found = Array.isArray(keys) ? pointsOf(keys) : null;
-    // No keys sum to infinity, which coreVerify refuses, as it does keys that cancel out.
+    // An empty list of keys sums to infinity, as do keys that cancel out. `coreVerify` rejects both.
     return found !== null && coreVerify(sum(found), message, signature, SIGNATURE_DST);
   },
 

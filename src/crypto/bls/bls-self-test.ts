@@ -1,7 +1,7 @@
 import { equalBytes, fromHex } from '../encoding/bytes.js';
 import type { BlstModule, Serialized } from './bls-blst.js';
 
-/** A case of the consensus specification of Ethereum, in this ciphersuite: the first of its tests of signing. */
+/** A signing case from Ethereum's consensus specification, which uses the same ciphersuite. */
 export const KNOWN_ANSWER = {
   secret: fromHex('328388aff0d4a5b7dc9205abd374e7e98f3cd9f3418edb4eafda5fb16473d216'),
   message: new Uint8Array(32).fill(0xab),
@@ -15,14 +15,14 @@ export const KNOWN_ANSWER = {
 } as const;
 const { secret: SECRET, message: MESSAGE, key: KEY, signature: SIGNATURE } = KNOWN_ANSWER;
 const OTHER_MESSAGE = new Uint8Array(32).fill(0x56);
-/** The same point with the other sign. */
+/** Negates a compressed point by flipping its sign bit. */
 const negated = (signature: Uint8Array): Uint8Array => signature.with(0, signature[0]! ^ 0x20);
 
 const INFINITE_KEY = new Uint8Array(48).with(0, 0xc0);
 const INFINITE_SIGNATURE = new Uint8Array(96).with(0, 0xc0);
-/** x = 0 on the curve of keys: a point of order 3. */
+/** The point with x = 0 on the curve of G1, which has order 3. */
 const STRAY_KEY = new Uint8Array(48).with(0, 0x80);
-/** x = 2 on the curve of signatures: a point outside the subgroup. */
+/** A point with x = 2 on the curve of G2, which is outside the subgroup. */
 const STRAY_SIGNATURE = new Uint8Array(96).with(0, 0xa0).with(95, 2);
 
 const refuses = (decode: () => unknown): boolean => {
@@ -34,7 +34,9 @@ const refuses = (decode: () => unknown): boolean => {
   }
 };
 
-/** What a backend has to get right, by name. Each yes has a no beside it: who always says yes fails, too. */
+/**
+ * Returns the checks by name. Each verifier also gets a negative case, so one that accepts everything fails.
+ */
 function questions<P extends Serialized, S extends Serialized>(
   blst: BlstModule<P, S>,
 ): Record<string, () => boolean> {
@@ -69,8 +71,8 @@ function questions<P extends Serialized, S extends Serialized>(
         [INFINITE_SIGNATURE, STRAY_SIGNATURE].every((bytes) => refuses(() => sums(bytes)))
       );
     },
-    // Errors that cancel out in a plain sum, among the signatures on one message and between two messages: what weights
-    // are there for. A right library passes them with a probability of about 2^-63.
+    // Tests errors that cancel out in an unweighted sum, both within one message and across two. A correct
+    // library accepts them with a probability of about 2^-63.
     'the weights of verifyBatch': () => {
       const point = (bytes: Uint8Array) => blst.Signature.fromBytes(bytes, true, true);
       const other = blst.SecretKey.fromBytes(SECRET).sign(OTHER_MESSAGE).toBytes(true);
@@ -96,9 +98,10 @@ function questions<P extends Serialized, S extends Serialized>(
 }
 
 /**
- * A known-answer test of the native library, as it is loaded: an official vector, what must not verify, and points that
- * must not be decoded. A binary that was built wrong for a processor is found, one that was made to deceive is not.
- * @returns what it got wrong first, or null
+ * Runs a known-answer test on the native library: an official vector, signatures that must fail and points
+ * that must be rejected. It detects a binary that was built wrongly for this processor, but not a malicious
+ * one.
+ * @returns the name of the first failed check, or null
  */
 export function failedSelfTest<P extends Serialized, S extends Serialized>(
   blst: BlstModule<P, S>,
@@ -107,7 +110,7 @@ export function failedSelfTest<P extends Serialized, S extends Serialized>(
     try {
       if (!answersRight()) return name;
     } catch {
-      return name; // it threw on what is valid, or lacks a function
+      return name; // It threw on valid input, or lacks a function.
     }
   }
   return null;

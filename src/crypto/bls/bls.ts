@@ -3,15 +3,15 @@ import { type BlsError, coreVerify, decodePublicKey, POSSESSION_DST, publicKeyOf
 
 export type { BlsError } from './bls-core.js';
 
-/** Only this module holds it, so only this module can construct a {@link ProvenKey}. */
+/** The constructor's token. It is private to this module, so no other can construct a {@link ProvenKey}. */
 const proven = Symbol('proven');
 
 /**
- * A BLS public key whose owner proved that it has the secret. Nothing else can be verified against, so a rogue key,
- * made from the other banks' keys to cancel them out of an aggregate, cannot be written down.
+ * A BLS public key with a verified proof of possession. Verification accepts only such keys, which rules out
+ * rogue-key attacks, in which a key is crafted to cancel the other keys in an aggregate.
  *
- * The key is on the curve, in the subgroup and not infinity. That the owner is who it says is not guaranteed: the
- * manifest binds the key to a bank.
+ * The key is on the curve, in the subgroup and not infinity. It says nothing about its owner's identity: the
+ * manifest binds a key to a bank.
  */
 export class ProvenKey {
   readonly #bytes: Uint8Array;
@@ -20,12 +20,12 @@ export class ProvenKey {
   private constructor(token: symbol, bytes: Uint8Array) {
     if (token !== proven) throw new TypeError('a ProvenKey comes from ProvenKey.prove');
     this.#bytes = bytes;
-    // Else an own `bytes` could be defined over the getter, and backends would read a key that nobody proved.
+    // Without freezing, an own property `bytes` could shadow the getter and give backends an unproven key.
     Object.freeze(this);
   }
 
   /**
-   * PopVerify (draft-irtf-cfrg-bls-signature-05 §3.3.3).
+   * Validates a public key and its proof of possession: PopVerify of draft-irtf-cfrg-bls-signature-05 §3.3.3.
    * @param publicKey 48 bytes, untrusted
    * @param possession 96 bytes, untrusted
    * @throws {@link BlsError} `BLS_KEY_INVALID` or `BLS_POSSESSION_NOT_PROVEN`.
@@ -42,7 +42,7 @@ export class ProvenKey {
   }
 
   /**
-   * The key of a secret: who passes it possesses it.
+   * Returns the public key of a secret key. No proof is needed, since the caller has the secret.
    * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
    * @internal
    */
@@ -51,50 +51,52 @@ export class ProvenKey {
     return new ProvenKey(proven, bytes);
   }
 
-  /** Whether `value` came from {@link ProvenKey.prove}; an object that merely looks like it did not. */
+  /** Whether `value` was constructed by this class. An object that only has the same shape does not count. */
   static is(value: unknown): value is ProvenKey {
     return typeof value === 'object' && value !== null && #bytes in value;
   }
 
-  /** The compressed key, 48 bytes: a copy each time, so that writing to it changes nothing. */
+  /** A copy of the compressed key, 48 bytes. */
   get bytes(): Uint8Array {
     return this.#bytes.slice();
   }
 }
 
 /**
- * BLS signatures on BLS12-381, keys in G1, signatures in G2, in the proof-of-possession ciphersuite
- * `BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_` of draft-irtf-cfrg-bls-signature-05 (Ethereum's).
+ * A backend for BLS signatures on BLS12-381, with keys in G1 and signatures in G2. It implements the
+ * proof-of-possession ciphersuite `BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_` of
+ * draft-irtf-cfrg-bls-signature-05, which Ethereum also uses.
  *
- * Two backends give the same bytes and the same answers. Secret keys are 32 bytes, big-endian, in [1, r); public keys
- * 48 bytes and signatures 96, compressed, and no other encoding is taken. Infinity is neither a key nor a signature.
+ * Both backends give the same results. Secret keys are 32 bytes, big-endian, in [1, r). Public keys are 48
+ * bytes and signatures 96, in compressed form only. Infinity is rejected as a key and as a signature.
  *
- * Not guaranteed: that a message belongs to one purpose. The signature suite is Ethereum's; who signs with a backend as it is
- * puts a domain of its own into every message, and who has none takes the backend of `inNamespace`, which does. Nor constant time: blst's own code is written for it, in {@link Bls.sign} and
- * {@link Bls.publicKey}; nothing else is. Nor that a secret key leaves the memory.
+ * Messages are signed as given: put a domain into every message, or wrap the backend with `inNamespace`. Only
+ * blst's {@link Bls.sign} and {@link Bls.publicKey} are written to run in constant time. Secret keys may
+ * remain in memory.
  */
 export interface Bls {
-  /** Which implementation it is. */
+  /** The name of the implementation. */
   readonly name: 'noble' | 'blst';
 
-  /** Why this one runs where blst was preferred; absent where blst was not. For people, not for programs. */
+  /** A human-readable reason why blst is not used. Present only if blst was preferred and failed. */
   readonly fallback?: string;
 
   /**
+   * Derives the public key of a secret key.
    * @returns 48 bytes
    * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
    */
   publicKey(secretKey: Uint8Array): Uint8Array;
 
   /**
-   * Deterministic: the same key and message give the same signature.
+   * Signs a message. The same key and message always give the same signature.
    * @returns 96 bytes
    * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
    */
   sign(secretKey: Uint8Array, message: Uint8Array): Uint8Array;
 
   /**
-   * A proof of possession of the secret key, which {@link Bls.proveKey} takes.
+   * Creates the proof of possession that {@link Bls.proveKey} verifies.
    * @returns 96 bytes
    * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
    */
@@ -106,30 +108,31 @@ export interface Bls {
    */
   proveKey(publicKey: Uint8Array, possession: Uint8Array): ProvenKey;
 
-  /** Whether `signature` is this key's on `message`. False on anything malformed; never throws. */
+  /** Verifies a signature. Returns false for malformed arguments and never throws. */
   verify(key: ProvenKey, message: Uint8Array, signature: Uint8Array): boolean;
 
   /**
-   * The sum of untrusted signatures, each checked to be a point of the subgroup and not infinity; not checked to be
-   * anybody's. Signatures chosen to cancel out sum to the encoding of infinity, which verifies under nothing, so that
-   * who aggregates before verifying meets one kind of failure.
+   * Adds untrusted signatures. Each must be a point of the subgroup other than infinity, but is not verified.
+   * If the signatures cancel out, the result encodes infinity, which never verifies; a caller that aggregates
+   * first and verifies later needs no special case.
    * @returns 96 bytes
-   * @throws {@link BlsError} `BLS_AGGREGATE_EMPTY`, or `BLS_SIGNATURE_INVALID` naming the first bad index.
+   * @throws {@link BlsError} `BLS_AGGREGATE_EMPTY`, or `BLS_SIGNATURE_INVALID` with the first bad index.
    */
   aggregate(signatures: readonly Uint8Array[]): Uint8Array;
 
   /**
-   * Whether `signature` aggregates one signature of each of `keys` on the one `message`. False for no keys, for keys
-   * that cancel out, and on anything malformed; never throws.
+   * Verifies an aggregate of one signature per key on the same message. Returns false for an empty list, for
+   * keys that cancel out and for malformed arguments. Never throws.
    *
-   * A key listed twice must have signed twice: who counts signers checks that `keys` are distinct.
+   * A key that is listed twice must have signed twice, so a caller that counts signers must check that the
+   * keys are distinct.
    */
   fastAggregateVerify(keys: readonly ProvenKey[], message: Uint8Array, signature: Uint8Array): boolean;
 
   /**
-   * Whether `signature` aggregates the signature of `keys[i]` on `messages[i]` for every i. Messages may repeat, since
-   * possession is proven. False for no keys, for lists of different length, and on anything malformed; never throws.
-   * Costs one pairing a message and one more.
+   * Verifies an aggregate of the signatures of `keys[i]` on `messages[i]`. Messages may repeat, since
+   * possession is proven. Returns false for empty lists, lists of different lengths and malformed arguments.
+   * Never throws. Costs one pairing per message, plus one.
    */
   aggregateVerify(
     keys: readonly ProvenKey[],
@@ -138,13 +141,13 @@ export interface Bls {
   ): boolean;
 
   /**
-   * Whether `signatures[i]` is the signature of `keys[i]` on `messages[i]` for every i, each for itself: every term is
-   * weighted with a number its makers could not foresee, so that errors which cancel out in an aggregate do not. False
-   * for no keys, for lists of different length, and on anything malformed; never throws.
+   * Verifies that each `signatures[i]` is the signature of `keys[i]` on `messages[i]`. Each term gets an
+   * unpredictable weight, so errors cannot cancel out as they can in an aggregate. Returns false for empty
+   * lists, lists of different lengths and malformed arguments. Never throws.
    *
-   * A batch with a bad signature passes with a probability of about 2^-128 in noble, whose weights are a hash of all
-   * that is checked, so that who searches for such a batch has a try for each hash; and of about 2^-63 in blst, which
-   * draws weights of 64 bits. Nothing else in here is random.
+   * With noble, a bad batch passes with a probability of about 2^-128; the weights are a hash of the batch,
+   * so an attacker gets one attempt per hash. With blst the probability is about 2^-63; it draws random
+   * 64-bit weights, which is the only randomness in this interface.
    */
   verifyBatch(
     keys: readonly ProvenKey[],

@@ -1,22 +1,19 @@
 import { ConcordatError } from './error.js';
 
 /**
- * An argument that is not of the type its function takes: a mistake of the caller, which TypeScript would have found.
- * What was given instead is not told, since it may be a misplaced secret.
+ * The error for an argument of the wrong type, a mistake that TypeScript would have caught. It omits the
+ * value, which may be a misplaced secret.
  */
 export interface ArgumentError {
-  /** A fault of the calling program, not of data: nothing to handle. */
+  /** Indicates a bug in the calling program rather than bad data. */
   readonly code: 'ARGUMENT_WRONG_TYPE';
-  /** Name of the parameter. */
+  /** The name of the parameter. */
   readonly argument: string;
-  /** What it has to be, such as `a list`. */
+  /** The expected type, such as `a list`. */
   readonly expected: string;
 }
 
-/**
- * Refuses an argument.
- * @throws {@link ArgumentError}
- */
+/** Throws the {@link ArgumentError} for a parameter. */
 export function wrongType(argument: string, expected: string): never {
   throw new ConcordatError<ArgumentError>(
     { code: 'ARGUMENT_WRONG_TYPE', argument, expected },
@@ -25,7 +22,7 @@ export function wrongType(argument: string, expected: string): never {
 }
 
 /**
- * Returns `value` when it is an object that has these methods, or any object where none is named.
+ * Returns `value` if it is an object that has the named methods.
  * @throws {@link ArgumentError}
  */
 export function expectObject<T>(value: T, argument: string, ...methods: (keyof T & string)[]): T {
@@ -35,8 +32,8 @@ export function expectObject<T>(value: T, argument: string, ...methods: (keyof T
 }
 
 /**
- * Returns `value` when it is an array of at most `most` items. A list of holes takes no memory and may have 2^32 of them:
- * whoever goes through a list that was not counted against anything gives a limit.
+ * Returns `value` if it is an array of at most `max` items. A sparse array can have 2^32 holes without using
+ * memory, so pass a limit before iterating over an array whose length is otherwise unchecked.
  * @throws {@link ArgumentError}
  */
 export function expectList<T extends readonly unknown[]>(value: T, argument: string, most?: number): T {

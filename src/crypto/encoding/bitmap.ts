@@ -1,9 +1,9 @@
 import { type Codec, encodingError, fixed } from './encoding.js';
 
-/** Bytes of a bitmap over `size` members. */
+/** Returns the length in bytes of a bitmap for `size` members. */
 export const bitmapLength = (size: number): number => Math.ceil(size / 8);
 
-/** The bitmap whose bit i (least significant first) is set for each member i. */
+/** Returns a bitmap in which bit i (least significant first) is set for each member i. */
 export function toBitmap(members: Iterable<number>, size: number): Uint8Array {
   const bitmap = new Uint8Array(bitmapLength(size));
   for (const member of members) bitmap[member >> 3]! |= 1 << (member & 7);
@@ -16,7 +16,7 @@ function setBits(byte: number): number {
   return count;
 }
 
-/** Members of a bitmap, ascending. */
+/** Returns the members of a bitmap, ascending. */
 export function fromBitmap(bitmap: Uint8Array, size: number): number[] {
   const members: number[] = [];
   for (let i = 0; i < size; i++) if ((bitmap[i >> 3]! >> (i & 7)) & 1) members.push(i);
@@ -24,13 +24,13 @@ export function fromBitmap(bitmap: Uint8Array, size: number): number[] {
 }
 
 /**
- * Whether these are indices below `size`, ascending: a set, written in one way. Anything at all may be asked. An index
- * that stood in it twice would be counted as two.
+ * Whether `members` is an array of strictly ascending indices below `size`, the canonical form of a set.
+ * Accepts any value. A repeated index is rejected because it would be counted twice.
  */
 export function areAscending(members: unknown, size: number): members is readonly number[] {
   if (!Array.isArray(members)) return false;
   let last = -1;
-  // Not `every`, which passes over the holes of a sparse array.
+  // A loop, because `every` skips the holes of a sparse array.
   for (const member of members) {
     if (!Number.isInteger(member) || member <= last || member >= size) return false;
     last = member;
@@ -39,11 +39,11 @@ export function areAscending(members: unknown, size: number): members is readonl
 }
 
 /**
- * A subset of `size` members as bytes of exactly ⌈size/8⌉. A padding bit that is set is refused: otherwise one set
- * would have many encodings, and a count of set bits could pass for a count of members.
+ * Returns a codec for a subset of `size` members, in exactly ⌈size/8⌉ bytes. Decoding rejects set padding
+ * bits, which would give one set several encodings and inflate a count of bits.
  *
- * @param most members that are accepted: more are refused before anything is made of them, as a list of members takes many
- * times the memory of its bits
+ * @param max the maximum number of members. It is checked before the list is built, because a list takes far
+ * more memory than its bitmap.
  */
 export function bitmapCodec(size: number, most = size): Codec<number[]> {
   const raw = fixed(bitmapLength(size), 'bitmap');

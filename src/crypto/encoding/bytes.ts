@@ -3,7 +3,10 @@ import { ConcordatError } from './error.js';
 
 export { concatBytes };
 
-/** These bytes one after the other. However many: `concatBytes` takes no more than a call may have arguments. */
+/**
+ * Concatenates a list of byte strings. Unlike `concatBytes`, it is not limited by the maximum number of
+ * arguments.
+ */
 export function joinBytes(parts: readonly Uint8Array[]): Uint8Array {
   const out = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let offset = 0;
@@ -14,21 +17,21 @@ export function joinBytes(parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
-/** Why an argument is not the bytes, or not the hexadecimal, that its function takes. */
+/** The errors for an argument that should be bytes or hexadecimal text. */
 export type BytesError =
-  /** `expected` and `got` count bytes. */
+  /** The argument has the wrong length. `expected` and `got` are in bytes. */
   | {
       readonly code: 'BYTES_WRONG_LENGTH';
       readonly argument: string;
       readonly expected: number;
       readonly got: number;
     }
-  /** No Uint8Array. */
+  /** The argument is not a Uint8Array. */
   | { readonly code: 'BYTES_NOT_BYTES'; readonly argument: string }
-  /** No even number of hexadecimal digits. */
+  /** The argument is not an even number of hexadecimal digits. */
   | { readonly code: 'BYTES_NOT_HEX'; readonly argument: string };
 
-/** Lower-case hexadecimal of `bytes`. */
+/** Encodes bytes as lower-case hexadecimal. */
 export function toHex(bytes: Uint8Array): string {
   if (!(bytes instanceof Uint8Array) || bytes.length > SHORT) return bytesToHex(bytes);
   const codes = new Array<number>(2 * bytes.length);
@@ -40,11 +43,14 @@ export function toHex(bytes: Uint8Array): string {
 }
 
 const HEX_DIGITS = '0123456789abcdef';
-/** Bytes whose text is made in one piece: digests name things in maps, and text that was appended to is a chain of objects. */
+/**
+ * Up to this many bytes, `toHex` builds a flat string. Digests serve as map keys, and appending would make
+ * each a chain of objects.
+ */
 const SHORT = 128;
 
 /**
- * Bytes from hexadecimal of even length, either case, without a `0x`.
+ * Decodes hexadecimal of even length, in either case and without a `0x` prefix.
  * @throws {@link BytesError} `BYTES_NOT_HEX`.
  */
 export function fromHex(hex: string, argument = 'hex'): Uint8Array {
@@ -82,15 +88,14 @@ export function expectBytes(bytes: Uint8Array, length: number, argument: string)
 }
 
 /**
- * A copy that is a plain Uint8Array, whatever kind of Uint8Array `bytes` is. Node's Buffer is one, and its `slice` copies
- * nothing: a secret copied by it would change, or be erased, with the caller's own.
+ * Copies bytes into a plain Uint8Array. Use it instead of `slice`, which returns a view for Node's Buffer:
+ * that view would change or be erased along with the original.
  */
 export const copyBytes = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes);
 
 /**
- * Whether two secret byte strings are equal, such as the tag of a message and what it ought to be. Looks at every byte of
- * both whatever it finds, so that how far a guess was right does not show in the time taken; only that the lengths differ
- * does. Not guaranteed: what an engine makes of it.
+ * Compares two secret byte strings, such as authentication tags. It reads every byte, so the time reveals
+ * only whether the lengths differ. The JavaScript runtime's optimizations are outside this guarantee.
  */
 export function equalSecrets(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
@@ -99,7 +104,7 @@ export function equalSecrets(a: Uint8Array, b: Uint8Array): boolean {
   return difference === 0;
 }
 
-/** Overwrites secrets with zeros. What was copied from them, and integers made of them, stay. */
+/** Overwrites secrets with zeros. Copies and integers made from them are not affected. */
 export function eraseBytes(...secrets: readonly Uint8Array[]): void {
   for (const bytes of secrets) bytes.fill(0);
 }
@@ -111,7 +116,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
-/** Lexicographic order of unsigned bytes: negative, zero or positive. */
+/** Compares byte strings lexicographically. Returns a negative number, zero or a positive number. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const shared = Math.min(a.length, b.length);
   for (let i = 0; i < shared; i++) {
@@ -121,7 +126,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** The 8 bytes of an unsigned integer below 2^53, big-endian. */
+/** Encodes an unsigned integer below 2^53 in 8 bytes, big-endian. */
 export function uint64(value: number): Uint8Array {
   const bytes = new Uint8Array(8);
   const view = new DataView(bytes.buffer);
@@ -131,9 +136,19 @@ export function uint64(value: number): Uint8Array {
 }
 
 const encoder = new TextEncoder();
-/** UTF-8 of a string. */
+/** Encodes a string as UTF-8. */
 export const utf8 = (text: string): Uint8Array => encoder.encode(text);
 
 /** Whether both are equal bytes, or both null. */
 export const equalOrAbsent = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
   a && b ? equalBytes(a, b) : a === b;
+
+/** An object that holds secrets and can erase them. */
+export interface Erasable {
+  /** Overwrites the secrets. The object is unusable afterwards. */
+  erase(): void;
+}
+
+/** Returns the error for an access to secrets that were erased. */
+export const erasedError = (): ConcordatError<{ readonly code: 'KEYS_ERASED' }> =>
+  new ConcordatError({ code: 'KEYS_ERASED' }, 'the secrets of this bank were erased');

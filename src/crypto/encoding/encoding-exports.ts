@@ -1,3 +1,6 @@
+// The `encoding` namespace of `concordat/crypto`: combinators for canonical binary codecs, which every
+// message and signed statement uses. The folder also holds the byte helpers, argument checks and error class
+// of the whole library.
 export {
   bool,
   bytes,

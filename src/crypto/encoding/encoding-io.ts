@@ -1,24 +1,27 @@
 import { expectAnyBytes } from './bytes.js';
 import { ConcordatError, messageOf } from './error.js';
 
-/** Why bytes were refused by a strict decoder. `offset` counts from the start of the decoded bytes. */
+/**
+ * The errors of encoding and decoding. `what` names the item, and `offset` counts from the start of the
+ * input.
+ */
 export type EncodingError =
-  /** No Uint8Array. */
+  /** The input is not a Uint8Array. */
   | { readonly code: 'ENCODING_NOT_BYTES' }
-  /** The bytes end within `what`, which begins at `offset`. */
+  /** The input ends inside the item that begins at `offset`. */
   | { readonly code: 'ENCODING_TRUNCATED'; readonly what: string; readonly offset: number }
-  /** `left` bytes follow the value, from `offset` on. */
+  /** The value ends at `offset`, but `left` more bytes follow. */
   | { readonly code: 'ENCODING_TRAILING'; readonly offset: number; readonly left: number }
-  /** `what` has `got` bytes or items, of which `limit` are allowed. */
+  /** The item has `got` bytes or elements, more than `limit`. */
   | {
       readonly code: 'ENCODING_TOO_LARGE';
       readonly what: string;
       readonly limit: number;
       readonly got: number;
     }
-  /** `what`, at `offset`, is not in the one form that its value has. */
+  /** The item at `offset` is not in its canonical form. */
   | { readonly code: 'ENCODING_NOT_CANONICAL'; readonly what: string; readonly offset: number }
-  /** The value to be written is none that `what` has a form for. */
+  /** The value is outside the range that the codec can represent. */
   | { readonly code: 'ENCODING_OUT_OF_RANGE'; readonly what: string };
 
 /** Throws a typed {@link EncodingError}. */
@@ -26,16 +29,16 @@ export function encodingError(detail: EncodingError): never {
   throw new ConcordatError<EncodingError>(detail, messageOf(detail));
 }
 
-/** Whether `width` is that of an integer which is written or read: more than 8 bytes are never needed below 2^53. */
+/** Checks that an integer's width is 1 to 8 bytes, which suffices for values below 2^53. */
 const expectWidth = (width: number, what: string): void => {
   if (!Number.isSafeInteger(width) || width < 1 || width > 8)
     encodingError({ code: 'ENCODING_OUT_OF_RANGE', what });
 };
 
-/** How many integers so many bytes hold. */
+/** The exclusive upper bound of an unsigned integer, by its width in bytes. */
 const RANGES: readonly number[] = Array.from({ length: 9 }, (_, width) => 2 ** (8 * width));
 
-/** Up to so many bytes a loop takes less than a call of the platform. */
+/** Up to this many bytes, a loop is faster than a call to a built-in. */
 const FEW = 32;
 
 function copyOf(bytes: Uint8Array, from: number, length: number): Uint8Array {
@@ -47,7 +50,7 @@ function copyOf(bytes: Uint8Array, from: number, length: number): Uint8Array {
 
 const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** The text of some bytes of ASCII, null for others. */
+/** Decodes ASCII text. Returns null if a byte is not ASCII. */
 function asciiOf(bytes: Uint8Array, from: number, length: number): string | null {
   const codes = new Array<number>(length);
   for (let i = 0; i < length; i++) {
@@ -58,9 +61,10 @@ function asciiOf(bytes: Uint8Array, from: number, length: number): string | null
   return String.fromCharCode.apply(null, codes);
 }
 
-/** Collects encoded bytes. */
+/** A growable buffer that codecs write to. */
 export class Writer {
-  // V8 keeps up to 64 bytes in its heap: more cost an allocation outside of it, which takes longer than most encodings.
+  // V8 keeps typed arrays of up to 64 bytes on its heap. A larger one needs an external allocation, which
+  // takes longer than most encodings.
   #buffer = new Uint8Array(64);
   #length = 0;
 
@@ -70,7 +74,7 @@ export class Writer {
    */
   bytes(bytes: Uint8Array): void {
     const at = this.#grow(expectAnyBytes(bytes, 'bytes').length);
-    // A view of a few bytes costs more than they do.
+    // A loop copies a few bytes faster than `set`.
     if (bytes.length >= FEW) this.#buffer.set(bytes, at);
     else for (let i = 0; i < bytes.length; i++) this.#buffer[at + i] = bytes[i]!;
   }
@@ -80,7 +84,7 @@ export class Writer {
    * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE`, naming `what`.
    */
   uint(value: number, width: number, what: string): void {
-    // Most integers are one byte: this much is short enough to be compiled into its callers.
+    // Fast path: most integers are one byte, and this method is short enough to be inlined.
     if (
       width === 1 &&
       typeof value === 'number' &&
@@ -102,7 +106,7 @@ export class Writer {
   }
 
   /**
-   * Appends a well-formed text in UTF-8, of at most `limit` bytes, after their number as LEB128.
+   * Appends well-formed text of at most `limit` bytes: its length as LEB128, then its UTF-8.
    * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` or `ENCODING_TOO_LARGE`, naming `what`.
    */
   text(text: string, limit: number, what: string): void {
@@ -117,29 +121,29 @@ export class Writer {
     writeUtf8(text, this.#buffer, at);
   }
 
-  /** All that was appended, where it is: whoever appends more, or begins again, changes it. */
+  /** Returns a view of the written bytes. It is valid only until the writer is used again. */
   view(): Uint8Array {
     return this.#buffer.subarray(0, this.#length);
   }
 
-  /** All that was appended. */
+  /** Returns a copy of the written bytes. */
   finish(): Uint8Array {
     return copyOf(this.#buffer, 0, this.#length);
   }
 
-  /** Begins again with nothing appended: a writer that is used again need not grow again. */
+  /** Empties the writer and keeps its buffer for reuse. */
   clear(): void {
     this.#length = 0;
   }
 
-  /** Begins again, and overwrites what was appended. */
+  /** Empties the writer and overwrites the written bytes with zeros. */
   erase(): void {
     if (this.#length > FEW) this.#buffer.fill(0, 0, this.#length);
     else for (let i = 0; i < this.#length; i++) this.#buffer[i] = 0;
     this.clear();
   }
 
-  /** Makes room for so many bytes more, and returns where they begin. */
+  /** Reserves `count` more bytes and returns their offset. */
   #grow(count: number): number {
     const at = this.#length;
     this.#length += count;
@@ -155,7 +159,9 @@ export class Writer {
 const BEYOND_ASCII = /[\u0080-\uffff]/;
 const isSurrogate = (unit: number): boolean => unit >= 0xd800 && unit <= 0xdfff;
 
-/** Writes a well-formed text: for the short ones of records the platform's encoder takes ten times as long. */
+/**
+ * Writes well-formed text as UTF-8. For the short strings of records, `TextEncoder` takes ten times as long.
+ */
 function writeUtf8(text: string, out: Uint8Array, from: number): void {
   let at = from;
   for (let i = 0; i < text.length; i++) {
@@ -178,42 +184,45 @@ function writeUtf8(text: string, out: Uint8Array, from: number): void {
   }
 }
 
-/** Bytes of a well-formed text in UTF-8. */
+/** Returns the length in bytes of well-formed text in UTF-8. */
 export function utf8Length(text: string): number {
   let length = text.length;
   if (length > FEW && !BEYOND_ASCII.test(text)) return length;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
-    // Two units of a pair are four bytes.
+    // A surrogate pair is two code units and four bytes.
     if (unit >= 0x80) length += unit < 0x800 || isSurrogate(unit) ? 1 : 2;
   }
   return length;
 }
 
 /**
- * Reads encoded bytes from the front; every read is bounds-checked, nothing is allocated before it is checked.
+ * A cursor over encoded bytes. Every read checks its bounds before it allocates.
  *
- * What is read is copied, so that a network buffer may be used again. (Node's Buffer is a Uint8Array whose `slice` is a
- * view of the same memory: hence the plain view of whatever comes.)
+ * Reads return copies, so the caller may reuse a network buffer. The input is wrapped in a plain Uint8Array,
+ * because `slice` of Node's Buffer returns a view.
  */
 export class Reader {
   readonly #bytes: Uint8Array;
   #offset = 0;
 
-  /** @throws {@link EncodingError} `ENCODING_NOT_BYTES` on anything but a Uint8Array. */
+  /**
+   * Starts reading at the first byte.
+   * @throws {@link EncodingError} `ENCODING_NOT_BYTES` for anything but a Uint8Array.
+   */
   constructor(bytes: Uint8Array) {
     if (!(bytes instanceof Uint8Array)) encodingError({ code: 'ENCODING_NOT_BYTES' });
-    // To ask a small array for its buffer moves it out of the heap.
+    // Avoid reading `buffer` where possible: it makes V8 move a small array off its heap.
     const isPlain = bytes.constructor === Uint8Array;
     this.#bytes = isPlain ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
-  /** Bytes read so far. */
+  /** The number of bytes read so far. */
   get offset(): number {
     return this.#offset;
   }
 
-  /** Passes over these bytes if they come next, and says whether they did. */
+  /** Skips `prefix` if the input continues with it, and returns whether it did. */
   skips(prefix: Uint8Array): boolean {
     expectAnyBytes(prefix, 'prefix');
     if (!prefix.every((byte, i) => this.#bytes[this.#offset + i] === byte)) return false;
@@ -221,21 +230,21 @@ export class Reader {
     return true;
   }
 
-  /** Bytes not read yet. */
+  /** The number of bytes not yet read. */
   get left(): number {
     return this.#bytes.length - this.#offset;
   }
 
   /**
-   * The next `length` bytes, a copy.
-   * @throws {@link EncodingError} `ENCODING_TRUNCATED`, or `ENCODING_OUT_OF_RANGE` for what is no length, naming `what`.
+   * Reads a copy of the next `length` bytes.
+   * @throws {@link EncodingError} `ENCODING_TRUNCATED`, or `ENCODING_OUT_OF_RANGE` for an invalid length.
    */
   bytes(length: number, what: string): Uint8Array {
     return copyOf(this.#bytes, this.#pass(length, what), length);
   }
 
   /**
-   * The next `length` bytes as UTF-8; null when they are not well-formed.
+   * Reads the next `length` bytes as UTF-8. Returns null if they are not well-formed.
    * @throws {@link EncodingError} as {@link Reader.bytes} does.
    */
   text(length: number, what: string): string | null {
@@ -248,7 +257,7 @@ export class Reader {
     }
   }
 
-  /** Goes on by so many bytes, and returns where they begin. */
+  /** Advances by `length` bytes and returns the previous offset. */
   #pass(length: number, what: string): number {
     if (!Number.isSafeInteger(length) || length < 0) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what });
     if (length > this.left) encodingError({ code: 'ENCODING_TRUNCATED', what, offset: this.#offset });
@@ -257,8 +266,8 @@ export class Reader {
   }
 
   /**
-   * The next unsigned integer of `width` bytes, 1 to 8, big-endian.
-   * @throws {@link EncodingError} `ENCODING_TRUNCATED`, or `ENCODING_OUT_OF_RANGE` from 2^53 on.
+   * Reads an unsigned big-endian integer of `width` bytes, 1 to 8.
+   * @throws {@link EncodingError} `ENCODING_TRUNCATED`, or `ENCODING_OUT_OF_RANGE` for 2^53 or more.
    */
   uint(width: number, what: string): number {
     return width === 1 && this.#offset < this.#bytes.length
@@ -275,7 +284,10 @@ export class Reader {
     return value;
   }
 
-  /** @throws {@link EncodingError} `ENCODING_TRAILING` unless all bytes were read. */
+  /**
+   * Checks that the whole input was read.
+   * @throws {@link EncodingError} `ENCODING_TRAILING`.
+   */
   finish(): void {
     if (this.left > 0) encodingError({ code: 'ENCODING_TRAILING', offset: this.#offset, left: this.left });
   }

@@ -5,13 +5,19 @@ import { encodingError, Reader, Writer } from './encoding-io.js';
 export { type EncodingError, encodingError, Reader, Writer } from './encoding-io.js';
 
 /**
- * A strict, canonical encoding of `T`: every value has one byte form, and every byte string decodes to a value that
- * encodes to it again or is refused.
+ * A canonical encoding of `T`. Every value has one byte form, and decoding rejects any input that would not
+ * encode back to the same bytes.
  */
 export interface Codec<T> {
-  /** @throws {@link EncodingError} when the value is out of the codec's bounds. */
+  /**
+   * Writes a value.
+   * @throws {@link EncodingError} if the value is outside the codec's bounds.
+   */
   write(writer: Writer, value: T): void;
-  /** @throws {@link EncodingError} on bytes that {@link Codec.write} would not have written. */
+  /**
+   * Reads a value.
+   * @throws {@link EncodingError} for bytes that {@link Codec.write} would not have written.
+   */
   read(reader: Reader): T;
 }
 
@@ -23,16 +29,16 @@ const expectCodec = <C>(codec: Codec<C>, argument: string): Codec<C> =>
     ? codec
     : expectObject(codec, argument, 'write', 'read');
 
-/** Whether `limit` is a length or a count that can be told from others: NaN, or what is no number, would bound nothing. */
+/** Returns `limit` if it is a non-negative integer. NaN or a non-number would disable the limit. */
 const expectLimit = (limit: number, what: string): number =>
   Number.isSafeInteger(limit) && limit >= 0
     ? limit
     : encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: `limit of ${String(what)}` });
 
 /**
- * The canonical bytes of `value`.
- * @throws {@link EncodingError} when the value does not fit its codec's bounds, or `BytesError` or `ArgumentError` when it
- * is of another type.
+ * Encodes a value in its canonical form.
+ * @throws {@link EncodingError} if the value is outside the codec's bounds; `BytesError` or `ArgumentError`
+ * if it has the wrong type.
  */
 export function encode<T>(codec: Codec<T>, value: T): Uint8Array {
   const writer = spare ?? new Writer();
@@ -46,13 +52,14 @@ export function encode<T>(codec: Codec<T>, value: T): Uint8Array {
   return encoded;
 }
 
-/** A writer that has grown already, and holds nothing; null while it is in use, as when a codec encodes a part. */
+/** An empty writer that `encode` reuses. Null while in use, since a codec may call `encode` for a part. */
 let spare: Writer | null = null;
 const MOST_SPARE = 1 << 16;
 
 /**
- * The value of these bytes, which must all be used. It shares no memory with them.
- * @throws {@link EncodingError} when they are no bytes, truncated, too long, out of bounds or not canonical.
+ * Decodes a value that spans all of `bytes`. The value shares no memory with them.
+ * @throws {@link EncodingError} if the input is not bytes, is truncated, has trailing bytes, is out of bounds
+ * or is not canonical.
  */
 export function decode<T>(codec: Codec<T>, bytes: Uint8Array): T {
   const reader = new Reader(bytes);
@@ -66,13 +73,13 @@ const uintCodec = (width: number, what: string): Codec<number> => ({
   read: (reader) => reader.uint(width, what),
 });
 
-/** One byte, 0 to 255. */
+/** An unsigned integer in one byte. */
 export const u8: Codec<number> = uintCodec(1, 'u8');
-/** Two bytes, big-endian. */
+/** An unsigned integer in two bytes, big-endian. */
 export const u16: Codec<number> = uintCodec(2, 'u16');
-/** Four bytes, big-endian. */
+/** An unsigned integer in four bytes, big-endian. */
 export const u32: Codec<number> = uintCodec(4, 'u32');
-/** Eight bytes, big-endian, below 2^53. */
+/** An unsigned integer below 2^53 in eight bytes, big-endian. */
 export const u53: Codec<number> = uintCodec(8, 'u53');
 
 /** A boolean as one byte, 0 or 1; anything else is refused. */
@@ -112,8 +119,8 @@ export const varint: Codec<number> = {
 };
 
 /**
- * Exactly `length` bytes.
- * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` when that is no length.
+ * Returns a codec for exactly `length` bytes.
+ * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` for an invalid length.
  */
 export function fixed(length: number, what = 'bytes'): Codec<Uint8Array> {
   expectLimit(length, what);
@@ -128,8 +135,8 @@ export function fixed(length: number, what = 'bytes'): Codec<Uint8Array> {
 }
 
 /**
- * A length as varint, then at most `limit` bytes.
- * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` when that is no length.
+ * Returns a codec for at most `limit` bytes, prefixed with their length as a varint.
+ * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` for an invalid limit.
  */
 export function bytes(limit: number, what = 'bytes'): Codec<Uint8Array> {
   expectLimit(limit, what);
@@ -145,8 +152,9 @@ export function bytes(limit: number, what = 'bytes'): Codec<Uint8Array> {
 }
 
 /**
- * Well-formed UTF-8 of at most `limit` bytes, after its length. A lone surrogate is refused on both sides.
- * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` when that is no length.
+ * Returns a codec for UTF-8 text of at most `limit` bytes, prefixed with its length as a varint. Lone
+ * surrogates are rejected in both directions.
+ * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` for an invalid limit.
  */
 export function text(limit: number, what = 'text'): Codec<string> {
   expectLimit(limit, what);
@@ -162,8 +170,9 @@ export function text(limit: number, what = 'text'): Codec<string> {
 }
 
 /**
- * A count as varint, then at most `limit` items. The count is checked against the bytes left before anything grows.
- * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` when that is no count, or `ArgumentError`.
+ * Returns a codec for at most `limit` items, prefixed with their count as a varint. Decoding checks the count
+ * against the remaining bytes before it allocates.
+ * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` for an invalid limit, or `ArgumentError`.
  */
 export function list<T>(item: Codec<T>, limit: number, what = 'list'): Codec<T[]> {
   expectCodec(item, 'item');
@@ -186,7 +195,7 @@ export function list<T>(item: Codec<T>, limit: number, what = 'list'): Codec<T[]
 }
 
 /**
- * A presence byte, then the value; absent is `null`.
+ * Returns a codec for a value or `null`: a presence byte, then the value if present.
  * @throws `ArgumentError`
  */
 export function nullable<T>(item: Codec<T>): Codec<T | null> {
@@ -201,7 +210,7 @@ export function nullable<T>(item: Codec<T>): Codec<T | null> {
 }
 
 /**
- * Fields one after the other, in the order of `fields`.
+ * Returns a codec for an object: its fields in the order of `fields`.
  * @throws `ArgumentError`
  */
 export function struct<T extends object>(fields: { [K in keyof T]: Codec<T[K]> }): Codec<T> {
@@ -222,7 +231,7 @@ export function struct<T extends object>(fields: { [K in keyof T]: Codec<T[K]> }
 }
 
 /**
- * One of a closed list of names, as its index in one byte.
+ * Returns a codec for one of a fixed list of names: its index in one byte.
  * @throws `ArgumentError`
  */
 export function oneOf<const N extends readonly string[]>(names: N, what = 'name'): Codec<N[number]> {
@@ -238,7 +247,8 @@ export function oneOf<const N extends readonly string[]>(names: N, what = 'name'
 }
 
 /**
- * A tag byte, then the value of that case; cases are numbered by their place in `cases`.
+ * Returns a codec for a discriminated union: a type byte, which is the index of the case in `cases`, then the
+ * value.
  * @throws `ArgumentError`
  */
 export function union<M extends Record<string, object>>(
@@ -257,5 +267,32 @@ export function union<M extends Record<string, object>>(
       const type = tag.read(reader);
       return { type, ...cases[type as keyof M].read(reader) } as Any;
     },
+  };
+}
+
+const mark = Uint8Array.of(0x80, 0);
+const markCodec = fixed(2, 'escape');
+
+/**
+ * Adds an optional member to a codec, at no cost when it is absent. If present, it comes first, after the
+ * marker 0x80 0x00. No minimal varint, `u53` or `u16` bank index starts with those bytes.
+ * @param base a codec whose output never starts with the marker
+ */
+export function extended<T, K extends keyof T>(
+  name: K,
+  member: Codec<NonNullable<T[K]>>,
+  base: Codec<Omit<T, K>>,
+): Codec<T> {
+  return {
+    write(writer, value) {
+      const more = value?.[name];
+      if (more) {
+        markCodec.write(writer, mark);
+        member.write(writer, more);
+      }
+      base.write(writer, value);
+    },
+    read: (reader) =>
+      (reader.skips(mark) ? { [name]: member.read(reader), ...base.read(reader) } : base.read(reader)) as T,
   };
 }

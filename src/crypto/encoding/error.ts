@@ -1,9 +1,9 @@
 /**
  * The one error class of the library.
  *
- * Every module declares a discriminated union of its failures, `{ code: 'SOME_FAILURE', ...facts }`, and throws
- * `ConcordatError` over it: the code is for programs, the facts explain, the message is for people. Secrets are never
- * put into the facts or the message.
+ * Each module declares a discriminated union of its failures, `{ code: 'SOME_FAILURE', ...details }`, and throws
+ * a `ConcordatError` with one of them. The code and details are for programs, and the message is for people.
+ * Neither ever contains a secret.
  *
  * @example
  * ```ts
@@ -12,14 +12,14 @@
  * ```
  */
 export class ConcordatError<D extends { readonly code: string } = { readonly code: string }> extends Error {
-  /** Constant, so that it can be told where `instanceof` cannot be used. */
+  /** A constant name that identifies the class where `instanceof` cannot be used. */
   override readonly name = 'ConcordatError';
-  /** The code and the facts, one member of the throwing module's union. */
+  /** The code and its details: one member of the throwing module's union. */
   readonly detail: D;
 
   /**
-   * A failure of the module that throws it.
-   * @param message for people; it must hold no secret
+   * Creates an error.
+   * @param message human-readable text, which must not contain a secret
    */
   constructor(detail: D, message: string, options?: ErrorOptions) {
     super(message, options);
@@ -32,10 +32,10 @@ export class ConcordatError<D extends { readonly code: string } = { readonly cod
   }
 }
 
-/** Characters of a text, or items of a list, that a message repeats at most. */
+/** The maximum number of characters of a string, or items of a list, that a message shows. */
 const MAX_TOLD = 200;
 
-/** Bytes are never told: where they are not expected they may be a misplaced secret. */
+/** A JSON replacer that shortens large values. It hides bytes, which may be a misplaced secret. */
 function toldOf(_: string, fact: unknown): unknown {
   if (typeof fact === 'bigint')
     return fact < 1n << 256n && fact > -1n << 256n ? `${fact}n` : 'a large integer';
@@ -46,8 +46,8 @@ function toldOf(_: string, fact: unknown): unknown {
 }
 
 /**
- * What an error says that has no words of its own: its code and its facts. A fact may be of any type, as what it tells
- * of may be; JSON alone would throw on a bigint or a circle, and a refusal would be no typed one.
+ * Builds a default message from an error's code and details. Details can echo arbitrary input, such as a
+ * bigint or a circular object, so a failure to serialize them must not replace the typed error.
  */
 export function messageOf({ code, ...facts }: { readonly code: string }): string {
   const name = code.toLowerCase().replaceAll('_', ' ');
@@ -63,7 +63,7 @@ export function isConcordatError(error: unknown, code?: string): error is Concor
   return error instanceof ConcordatError && (code === undefined || error.code === code);
 }
 
-/** What `read` returns; null where it refuses its input. A fault of the program is thrown on. */
+/** Returns the result of `read`, or null if it throws a {@link ConcordatError}. Other errors propagate. */
 export function unlessRefused<T>(read: () => T): T | null {
   try {
     return read();

@@ -1,3 +1,6 @@
+// The prime-order subgroup of Baby Jubjub (EIP-2494), on noble's curve arithmetic. Pedersen commitments and
+// secret sharing use this group because the circuit, which computes in the scalar field of bn254, can add its
+// points cheaply.
 import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { babyjubjub } from '@noble/curves/misc.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
@@ -7,9 +10,9 @@ import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { isInPrimeSubgroup } from './prime-subgroup.js';
 
-/** Why bytes are not a group element, or too few to make a scalar. */
+/** The errors of decoding a point or deriving a scalar. */
 export type GroupError =
-  /** What is wrong with a point's 32 bytes. */
+  /** The bytes do not encode a point of the subgroup. */
   | {
       readonly code: 'GROUP_POINT_INVALID';
       readonly reason:
@@ -17,7 +20,7 @@ export type GroupError =
         | 'not canonical, or not on the curve'
         | 'not in the prime-order subgroup';
     }
-  /** Fewer bytes than make a scalar whose bias does not count. */
+  /** There are too few bytes to derive a scalar with negligible bias. */
   | { readonly code: 'GROUP_SCALAR_TOO_SHORT'; readonly least: number; readonly got: number };
 
 /** A point of the prime-order subgroup of Baby Jubjub. */
@@ -32,29 +35,31 @@ const { Fp, Fn } = Point;
  */
 export const ORDER: bigint = Fn.ORDER;
 
-/** The neutral element: the sum of nothing. */
+/** The neutral element. */
 export const ZERO: GroupPoint = Point.ZERO;
 
-/** Bytes of an encoded point. */
+/** The length of an encoded point, in bytes. */
 export const POINT_LENGTH = 32;
 
-/** Fewest bytes that {@link scalarFromBytes} takes: 128 bits more than the order has, rounded up. */
+/**
+ * The minimum input length of {@link scalarFromBytes}, in bytes: 128 bits more than the order, rounded up.
+ */
 export const WIDE_LENGTH = 48;
 
 /**
- * The encoding of a point, 32 bytes: y little-endian, and in the highest bit the parity of x, as RFC 8032 §5.1.2 does
- * on its curve. It is not circomlib's `packPoint`, which sets that bit when x > p/2.
+ * Encodes a point in 32 bytes: y little-endian, with the parity of x in the highest bit, as in RFC 8032
+ * §5.1.2. This differs from circomlib's `packPoint`, which sets that bit if x > p/2.
  */
 export const encodePoint = (point: GroupPoint): Uint8Array =>
   isPoint(point) ? point.toBytes() : wrongType('point', 'a point of Baby Jubjub');
 
-/** Whether `value` is a point as this library has them. Anything at all may be asked. */
+/** Whether `value` is a point object of this curve. Accepts any value. */
 export const isPoint = (value: unknown): value is GroupPoint => value instanceof Point;
 
 /**
- * The point of these bytes. Decoding is validation: y ≥ p, a sign on x = 0, a y without an x, and a point with a
- * part of order 2, 4 or 8 are refused. Otherwise one element would have several encodings, and a commitment could be
- * shifted by a small-order point that vanishes from a product with a multiple of 8.
+ * Decodes and validates a point. It rejects y ≥ p, a sign bit with x = 0, a y that has no x, and any point
+ * with a component of order 2, 4 or 8. Otherwise an element would have several encodings, and a commitment
+ * could be shifted by a small-order point that vanishes when multiplied by 8.
  * @throws {@link GroupError} `GROUP_POINT_INVALID`.
  */
 export function decodePoint(bytes: Uint8Array): GroupPoint {
@@ -75,8 +80,8 @@ export function decodePoint(bytes: Uint8Array): GroupPoint {
 }
 
 /**
- * A scalar from at least {@link WIDE_LENGTH} uniform bytes, big-endian: with 384 bits or more the remainder is within
- * 2^-128 of uniform, where 32 bytes would favour small scalars visibly. Not constant-time: it is a division of bigints.
+ * Reduces at least {@link WIDE_LENGTH} uniform bytes, big-endian, to a scalar. With 384 bits or more the
+ * result is within 2^-128 of uniform; 32 bytes would be visibly biased. Not constant-time.
  * @throws {@link GroupError} `GROUP_SCALAR_TOO_SHORT`.
  */
 export function scalarFromBytes(wide: Uint8Array): bigint {
@@ -89,14 +94,16 @@ export function scalarFromBytes(wide: Uint8Array): bigint {
 }
 
 /**
- * A point whose discrete logarithm to any other nobody knows, from a published label. Try and increment: for
- * counter = 0, 1, … the 64 bytes `hash('generator', label, counter, 0) ‖ hash('generator', label, counter, 1)`, the
- * counter in 8 bytes and the last part in one, are reduced big-endian modulo p to y. The first y that has an x gives
- * the point with even x, times the cofactor 8; the neutral element counts as a miss. The time taken depends on the
- * label, which is public.
+ * Hashes a public label to a point whose discrete logarithm to any other point is unknown, by try and
+ * increment.
+ *
+ * For counter = 0, 1, …, it reduces the 64 bytes `hash('generator', label, counter, 0) ‖ hash('generator',
+ * label, counter, 1)`, big-endian, modulo p to get y. The counter takes 8 bytes and the last part one. For
+ * the first y that has an x, it takes the point with even x and multiplies it by the cofactor 8; if that
+ * gives the neutral element, it continues. The running time depends on the label.
  */
 export function hashToGroup(label: string): GroupPoint {
-  // Encoding would replace a lone surrogate, and so make one point of different labels.
+  // UTF-8 encoding would replace a lone surrogate, so different labels would give the same point.
   if (typeof label !== 'string' || !label.isWellFormed()) return wrongType('label', 'well-formed text');
   const tag = utf8(label);
   for (let counter = 0; ; counter++) {

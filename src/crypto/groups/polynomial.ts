@@ -1,10 +1,13 @@
+// The scalars of Baby Jubjub: their codec, polynomials and interpolation over them, and linear combinations of points.
 import { Field } from '@noble/curves/abstract/modular.js';
-import { ORDER } from './babyjubjub.js';
+import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
+import { type Codec, encodingError } from '../encoding/encoding.js';
+import { type GroupPoint, ORDER, ZERO } from './babyjubjub.js';
 
 /** The field of the scalars of Baby Jubjub: integers modulo the prime {@link ORDER}. */
 const scalars = Field(ORDER);
 
-/** Whether `value` is a scalar: a bigint from 0 below {@link ORDER}. Anything at all may be asked. */
+/** Whether `value` is a bigint in [0, {@link ORDER}). Accepts any value. */
 export const isScalar = (value: unknown): value is bigint =>
   typeof value === 'bigint' && value >= 0n && value < ORDER;
 
@@ -12,8 +15,8 @@ export const isScalar = (value: unknown): value is bigint =>
 export const addScalars = (a: bigint, b: bigint): bigint => scalars.add(a, b);
 
 /**
- * The value at x of the polynomial with these coefficients, that of x^0 first, modulo {@link ORDER}: Horner's rule.
- * Not constant-time, as no arithmetic on bigints is.
+ * Evaluates a polynomial at x modulo {@link ORDER}, by Horner's rule. The constant coefficient comes first.
+ * Not constant-time.
  */
 export function evaluate(coefficients: readonly bigint[], x: number): bigint {
   const at = BigInt(x);
@@ -21,9 +24,9 @@ export function evaluate(coefficients: readonly bigint[], x: number): bigint {
 }
 
 /**
- * The weights w with p(0) = Σ w[i]·p(xs[i]) for every polynomial p of a degree below `xs.length`: Lagrange's basis at
- * zero. The xs must be different modulo {@link ORDER} and none zero; callers check, since two equal ones would divide
- * by zero and a zero would make its share the answer.
+ * Returns the Lagrange coefficients at zero: the weights w with p(0) = Σ w[i]·p(xs[i]) for every polynomial p
+ * of degree below `xs.length`. The caller must check that the xs are distinct and nonzero modulo {@link
+ * ORDER}: equal ones would divide by zero, and a share at zero would dictate the result.
  */
 export function lagrangeAtZero(xs: readonly number[]): bigint[] {
   const points = xs.map(BigInt);
@@ -38,14 +41,14 @@ export function lagrangeAtZero(xs: readonly number[]): bigint[] {
 }
 
 /**
- * The polynomials of a degree below the number of these places, told by their values there: Lagrange's second form, in which
- * all that depends on the places alone is computed once.
+ * Barycentric Lagrange interpolation over fixed x-coordinates, for polynomials whose degree is below their
+ * number. Everything that depends only on the coordinates is computed once.
  */
 export class Interpolation {
   /** 1 / Π (xs[i] − xs[j]), for each i over all other j. */
   readonly #weights: readonly bigint[];
 
-  /** @param xs different modulo {@link ORDER} */
+  /** @param xs distinct modulo {@link ORDER} */
   constructor(private readonly xs: readonly number[]) {
     const products = xs.map((xi, i) =>
       xs.reduce((product, xj, j) => (j === i ? product : scalars.create(product * BigInt(xi - xj))), 1n),
@@ -53,7 +56,7 @@ export class Interpolation {
     this.#weights = scalars.invertBatch(products);
   }
 
-  /** The weights with which the values at the places sum up to that at x, which is none of the places. */
+  /** Returns the weights w with p(x) = Σ w[i]·p(xs[i]). `x` must not be one of the xs. */
   weightsAt(x: number): bigint[] {
     const distances = this.xs.map((xi) => scalars.create(BigInt(x - xi)));
     const whole = distances.reduce((product, distance) => scalars.mul(product, distance), 1n);
@@ -65,3 +68,36 @@ export class Interpolation {
 /** Σ weights[i]·values[i] modulo {@link ORDER}. */
 export const weightedSum = (weights: readonly bigint[], values: readonly bigint[]): bigint =>
   scalars.create(weights.reduce((sum, weight, i) => sum + weight * values[i]!, 0n));
+
+/** The length of an encoded scalar, in bytes. */
+export const SCALAR_LENGTH = 32;
+
+/**
+ * The codec for a scalar of Baby Jubjub: 32 bytes, big-endian. Unreduced values are rejected as not
+ * canonical.
+ */
+export const scalar: Codec<bigint> = {
+  write: (writer, value) => {
+    if (!isScalar(value)) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'scalar' });
+    writer.bytes(numberToBytesBE(value, SCALAR_LENGTH));
+  },
+  read: (reader) => {
+    const { offset } = reader;
+    const value = bytesToNumberBE(reader.bytes(SCALAR_LENGTH, 'scalar'));
+    if (!isScalar(value)) encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset });
+    return value;
+  },
+};
+
+/**
+ * Returns Σ scalars[i]·points[i] for scalars that may be secret, using noble's constant-time multiplication.
+ * noble rejects the scalar 0, so a zero is multiplied as 1 and the product discarded. Skipping the term would
+ * reveal through timing which values are zero.
+ */
+export function secretSum(points: readonly GroupPoint[], scalars: readonly bigint[]): GroupPoint {
+  return points.reduce((sum, point, i) => {
+    const isZero = scalars[i] === 0n;
+    const product = point.multiply(isZero ? 1n : scalars[i]!);
+    return sum.add(isZero ? ZERO : product);
+  }, ZERO);
+}

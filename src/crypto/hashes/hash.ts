@@ -1,11 +1,14 @@
+// Domain-separated SHA-256 and HMAC, the hashes that the protocol uses. This folder also holds the other
+// hash-like primitives: SipHash for sketches, and the VRF for leader election.
 import { type BytesError, eraseBytes, expectAnyBytes, joinBytes, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { hmacSha256, sha256Each, sha256Written, type WriteMessage } from './sha256.js';
 
 /**
- * Every domain a hash of this library is taken in, with what is hashed there. One list, so that no two purposes can share a
- * preimage; tests check that no tag is a prefix of another once its length stands before it. Where a domain has several
- * shapes they differ in the number of parts or in a first byte: which part stands where has one meaning.
+ * All hash domains of the library, each with a description of its input. The strings are part of the format
+ * and must not change. Keeping them in one list ensures that no two purposes share a preimage; tests check
+ * that no length-prefixed domain separation tag is a prefix of another. If a domain has several uses, they
+ * differ in the number of parts or in a leading byte.
  */
 export const HASH_DOMAINS = [
   /** A schema's canonical bytes. */
@@ -14,149 +17,222 @@ export const HASH_DOMAINS = [
   'record',
   /** A schema's digest and the key fields' canonical bytes: the key digest. */
   'key',
-  /** A key's tag and its record's tag, joined: what stands for the record digest under the private profile. */
+  /**
+   * The OPRF outputs of a key and of its record, concatenated. Replaces the record digest under the private
+   * profile.
+   */
   'tagged-record',
-  /** Keyed with a bank's vault: consortium, bank, epoch and records, the secret of one bank in one epoch. */
+  /** A bank's secret for one epoch. Keyed with its vault key, over consortium, bank, epoch and records. */
   'epoch-secret',
-  /** Keyed with such a secret: nothing more, the key of the stream that salts the leaves under the data root. */
+  /**
+   * The key of the stream that salts the leaves under the data root. Keyed with the epoch secret, without
+   * parts.
+   */
   'leaf-salt',
-  /** Consortium and VRF output of an Open's second proof: the key of a view. */
+  /** A view's sketch key, from the consortium and the output of the new-view message's second VRF proof. */
   'sketch-key',
-  /** The key of a view: the SipHash key of its key ids, of its version digests, of its checksums. */
+  /** The SipHash keys for key ids, version digests and checksums, each from the view's sketch key. */
   'sketch-id',
   'sketch-version',
   'sketch-check',
-  /** Two parts: the salt and the overrides of a register. Three: consortium, terms and that digest, which banks sign. */
+  /**
+   * Two parts: the salt and entries of an override set. Three: consortium, terms and that digest, which banks
+   * sign.
+   */
   'overrides',
   /** A manifest without its signatures. */
   'manifest',
   /**
-   * Six parts: what is signed, with version, consortium, type, epoch, slot and body. One to three parts: a body too long to
-   * stand in it, that of a sketch (symbols), a fetch (value, ids), an acknowledgement (draft, slices held) or an amendment
-   * (digest of records, rows, symbols).
+   * Six parts: a signed statement, with version, consortium, type, epoch, slot and body. One to three parts:
+   * the digest of a long body, for a sketch (symbols), a fetch (value, ids), an acknowledgement (draft,
+   * slices held) or an inclusion request (digest of records, rows, symbols).
    */
   'statement',
   /**
-   * One part, by its first byte: 0 a draft's header, 1 its signed Commitments. Two, the first a draft's salt, by the first
-   * byte of the second: 2 its conflict table, 3 its symbols, 4 the plain root of its common records, 5 its totals.
+   * Parts of a draft proposal. One part, by its first byte: 0 the header, 1 the signed commitments. Two
+   * parts, the draft's salt and then, by its first byte: 2 the conflict table, 3 the symbols, 4 the plain
+   * root of the common records, 5 the totals.
    */
   'draft',
-  /** One part: the second proof of an Open, the salt of drafts. Two, with a purpose: a salt of its own for that. Three: and tags. */
+  /**
+   * The salt of drafts, from the new-view message's second VRF proof (one part). A second part derives a salt
+   * for one purpose, and a third adds OPRF outputs.
+   */
   'draft-salt',
-  /** A draft's salt and the sorted key ids of a leader's records: what an Open binds it to. */
-  /** A key that an epoch leaves to the next: what stands for it in headers. */
-  /** Consortium and VRF output of an Open's second proof: that key. */
-  /** Draft digest, W and the summed dealers: what is agreed. */
+  /**
+   * The value that consensus decides: draft digest, attestations and the dealers whose sharings are summed.
+   */
   'value',
-  /** Epoch, value and result root: the link of the next epoch to it. */
+  /** The link from the next epoch to this one: epoch, value and result root. */
   'parent',
-  /** Salt of the result, totals and opened statistics: the subroot in the last leaf of the result tree. */
+  /** The subroot in the last leaf of the result tree: the result's salt, totals and opened statistics. */
   'result',
-  /** A schema's digest and what was decided of a row that is no whole record. */
+  /** A result row that is not a complete record: the schema's digest and the decided fields. */
   'result-row',
-  /** One part, the salt of the result: the secret of its leaves. Two, that secret and an index: the salt of a leaf. */
+  /**
+   * One part: the secret for the result's leaves, from its salt. Two: a leaf's salt, from that secret and an
+   * index.
+   */
   'result-salt',
-  /** Such a salt and the content of its leaf. */
+  /** A leaf of the result tree: its salt and content. */
   'result-leaf',
-  /** A manifest's digest, before its shares of the seed are opened. */
+  /** A proposed manifest, before its seed shares are opened. */
   'proposal',
-  /** The manifest in force, a bank's name and its new keys. Two parts, for a refresh: that manifest and a label. */
+  /**
+   * A key rotation: the current manifest, a bank's name and its new keys. For a refresh, that manifest and a
+   * label.
+   */
   'rotation',
-  /** A bank's VRF output on that digest: its share of the successor's seed. */
+  /** A bank's share of the next manifest's seed: its VRF output on the rotation's digest. */
   'rotation-share',
-  /** A label first: all that is signed, committed to or derived while the key of tags is made, shared anew or stored. */
+  /**
+   * Everything that is signed, committed to or derived to generate, reshare or store the OPRF key. A label
+   * comes first.
+   */
   'tag-key',
-  /** A dealer's header. Keyed with a bank's secret of an epoch: purpose and context, the entropy of its dealings. */
+  /**
+   * A dealer's header. Keyed with a bank's epoch secret: the entropy of a dispersal, from purpose and
+   * context.
+   */
   'slices',
-  /** Header root, receiver, slice and share: what a dealer signs for one receiver. */
+  /** The digest that a dealer signs for one receiver: header root, receiver, slice and share. */
   'envelope',
-  /** Key of the view and items that a dealer opens. */
+  /** The view's sketch key and the items that a dealer opens. */
   'claims',
-  /** All items of a bank, sorted: what an amendment binds beside its symbols. */
+  /** All sketch items of a bank, sorted. An inclusion request commits to them. */
   'sketched-records',
-  /** Keyed with a bank's vault: a nonce and the bank's name, its share of the genesis seed. */
+  /** A bank's share of the genesis seed. Keyed with its vault key, over a nonce and its name. */
   'genesis-share',
-  /** A bank's name and its share: the commitment to it. */
+  /** The commitment to a genesis share: the bank's name and the share. */
   'genesis-commit',
-  /** All shares in the banks' order. */
+  /** The genesis seed: all shares, in the order of the banks. */
   'genesis-seed',
-  /** An epoch, and the VRF output or the genesis seed that its seed is made from. */
+  /** An epoch's seed: the epoch, and a VRF output or the genesis seed. */
   'epoch-seed',
-  /** An epoch's seed and a bank's index, or in the first epoch its VRF key: the order in which banks lead. */
+  /**
+   * A bank's rank in the leader order: the epoch's seed and the bank's index, or its VRF key in the first
+   * epoch.
+   */
   'ticket',
-  /** Keyed with a bank's secret of an epoch: mode and half, the blinding of its statistics commitment. */
+  /** The blinding of a statistics commitment. Keyed with the bank's epoch secret, over mode and half. */
   'blinding',
-  /** A label first: what a dealer's proof is bound to, the salt of a row, the digest of named rows, a signed claim, a host's job. */
+  /**
+   * Proofs of statistics, with a label first: a proof's binding, a row's salt, a digest of rows, a signed
+   * claim or a job.
+   */
   'proving',
-  /** Consortium, bank and what it says of the key of its links. No part: what a token signs to show that it has the key. */
+  /**
+   * A bank's statement about its link key: consortium, bank and content. Without parts: a token's proof of
+   * possession.
+   */
   'link-key',
-  /** Keyed with two banks' X25519 secret: consortium, sender and receiver, the key of envelopes between their signers. */
+  /**
+   * The key for envelopes between two signers. Keyed with their X25519 secret, over consortium, sender and
+   * receiver.
+   */
   'signer-envelope',
-  /** Keyed with a bank's vault: consortium, count and life, by which a signer knows a stamp for its own. */
+  /**
+   * The authenticator of a signer's stamp. Keyed with the bank's vault key, over consortium, count and
+   * lifetime.
+   */
   'signer-stamp',
-  /** Label and counter: a generator of Pedersen commitments. */
+  /** A generator for Pedersen commitments: label and counter. */
   'generator',
-  /** Keyed with a bank's vault: public key, purpose and inputs, the seed of a batch. Keyed with that: inputs, the key of its blinds. */
+  /**
+   * Keyed with a vault key: an OPRF batch's seed, from public key, purpose and inputs. Keyed with that seed:
+   * the key of its blinds.
+   */
   'tag-blinds',
-  /** One part: blinded elements, their id. Two: consortium and a request for tags or a reply, which is what is signed. */
+  /**
+   * One part: the id of blinded elements. Two: the consortium and an OPRF request or reply, which is signed.
+   */
   'tag-message',
-  /** What a server of tags has granted: its checksum. */
+  /** The checksum of the counts of evaluations that an OPRF server has granted. */
   'tag-counts',
-  /** A verification key of Groth16. */
+  /** A Groth16 verification key. */
   'proof-key',
-  /** Keyed with a verifier's secret: its key. Three parts: that, chained over proofs and signals. Two: seed and index of a weight. */
+  /**
+   * Weights for Groth16 batch verification. Keyed with the verifier's secret: the initial seed. Three parts:
+   * the seed, a proof and its signals. Two: the seed and a weight's index.
+   */
   'proof-batch',
-  /** A row's salt and a pair of columns: the salt of that pair. */
+  /** The salt for one pair of columns: the row's salt and the pair's index. */
   'proof-salt',
-  /** Four parts: binding, columns, number of rows and their commitments. Three: that, pair and chunk. */
+  /**
+   * Four parts: a proof's context, from binding, columns, row count and row commitments. Three: a chunk's
+   * binding, from context, pair and chunk.
+   */
   'proof-binding',
-  /** Keyed with a prover's secret. One part, a context: the seed of blindings. Three, with width and opening: that of nonces. */
+  /**
+   * Keyed with a prover's secret. One part: the seed of blindings, from the context. Three, with width and
+   * opening: the seed of nonces.
+   */
   'proof-nonce',
-  /** Context, width, commitments and announcements: the seed of the challenge in a proof of equal openings. */
+  /**
+   * The seed of the challenge in a proof of equal openings: context, width, commitments and announcements.
+   */
   'proof-link',
-  /** Keyed with one of those seeds: index and half, a scalar. */
+  /** A scalar from one of those seeds. Keyed with the seed, over index and half. */
   'proof-scalar',
   /** One part: the terms of a ceremony. Two: the head of its transcript and a step. Three: head, phase and beacon. */
   'ceremony',
-  /** Context, shape and length of a dealing: what its fragments are bound to. */
+  /** The binding of a dispersal's fragments: context, shape and length. */
   'dealing',
-  /** Context and header of a dealing. */
+  /** The root of a dispersal: context and header. */
   'dealing-root',
-  /** Keyed with a dealer's entropy: binding and payload, the secret that all randomness of a dealing is made from. */
+  /** The seed of all randomness in a dispersal. Keyed with the dealer's entropy, over binding and payload. */
   'dealing-seed',
-  /** Keyed with such a secret: one scalar. */
+  /** One scalar of a dispersal. Keyed with its seed. */
   'dealing-scalars',
-  /** Binding and shared scalar: the key that encrypts a payload. */
+  /** The key that encrypts a dispersed payload: binding and shared scalar. */
   'dealing-key',
-  /** One part: a fragment. Three, binding, index and the digest of that: a leaf under a fragment root. */
+  /**
+   * One part: a fragment's digest. Three: a leaf under a fragment root, from binding, index and that digest.
+   */
   'fragment',
-  /** What a batch of signatures is checked for, chained; then seed and index of one weight. */
+  /**
+   * Weights for BLS batch verification: the seed, chained over the batch, then the seed and a weight's index.
+   */
   'batch',
-  /** Consortium, purpose and statement: what a replica signs for an engine of replication. Two parts: an engine's tag and a payload or body. */
+  /**
+   * A replica's signed statement: consortium, purpose and statement. Two parts: an engine's label and a
+   * payload or body.
+   */
   'replication',
-  /** One part: a signed batch of operations. More: the parts of an entry of the order, whose first bytes are its checksum. */
+  /**
+   * One part: a signed batch of operations. More: an ordered entry, whose checksum is the first bytes of this
+   * hash.
+   */
   'operations',
-  /** One part: a key of the replicated state, its place in the tree. Two: 1 and a node of the tree; 2 and a checkpoint's header. */
+  /**
+   * One part: the position of a key in the replicated state's tree. Two: 1 and a tree node, or 2 and a
+   * checkpoint's header.
+   */
   'state',
-  /** One part: a record of the audit log, its head. Two: the consortium and nothing, the head of an empty one. */
+  /**
+   * The head of the audit log. One part: its last record. Two: the consortium and an empty part, for an empty
+   * log.
+   */
   'audit',
-  /** Two parts: consortium and terms of a decision. One: their digest and a vote, which is what is signed. */
+  /** Two parts: consortium and terms of a decision. One: their digest and a vote, which is signed. */
   'decision',
-  /** The text of each key field: which of the partitions without bounds a key is in. */
+  /** The text of each key field, which assigns a key to a partition where partitions have no bounds. */
   'partition',
-  /** Of each partition in order, its consortium and the link to its next epoch: the root of a seal over seals. */
+  /** The root of a seal over all partitions: each one's consortium and link to its next epoch, in order. */
   'partitions',
-  /** Keyed with a bank's vault: scheme and a counter, the seed of its post-quantum key. */
+  /** The seed of a bank's post-quantum key. Keyed with its vault key, over scheme and counter. */
   'post-quantum-seed',
-  /** A bank's name, its four classical keys, scheme and post-quantum key: what that key signs of its owner. */
+  /**
+   * The digest that a post-quantum key signs about its owner: name, four classical keys, scheme and that key.
+   */
   'post-quantum-key',
-  /** Id of the founding, and the digest of an epoch's result statement: what executors co-sign. */
+  /** The digest that executors co-sign: the genesis id and the digest of an epoch's result statement. */
   'cosignature',
-  /** Whatever a simulation draws or names. */
+  /** Values and identifiers that a simulation derives. */
   'simulation',
 ] as const;
 
-/** A purpose a hash is taken for. */
+/** The name of a hash domain: one of {@link HASH_DOMAINS}. */
 export type HashDomain = (typeof HASH_DOMAINS)[number];
 
 const prefixes = new Map<HashDomain, Uint8Array>(
@@ -166,30 +242,27 @@ const prefixes = new Map<HashDomain, Uint8Array>(
   }),
 );
 
-/** The bytes that a hash in this domain begins with; refuses parts that would be read as others. */
+/** Returns the length-prefixed domain separation tag, after validating the domain and the parts. */
 function prefixOf(domain: HashDomain, parts: readonly Uint8Array[]): Uint8Array {
   const prefix = prefixes.get(domain);
-  // Text, or numbers of other widths, would be copied as zeros or cut: two things would have one hash.
+  // A string or another typed array would be copied as zeros or truncated, so different inputs would collide.
   const odd = parts.findIndex((part) => !(part instanceof Uint8Array));
   if (!prefix || odd >= 0)
     throw new ConcordatError<BytesError>(
       { code: 'BYTES_NOT_BYTES', argument: prefix ? `part ${odd}` : 'domain' },
-      prefix ? `part ${odd} of a hash is not a Uint8Array` : 'a hash is taken in a domain of the list',
+      prefix ? `part ${odd} of a hash is not a Uint8Array` : 'the hash domain is not one of HASH_DOMAINS',
     );
   return prefix;
 }
 
-/** Bytes of `len(tag) ‖ tag ‖ (len64(part) ‖ part)*`. */
+/** Returns the length of the frame `len(tag) ‖ tag ‖ (len64(part) ‖ part)*`. */
 function framedLength(prefix: Uint8Array, parts: readonly Uint8Array[]): number {
   let length = prefix.length;
   for (const part of parts) length += 8 + part.length;
   return length;
 }
 
-/**
- * Writes these bytes.
- * @returns where they end
- */
+/** Writes the frame into `memory` at the offset `at`, and returns the offset of its end. */
 function writeFrame(
   prefix: Uint8Array,
   parts: readonly Uint8Array[],
@@ -219,7 +292,7 @@ function writeLength(length: number, memory: Uint8Array, at: number): void {
  * another domain nor another split of the same bytes gives the same preimage.
  *
  * @returns 32 bytes
- * @throws `BytesError` `BYTES_NOT_BYTES` for a part that is no Uint8Array, or a domain that is not of the list.
+ * @throws `BytesError` `BYTES_NOT_BYTES` for a part that is not a Uint8Array, or an unknown domain.
  * @example
  * ```ts
  * import { hash } from 'concordat/crypto';
@@ -235,11 +308,11 @@ export function hash(domain: HashDomain, ...parts: Uint8Array[]): Uint8Array {
 }
 
 /**
- * {@link hash} of many lists of parts that differ in the last one only.
+ * Computes {@link hash} for `count` inputs that differ only in their last part.
  *
- * @param parts those that they share
- * @param write writes the last part of each
- * @param out takes the digests, 32 bytes each
+ * @param parts the shared leading parts
+ * @param write writes the last part of each input
+ * @param out receives the digests, 32 bytes each
  */
 export function hashEach(
   domain: HashDomain,
@@ -252,7 +325,10 @@ export function hashEach(
   sha256Each(count, lastPart(shared, write), out);
 }
 
-/** Messages of these bytes, whose last 8 are the length of what `write` puts after them. */
+/**
+ * Returns a writer of `shared` followed by the output of `write`, whose length replaces the last 8 bytes of
+ * `shared`.
+ */
 function lastPart(shared: Uint8Array, write: WriteMessage): WriteMessage {
   return (index, memory, at) => {
     memory.set(shared, at);
@@ -273,7 +349,7 @@ function framed(domain: HashDomain, parts: readonly Uint8Array[]): Uint8Array {
 /**
  * HMAC-SHA-256 (RFC 2104) under `key`, over the same framing as {@link hash}: a pseudo-random function of its parts.
  *
- * Not guaranteed: that the key leaves the memory. It stays the caller's, and is not overwritten.
+ * The key is not erased; that is up to the caller.
  *
  * @returns 32 bytes
  * @throws `BytesError` `BYTES_NOT_BYTES`, as {@link hash} does, or for the key.

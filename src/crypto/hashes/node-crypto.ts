@@ -1,7 +1,7 @@
-/** A key that OpenSSL holds. */
+/** An opaque key object of OpenSSL. */
 export type NodeKey = object;
 
-/** As much of Node's `node:crypto` as is used. */
+/** The part of `node:crypto` that is used. */
 export interface NodeCrypto {
   hash(algorithm: 'sha256', message: Uint8Array, output: 'latin1'): string;
   createHmac(algorithm: 'sha256', key: Uint8Array): { update(message: Uint8Array): { digest(): Uint8Array } };
@@ -18,7 +18,7 @@ export interface NodeCrypto {
   verify(algorithm: null, message: Uint8Array, key: NodeKey, signature: Uint8Array): boolean;
 }
 
-/** As much of Node's `node:zlib` as is used. */
+/** The part of `node:zlib` that is used. */
 export interface NodeZlib {
   readonly constants: { readonly BROTLI_PARAM_QUALITY: number; readonly BROTLI_PARAM_LGWIN: number };
   brotliCompressSync(
@@ -27,18 +27,19 @@ export interface NodeZlib {
   ): Uint8Array;
 }
 
-/** The global of a host that is Node, or does as it does. */
+/** The global object of Node or a compatible runtime. */
 interface Host {
   readonly process?: { readonly getBuiltinModule?: (name: string) => unknown };
 }
 
 /**
- * The native cryptography of the host, null in browsers and wherever else there is none. The only place where the core asks
- * what it runs on: no import, so that bundlers find nothing to resolve, and nothing that is got here may change a result.
+ * Returns `node:crypto`, or null in browsers and other runtimes without it. This file is the only place where
+ * the core inspects its runtime. It avoids an import, so that bundlers have nothing to resolve. Results must
+ * never depend on whether the module is available.
  */
 export const nodeCrypto = (): NodeCrypto | null =>
   ((globalThis as Host).process?.getBuiltinModule?.('node:crypto') as NodeCrypto | undefined) ?? null;
 
-/** The compression of the host, null where there is none. The simulator measures its baseline with it; no bank uses it. */
+/** Returns `node:zlib`, or null where it is unavailable. Only the measurement of the baseline uses it. */
 export const nodeZlib = (): NodeZlib | null =>
   ((globalThis as Host).process?.getBuiltinModule?.('node:zlib') as NodeZlib | undefined) ?? null;

@@ -5,7 +5,7 @@ import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 as nobleSha256 } from '@noble/hashes/sha2.js';
 import { nodeCrypto } from './node-crypto.js';
 
-/** Bytes of a digest. */
+/** The length of a digest, in bytes. */
 export const DIGEST_LENGTH = 32;
 
 /**
@@ -22,7 +22,7 @@ export const MAX_WRITTEN: number = 2 ** 17;
 const scratch = new Uint8Array(MAX_WRITTEN);
 
 const host = nodeCrypto();
-/** Null also in runtimes that imitate `node:crypto` without its one-shot `hash`. */
+/** The native module. Null also in runtimes that imitate `node:crypto` without its one-shot `hash`. */
 const native = typeof host?.hash === 'function' ? host : null;
 
 function digestInto(message: Uint8Array, out: Uint8Array, at: number): void {

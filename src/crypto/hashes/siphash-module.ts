@@ -3,17 +3,23 @@
 
 import { at, type Code, get, I32, I64, i32, i64, instantiate, plain, repeat, set } from './wasm-code.js';
 
-/** The lanes of the memory at which the key, the output, the length of a long message and the message begin. */
+/**
+ * The offsets in memory, in 32-bit lanes, of the key, the output, the length of a variable message and the
+ * message.
+ */
 export const LANE = { key: 8, out: 12, end: 16, message: 18 } as const;
 
-/** SipHash-2-4 with 128 bits of output, for the two lengths that a sketch hashes of every record, and for any. */
+/**
+ * The exports of the module: SipHash-2-4-128 for the two message lengths that sketches use, and for any
+ * length.
+ */
 export interface SipHashModule {
   readonly memory: { readonly buffer: ArrayBuffer };
-  /** Of 24 bytes. */
+  /** Hashes a message of 24 bytes. */
   readonly item: () => void;
-  /** Of 32 bytes. */
+  /** Hashes a message of 32 bytes. */
   readonly digest: () => void;
-  /** Of as many bytes as lane `end` says, whole words, of which the last is the one with the length. */
+  /** Hashes as many bytes as `LANE.end` holds, in whole words. The caller supplies the final length word. */
   readonly words: () => void;
 }
 
@@ -35,7 +41,7 @@ const quarter = (a: number, b: number, bits: number): Code => [
   ...mix(b, get(a)),
 ];
 
-/** So many SipRounds. */
+/** Returns the code for `count` SipRounds. */
 function rounds(count: number): Code {
   const round = [
     quarter(0, 1, 13),
@@ -84,7 +90,7 @@ const hashOf = (absorbing: readonly Code[]): Code =>
   ].flat();
 
 /**
- * The module, whose memory begins with SipHash's four constants.
+ * Instantiates the module, with SipHash's four constants at the start of its memory.
  * @throws as `instantiate` does
  */
 export function sipHashModule(): SipHashModule {

@@ -4,29 +4,27 @@ import { LANE, sipHashModule } from './siphash-module.js';
  * SipHash-2-4 with 128 bits of output (Aumasson, Bernstein, "SipHash: a fast short-input PRF", INDOCRYPT 2012; the
  * 128-bit output is that of the authors' reference code).
  *
- * A pseudo-random function of short messages under a 16-byte secret key, about eight times as fast here as SHA-256: that
- * is what a sketch needs, which evaluates it three times for every record. It is NOT a hash: to whoever knows the key it
- * offers neither collision nor preimage resistance on messages of their choice.
+ * It is a pseudorandom function for short messages under a 16-byte secret key, and about eight times as fast here as
+ * SHA-256. Sketches evaluate it three times per record. It is NOT a cryptographic hash: anyone who knows the key can
+ * find collisions and preimages.
  *
- * Neither branches nor indices depend on key or message, only on the length; what an engine makes of it is not promised.
+ * Branches and indices depend only on the length, not on the key or message. The JavaScript runtime's optimizations
+ * are outside this guarantee.
  *
  * 64-bit words are pairs of 32-bit lanes, low lane first; bytes are little-endian as in the paper.
  */
 
-/** Bytes of a SipHash key. */
+/** The length of a SipHash key, in bytes. */
 export const SIPHASH_KEY_LENGTH = 16;
-/** Bytes of the output. */
+/** The length of the output, in bytes. */
 export const SIPHASH_LENGTH = 16;
 
-/** Little-endian 32-bit word of `bytes` at `offset`, as a signed integer; bytes past the end read as zero. */
+/** Reads a signed little-endian 32-bit word. Bytes past the end read as zero. */
 export function littleEndian32(bytes: Uint8Array, offset: number): number {
   return bytes[offset]! | (bytes[offset + 1]! << 8) | (bytes[offset + 2]! << 16) | (bytes[offset + 3]! << 24);
 }
 
-/**
- * The key as four lanes, for {@link sipHashLanes}.
- * @param key 16 bytes
- */
+/** Converts a 16-byte key to the four lanes that {@link sipHashLanes} takes. */
 export function sipHashKey(key: Uint8Array): Uint32Array {
   return Uint32Array.of(...[0, 4, 8, 12].map((offset) => littleEndian32(key, offset)));
 }
@@ -50,13 +48,16 @@ export function sipHashLanes(
   else inJavaScript(key, message, from, length, out);
 }
 
-/** For six and eight lanes; chosen once. */
+/** The implementation for messages of six or eight lanes, chosen at first use. */
 let fast: typeof sipHashLanes | undefined;
 
 const inJavaScript: typeof sipHashLanes = (key, message, from, length, out) =>
   sipHash(key, message, from, length, 0, (length << 26) | 0, out);
 
-/** {@link sipHashLanes} for six or eight lanes; null where WebAssembly does not run, or answers otherwise than JavaScript. */
+/**
+ * Returns a WebAssembly {@link sipHashLanes} for six or eight lanes, or null if it does not run or disagrees
+ * with JavaScript.
+ */
 export function inWebAssembly(): typeof sipHashLanes | null {
   try {
     const { memory, item, digest } = sipHashModule();
@@ -82,9 +83,12 @@ function answers(hash: typeof sipHashLanes): string {
   return out.join();
 }
 
-/** SipHash-2-4-128 of many messages under one key, which are written where they are hashed. */
+/**
+ * Computes SipHash-2-4-128 of many messages under one key. The caller writes each into `message`, which
+ * avoids a copy.
+ */
 export class SipHasher {
-  /** Takes a message, of up to 64,000 bytes. */
+  /** The buffer for the message, of up to 64,000 bytes. */
   readonly message: Uint32Array;
   readonly #lanes: Uint32Array;
   readonly #out: Int32Array;
@@ -96,7 +100,7 @@ export class SipHasher {
     try {
       module = sipHashModule();
     } catch {
-      // No WebAssembly: JavaScript does it.
+      // WebAssembly is unavailable, so the JavaScript implementation is used.
     }
     this.#lanes = new Uint32Array(module?.memory.buffer ?? new ArrayBuffer(2 ** 16));
     this.#lanes.set(sipHashKey(key), LANE.key);
@@ -105,7 +109,10 @@ export class SipHasher {
     this.#words = inWebAssembly() ? module?.words : undefined;
   }
 
-  /** Of the first so many 64-bit words of the message; the next is overwritten. Four lanes, until the next call. */
+  /**
+   * Hashes the first `words` 64-bit words of `message`, and overwrites the next word. The four returned lanes
+   * are valid until the next call.
+   */
   hash(words: number): Int32Array {
     const lanes = this.#lanes;
     lanes[LANE.message + 2 * words] = 0;
@@ -136,7 +143,10 @@ export function sipHash128(key: Uint8Array, message: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** §2.2–2.3 of the paper: whole words, the last word (tail bytes and the length mod 256), then two finalisations. */
+/**
+ * Implements §2.2–2.3 of the paper: the whole words, the last word (tail bytes and length mod 256), then two
+ * finalisations.
+ */
 function sipHash(
   key: Uint32Array,
   message: Uint32Array,

@@ -6,60 +6,61 @@ import { sha512 } from '@noble/hashes/sha2.js';
 import { concatBytes, equalBytes, eraseBytes, expectAnyBytes, expectBytes, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 
-/** Bytes of a proof `pi`: Gamma (32), c (16), s (32). RFC 9381 §5.5, ptLen + cLen + qLen. */
+/** The length of a proof `pi` in bytes: Gamma (32), c (16) and s (32). RFC 9381 §5.5, ptLen + cLen + qLen. */
 export const PROOF_LENGTH = 80;
-/** Bytes of an output `beta`, one SHA-512. RFC 9381 §5.5, hLen. */
+/** The length of an output `beta` in bytes, one SHA-512 digest. RFC 9381 §5.5, hLen. */
 export const OUTPUT_LENGTH = 64;
 
-/** What {@link Vrf.prove} and {@link Vrf.proofToHash} throw, beside a `BytesError` for a key of the wrong shape. */
+/** The errors of {@link Vrf.prove} and {@link Vrf.proofToHash}, besides `BytesError` for a malformed key. */
 export type VrfError =
-  /** No proof in form. */
+  /** The proof is malformed. */
   | {
       readonly code: 'VRF_PROOF_INVALID';
       readonly reason: 'not 80 bytes' | 'Gamma is not a point' | 's is not below q';
     }
-  /** No point of the curve was found for the input: with `tai` alone, for one input in 2^256. */
+  /** No curve point was found for the input. This happens only with `tai`, for one input in 2^256. */
   | { readonly code: 'VRF_INPUT_NOT_ENCODABLE' };
 
 /**
- * A verifiable random function: RFC 9381 ECVRF on edwards25519. Only the holder of the secret key computes the output
- * `beta` of an input `alpha`; anybody checks it from the proof `pi`.
+ * A verifiable random function: ECVRF of RFC 9381 on edwards25519. Only the holder of the secret key can
+ * compute the output `beta` for an input `alpha`, and anybody can check it with the proof `pi`.
  *
- * Guaranteed: one `beta` for each key and input, even when the key was made by an attacker, since keys are always
- * validated (§5.4.5, full uniqueness); pseudorandom to those without the key; collision resistant.
+ * Each key and input have exactly one output, even for a malicious key, because keys are always validated
+ * (§5.4.5, full uniqueness). Outputs are collision resistant, and pseudorandom to anyone without the key.
  *
- * Not guaranteed: that there is only one proof (its holder can make many, of one output: compare outputs, never
- * proofs); unpredictability of the outputs of a key that was chosen after the input became known. And not constant
- * time: x and k go through noble's constant-time multiplication, but they are JavaScript bigints, and noble blinds a
- * scalar only for the base point, so x·H and k·H are not blinded. Whoever can time a prover closely may learn about
- * its key. Nor that secrets leave the memory: what is
- * hashed from the key is overwritten when the proof is made, the bigints x and k cannot be.
+ * Proofs are not unique, so compare outputs and never proofs. The outputs of a key that was chosen after the
+ * input became known are not unpredictable.
  *
- * Never sign with Ed25519 under the same secret key: a signature over the 32 bytes of the point an input is encoded to
- * would use the nonce of its proof with another challenge, and the two together give the key away.
+ * Proving is not constant-time. The scalars x and k go through noble's constant-time multiplication, but they
+ * are bigints, and noble blinds a scalar only for the base point, so x·H and k·H are unblinded. Precise
+ * timing may leak information about the key. Bytes derived from the key are erased after proving, but the
+ * bigints cannot be.
+ *
+ * Never sign with Ed25519 under the same secret key. A signature on the 32-byte encoding of an input's point
+ * would reuse the proof's nonce with another challenge, which reveals the key.
  */
 export interface Vrf {
   /** The ciphersuite's name in RFC 9381 §5.5. */
   readonly suite: string;
   /**
-   * The public key of a secret key: both 32 bytes, as in RFC 8032 §5.1.5.
-   * @throws `BytesError` when the secret key is not 32 bytes.
+   * Derives the public key of a secret key. Both are 32 bytes, as in RFC 8032 §5.1.5.
+   * @throws `BytesError` if the secret key is not 32 bytes.
    */
   publicKey(secretKey: Uint8Array): Uint8Array;
   /**
-   * The proof of the output for `alpha`, {@link PROOF_LENGTH} bytes; deterministic. §5.1.
-   * @throws `BytesError` when the secret key is not 32 bytes, or `alpha` no bytes; {@link VrfError}
-   * `VRF_INPUT_NOT_ENCODABLE`, which a suite that tries and increments gives for one input in 2^256.
+   * Creates the proof for `alpha`, {@link PROOF_LENGTH} bytes, deterministically (§5.1).
+   * @throws `BytesError` if the secret key is not 32 bytes or `alpha` is not bytes; {@link VrfError}
+   * `VRF_INPUT_NOT_ENCODABLE`.
    */
   prove(secretKey: Uint8Array, alpha: Uint8Array): Uint8Array;
   /**
-   * The output proven, {@link OUTPUT_LENGTH} bytes, or `null` when anything is wrong with key, input or proof. Takes
-   * untrusted arguments and never throws. §5.3 with validate_key true.
+   * Verifies a proof (§5.3, with validate_key). Returns the output, {@link OUTPUT_LENGTH} bytes, or `null` if
+   * the key, input or proof is invalid. Accepts untrusted arguments and never throws.
    */
   verify(publicKey: Uint8Array, alpha: Uint8Array, proof: Uint8Array): Uint8Array | null;
   /**
-   * The output a proof leads to, {@link OUTPUT_LENGTH} bytes. The proof is decoded, NOT verified: for one's own proofs,
-   * or such as were verified before. §5.2.
+   * Returns the output of a proof, {@link OUTPUT_LENGTH} bytes, WITHOUT verifying it (§5.2). Use it only for
+   * your own proofs and for those already verified.
    * @throws {@link VrfError} `VRF_PROOF_INVALID`.
    */
   proofToHash(proof: Uint8Array): Uint8Array;
@@ -71,7 +72,9 @@ const { Fn } = Point;
 /** §5.5: ECVRF_encode_to_curve of one suite; `undefined` when there is no point for the input. */
 type EncodeToCurve = (salt: Uint8Array, alpha: Uint8Array) => EdwardsPoint | undefined;
 
-/** A secret key expanded (RFC 8032 §5.1.5): `head` is the bytes of the scalar x, `prefix` the key of the nonces. */
+/**
+ * An expanded secret key (RFC 8032 §5.1.5): `head` holds the scalar x, and `prefix` is the key for nonces.
+ */
 type ExtendedKey = ReturnType<typeof ed25519.utils.getExtendedPublicKey>;
 
 interface Proof {
@@ -89,7 +92,10 @@ function stringToPoint(string: Uint8Array): EdwardsPoint | undefined {
   }
 }
 
-/** §5.4.4 ECVRF_decode_proof. Without its last check, s + q would make a second proof of every proof. */
+/**
+ * §5.4.4 ECVRF_decode_proof. Without the range check on s, replacing s with s + q would give a second valid
+ * proof.
+ */
 function decodeProof(pi: Uint8Array): Proof | VrfError {
   if (!(pi instanceof Uint8Array) || pi.length !== PROOF_LENGTH)
     return { code: 'VRF_PROOF_INVALID', reason: 'not 80 bytes' };
@@ -203,8 +209,8 @@ function tryAndIncrement(salt: Uint8Array, alpha: Uint8Array): EdwardsPoint | un
 const ELL2_DST = concatBytes(utf8('ECVRF_edwards25519_XMD:SHA-512_ELL2_NU_'), Uint8Array.of(0x04));
 
 /**
- * ECVRF-EDWARDS25519-SHA512-ELL2, suite 0x04: inputs are encoded by RFC 9380 (§5.4.1.2), in a time that does not
- * depend on how many tries an input takes. The suite to use.
+ * ECVRF-EDWARDS25519-SHA512-ELL2 (suite 0x04), the recommended suite. It encodes inputs to the curve by RFC
+ * 9380 (§5.4.1.2), without input-dependent retries.
  */
 export const ell2: Vrf = ecvrf('ECVRF-EDWARDS25519-SHA512-ELL2', 0x04, (salt, alpha) =>
   ed25519_hasher.encodeToCurve(concatBytes(salt, alpha), { DST: ELL2_DST }),

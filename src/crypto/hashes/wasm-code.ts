@@ -4,18 +4,18 @@
 /** Instructions and their operands, as bytes. */
 export type Code = readonly number[];
 
-/** As much of the JavaScript API of WebAssembly as is used here: the core is typed without the DOM. */
+/** The part of the WebAssembly API that is used here. The core is compiled without the DOM's types. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (module: object) => { readonly exports: unknown };
 };
 
-/** Types of locals and results. */
+/** The value type i32. */
 export const I32 = 0x7f;
-/** 64 bits, which JavaScript passes as bigints: for locals only. */
+/** The value type i64. It is used for locals only, because JavaScript would pass it as a bigint. */
 export const I64 = 0x7e;
 
-/** LEB128, unsigned. */
+/** Encodes an unsigned integer as LEB128. */
 function unsigned(value: number): number[] {
   const bytes: number[] = [];
   for (let rest = value; ; rest >>>= 7) {
@@ -24,7 +24,7 @@ function unsigned(value: number): number[] {
   }
 }
 
-/** LEB128, signed, of a number that an i32 or an i64 below 2^53 in magnitude holds. */
+/** Encodes a signed integer below 2^53 in magnitude as LEB128. */
 function signed(value: number): number[] {
   const bytes: number[] = [];
   for (let rest = value; ; rest = Math.floor(rest / 128)) {
@@ -33,24 +33,24 @@ function signed(value: number): number[] {
   }
 }
 
-/** The value of a local. */
+/** `local.get`: reads a local. */
 export const get = (local: number): Code => [0x20, ...unsigned(local)];
-/** Puts a value into a local. */
+/** `local.set`: assigns a value to a local. */
 export const set = (local: number, value: Code): Code => [...value, 0x21, ...unsigned(local)];
 /** A constant of 32 bits, signed or not. */
 export const i32 = (value: number): Code => [0x41, ...signed(value | 0)];
 /** A constant of 64 bits below 2^53. */
 export const i64 = (value: number): Code => [0x42, ...signed(value)];
 
-/** An instruction that takes its operands from the stack, after these. */
+/** Returns a builder for an instruction without immediates, which emits the operands and then the opcode. */
 export const plain =
   (opcode: number) =>
   (...operands: readonly Code[]): Code => [...operands.flat(), opcode];
 
-/** Where memory is read or written: an address, and an offset to it. Nothing is assumed of its alignment. */
+/** Encodes the immediate of a load or store: no alignment, and an offset that is added to the address. */
 export const at = (offset: number): readonly number[] => [0, ...unsigned(offset)];
 
-/** Runs the code, and again as long as `condition` is not 0. */
+/** Emits a do-while loop, which repeats `body` as long as `condition` is not 0. */
 export const repeat = (body: Code, condition: Code): Code => [
   0x03,
   0x40,
@@ -76,10 +76,10 @@ const section = (id: number, items: readonly Code[]): Code => [id, ...sized(list
 const text = (name: string): Code => sized([...name].map((character) => character.charCodeAt(0)));
 
 /**
- * An instance of a module of these functions, with a memory of so many pages of 64 KiB, exported as `memory`, at whose
- * beginning `data` stands. Synchronous, which every browser allows for modules as short as these.
- * @returns what it exports
- * @throws an error of the engine's where it has no WebAssembly, a policy forbids it, or it lacks an instruction
+ * Assembles and instantiates a module. Its memory has `pages` pages of 64 KiB, starts with `data` and is
+ * exported as `memory`. Compilation is synchronous, which every browser allows for modules this small.
+ * @returns the module's exports
+ * @throws the runtime's error if WebAssembly is missing, forbidden by a policy or lacks an instruction
  */
 export function instantiate(functions: readonly WasmFunction[], pages: number, data: Code): unknown {
   const bytes = [

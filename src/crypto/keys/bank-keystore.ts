@@ -5,6 +5,7 @@ import { expectObject } from '../encoding/argument.js';
 import { equalBytes, eraseBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic } from './keys.js';
+import type { KeyDerivation } from './keystore.js';
 import {
   decryptKeystore,
   decryptKeystoreWith,
@@ -15,19 +16,17 @@ import {
   type OpenedKeystore,
   type OpeningLimits,
 } from './keystore.js';
-import type { KeyDerivation } from './keystore-derivation.js';
 
 const DESCRIPTION = 'Entropy of a Concordat bank’s mnemonic (BIP-39). Not a BLS secret key.';
 
 /**
- * A bank's mnemonic as an encrypted keystore.
+ * Encrypts a bank's mnemonic as an EIP-2335 keystore.
  *
- * The secret in it is the mnemonic's 32 bytes of entropy rather than the 64-byte seed: every key follows from either,
- * but only the entropy gives the words back, and with their checksum. `pubkey` is the bank's BLS key, which is not that
- * of the secret: a validator client, which compares the two, refuses the file rather than sign with it.
+ * The stored secret is the mnemonic's 32 bytes of entropy rather than the 64-byte seed, because only the
+ * entropy can restore the words. `pubkey` is the bank's BLS key, which is not the public key of that secret,
+ * so an Ethereum validator client rejects the file instead of signing with it.
  *
- * Not guaranteed: that the words leave the memory. The entropy and the derived secrets are overwritten, a string cannot
- * be.
+ * The entropy and derived secrets are erased afterwards. The mnemonic is a string and may remain in memory.
  *
  * @param mnemonic 24 words, used without a BIP-39 passphrase
  * @throws as `deriveSecrets` and {@link encryptKeystore}, or `ArgumentError`
@@ -49,12 +48,12 @@ export function createBankKeystore(
 }
 
 /**
- * A bank's secrets from its keystore. That the keystore is this bank's and unaltered follows from its `pubkey`: the
- * checksum of EIP-2335 alone would let an altered IV open to other keys.
+ * Decrypts a bank's keystore and derives its secrets. The derived BLS key must match `pubkey`, because the
+ * checksum of EIP-2335 does not cover the IV: an altered IV would silently yield other keys.
  *
  * @param document parsed JSON, of any shape
- * @throws {@link KeystoreError}: `KEYSTORE_NOT_OPENED` also when the secret is not that of a bank; `KEYSTORE_COST_EXCESSIVE`
- * when opening it costs more than `limits` allow, by default more than the standard's own; `ArgumentError`
+ * @throws {@link KeystoreError}: `KEYSTORE_NOT_OPENED` also if the secret is not a bank's;
+ * `KEYSTORE_COST_EXCESSIVE` if the cost exceeds `limits`, by default the standard's cost; `ArgumentError`
  */
 export function openBankKeystore(
   document: unknown,
@@ -67,9 +66,9 @@ export function openBankKeystore(
 }
 
 /**
- * {@link openBankKeystore} with the key derived by `derive`, in a thread for instance: a bank that opens its keystore goes on
- * with everything else.
- * @throws as {@link openBankKeystore}, and what `derive` rejects with
+ * Like {@link openBankKeystore}, but delegates the key derivation to `derive`, which can run it in another
+ * thread.
+ * @throws as {@link openBankKeystore}, and any error of `derive`
  */
 export async function openBankKeystoreWith(
   derive: KeyDerivation,
@@ -82,7 +81,7 @@ export async function openBankKeystoreWith(
   return secretsIn(await decryptKeystoreWith(derive, document, password, limits), bls);
 }
 
-/** The secrets of a bank in what was opened, which is overwritten. */
+/** Derives a bank's secrets from a decrypted keystore, and erases the decrypted entropy. */
 function secretsIn({ secret, pubkey }: OpenedKeystore, bls: Bls): BankSecrets {
   try {
     if (secret.length === 32 && pubkey !== null) {

@@ -1,20 +1,22 @@
+// Ed25519 by `node:crypto`, as a fast path for identity.ts. It is used only after a self-test.
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { concatBytes, equalBytes, eraseBytes, fromHex, toHex } from '../encoding/bytes.js';
 import { type NodeCrypto, type NodeKey, nodeCrypto } from '../hashes/node-crypto.js';
 
-/** What stands before the 32 bytes of a public key in DER: RFC 8410 §4. */
+/** The DER prefix of a 32-byte public key: RFC 8410 §4. */
 const SPKI = fromHex('302a300506032b6570032100');
-/** And before those of a secret key: §7. */
+/** The DER prefix of a 32-byte secret key: RFC 8410 §7. */
 const PKCS8 = fromHex('302e020100300506032b657004220420');
 
 type ImportSecret = (node: NodeCrypto, secretKey: Uint8Array) => NodeKey;
 
 /**
- * A secret key as RFC 8037 has it. The OpenSSL of Node 20 takes longer to read it in DER than to sign. The text cannot be
- * overwritten, as the integer cannot that JavaScript would sign with.
+ * Imports a secret key as a JWK (RFC 8037), because Node 20's OpenSSL takes longer to parse DER than to sign.
+ * The string cannot be erased, but neither could the bigint that JavaScript would sign with.
  *
- * The public half `x` must be there and is none: the host makes its own from the secret. One that signed for the half it was
- * given would give the secret away, and fails the self-test, whose secret nobody has a use for.
+ * The public key `x` is required but a placeholder, since the runtime derives its own from the secret. A
+ * runtime that signed with the given `x` would leak the secret; it fails the self-test, whose secret is
+ * worthless.
  */
 const asJwk: ImportSecret = (node, secretKey) => {
   const base64 = btoa(String.fromCharCode(...secretKey));
@@ -22,7 +24,7 @@ const asJwk: ImportSecret = (node, secretKey) => {
   return node.createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x: 'A'.repeat(43) }, format: 'jwk' });
 };
 
-/** For a host that holds `x` against the secret, as Node 24 does. */
+/** Imports a secret key as DER, for runtimes that check `x` against the secret, as Node 24 does. */
 const asDer: ImportSecret = (node, secretKey) => {
   const key = concatBytes(PKCS8, secretKey);
   try {
@@ -32,25 +34,25 @@ const asDer: ImportSecret = (node, secretKey) => {
   }
 };
 
-/** Public keys that are kept in OpenSSL's form; a consortium has 256 banks at most. */
+/** The capacity of the cache of imported public keys. A consortium has at most 256 banks. */
 const MOST_KEYS = 1024;
 
-/** Ed25519 by the host, where what it says can be taken. */
+/** The runtime's Ed25519, limited to the results that are certain to agree with noble. */
 export interface NativeEd25519 {
-  /** As RFC 8032 §5.1.6 lays down: the same 64 bytes as any other implementation. */
+  /** Signs by RFC 8032 §5.1.6, which gives the same 64 bytes in every implementation. */
   sign(secretKey: Uint8Array, message: Uint8Array): Uint8Array;
   /**
-   * Whether the host accepts a signature that noble accepts, too. False says nothing.
+   * Returns true only for a signature that noble also accepts. False is inconclusive.
    *
-   * Why it never accepts more. OpenSSL refuses S from the group's order on, computes [S]B − [k]A, and compares its encoding
-   * with R byte by byte. So R is the canonical encoding of a point, and the equation holds without the cofactor, hence with it.
-   * What is left that noble demands is of the key alone, a canonical encoding and no small order: that is asked of noble once
-   * a key. The reverse does not hold: with a part of small order in the key or in R, noble accepts what OpenSSL refuses.
+   * OpenSSL rejects an unreduced S, computes [S]B − [k]A and compares its encoding with R byte by byte. So R
+   * is canonical, and the equation holds without the cofactor and therefore with it. noble's remaining
+   * conditions, a canonical key that is not of small order, are checked once per key. The converse fails: if
+   * the key or R has a small-order component, noble may accept what OpenSSL rejects.
    */
   accepts(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
 }
 
-/** Whether noble takes signatures under a key: its encoding is canonical, and its order not small. */
+/** Whether noble accepts a public key: its encoding is canonical and its order is not small. */
 function isSound(publicKey: Uint8Array): boolean {
   try {
     return !ed25519.Point.fromBytes(publicKey, false).isSmallOrder();
@@ -60,7 +62,7 @@ function isSound(publicKey: Uint8Array): boolean {
 }
 
 function over(node: NodeCrypto, importSecret: ImportSecret): NativeEd25519 {
-  /** By hex; null for one under which noble takes nothing. */
+  /** Imported public keys by their hex form. Null marks a key that noble rejects. */
   const keys = new Map<string, NodeKey | null>();
   const keyOf = (publicKey: Uint8Array): NodeKey | null => {
     const name = toHex(publicKey);
@@ -84,11 +86,12 @@ function over(node: NodeCrypto, importSecret: ImportSecret): NativeEd25519 {
 }
 
 /**
- * Whether it signs as noble does, and refuses what a verifier gets wrong that leaves a check out: another message, S plus the
- * order of the group, and R in another encoding.
+ * Checks that the backend signs as noble does, and rejects a different message, an altered R and an unreduced
+ * S.
  */
 function answersRight(native: NativeEd25519): boolean {
-  const [secret, message] = [new Uint8Array(32).fill(7), new Uint8Array(40).fill(9)];
+  const secret = new Uint8Array(32).fill(7);
+  const message = new Uint8Array(40).fill(9);
   const key = ed25519.getPublicKey(secret);
   const signature = ed25519.sign(message, secret);
   const { ORDER } = ed25519.Point.Fn;
@@ -115,14 +118,14 @@ function tested(importSecret: ImportSecret): NativeEd25519 | null {
     const native = node && over(node, importSecret);
     return native && answersRight(native) ? native : null;
   } catch {
-    return null; // a host that has the module, and not the curve or this form of a key
+    return null; // The runtime has the module, but not this curve or key format.
   }
 }
 
-/** Chosen once; null where noble does all. */
+/** The backend, chosen at first use. Null if noble does all the work. */
 let chosen: NativeEd25519 | null | undefined;
 
-/** The host's Ed25519 where it has one that passes a self-test, else null. */
+/** Returns the runtime's Ed25519 if it has one that passes the self-test, and null otherwise. */
 export function nativeEd25519(): NativeEd25519 | null {
   if (chosen === undefined) chosen = tested(asJwk) ?? tested(asDer);
   return chosen;

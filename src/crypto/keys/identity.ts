@@ -3,19 +3,18 @@ import { expectAnyBytes, expectBytes } from '../encoding/bytes.js';
 import { nativeEd25519 } from './identity-native.js';
 
 /**
- * Ed25519 (RFC 8032), with which a bank signs what it says in its own name.
+ * Ed25519 (RFC 8032), the scheme of a bank's identity key.
  *
- * Strict: point encodings are canonical, S is below the group's order (so a signature cannot be altered into another
- * valid one), and public keys of small order, under which one signature fits many messages, are refused. The equation
- * is RFC 8032's cofactored one, so a key with a small-order component is not refused, and implementations that check
- * without the cofactor may judge its signatures otherwise; all banks of a consortium must run this one.
+ * Verification is strict. Point encodings must be canonical, S must be below the group order (so signatures are not
+ * malleable), and public keys of small order are rejected. It uses RFC 8032's cofactored equation, so a key with a
+ * small-order component is accepted. Cofactorless implementations may judge such signatures differently, so all banks
+ * of a consortium must use this one.
  *
- * On Node its own cryptography signs, and accepts what it can; whatever it refuses is judged by the JavaScript implementation,
- * which says what is accepted.
+ * On Node, `node:crypto` signs and serves as a fast path for verification. The JavaScript implementation rechecks
+ * every signature that it rejects, and so defines what is valid.
  *
- * Not guaranteed: that a message belongs to this protocol, callers put a domain into every one; constant time where JavaScript
- * signs, since the secret scalar is then a bigint (the base point is multiplied the same way for every scalar, but how long
- * its steps take is the engine's); that a secret key leaves the memory.
+ * Messages are signed as given, so callers must put a domain into each. Signing in JavaScript is not guaranteed to be
+ * constant-time, because the secret scalar is a bigint. Secret keys may remain in memory.
  *
  * @example
  * ```ts
@@ -29,6 +28,7 @@ import { nativeEd25519 } from './identity-native.js';
  */
 export const identity = {
   /**
+   * Derives the public key of a secret key.
    * @param secretKey 32 bytes
    * @returns 32 bytes
    * @throws `BytesError`
@@ -38,7 +38,7 @@ export const identity = {
   },
 
   /**
-   * Deterministic: the same key and message give the same signature.
+   * Signs a message. The same key and message always give the same signature.
    * @param secretKey 32 bytes
    * @returns 64 bytes
    * @throws `BytesError`
@@ -50,12 +50,12 @@ export const identity = {
   },
 
   /**
-   * Whether `signature` (64 bytes) is that of `publicKey` (32 bytes) on `message`. False on anything malformed; never
+   * Verifies a 64-byte signature under a 32-byte public key. Returns false for malformed arguments and never
    * throws.
    */
   verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
     try {
-      // The host may accept: every refusal is noble's, so that all banks judge alike whatever they run on.
+      // Only noble may reject, so that all banks reach the same verdict on any runtime.
       if (nativeEd25519()?.accepts(publicKey, message, signature)) return true;
       return ed25519.verify(signature, message, publicKey, { zip215: false });
     } catch {

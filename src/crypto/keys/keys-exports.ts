@@ -1,4 +1,6 @@
-export type { Erasable } from '../encoding/erasable.js';
+// The `keys` namespace of `concordat/crypto`. A bank's secret keys all derive from one BIP-39 mnemonic, by
+// EIP-2333 and SLIP-0010 (keys.ts), and the mnemonic is stored in an EIP-2335 keystore (keystore.ts).
+export type { Erasable } from '../encoding/bytes.js';
 export { createBankKeystore, openBankKeystore, openBankKeystoreWith } from './bank-keystore.js';
 export * from './keys.js';
 export {
@@ -6,6 +8,8 @@ export {
   decryptKeystore,
   decryptKeystoreWith,
   encryptKeystore,
+  type KeyDerivation,
+  type KeyDerivationRequest,
   type Keystore,
   type KeystoreError,
   type KeystoreOptions,
@@ -15,4 +19,3 @@ export {
   type OpenedKeystore,
   type OpeningLimits,
 } from './keystore.js';
-export type { KeyDerivation, KeyDerivationRequest } from './keystore-derivation.js';

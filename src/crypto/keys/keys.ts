@@ -5,27 +5,28 @@ import { deriveSeedTree } from 'micro-key-producer/bls.js';
 import { HDKey } from 'micro-key-producer/slip10.js';
 import type { Bls } from '../bls/bls.js';
 import { expectFunction, expectObject } from '../encoding/argument.js';
-import { copyBytes, eraseBytes, expectBytes } from '../encoding/bytes.js';
-import { type Erasable, erasedError } from '../encoding/erasable.js';
+import { copyBytes, type Erasable, eraseBytes, erasedError, expectBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { identity } from './identity.js';
 
-/** Why no keys were derived, or none given. Neither the facts nor the message hold a word of the mnemonic. */
+/** The errors of deriving or reading secrets. They never contain a word of the mnemonic. */
 export type KeysError =
-  /** Not 24 words of the list, or the checksum is wrong. */
+  /** The mnemonic is not 24 words of the English list, or its checksum is wrong. */
   | { readonly code: 'KEYS_MNEMONIC_INVALID' }
-  /** A passphrase without UTF-8: no text, or a lone surrogate in it. */
+  /** The passphrase is not a string, or contains a lone surrogate. */
   | { readonly code: 'KEYS_PASSPHRASE_INVALID' }
-  /** The secrets were erased before. */
+  /** The secrets have been erased. */
   | { readonly code: 'KEYS_ERASED' }
-  /** There is no secret of this purpose. */
+  /** There is no secret for this purpose. */
   | { readonly code: 'KEYS_PURPOSE_UNKNOWN' };
 
 /**
- * The derivation path of each secret. `bls` is EIP-2334's signing key of account 0; the others are SLIP-0010 on
- * ed25519, one hardened account a purpose, under the unregistered coin type 1668247139, "conc" in ASCII.
+ * The derivation path of each secret. `bls` is the EIP-2334 signing key of account 0. The others use
+ * SLIP-0010 on ed25519, with one hardened account per purpose, under the unregistered coin type 1668247139
+ * ("conc" in ASCII).
  *
- * A mnemonic that also runs an Ethereum validator would give it the same BLS key: a bank's mnemonic is for this only.
+ * Do not use a bank's mnemonic for anything else: an Ethereum validator would derive the same BLS key from
+ * it.
  */
 export const KEY_PATHS = {
   bls: 'm/12381/3600/0/0/0',
@@ -43,25 +44,28 @@ const redacted = 'BankSecrets [redacted]';
 const PURPOSES = Object.keys(KEY_PATHS) as readonly (keyof SecretBytes)[];
 
 /**
- * A bank's secrets, 32 bytes each. They lie in private fields: JSON, string conversion, spreading, structured cloning
- * and the Node inspector show none of them, so that a log of a bank's state gives nothing away.
+ * A bank's secret keys, 32 bytes each. They are held in private fields, so JSON, string conversion,
+ * spreading, structured cloning and Node's inspector do not reveal them, and logging a bank's state is safe.
  *
- * Each getter returns a copy, which its caller may overwrite; {@link BankSecrets.use} overwrites it for its caller, and
- * {@link BankSecrets.erase} the secrets themselves with every copy that was handed out. Not guaranteed: that secrets leave the
- * memory. JavaScript cannot
- * promise it: engines copy what they move, a garbage collector does not clear what it frees, and neither strings (such
- * as mnemonics and passwords) nor bigints made of a secret can be overwritten. Nor that nobody in the same process asks
- * for them: a getter is one, also when an inspector is told to ignore how a class shows itself and to call its getters.
+ * Each getter returns a copy that the caller may erase. {@link BankSecrets.use} erases its copy
+ * automatically, and {@link BankSecrets.erase} erases the secrets and all copies that the getters returned.
+ *
+ * Erasure is best effort: the garbage collector copies objects and does not clear freed memory, and strings
+ * and bigints cannot be overwritten. Any code in the same process can call the getters, including an
+ * inspector that is configured to do so.
  */
 export class BankSecrets implements SecretBytes {
   readonly #bytes: SecretBytes;
-  /** What was handed out, and made of the secrets. Held weakly: nothing lives longer for being known here. */
+  /** Weak references to the returned copies and derived objects that `erase` must also erase. */
   #others: WeakRef<Uint8Array | Erasable>[] = [];
-  /** So many of them are waited for before those that are gone are forgotten. */
+  /** The length of `#dependents` at which dead references are next removed. */
   #room = 64;
   #isErased = false;
 
-  /** @throws `BytesError` when a secret is not 32 bytes, or `ArgumentError`. */
+  /**
+   * Copies the given secrets.
+   * @throws `BytesError` if a secret is not 32 bytes, or `ArgumentError`.
+   */
   constructor(secrets: SecretBytes) {
     expectObject(secrets, 'secrets');
     const given = PURPOSES.map((purpose) => [purpose, expectBytes(secrets[purpose], 32, purpose)] as const);
@@ -71,9 +75,10 @@ export class BankSecrets implements SecretBytes {
   }
 
   /**
-   * What `use` makes of a copy of a secret, which is overwritten when it returns or throws: `use` must not keep it, nor
-   * go on using it later, as an async function would.
-   * @throws {@link KeysError} `KEYS_ERASED` or `KEYS_PURPOSE_UNKNOWN`, `ArgumentError`, and what `use` throws.
+   * Calls `use` with a copy of a secret and returns its result. The copy is erased when `use` returns or
+   * throws, so `use` must not keep it or be asynchronous.
+   * @throws {@link KeysError} `KEYS_ERASED` or `KEYS_PURPOSE_UNKNOWN`, `ArgumentError`, and any error of
+   * `use`.
    */
   use<T>(purpose: keyof SecretBytes, use: (secret: Uint8Array) => T): T {
     expectFunction(use, 'use');
@@ -86,7 +91,7 @@ export class BankSecrets implements SecretBytes {
   }
 
   /**
-   * Has something that was made of these secrets erased with them, as long as it lives: a derived key, for instance.
+   * Registers an object derived from these secrets, such as a key, to be erased with them. It is held weakly.
    * @throws {@link KeysError} `KEYS_ERASED`, `ArgumentError`
    */
   alsoErase(made: Erasable): void {
@@ -95,9 +100,10 @@ export class BankSecrets implements SecretBytes {
   }
 
   /**
-   * Overwrites the secrets with zeros, every copy that a getter gave, and what {@link BankSecrets.alsoErase} was told of. From
-   * then on asking for a secret is refused. A copy that is still in use somewhere is zeros from now on, so this comes last.
-   * Not reached are copies of copies, and what libraries and engine keep. Erasing again does nothing.
+   * Erases the secrets, every copy that a getter returned, and the objects registered with {@link
+   * BankSecrets.alsoErase}. Later access throws. Call it last, because copies that are still in use become
+   * zeros. It cannot reach copies of copies, or those held by libraries and the runtime. A second call does
+   * nothing.
    */
   erase(): void {
     this.#isErased = true;
@@ -127,7 +133,7 @@ export class BankSecrets implements SecretBytes {
     if (this.#isErased) throw erasedError();
   }
 
-  /** A copy for whoever asks, which {@link BankSecrets.erase} finds again. */
+  /** Returns a copy of a secret, and tracks it for {@link BankSecrets.erase}. */
   #handOut(purpose: keyof SecretBytes): Uint8Array {
     const copy = this.#copy(purpose);
     this.#remember(copy);
@@ -144,7 +150,7 @@ export class BankSecrets implements SecretBytes {
     return copyBytes(this.#bytes[purpose]);
   }
 
-  /** BLS12-381 secret key: a big-endian scalar in [1, r) when it was derived. */
+  /** The BLS12-381 secret key. If derived from a mnemonic, it is a big-endian scalar in [1, r). */
   get bls(): Uint8Array {
     return this.#handOut('bls');
   }
@@ -164,12 +170,12 @@ export class BankSecrets implements SecretBytes {
     return this.#handOut('x25519');
   }
 
-  /** Key of the bank's own pseudo-random functions: leaf salts, blinding factors. Has no public half. */
+  /** The vault key, from which the bank derives salts and blinding factors. It has no public key. */
   get vault(): Uint8Array {
     return this.#handOut('vault');
   }
 
-  /** What JSON shows of secrets: nothing. */
+  /** Returns a placeholder, so that JSON never contains the secrets. */
   toJSON(): string {
     return redacted;
   }
@@ -183,9 +189,9 @@ export class BankSecrets implements SecretBytes {
   }
 }
 
-/** What a bank publishes in the manifest. */
+/** The public keys that a bank publishes in the manifest. */
 export interface BankPublicKeys {
-  /** 48 bytes, G1 compressed. */
+  /** The BLS key: a compressed point of G1, 48 bytes. */
   readonly bls: Uint8Array;
   /** Proof of possession of `bls`, 96 bytes. */
   readonly possession: Uint8Array;
@@ -198,8 +204,9 @@ export interface BankPublicKeys {
 }
 
 /**
- * The 24 English words of `entropy` (BIP-39), checksum included.
- * @param entropy 32 bytes from the caller's cryptographic random source; anything weaker gives the bank away
+ * Encodes entropy as a BIP-39 mnemonic of 24 English words.
+ * @param entropy 32 bytes from a cryptographically secure random source; all of the bank's keys depend on
+ * them
  * @throws `BytesError`
  */
 export function generateMnemonic(entropy: Uint8Array): string {
@@ -207,16 +214,16 @@ export function generateMnemonic(entropy: Uint8Array): string {
 }
 
 /**
- * All secrets of a bank from its mnemonic, by {@link KEY_PATHS}. Takes some 30 ms. Seed and derived keys are overwritten
- * before it returns, except those of the nodes in between, which the libraries keep to themselves.
+ * Derives all secrets of a bank from its mnemonic, along {@link KEY_PATHS}. Takes about 30 ms. It erases the
+ * seed and its temporary copies, but cannot reach the intermediate nodes inside the libraries.
  *
- * Any passphrase gives keys: a wrong one gives other keys, not an error.
- * @param mnemonic 24 English words in lower case, one space between them
- * @throws {@link KeysError} `KEYS_MNEMONIC_INVALID` (also for 12 to 21 words, which hold less than 256 bits), or
- * `KEYS_PASSPHRASE_INVALID` for one with a lone surrogate, which has no UTF-8.
+ * A wrong passphrase gives different keys, not an error.
+ * @param mnemonic 24 English words in lower case, separated by single spaces
+ * @throws {@link KeysError} `KEYS_MNEMONIC_INVALID`, also for 12 to 21 words, which hold less than 256 bits;
+ * `KEYS_PASSPHRASE_INVALID` for a passphrase with a lone surrogate.
  */
 export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
-  // The library's errors repeat the unknown word, so they are neither rethrown nor given as a cause.
+  // The library's errors quote the unknown word, so they are neither rethrown nor attached as a cause.
   if (
     typeof mnemonic !== 'string' ||
     mnemonic.split(' ').length !== 24 ||
@@ -253,10 +260,10 @@ export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
 }
 
 /**
- * The public halves of a bank's secrets. Copies that are made of the secrets are overwritten, but for those that the
- * libraries underneath make.
- * @throws `BlsError` `BLS_SECRET_KEY_INVALID` when the secrets were not derived and `bls` is no scalar; `BytesError` when
- * one is not 32 bytes; {@link KeysError} `KEYS_ERASED`; `ArgumentError`.
+ * Derives a bank's public keys from its secrets. Temporary copies of the secrets are erased, except those
+ * inside the libraries.
+ * @throws `BlsError` `BLS_SECRET_KEY_INVALID` if `secrets.bls` is not a valid scalar; `BytesError` if a
+ * secret is not 32 bytes; {@link KeysError} `KEYS_ERASED`; `ArgumentError`.
  */
 export function publicKeys(bls: Bls, secrets: SecretBytes): BankPublicKeys {
   expectObject(bls, 'bls', 'publicKey', 'provePossession');

@@ -1,52 +1,60 @@
+// Password-encrypted keystores of EIP-2335, version 4. Both key derivations are read; only scrypt is written.
 import { ctr } from '@noble/ciphers/aes.js';
+import { pbkdf2 } from '@noble/hashes/pbkdf2.js';
+import { scrypt } from '@noble/hashes/scrypt.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import * as v from 'valibot';
 import { expectFunction, expectObject } from '../encoding/argument.js';
 import { copyBytes, equalSecrets, eraseBytes, expectBytes, fromHex, toHex, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
-import { deriveKey, type KeyDerivation, type KeyDerivationRequest } from './keystore-derivation.js';
 
-/** Why a keystore was not made or not opened. No fact and no message holds anything of the secret or the password. */
+/**
+ * The errors of creating or opening a keystore. They never contain any part of the secret or the password.
+ */
 export type KeystoreError =
-  /** The document is no keystore that is read here. */
+  /** The document is not a supported keystore. */
   | { readonly code: 'KEYSTORE_MALFORMED'; readonly reason: string }
   /**
-   * The cost is not between {@link MIN_KEYSTORE_COST} and {@link MAX_KEYSTORE_COST}, or the greatest to open not up to
-   * {@link MAX_OPENING_COST}.
+   * `cost` is below {@link MIN_KEYSTORE_COST} or above {@link MAX_KEYSTORE_COST}; for `maxCost`, the upper
+   * bound is {@link MAX_OPENING_COST}.
    */
   | { readonly code: 'KEYSTORE_COST_INVALID'; readonly cost: number }
-  /**
-   * Opening it takes more than was allowed: `cost` is scrypt's n or PBKDF2's iterations, of which `limit` are done. Nothing was
-   * derived.
-   */
+  /** The keystore's cost (scrypt's n or PBKDF2's iterations) exceeds `limit`. No key was derived. */
   | {
       readonly code: 'KEYSTORE_COST_EXCESSIVE';
       readonly function: 'scrypt' | 'pbkdf2';
       readonly cost: number;
       readonly limit: number;
     }
-  /** The password is not one that a keystore can have. */
+  /** The password is empty or not well-formed. */
   | { readonly code: 'KEYSTORE_PASSWORD_INVALID'; readonly reason: string }
-  /** The secret has a length that no keystore holds; −1 for no bytes. */
+  /** The secret is empty or too long. `length` is −1 if it is not a Uint8Array. */
   | { readonly code: 'KEYSTORE_SECRET_INVALID'; readonly length: number }
-  /** The password is wrong or the file was altered: the two cannot be told apart. */
+  /** The password is wrong or the file was altered. The two cases are indistinguishable. */
   | { readonly code: 'KEYSTORE_NOT_OPENED' };
 
-/** scrypt's cost as EIP-2335 has it: n = 2^18, which takes 256 MiB and about a second. */
+/** The scrypt cost of EIP-2335: n = 2^18, which takes 256 MiB and about a second. */
 export const DEFAULT_KEYSTORE_COST = 18;
-/** Least cost, n = 2^10: for tests, a password under it is guessed 256 times as fast as under the default. */
+/**
+ * The minimum cost, n = 2^10. For tests only: passwords can be guessed 256 times as fast as with the default.
+ */
 export const MIN_KEYSTORE_COST = 10;
-/** Greatest cost, n = 2^20 and 1 GiB. Above {@link DEFAULT_KEYSTORE_COST}, who opens it has to allow it. */
+/**
+ * The maximum cost, n = 2^20, which takes 1 GiB. Opening a keystore above {@link DEFAULT_KEYSTORE_COST} needs
+ * `maxCost`.
+ */
 export const MAX_KEYSTORE_COST = 20;
-/** Greatest cost that can be allowed: that of PBKDF2 with 2^22 iterations. scrypt's ends at {@link MAX_KEYSTORE_COST}. */
+/**
+ * The maximum of `maxCost`: 2^22 iterations of PBKDF2. scrypt is still limited to {@link MAX_KEYSTORE_COST}.
+ */
 export const MAX_OPENING_COST = 22;
-/** Fewest iterations of PBKDF2 that are read. */
+/** The minimum number of PBKDF2 iterations that is accepted. */
 const MIN_ITERATIONS = 2 ** MIN_KEYSTORE_COST;
-/** Most of them, sixteen times the standard's, and only where they are allowed. */
+/** The maximum number of PBKDF2 iterations, sixteen times the standard's. `maxCost` must also allow it. */
 const MAX_ITERATIONS = 2 ** MAX_OPENING_COST;
-/** Most bytes of an encrypted secret. */
+/** The maximum length of the secret, in bytes. */
 const MAX_SECRET_BYTES = 64;
-/** Characters of a description, at most. */
+/** The maximum length of the description, in characters. */
 const MAX_DESCRIPTION = 1024;
 
 const lowerHex = (low: number, high = low) =>
@@ -112,11 +120,12 @@ const keystoreShape = v.strictObject({
   version: v.literal(4),
 });
 
-/** What opening a keystore may take. */
+/** Limits on the work of opening a keystore. */
 export interface OpeningLimits {
   /**
-   * Binary logarithm of the greatest n of scrypt, each step of which takes 1 KiB of memory, and of the most iterations of
-   * PBKDF2; up to {@link MAX_OPENING_COST}, {@link DEFAULT_KEYSTORE_COST} when left out: the standard's for both.
+   * The binary logarithm of the largest accepted scrypt n (1 KiB of memory each) or PBKDF2 iteration count.
+   * At most {@link MAX_OPENING_COST}. Defaults to {@link DEFAULT_KEYSTORE_COST}, the standard's cost for
+   * both.
    */
   readonly maxCost?: number;
 }
@@ -126,7 +135,10 @@ export interface OpeningLimits {
  * SHA-256. Bytes are lower-case hexadecimal.
  */
 export interface Keystore {
-  /** Three steps: `kdf` makes a key of the password, `checksum` tells a wrong one, `cipher` holds the secret. */
+  /**
+   * The three modules: `kdf` derives a key from the password, `checksum` detects a wrong one, and `cipher`
+   * holds the secret.
+   */
   readonly crypto: {
     readonly kdf:
       | {
@@ -161,42 +173,43 @@ export interface Keystore {
       readonly message: string;
     };
   };
-  /** For people; empty where there is none. */
+  /** A human-readable description, possibly empty. */
   readonly description: string;
   /** The BLS public key of the secret, 48 bytes. */
   readonly pubkey?: string | undefined;
-  /** Where the secret was derived, as in EIP-2334; empty where it was not. */
+  /** The EIP-2334 derivation path of the secret, or empty. */
   readonly path: string;
   /** A version 4 UUID of the file. */
   readonly uuid: string;
-  /** Of the format. */
+  /** The version of the format. */
   readonly version: 4;
 }
 
 type Kdf = Keystore['crypto']['kdf'];
 
-/** What {@link encryptKeystore} needs beside the secret. */
+/** The options of {@link encryptKeystore}. */
 export interface KeystoreOptions {
-  /** Not empty after NFKD and without control characters. */
+  /** The password. It must not be empty after NFKD normalization and removal of control characters. */
   readonly password: string;
-  /** Gives that many bytes from a cryptographic source. */
+  /** Returns `length` bytes from a cryptographically secure random source. */
   readonly random: (length: number) => Uint8Array;
-  /** Binary logarithm of scrypt's n; {@link DEFAULT_KEYSTORE_COST} when left out. */
+  /** The binary logarithm of scrypt's n. Defaults to {@link DEFAULT_KEYSTORE_COST}. */
   readonly cost?: number;
-  /** For people. */
+  /** A human-readable description. */
   readonly description?: string;
-  /** The BLS public key that belongs to the secret, 48 bytes. Checked by who opens the keystore, not here. */
+  /** The BLS public key to store with the secret, 48 bytes. It is not checked against the secret here. */
   readonly pubkey?: Uint8Array;
 }
 
 /**
- * Encrypts a secret of 1 to 64 bytes under a password (EIP-2335, version 4), with scrypt, which costs memory too. A fresh
- * salt makes the key, so the counter never repeats under it. Keys derived on the way are overwritten; the password is a string, which nothing can overwrite.
+ * Encrypts a secret of 1 to 64 bytes under a password, as an EIP-2335 keystore with scrypt. The salt is
+ * fresh, so no key and counter are ever reused. Derived keys are erased; the password is a string and cannot
+ * be.
  *
- * @param secret stays the caller's: it is neither kept nor overwritten
- * @throws {@link KeystoreError} `KEYSTORE_COST_INVALID`, `KEYSTORE_PASSWORD_INVALID`, `KEYSTORE_SECRET_INVALID` or
- * `KEYSTORE_MALFORMED`; `BytesError` when `random` gives other than it was asked for or `pubkey` is not 48 bytes;
- * `ArgumentError`.
+ * @param secret neither kept nor erased
+ * @throws {@link KeystoreError} `KEYSTORE_COST_INVALID`, `KEYSTORE_PASSWORD_INVALID`,
+ * `KEYSTORE_SECRET_INVALID` or `KEYSTORE_MALFORMED`; `BytesError` if `random` returns the wrong length or
+ * `pubkey` is not 48 bytes; `ArgumentError`.
  */
 export function encryptKeystore(secret: Uint8Array, options: KeystoreOptions): Keystore {
   const {
@@ -215,14 +228,16 @@ export function encryptKeystore(secret: Uint8Array, options: KeystoreOptions): K
   const length = secret instanceof Uint8Array ? secret.length : -1;
   if (length < 1 || length > MAX_SECRET_BYTES)
     refuse({ code: 'KEYSTORE_SECRET_INVALID', length }, `a keystore holds 1 to ${MAX_SECRET_BYTES} bytes`);
-  // What is not read back must not be written: the secret would be lost.
+  // Never write a file that would be rejected when read: the secret would be lost.
   if (typeof description !== 'string' || description.length > MAX_DESCRIPTION)
     refuse(
       { code: 'KEYSTORE_MALFORMED', reason: 'description' },
       `a description is text of at most ${MAX_DESCRIPTION} characters`,
     );
   const draw = (length: number): Uint8Array => expectBytes(random(length), length, 'random');
-  const [salt, iv, uuid] = [draw(32), draw(16), draw(16)];
+  const salt = draw(32);
+  const iv = draw(16);
+  const uuid = draw(16);
   const kdf: Kdf = {
     function: 'scrypt',
     params: { dklen: 32, n: 2 ** cost, p: 1, r: 8, salt: toHex(salt) },
@@ -249,19 +264,18 @@ export function encryptKeystore(secret: Uint8Array, options: KeystoreOptions): K
 }
 
 /**
- * The secret of an EIP-2335 keystore, whichever of the standard's two key derivations it has.
+ * Decrypts an EIP-2335 keystore that uses scrypt or PBKDF2.
  *
- * The standard's checksum covers the derived key and the encrypted secret, hence salt and cost, but neither the IV nor
- * the public key: a keystore whose IV was altered opens to another secret. Who calls this compares what the secret
- * derives to `pubkey`.
+ * The standard's checksum covers the derived key and the ciphertext, but not the IV or the public key, so an
+ * altered IV yields a different secret. The caller should check the secret against `pubkey`.
  *
- * The file says what opening it costs, before anything shows that it is the right one: more than the standard's own cost
- * is refused unless `maxCost` allows it.
+ * The file dictates the cost before it can be authenticated, so a cost above the standard's is rejected
+ * unless `maxCost` allows it.
  *
  * @param document parsed JSON, of any shape
- * @returns the secret, the caller's to overwrite, and the public key the file names or null
- * @throws {@link KeystoreError} `KEYSTORE_MALFORMED`, `KEYSTORE_COST_EXCESSIVE`, `KEYSTORE_COST_INVALID` for `maxCost`,
- * `KEYSTORE_PASSWORD_INVALID` or `KEYSTORE_NOT_OPENED`; `ArgumentError`.
+ * @returns the secret, which the caller should erase, and the file's public key or null
+ * @throws {@link KeystoreError} `KEYSTORE_MALFORMED`, `KEYSTORE_COST_EXCESSIVE`, `KEYSTORE_COST_INVALID` for
+ * `maxCost`, `KEYSTORE_PASSWORD_INVALID` or `KEYSTORE_NOT_OPENED`; `ArgumentError`.
  */
 export function decryptKeystore(
   document: unknown,
@@ -276,9 +290,9 @@ export function decryptKeystore(
 }
 
 /**
- * {@link decryptKeystore} with the key derived by `derive`: a derivation takes about a second, in which nothing else could run
- * where it is done.
- * @throws as {@link decryptKeystore}, and what `derive` rejects with
+ * Like {@link decryptKeystore}, but delegates the key derivation to `derive`. It would otherwise block this
+ * thread for about a second.
+ * @throws as {@link decryptKeystore}, and any error of `derive`
  */
 export async function decryptKeystoreWith(
   derive: KeyDerivation,
@@ -297,15 +311,15 @@ export async function decryptKeystoreWith(
   }
 }
 
-/** What is in a keystore. */
+/** The contents of a decrypted keystore. */
 export interface OpenedKeystore {
-  /** The caller's to overwrite. */
+  /** The secret, which the caller should erase after use. */
   readonly secret: Uint8Array;
   /** The public key that the file names, 48 bytes, or null. */
   readonly pubkey: Uint8Array | null;
 }
 
-/** The keystore in a document, which costs no more to open than is allowed. */
+/** Parses a keystore and checks that its cost is within the limits. */
 function expectOpenable(document: unknown, limits: OpeningLimits): Keystore {
   const { maxCost = DEFAULT_KEYSTORE_COST } = expectObject(limits, 'limits');
   if (!Number.isInteger(maxCost) || maxCost < MIN_KEYSTORE_COST || maxCost > MAX_OPENING_COST)
@@ -316,8 +330,8 @@ function expectOpenable(document: unknown, limits: OpeningLimits): Keystore {
   const parsed = v.safeParse(keystoreShape, document, { abortEarly: true });
   if (!parsed.success) {
     const { path = [], message, expected } = parsed.issues[0];
-    // The message of a literal or picklist would repeat what the file holds there, and the path the name of what ought
-    // not to be there: both may be a misplaced secret.
+    // valibot's message for a literal or picklist quotes the value, and its path names an unexpected member.
+    // Omit both, since either may be a misplaced secret.
     const named = expected === 'never' ? path.slice(0, -1) : path;
     const place = named.map(({ key }) => String(key)).join('.');
     const reason = `"${place}" ${/^is /.test(message) ? message : 'is not as EIP-2335 has it'}`;
@@ -333,7 +347,7 @@ function expectOpenable(document: unknown, limits: OpeningLimits): Keystore {
   return parsed.output;
 }
 
-/** The secret under a derived key, which is overwritten. */
+/** Verifies the checksum and decrypts the secret with a derived key, which it erases. */
 function decryptWith(
   key: Uint8Array,
   crypto: Keystore['crypto'],
@@ -353,22 +367,22 @@ function decryptWith(
 const withoutControls = (text: string): string => text.replace(/\p{Cc}/gu, '');
 
 /**
- * Characters of a password that count: code points that are no controls, which EIP-2335 drops. No form of the same password
- * counts for more than another: one that is written as base and accent counts once, and one that NFKD makes many of, such as
- * U+FDFA, for what was typed.
+ * Counts the code points of a password, without the control characters that EIP-2335 drops. It takes the
+ * smaller count of the text as typed and in NFKC, so that a letter with a combining accent counts once, and
+ * so does a character that normalization expands, such as U+FDFA.
  */
 export function passwordLength(password: string): number {
   return Math.min(...[password, password.normalize('NFKC')].map((text) => [...withoutControls(text)].length));
 }
 
 /**
- * The bytes of a password as EIP-2335 wants them: NFKD, without C0 and C1 controls and DELETE, in UTF-8. A password
- * typed on another keyboard layout or system is then the same.
+ * Encodes a password as EIP-2335 requires: NFKD, without C0 and C1 controls and DELETE, in UTF-8. The result
+ * is then the same on every keyboard layout and system.
  */
 function passwordBytes(password: string): Uint8Array {
   const invalid = (reason: string): never =>
     refuse({ code: 'KEYSTORE_PASSWORD_INVALID', reason }, `the password ${reason}`);
-  // Encoding would replace a lone surrogate, and so let different passwords open one keystore.
+  // UTF-8 encoding would replace a lone surrogate, so different passwords would open the same keystore.
   if (typeof password !== 'string' || !password.isWellFormed()) return invalid('is not well-formed');
   const bytes = utf8(withoutControls(password.normalize('NFKD')));
   return bytes.length === 0 ? invalid('is empty') : bytes;
@@ -384,7 +398,7 @@ const requestOf = (password: Uint8Array, kdf: Kdf): KeyDerivationRequest => {
 const checksumOf = (key: Uint8Array, message: Uint8Array): Uint8Array =>
   sha256.create().update(key.subarray(16, 32)).update(message).digest();
 
-/** RFC 9562 §5.4. */
+/** Formats 16 random bytes as a version 4 UUID (RFC 9562 §5.4). */
 function uuidOf(random: Uint8Array): string {
   const bytes = copyBytes(random);
   bytes[6] = (bytes[6]! & 0x0f) | 0x40;
@@ -395,3 +409,45 @@ function uuidOf(random: Uint8Array): string {
 function refuse(detail: KeystoreError, message: string): never {
   throw new ConcordatError<KeystoreError>(detail, message);
 }
+
+/**
+ * The input of a keystore's key derivation: the normalized password, and the file's parameters after
+ * validation.
+ */
+export type KeyDerivationRequest = {
+  /** The password's bytes. They are erased after the derivation, so do not keep them. */
+  readonly password: Uint8Array;
+  /** The salt, 32 bytes. */
+  readonly salt: Uint8Array;
+  /** The length of the derived key, in bytes. */
+  readonly length: 32;
+} & (
+  | {
+      /** scrypt (RFC 7914), with r = 8 and p = 1. */
+      readonly function: 'scrypt';
+      /** The cost, a power of two. The derivation takes n KiB of memory. */
+      readonly n: number;
+    }
+  | {
+      /** PBKDF2 (RFC 8018), with HMAC-SHA-256. */
+      readonly function: 'pbkdf2';
+      readonly iterations: number;
+    }
+);
+
+/**
+ * An asynchronous key derivation for keystores, such as `nodeKeyDerivation` of `concordat/node`, which uses
+ * Node's thread pool. It returns 32 bytes, which are erased after use.
+ */
+export type KeyDerivation = (request: KeyDerivationRequest) => Promise<Uint8Array>;
+
+/**
+ * Derives the 32-byte key on this thread. Its first half is the cipher key, and its second half enters the
+ * checksum.
+ */
+export const deriveKey = (request: KeyDerivationRequest): Uint8Array => {
+  const { password, salt, length } = request;
+  return request.function === 'scrypt'
+    ? scrypt(password, salt, { N: request.n, r: 8, p: 1, dkLen: length })
+    : pbkdf2(sha256, password, salt, { c: request.iterations, dkLen: length });
+};

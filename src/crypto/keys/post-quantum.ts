@@ -7,27 +7,28 @@ export const POST_QUANTUM_NAMES = ['ml-dsa-65', 'slh-dsa-128s'] as const;
 /** One of {@link POST_QUANTUM_NAMES}. */
 export type PostQuantumName = (typeof POST_QUANTUM_NAMES)[number];
 
-/** Bytes, as the standards fix them. */
+/** The lengths in bytes of each scheme's seed, public key and signature. */
 export const POST_QUANTUM_SIZES = {
   'ml-dsa-65': { seed: 32, key: 1952, signature: 3309 },
   'slh-dsa-128s': { seed: 48, key: 32, signature: 7856 },
 } as const;
 
-/** A post-quantum signature scheme. `loadPostQuantum` of `concordat/node` gives one. */
+/** A post-quantum signature scheme, as returned by `loadPostQuantum` of `concordat/node`. */
 export interface PostQuantumScheme {
-  /** Which it is. */
+  /** The name of the scheme. */
   readonly name: PostQuantumName;
-  /** The standard's key pair of a seed. The secret key is the caller's to overwrite. */
+  /** Derives a key pair from a seed, as the standard specifies. The caller should erase the secret key. */
   keygen(seed: Uint8Array): Readonly<Record<'publicKey' | 'secretKey', Uint8Array>>;
   /** Signs in this thread, which takes seconds with SLH-DSA. */
   sign(secretKey: Uint8Array, message: Uint8Array): Uint8Array;
-  /** False for anything but a signature of this key on this message; never throws. */
+  /** Verifies a signature. Returns false for malformed arguments and never throws. */
   verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
 }
 
 /**
- * The seed of a bank's key in a scheme, the caller's to overwrite. It comes from the vault alone, which has no public half and is a
- * hardened sibling of the other secrets: who computes all four of those from the manifest has nothing of it.
+ * Derives the seed of a bank's post-quantum key, which the caller should erase. It depends only on the vault
+ * key, which has no public key and is a hardened sibling of the other secrets. An attacker who recovers the
+ * other four from the manifest therefore learns nothing about it.
  */
 export function postQuantumSeed(secrets: BankSecrets, name: PostQuantumName): Uint8Array {
   const seed = new Uint8Array(POST_QUANTUM_SIZES[name].seed);

@@ -1,21 +1,23 @@
-/** What is claimed: that `leaf` stands at `index` among the `size` leaves under `root`. */
+/** The claim that `leaf` is at `index` in the tree with `size` leaves under `root`. */
 export interface Inclusion {
-  /** Place of the leaf, from 0. */
+  /** The index of the leaf, from 0. */
   readonly index: number;
-  /** Number of leaves of the tree. Like `root` from a source that is trusted, never from the prover. */
+  /** The number of leaves. Like `root`, it must come from a trusted source, not from the prover. */
   readonly size: number;
-  /** The leaf's hash, made by the verifier from the data with `leafHash`: a prover could name a node's. */
+  /**
+   * The leaf's hash. The verifier must compute it with `leafHash`, since a prover could supply an inner node.
+   */
   readonly leaf: Uint8Array;
-  /** Siblings from the leaf up. */
+  /** The audit path: the siblings from the leaf upwards. */
   readonly proof: readonly Uint8Array[];
   /** The root, 32 bytes. */
   readonly root: Uint8Array;
 }
 
 /**
- * Calls `step` for each sibling on the way from a leaf to the root, lowest first: on its left or on its right. At each
- * height `node` is the place of the leaf's ancestor and `last` that of the last node. An even node has its sibling to the
- * right, unless it is the last: then it was promoted. Division, not shifts: sizes go beyond 32 bits.
+ * Calls `step` with the side of each sibling from a leaf to the root. At each height, `node` is the index of
+ * the leaf's ancestor and `last` that of the last node. A last node with an even index has no sibling and is
+ * promoted. Sizes exceed 32 bits, so this divides instead of shifting.
  */
 function climb(index: number, size: number, step: (side: 'left' | 'right') => void): void {
   for (
@@ -29,8 +31,8 @@ function climb(index: number, size: number, step: (side: 'left' | 'right') => vo
 }
 
 /**
- * The number of hashes in the audit path of a leaf, RFC 9162 §2.1.3.1.
- * @param index below `size`: the caller has checked it
+ * Returns the number of hashes in a leaf's audit path (RFC 9162 §2.1.3.1).
+ * @param index below `size`; the caller checks this
  * @param size at most 2^53 − 1
  */
 export function inclusionLength(index: number, size: number): number {
@@ -39,7 +41,7 @@ export function inclusionLength(index: number, size: number): number {
   return length;
 }
 
-/** The root that an audit path of {@link inclusionLength} hashes gives, RFC 9162 §2.1.3.2. */
+/** Computes the root from an audit path of {@link inclusionLength} hashes (RFC 9162 §2.1.3.2). */
 export function inclusionRoot(
   { index, size, leaf, proof }: Omit<Inclusion, 'root'>,
   parent: (left: Uint8Array, right: Uint8Array) => Uint8Array,

@@ -1,14 +1,15 @@
 import { expectAnyBytes } from '../encoding/bytes.js';
 import { sha256, sha256Each, sha256Pairs, sha256Written, type WriteMessage } from '../hashes/sha256.js';
 
-/** Bytes of every node of a tree: one SHA-256. */
+/** The length of a node in bytes: one SHA-256 digest. */
 export const HASH_LENGTH = 32;
 
 const LEAF_PREFIX = 0x00;
 const NODE_PREFIX = 0x01;
 
 /**
- * The hash of a leaf, `SHA-256(0x00 ‖ data)`: RFC 6962 §2.1. The prefix keeps a node from being shown as a leaf.
+ * Hashes a leaf as `SHA-256(0x00 ‖ data)` (RFC 6962 §2.1). The prefix prevents an inner node from passing as
+ * a leaf.
  *
  * @returns 32 bytes
  * @throws `BytesError` `BYTES_NOT_BYTES`
@@ -21,7 +22,7 @@ export function leafHash(data: Uint8Array): Uint8Array {
   });
 }
 
-/** The hashes of many leaves, as {@link leafHash} gives them, one after the other; `write` writes the data of one. */
+/** Returns the concatenated {@link leafHash} of `count` leaves. `write` writes the data of each leaf. */
 export function leafHashes(count: number, write: WriteMessage): Uint8Array {
   const hashes = new Uint8Array(HASH_LENGTH * count);
   const leaf: WriteMessage = (index, memory, at) => {
@@ -32,7 +33,7 @@ export function leafHashes(count: number, write: WriteMessage): Uint8Array {
   return hashes;
 }
 
-/** `SHA-256(0x01 ‖ left ‖ right)`, both {@link HASH_LENGTH} bytes: whoever calls has measured them. */
+/** Returns `SHA-256(0x01 ‖ left ‖ right)`. The caller checks that both are {@link HASH_LENGTH} bytes. */
 export function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
   return sha256Written(1 + 2 * HASH_LENGTH, (memory, at) => {
     memory[at] = NODE_PREFIX;
@@ -41,7 +42,7 @@ export function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
   });
 }
 
-/** The layer above one that is given as one piece: an odd last node is promoted as it is. */
+/** Computes the next layer from concatenated nodes. An unpaired last node is promoted unchanged. */
 export function layerAbove(nodes: Uint8Array): Uint8Array {
   const paired = nodes.length - (nodes.length % (2 * HASH_LENGTH));
   const above = new Uint8Array(HASH_LENGTH * Math.ceil(nodes.length / (2 * HASH_LENGTH)));
@@ -50,7 +51,7 @@ export function layerAbove(nodes: Uint8Array): Uint8Array {
   return above;
 }
 
-/** The root over whole leaf hashes that stand one after the other, 32 bytes; of none, SHA-256 of nothing. */
+/** Computes the root from concatenated leaf hashes. The root of no leaves is SHA-256 of the empty string. */
 export function rootOfLeaves(leaves: Uint8Array): Uint8Array {
   if (leaves.length === 0) return sha256(leaves);
   let nodes = leaves;

@@ -1,45 +1,50 @@
-/** What is claimed: that `leaves` stand at `indices` among the `size` leaves under `root`. */
+/** The claim that `leaves` are at `indices` in the tree with `size` leaves under `root`. */
 export interface MultiInclusion {
-  /** Places of the leaves, from 0, ascending and distinct; at least one. */
+  /** The indices of the leaves, from 0: strictly ascending, and at least one. */
   readonly indices: readonly number[];
-  /** Number of leaves of the tree. Like `root` from a source that is trusted, never from the prover. */
+  /** The number of leaves. Like `root`, it must come from a trusted source, not from the prover. */
   readonly size: number;
-  /** The leaves' hashes in the order of `indices`, made by the verifier from the data with `leafHash`. */
+  /** The leaf hashes in the order of `indices`. The verifier must compute them with `leafHash`. */
   readonly leaves: readonly Uint8Array[];
-  /** As `MerkleTree.multiproof` gives it: roots of the largest subtrees without any of the leaves, left to right. */
+  /**
+   * The proof from `MerkleTree.multiproof`: the roots of the largest subtrees without a claimed leaf, left to
+   * right.
+   */
   readonly proof: readonly Uint8Array[];
   /** The root, 32 bytes. */
   readonly root: Uint8Array;
 }
 
-/** A node of the tree, over the leaves from `node`·2^`height` on: 2^`height` of them, or as many as there are. */
+/** The position of a node. It covers up to 2^`height` leaves, starting at leaf `node`·2^`height`. */
 export interface NodePlace {
-  /** 0 for leaves. */
+  /** The height, which is 0 for leaves. */
   readonly height: number;
-  /** Its place from the left among the nodes of its height, from 0. */
+  /** The index among the nodes of that height, from 0. */
   readonly node: number;
 }
 
-/** What becomes of the nodes that {@link walkMultiproof} meets: hashes for a verifier, the list of hashes for a prover. */
+/**
+ * The callbacks of {@link walkMultiproof}. A verifier computes hashes with them, and a prover lists nodes.
+ */
 export interface MultiproofVisitor<N> {
-  /** An asked leaf; `which` is its place among the indices. */
+  /** Visits a requested leaf. `which` is its position in the list of indices. */
   readonly leaf: (which: number) => N;
-  /** A subtree without any asked leaf, a hash of the proof, by its {@link NodePlace}. */
+  /** Visits a subtree without requested leaves, whose root is a hash of the proof. */
   readonly other: (height: number, node: number) => N;
-  /** The node over two others. */
+  /** Combines the results for two children. */
   readonly parent: (left: N, right: N) => N;
 }
 
 /**
- * Walks the tree of RFC 6962 §2.1 from left to right, down to the asked leaves and to the subtrees that hold none of
- * them, and returns what the visitor makes of the root. Prover and verifier both walk here, so the order of the walk,
- * in which each of the other subtrees is met once and as large as it can be, *is* the order of a multiproof.
+ * Walks the tree of RFC 6962 §2.1 from left to right, down to the requested leaves and the largest subtrees
+ * without one, and returns the visitor's result for the root. Prover and verifier share this walk, so it
+ * defines the order of hashes in a multiproof.
  *
- * It enters only subtrees with an asked leaf: at most 54 nodes, and as deep a recursion, for each index whatever the
- * size, which may be an attacker's.
+ * It descends only into subtrees with a requested leaf, so it visits at most 54 levels per index even if an
+ * attacker chooses the size.
  *
- * @param indices ascending, distinct and below `size`: the caller has checked it
- * @param size number of leaves, 1 … 2^53 − 1
+ * @param indices strictly ascending and below `size`; the caller checks this
+ * @param size the number of leaves, 1 … 2^53 − 1
  */
 export function walkMultiproof<N>(
   indices: readonly number[],
@@ -49,10 +54,10 @@ export function walkMultiproof<N>(
   let next = 0;
   const visit = (height: number, node: number): N => {
     const width = 2 ** height;
-    // All asked leaves further left are done: the next one is in this subtree or to the right of it.
+    // All requested leaves further left are done, so the next one is in this subtree or to its right.
     if (next === indices.length || indices[next]! >= (node + 1) * width) return other(height, node);
     if (height === 0) return leaf(next++);
-    // Where the right half begins beyond the last leaf there is no node to pair with: the left one was promoted.
+    // If the right half starts beyond the last leaf, the left child was promoted.
     if (node * width + width / 2 >= size) return visit(height - 1, 2 * node);
     const left = visit(height - 1, 2 * node);
     return parent(left, visit(height - 1, 2 * node + 1));
@@ -62,7 +67,7 @@ export function walkMultiproof<N>(
   return visit(height, 0);
 }
 
-/** The nodes of the multiproof of these leaves, in its order. Arguments as in {@link walkMultiproof}. */
+/** Lists the nodes of a multiproof in order. The arguments are those of {@link walkMultiproof}. */
 export function multiproofNodes(indices: readonly number[], size: number): NodePlace[] {
   const nodes: NodePlace[] = [];
   walkMultiproof<void>(indices, size, {
@@ -75,7 +80,10 @@ export function multiproofNodes(indices: readonly number[], size: number): NodeP
   return nodes;
 }
 
-/** The root that a multiproof gives. As many `leaves` as indices, {@link multiproofLength} hashes of `proof`. */
+/**
+ * Computes the root from a multiproof, which must have one leaf per index and {@link multiproofLength}
+ * hashes.
+ */
 export function multiproofRoot(
   { indices, size, leaves, proof }: Omit<MultiInclusion, 'root'>,
   parent: (left: Uint8Array, right: Uint8Array) => Uint8Array,

@@ -1,3 +1,6 @@
+// Merkle trees of RFC 6962 and RFC 9162, with their inclusion and consistency proofs. Multiproofs are our own
+// construction over the same tree. This file holds the tree and the verifiers, which validate all input; the
+// other files of the folder compute paths and roots from validated input.
 import { MerkleTree as Layers } from 'merkletreejs/MerkleTree';
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes, joinBytes } from '../encoding/bytes.js';
@@ -19,28 +22,33 @@ export type { Inclusion } from './merkle-inclusion.js';
 export { HASH_LENGTH, leafHash } from './merkle-layers.js';
 export type { MultiInclusion } from './merkle-multiproof.js';
 
-/** Why a tree was not built, or a proof refused. `which` numbers the hash or index in its list: roots old, new. */
+/**
+ * The errors of building a tree or verifying a proof. `which` is a position in a list; for roots, 0 is the
+ * old one and 1 the new.
+ */
 export type MerkleError =
-  /** A hash that is not 32 bytes. */
+  /** A hash is not 32 bytes. */
   | {
       readonly code: 'MERKLE_HASH_WRONG_LENGTH';
       readonly what: 'leaf' | 'proof' | 'root';
       readonly which: number;
       readonly got: number;
     }
-  /** The index of a leaf is not from 0 below the tree's size. */
+  /** A leaf's index is not in [0, size). */
   | { readonly code: 'MERKLE_INDEX_OUT_OF_RANGE'; readonly index: number; readonly size: number }
-  /** A multiproof of no leaf. */
+  /** A multiproof has no leaves. */
   | { readonly code: 'MERKLE_INDICES_EMPTY' }
   /** The index at `which` is not above the one before. */
   | { readonly code: 'MERKLE_INDICES_NOT_ASCENDING'; readonly which: number }
-  /** Not 0 < old ≤ new, but for two empty trees. */
+  /** The sizes do not satisfy 0 < old ≤ new, and are not both 0. */
   | { readonly code: 'MERKLE_SIZES_OUT_OF_ORDER'; readonly oldSize: number; readonly newSize: number }
-  /** Not as many leaves as indices. */
+  /** The number of leaves is not the expected one. */
   | { readonly code: 'MERKLE_LEAVES_WRONG_COUNT'; readonly expected: number; readonly got: number }
-  /** Not as many hashes as a proof of this shape has. */
+  /** The proof has the wrong number of hashes for this claim. */
   | { readonly code: 'MERKLE_PROOF_WRONG_LENGTH'; readonly expected: number; readonly got: number }
-  /** `size` is that of the tree whose root it is; `index` is there when one leaf was claimed. */
+  /**
+   * The proof does not lead to the root of the tree of `size` leaves. `index` is present for a single leaf.
+   */
   | { readonly code: 'MERKLE_ROOT_MISMATCH'; readonly index?: number; readonly size: number };
 
 function merkleError(detail: MerkleError): never {
@@ -57,17 +65,18 @@ function expectHashes(hashes: readonly Uint8Array[], what: 'leaf' | 'proof'): vo
   for (const [which, hash] of hashes.entries()) expectHash(hash, what, which);
 }
 
-/** The length of a list; −1 of what is none. */
+/** Returns the length of an array, or −1 for any other value. */
 const countOf = (list: unknown): number => (Array.isArray(list) ? list.length : -1);
 
 /**
- * The layers of a tree, leaves first. merkletreejs pairs neighbours and promotes an odd last node as it is: over leaves
- * hashed before, and with the pair hash below, that is the tree of RFC 6962. Only the layers are taken from it: its
- * `verify` binds neither index nor size, its `getProof` answers `[]` for a leaf that is not there, and its multiproofs
+ * Builds the layers of a tree, leaves first. merkletreejs pairs neighbours and promotes an unpaired last
+ * node, which gives the tree of RFC 6962 with our leaf and node hashes. Only its layers are used: its
+ * `verify` binds neither index nor size, its `getProof` returns `[]` for a missing leaf, and its multiproofs
  * are broken.
  */
 function layersOver(hashes: Uint8Array[]): Uint8Array[][] {
-  // All nodes in one buffer: merkletreejs makes a view of each, for which V8 would first have to move it off its heap.
+  // All nodes share one buffer. merkletreejs takes a view of each, which would make V8 move separate small
+  // arrays off its heap.
   const nodes = new Uint8Array(hashes.length * HASH_LENGTH);
   let end = 0;
   const pairHash = ([left, right]: [Uint8Array, Uint8Array]): Uint8Array => {
@@ -79,7 +88,7 @@ function layersOver(hashes: Uint8Array[]): Uint8Array[][] {
   return new Layers(hashes, pairHash, { concatenator: (pair) => pair }).getLayers();
 }
 
-/** The siblings on the way from `index` to the root of these layers, lowest first; a promoted node has none. */
+/** Returns the siblings from leaf `index` up to the root of these layers. A promoted node has no sibling. */
 function siblings(layers: Uint8Array[][], index: number): Uint8Array[] {
   const path: Uint8Array[] = [];
   for (const [height, layer] of layers.entries()) {
@@ -94,23 +103,24 @@ function siblings(layers: Uint8Array[][], index: number): Uint8Array[] {
 const BUCKET_HEIGHT = 10;
 
 /**
- * Leaves of one bucket. Aligned buckets of a power of two are whole subtrees of the RFC's tree, so the tree over their
- * roots is its top; merkletreejs in one piece would keep 1.7 GB for a million leaves.
+ * The number of leaves in a bucket. Aligned buckets whose size is a power of two are subtrees of the RFC's
+ * tree, so only the layers above their roots are stored. A single merkletreejs tree would take 1.7 GB for a
+ * million leaves.
  */
 const BUCKET = 2 ** BUCKET_HEIGHT;
 
-/** Leaves that are made when they are needed, for a tree that is not to keep them. */
+/** A source that computes leaf hashes on demand, so that the tree need not store them. */
 export interface LeafSource {
   /** The number of leaves. */
   readonly size: number;
-  /** The hashes of so many leaves from a place on, in one piece; the same whenever they are asked for. */
+  /** Returns the concatenated hashes of `count` leaves, starting at `from`. It must be deterministic. */
   readonly leaves: (from: number, count: number) => Uint8Array;
 }
 
 /**
- * A Merkle tree of RFC 6962 §2.1 (the same in RFC 9162 §2.1.1), over leaves that are already hashed. Keeps a copy of
- * the leaves, 32 bytes each (none of a {@link LeafSource}), and the nodes above the buckets; a proof
- * hashes its bucket again.
+ * A Merkle tree of RFC 6962 §2.1 (also RFC 9162 §2.1.1) over leaf hashes. It stores a copy of the leaves,
+ * unless they come from a {@link LeafSource}, and the nodes above each bucket of 1,024 leaves. Creating a
+ * proof rehashes the leaf's bucket.
  */
 export class MerkleTree {
   /** The number of leaves. */
@@ -120,16 +130,17 @@ export class MerkleTree {
   #opened: { readonly bucket: number; readonly layers: Uint8Array[][] } | undefined;
 
   /**
-   * @param leafHashes as from {@link leafHash}, as a list or one after the other in one piece: raw data given here would make
-   * nodes and leaves interchangeable
-   * @throws {@link MerkleError} `MERKLE_HASH_WRONG_LENGTH` unless all have 32 bytes, `MERKLE_LEAVES_WRONG_COUNT` of a
-   * source, or `ArgumentError`.
+   * Builds the tree.
+   * @param leafHashes results of {@link leafHash}, as a list, concatenated or from a source. Raw data would
+   * let inner nodes pass as leaves.
+   * @throws {@link MerkleError} `MERKLE_HASH_WRONG_LENGTH` unless all are 32 bytes,
+   * `MERKLE_LEAVES_WRONG_COUNT` for a faulty source, or `ArgumentError`.
    */
   constructor(leafHashes: readonly Uint8Array[] | Uint8Array | LeafSource) {
     this.#source = sourceOf(leafHashes);
     this.size = this.#source.size;
     const roots = new Uint8Array(HASH_LENGTH * Math.ceil(this.size / BUCKET));
-    // Four buckets at once, layer by layer: where a bucket ends the whole tree pairs as the bucket alone does.
+    // Hash four buckets at a time, layer by layer. Buckets are aligned, so no pair crosses a boundary.
     for (let bucket = 0; bucket * BUCKET < this.size; bucket += 4) {
       let nodes = this.#leaves(bucket, 4);
       for (let height = 0; height < BUCKET_HEIGHT; height++) nodes = layerAbove(nodes);
@@ -138,14 +149,14 @@ export class MerkleTree {
     this.#top = layersOver(split(roots));
   }
 
-  /** The root, 32 bytes; of no leaves, SHA-256 of nothing. */
+  /** The root, 32 bytes. The root of an empty tree is SHA-256 of the empty string. */
   get root(): Uint8Array {
     return this.size === 0 ? sha256(new Uint8Array(0)) : Uint8Array.from(this.#top.at(-1)![0]!);
   }
 
   /**
-   * The audit path of the leaf at `index`, siblings from the leaf up: RFC 6962 §2.1.1. Neighbouring indices are
-   * cheap one after the other.
+   * Returns the audit path of the leaf at `index` (RFC 6962 §2.1.1). The last bucket is cached, so
+   * consecutive calls for nearby indices are cheap.
    * @throws {@link MerkleError} `MERKLE_INDEX_OUT_OF_RANGE`.
    */
   proof(index: number): Uint8Array[] {
@@ -155,11 +166,12 @@ export class MerkleTree {
   }
 
   /**
-   * One proof for several leaves: the roots of the largest subtrees that hold none of them, from left to right. That is
-   * the least that {@link verifyMultiproof} needs beside the leaves; for all leaves of the tree it is nothing. Hashes
-   * each bucket with an asked leaf again, one at a time.
-   * @param indices ascending and distinct, at least one
-   * @throws {@link MerkleError} `MERKLE_INDICES_EMPTY`, `MERKLE_INDEX_OUT_OF_RANGE` or `MERKLE_INDICES_NOT_ASCENDING`.
+   * Returns one proof for several leaves, for {@link verifyMultiproof}: the roots of the largest subtrees
+   * that contain none of them, from left to right. It is empty if all leaves are requested. Each bucket with
+   * a requested leaf is rehashed.
+   * @param indices strictly ascending, at least one
+   * @throws {@link MerkleError} `MERKLE_INDICES_EMPTY`, `MERKLE_INDEX_OUT_OF_RANGE` or
+   * `MERKLE_INDICES_NOT_ASCENDING`.
    */
   multiproof(indices: readonly number[]): Uint8Array[] {
     expectIndices(indices, this.size);
@@ -167,9 +179,9 @@ export class MerkleTree {
   }
 
   /**
-   * Proof that this tree begins with the first `oldSize` of its leaves, as a tree of their own had them: RFC 9162
-   * §2.1.4.1. At most 54 hashes; for the tree itself none.
-   * @param oldSize 1 … size; 0 only where the size is 0, for everything begins with nothing
+   * Returns a proof that this tree extends the tree of its first `oldSize` leaves (RFC 9162 §2.1.4.1). It has
+   * at most 54 hashes, and none if the sizes are equal.
+   * @param oldSize from 1 to the size, or 0 if this tree is empty
    * @throws {@link MerkleError} `MERKLE_SIZES_OUT_OF_ORDER`.
    */
   consistency(oldSize: number): Uint8Array[] {
@@ -177,7 +189,10 @@ export class MerkleTree {
     return consistencyPath(oldSize, this.size).map((place) => this.#node(place));
   }
 
-  /** A copy of a node with a sibling or of 2^`height` leaves, as all of a proof are: its bucket has layers enough. */
+  /**
+   * Returns a copy of a proof's node. Such a node has a sibling or is complete, so its bucket has a layer at
+   * that height.
+   */
   #node({ height, node }: NodePlace): Uint8Array {
     if (height >= BUCKET_HEIGHT) return Uint8Array.from(this.#top[height - BUCKET_HEIGHT]![node]!);
     const perBucket = 2 ** (BUCKET_HEIGHT - height);
@@ -211,7 +226,7 @@ function sourceOf(given: readonly Uint8Array[] | Uint8Array | LeafSource): LeafS
   };
 }
 
-/** Hashes in one piece, of which there is a whole number. */
+/** Returns concatenated hashes if their length is a multiple of the hash length. */
 function expectLeaves(leaves: Uint8Array): Uint8Array {
   const got = leaves.length % HASH_LENGTH;
   if (got !== 0)
@@ -225,19 +240,19 @@ function expectLeaves(leaves: Uint8Array): Uint8Array {
 }
 
 function joined(hashes: readonly Uint8Array[]): Uint8Array {
-  // Before anything is taken: a list of holes can be of any length, and takes no memory itself.
+  // Validate before allocating, because a sparse array can have any length without using memory.
   expectHashes(expectList(hashes, 'leafHashes'), 'leaf');
   return joinBytes(hashes);
 }
 
-/** The hashes of one piece, as views of it. */
+/** Splits concatenated hashes into views. */
 const split = (nodes: Uint8Array): Uint8Array[] =>
   Array.from({ length: nodes.length / HASH_LENGTH }, (_, index) =>
     nodes.subarray(index * HASH_LENGTH, (index + 1) * HASH_LENGTH),
   );
 
 /**
- * The root over leaf hashes, 32 bytes: {@link MerkleTree.root} of a tree that is not kept.
+ * Computes the 32-byte root over leaf hashes without keeping the tree.
  * @throws {@link MerkleError} `MERKLE_HASH_WRONG_LENGTH`, or `ArgumentError`.
  */
 export const root = (leafHashes: readonly Uint8Array[]): Uint8Array => rootOfLeaves(joined(leafHashes));
@@ -269,13 +284,14 @@ function expectSizes(oldSize: number, newSize: number): void {
 }
 
 /**
- * Checks an audit path, RFC 9162 §2.1.3.2; returns when it holds. The proof must have exactly the siblings that
- * `index` and `size` call for: one longer or shorter would let a node pass for a leaf, or a leaf for another's place.
+ * Verifies an audit path (RFC 9162 §2.1.3.2), and throws if it is invalid. The proof must have exactly the
+ * length that `index` and `size` require; otherwise an inner node could pass as a leaf, or a leaf at another
+ * index.
  *
- * The root alone does not say how many leaves it has: where the size matters it must be signed with the root.
+ * A root does not determine the number of leaves. If the size matters, sign it together with the root.
  *
- * @throws {@link MerkleError} `MERKLE_INDEX_OUT_OF_RANGE`, `MERKLE_PROOF_WRONG_LENGTH`, `MERKLE_HASH_WRONG_LENGTH` or
- * `MERKLE_ROOT_MISMATCH`.
+ * @throws {@link MerkleError} `MERKLE_INDEX_OUT_OF_RANGE`, `MERKLE_PROOF_WRONG_LENGTH`,
+ * `MERKLE_HASH_WRONG_LENGTH` or `MERKLE_ROOT_MISMATCH`.
  */
 export function verifyInclusion(claim: Inclusion): void {
   const { index, size, leaf, proof, root } = expectObject(claim, 'claim');
@@ -287,15 +303,16 @@ export function verifyInclusion(claim: Inclusion): void {
 }
 
 /**
- * Checks a multiproof; returns when it holds. RFC 6962 has none, so this form is our own over the RFC's tree. There is
- * one proof for each claim: a leaf asked for twice, one too few or too many, a hash more or less are refused, each of
- * which would let some leaf or some hash go unchecked. Takes O(|indices| · log size) steps, also for a forged size.
+ * Verifies a multiproof, and throws if it is invalid. The format is our own, since RFC 6962 has none. Each
+ * claim has exactly one proof: repeated indices and surplus or missing leaves or hashes are rejected, because
+ * they would leave something unchecked. Takes O(|indices| · log size) steps, even for a forged size.
  *
- * The root alone does not say how many leaves it has: another size under which the same subtrees are joined in the same
- * way passes too. Where the size matters it must be signed with the root.
+ * A root does not determine the number of leaves: any size that joins the same subtrees in the same way
+ * passes. If the size matters, sign it together with the root.
  *
- * @throws {@link MerkleError} `MERKLE_INDICES_EMPTY`, `MERKLE_INDEX_OUT_OF_RANGE`, `MERKLE_INDICES_NOT_ASCENDING`,
- * `MERKLE_LEAVES_WRONG_COUNT`, `MERKLE_PROOF_WRONG_LENGTH`, `MERKLE_HASH_WRONG_LENGTH` or `MERKLE_ROOT_MISMATCH`.
+ * @throws {@link MerkleError} `MERKLE_INDICES_EMPTY`, `MERKLE_INDEX_OUT_OF_RANGE`,
+ * `MERKLE_INDICES_NOT_ASCENDING`, `MERKLE_LEAVES_WRONG_COUNT`, `MERKLE_PROOF_WRONG_LENGTH`,
+ * `MERKLE_HASH_WRONG_LENGTH` or `MERKLE_ROOT_MISMATCH`.
  */
 export function verifyMultiproof(claim: MultiInclusion): void {
   const { indices, size, leaves, proof, root } = expectObject(claim, 'claim');
@@ -311,14 +328,14 @@ export function verifyMultiproof(claim: MultiInclusion): void {
 }
 
 /**
- * Checks that the new tree only added leaves to the old one, RFC 9162 §2.1.4.2; returns when it holds. The proof must
- * have exactly the hashes that the sizes call for. Between trees of one size it is empty and the roots must be equal;
- * from the empty tree to another nothing could fail, so such a claim is refused.
+ * Verifies that the new tree only appends leaves to the old one (RFC 9162 §2.1.4.2), and throws otherwise.
+ * The proof must have exactly the length that the sizes require. For equal sizes it is empty and the roots
+ * must be equal. A claim from the empty tree to a larger one is rejected, because it would be vacuous.
  *
- * As with a leaf, a root alone does not say how many leaves it has: both sizes must be signed with their roots.
+ * A root does not determine the number of leaves, so both sizes must be signed together with their roots.
  *
- * @throws {@link MerkleError} `MERKLE_SIZES_OUT_OF_ORDER`, `MERKLE_PROOF_WRONG_LENGTH`, `MERKLE_HASH_WRONG_LENGTH` or
- * `MERKLE_ROOT_MISMATCH`.
+ * @throws {@link MerkleError} `MERKLE_SIZES_OUT_OF_ORDER`, `MERKLE_PROOF_WRONG_LENGTH`,
+ * `MERKLE_HASH_WRONG_LENGTH` or `MERKLE_ROOT_MISMATCH`.
  */
 export function verifyConsistency(claim: Consistency): void {
   const { oldSize, newSize, oldRoot, newRoot, proof } = expectObject(claim, 'claim');

@@ -2,17 +2,18 @@ import { expectList } from '../encoding/argument.js';
 import { type Ristretto, refuse, Scalars } from './ristretto.js';
 import { expectGroup } from './voprf.js';
 
-/** Holders of shares at most. */
+/** The maximum number of shareholders. */
 export const MAX_HOLDERS = 1024;
 
-/** Where the polynomial is evaluated for a holder. At 0 stands the key. */
+/** Returns the x-coordinate of a holder's share. The OPRF key is at 0. */
 const placeOf = (holder: number): bigint =>
   Number.isInteger(holder) && holder >= 0 && holder < MAX_HOLDERS
     ? BigInt(holder + 1)
     : refuse({ code: 'OPRF_BAD_SHAPE', argument: 'holder' });
 
 /**
- * share·G of a holder, from Feldman's commitments, the public key first. Holders count from 0; holder i has the value at i + 1.
+ * Computes a holder's public share, share·G, from the Feldman commitments, of which the first is the public
+ * key. Holders count from 0, and holder i has the share at x = i + 1.
  * @throws `OprfError`
  */
 export function publicShare(
@@ -26,7 +27,8 @@ export function publicShare(
 }
 
 /**
- * Lagrange's coefficients at 0 for these different holders, in their order: Σ coefficient·share is the key.
+ * Returns the Lagrange coefficients at 0 for distinct holders, in their order: Σ coefficient·share is the
+ * OPRF key.
  * @throws `OprfError` `OPRF_BAD_SHAPE`
  */
 export function lagrange(holders: readonly number[]): bigint[] {

@@ -1,3 +1,7 @@
+// The `oprf` namespace of `concordat/crypto`: the verifiable OPRF of RFC 9497 (ristretto255-SHA512),
+// evaluated under a Shamir-shared key. voprf.ts and dleq.ts follow the RFC, except that proof nonces are
+// derived. threshold.ts departs from it: blinding is additive, and a check element of our own construction
+// verifies a whole batch at once.
 export { publicShare } from './interpolation.js';
 export { blindEvaluate, type Evaluation, verifyEvaluation } from './proof.js';
 export { type OprfError, ORDER, type Ristretto } from './ristretto.js';

@@ -1,3 +1,4 @@
+// Blind evaluation with the batched DLEQ (discrete logarithm equality) proof of RFC 9497 §2.2.
 import { sha512 } from '@noble/hashes/sha2.js';
 import { expectObject } from '../encoding/argument.js';
 import { eraseBytes, expectBytes, joinBytes, utf8 } from '../encoding/bytes.js';
@@ -13,18 +14,20 @@ import {
 } from './ristretto.js';
 import { expectGroup, expectNoIdentity, hashToScalar, inContext, prefixed, twoBytes } from './voprf.js';
 
-/** Bytes of a proof: two scalars. */
+/** The length of a DLEQ proof in bytes: two scalars. */
 export const PROOF_LENGTH = 64;
 
-/** What one key, or one share, makes of blinded elements. */
+/** The result of evaluating blinded elements under an OPRF key or a share of it. */
 export interface Evaluation {
-  /** key·element for each, 32 bytes each in a row. */
+  /** The products key·element, concatenated, 32 bytes each. */
   readonly evaluated: Uint8Array;
-  /** That all have the logarithm of the public key (RFC 9497 §2.2); 64 bytes. */
+  /** The DLEQ proof that all products use the secret of the public key (RFC 9497 §2.2), 64 bytes. */
   readonly proof: Uint8Array;
 }
 
-const [SEED, COMPOSITE, CHALLENGE] = [inContext('Seed-'), utf8('Composite'), utf8('Challenge')];
+const SEED = inContext('Seed-');
+const COMPOSITE = utf8('Composite');
+const CHALLENGE = utf8('Challenge');
 const NONCE = utf8('concordat/1/oprf-nonce');
 
 /** The weights of ComputeComposites. */
@@ -38,7 +41,10 @@ function weightsOf(publicKey: Uint8Array, blinded: Uint8Array[], evaluated: Uint
 const challengeOf = (...elements: Uint8Array[]): bigint =>
   hashToScalar([...prefixed(...elements), CHALLENGE]);
 
-/** Key and composite fix the challenge, so no nonce meets two challenges, whatever generator a host has. */
+/**
+ * Derives the nonce from the key and the composite. These also determine the challenge, so no nonce is used
+ * with two challenges.
+ */
 function derivedNonce(key: bigint, composite: Uint8Array): bigint {
   const secret = encodeScalar(key);
   const nonce = hashToScalar([...prefixed(secret, composite), NONCE]);
@@ -46,7 +52,10 @@ function derivedNonce(key: bigint, composite: Uint8Array): bigint {
   return nonce;
 }
 
-/** {@link blindEvaluate} with another source of nonces, as the RFC's vectors need. One nonce in two proofs gives the key away. */
+/**
+ * Like {@link blindEvaluate}, with a custom nonce for the RFC's test vectors. Reusing a nonce in two proofs
+ * reveals the key.
+ */
 export function evaluateWithNonce(
   group: Ristretto,
   key: bigint,
@@ -72,15 +81,19 @@ export function evaluateWithNonce(
 }
 
 /**
- * BlindEvaluate of RFC 9497 §3.3.2 for a batch, with one proof. Deterministic: the nonce is derived from key and batch.
- * @param key a key, or a share of one
- * @param blinded 1 to 65,535 elements in a row
- * @throws `OprfError`; `OPRF_BAD_ELEMENT` for the identity and for what is not canonical
+ * BlindEvaluate of RFC 9497 §3.3.2 for a batch, with one proof. It is deterministic: the nonce is derived
+ * from the key and the batch.
+ * @param key an OPRF key, or a share of one
+ * @param blinded 1 to 65,535 concatenated elements
+ * @throws `OprfError`; `OPRF_BAD_ELEMENT` for the identity or a non-canonical encoding
  */
 export const blindEvaluate = (group: Ristretto, key: bigint, blinded: Uint8Array): Evaluation =>
   evaluateWithNonce(group, key, blinded, derivedNonce);
 
-/** VerifyProof of RFC 9497 §2.2.2: whether this is what the key of `publicKey` makes of all of `blinded`. False on anything malformed. */
+/**
+ * VerifyProof of RFC 9497 §2.2.2: checks that all of `blinded` was evaluated under the secret of `publicKey`.
+ * Returns false for malformed input.
+ */
 export function verifyEvaluation(
   group: Ristretto,
   publicKey: Uint8Array,
@@ -90,14 +103,13 @@ export function verifyEvaluation(
   expectGroup(group);
   const holds = (): boolean => {
     const proof = expectBytes(expectObject(evaluation, 'evaluation').proof, PROOF_LENGTH, 'proof');
-    const [c, s] = [
-      decodeScalar(proof.subarray(0, ELEMENT_LENGTH)),
-      decodeScalar(proof.subarray(ELEMENT_LENGTH)),
-    ];
+    const c = decodeScalar(proof.subarray(0, ELEMENT_LENGTH));
+    const s = decodeScalar(proof.subarray(ELEMENT_LENGTH));
     const elements = unpack(blinded, 'blinded').map(expectNoIdentity);
     const evaluated = unpack(expectBytes(evaluation.evaluated, blinded.length, 'evaluated'), 'evaluated');
     const weights = weightsOf(expectNoIdentity(publicKey), elements, evaluated.map(expectNoIdentity));
-    const [m, z] = [group.sum(weights, elements), group.sum(weights, evaluated)];
+    const m = group.sum(weights, elements);
+    const z = group.sum(weights, evaluated);
     const t2 = group.add(group.multiplyBase(s), group.multiply(c, publicKey));
     return c === challengeOf(publicKey, m, z, t2, group.sum([s, c], [m, z]));
   };

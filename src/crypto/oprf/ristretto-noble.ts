@@ -21,7 +21,10 @@ const times = (scalar: bigint, point: Point): Point => (scalar === 0n ? Point.ZE
 /** From this many terms on, a sum uses Pippenger's method, which keeps no table for each term. */
 const MANY_TERMS = 512;
 
-/** The group by noble, in JavaScript. It runs everywhere and needs no loading, and is several times slower than libsodium. */
+/**
+ * The JavaScript backend, on noble. It runs everywhere without loading, and is several times slower than
+ * libsodium.
+ */
 export const nobleRistretto: Ristretto = {
   name: 'noble',
   isElement: (bytes) => unlessRefused(() => !decode(bytes).is0()) ?? false,

@@ -38,7 +38,7 @@ const isZero = (bytes: Uint8Array): boolean => bytes.reduce((bits, byte) => bits
 const isWellFormed = (bytes: Uint8Array): boolean =>
   bytes instanceof Uint8Array && bytes.length === ELEMENT_LENGTH && bytes[ELEMENT_LENGTH - 1]! < 0x80;
 
-/** The group on a libsodium whose `ready` has resolved. */
+/** Creates the backend on a libsodium module whose `ready` promise has resolved. */
 export function sodiumRistretto(sodium: SodiumModule): Ristretto {
   const isValid = (bytes: Uint8Array): boolean =>
     isWellFormed(bytes) && sodium.crypto_core_ristretto255_is_valid_point(bytes);

@@ -1,3 +1,5 @@
+// The client of the threshold OPRF: it blinds a batch, and combines the shareholders' evaluations by Lagrange
+// interpolation.
 import { chacha20 } from '@noble/ciphers/chacha.js';
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes, eraseBytes, expectAnyBytes, expectBytes, joinBytes } from '../encoding/bytes.js';
@@ -17,35 +19,41 @@ import {
 } from './ristretto.js';
 import { expectGroup, expectNoIdentity, hashToGroup } from './voprf.js';
 
-/** What a client wants evaluated. Both parts are secret. */
+/** A batch of inputs that a client wants evaluated. Both members are secret. */
 export interface Batch {
-  /** 1 to 65,534 inputs of 32 bytes, in a row. */
+  /** The concatenated inputs: 1 to 65,534, of 32 bytes each. */
   readonly inputs: Uint8Array;
-  /** 32 uniform bytes, from which and from the inputs all blinds and weights are derived. */
+  /** 32 uniform bytes. All blinds and weights are derived from them and the inputs. */
   readonly seed: Uint8Array;
 }
 
-/** What the holder of a share makes of a blinded batch, or of its first elements. */
+/** One shareholder's evaluation of a blinded batch, or of a prefix of it. */
 export interface ShareEvaluation extends Evaluation {
-  /** Its index, from 0. */
+  /** The holder's index, from 0. */
   readonly holder: number;
 }
 
-/** What evaluations come to: witnesses or culprits, never both. */
+/** The result of combining evaluations: either OPRF elements or culprits. */
 export interface Combination {
-  /** Of the first inputs, as far as all evaluations go; 32 bytes each in a row. */
+  /**
+   * The unblinded OPRF elements, concatenated, 32 bytes each, for the prefix of inputs that all holders
+   * evaluated.
+   */
   readonly witnesses: Uint8Array;
-  /** Holders whose proofs do not hold. */
+  /** The holders whose proofs are invalid. */
   readonly culprits: readonly number[];
 }
 
-/** Elements that so many inputs are blinded to: one more, the check, unless there is a single input. */
+/**
+ * Returns the number of blinded elements for a batch. Batches of several inputs have one more, the check
+ * element.
+ */
 export const blindedCount = (inputs: number): number => (inputs > 1 ? inputs + 1 : inputs);
 
-/** Bytes from which a blind is drawn. */
+/** The number of bytes that are reduced to one blind. */
 const WIDE = 64;
 
-/** A blind and a weight for each input, and the blind of the check. */
+/** Derives a blind and a weight for each input, and the blind of the check element. */
 function secretsOf(batch: Batch): { blinds: bigint[]; weights: Uint8Array[]; mask: bigint } {
   const inputs = unpack(expectObject(batch, 'batch').inputs, 'inputs');
   const key = keyedHash('tag-blinds', expectBytes(batch.seed, 32, 'seed'), batch.inputs);
@@ -67,9 +75,9 @@ function secretsOf(batch: Batch): { blinds: bigint[]; weights: Uint8Array[]; mas
 }
 
 /**
- * The elements that holders evaluate, in a row: HashToGroup(input) + blind·G for each input, and after several inputs the check,
- * mask·G + Σ weight·element. Without the seed they are uniform and independent. RFC 9497 multiplies by the blind instead; a server
- * sees no difference, and the output is the same.
+ * Blinds a batch. Returns the concatenation of HashToGroup(input) + blind·G for each input and, if there are
+ * several, the check element mask·G + Σ weight·element. Without the seed these are uniform and independent.
+ * RFC 9497 multiplies by the blind instead; a server sees no difference, and the output is the same.
  * @throws `OprfError` `OPRF_BAD_SHAPE`
  */
 export function blind(group: Ristretto, batch: Batch): Uint8Array {
@@ -80,7 +88,7 @@ export function blind(group: Ristretto, batch: Batch): Uint8Array {
   return joinBytes(elements);
 }
 
-/** Whether a holder's proof holds for as many of the blinded elements as it has evaluated. */
+/** Verifies a holder's DLEQ proof for the prefix of the blinded elements that it evaluated. */
 export function holdsForShare(
   group: Ristretto,
   commitments: readonly Uint8Array[],
@@ -91,7 +99,10 @@ export function holdsForShare(
   return verifyEvaluation(group, publicShare(group, commitments, share.holder), covered, share);
 }
 
-/** What the whole key makes of the first `length` elements, if all shares are right. */
+/**
+ * Interpolates the evaluation of the first `length` elements under the full key, assuming that all shares are
+ * correct.
+ */
 function interpolate(group: Ristretto, shares: readonly ShareEvaluation[], length: number): Uint8Array[] {
   const coefficients = lagrange(shares.map(({ holder }) => holder));
   const rows = shares.map(({ evaluated }) => unpack(evaluated, 'evaluated').map(expectNoIdentity));
@@ -104,14 +115,15 @@ function interpolate(group: Ristretto, shares: readonly ShareEvaluation[], lengt
 }
 
 /**
- * Interpolates, checks and unblinds. Whole evaluations are checked together against the public key, by the check element: a wrong
- * witness passes with probability 2^-128. Where that fails or is missing, each holder's proof is verified.
+ * Interpolates the holders' evaluations, verifies the result and unblinds it. Complete evaluations are
+ * verified together against the public key with the check element; a wrong OPRF element passes with
+ * probability 2^-128. If that check fails or is unavailable, each holder's proof is verified.
  *
- * Not guaranteed: that proofs hold where no culprit is named; the witnesses are right all the same.
+ * A result without culprits has correct elements, but the proofs may not have been checked.
  *
- * @param commitments Feldman's, the public key first
- * @param blinded what {@link blind} gave for the batch
- * @param shares of as many different holders as there are commitments; their bytes are not trusted
+ * @param commitments the Feldman commitments, the public key first
+ * @param blinded the result of {@link blind} for this batch
+ * @param shares untrusted evaluations by as many distinct holders as there are commitments
  * @throws `OprfError` `OPRF_BAD_SHAPE`
  */
 export function combine(

@@ -11,25 +11,25 @@ import {
   scalarFromUniform,
 } from './ristretto.js';
 
-/** A label before RFC 9497's contextString, for ristretto255-SHA512 in the verifiable mode. */
+/** Prefixes a label to RFC 9497's contextString for ristretto255-SHA512 in the verifiable mode. */
 export const inContext = (label: string): Uint8Array => utf8(`${label}OPRFV1-\x01-ristretto255-SHA512`);
-const [TO_GROUP, TO_SCALAR, FINALIZE] = [
-  inContext('HashToGroup-'),
-  inContext('HashToScalar-'),
-  utf8('Finalize'),
-];
+const TO_GROUP = inContext('HashToGroup-');
+const TO_SCALAR = inContext('HashToScalar-');
+const FINALIZE = utf8('Finalize');
 
 /** I2OSP(value, 2). */
 export const twoBytes = (value: number): Uint8Array => Uint8Array.of(value >> 8, value);
-/** Each part after its length, as in all transcripts of the RFC. */
+/** Prefixes each part with its two-byte length, as all transcripts of the RFC do. */
 export const prefixed = (...parts: Uint8Array[]): Uint8Array[] =>
   parts.flatMap((part) => [twoBytes(part.length), part]);
 
-/** Returns a backend that is one. */
+/** Returns `group` if it has the methods of a backend. */
 export const expectGroup = (group: Ristretto): Ristretto =>
   expectObject(group, 'group', 'multiply', 'fromUniform', 'sum');
 
-/** Returns an element that is not the identity. Whether it is an element at all shows when it is used. */
+/**
+ * Returns 32 bytes if they do not encode the identity. The backend validates the encoding when it is used.
+ */
 export const expectNoIdentity = (element: Uint8Array): Uint8Array =>
   isIdentity(expectBytes(element, ELEMENT_LENGTH, 'element'))
     ? refuse({ code: 'OPRF_BAD_ELEMENT' })
@@ -40,7 +40,7 @@ const expectInput = (input: Uint8Array): Uint8Array =>
     ? refuse({ code: 'OPRF_BAD_SHAPE', argument: 'input' })
     : input;
 
-/** HashToScalar of RFC 9497 §4.1, of these parts in a row. */
+/** HashToScalar of RFC 9497 §4.1, over the concatenated parts. */
 export const hashToScalar = (parts: readonly Uint8Array[]): bigint =>
   scalarFromUniform(expand_message_xmd(joinBytes(parts), TO_SCALAR, 64, sha512));
 
@@ -54,22 +54,26 @@ export const hashToGroup = (group: Ristretto, input: Uint8Array): Uint8Array =>
   );
 
 /**
- * The witness of an input, key·HashToGroup(input), 32 bytes, for one who has the whole key: in a consortium nobody does.
+ * Computes the 32-byte OPRF element of an input, key·HashToGroup(input). It needs the full OPRF key, which
+ * nobody in a real consortium has.
  * @throws `OprfError`
  */
 export const witnessOf = (group: Ristretto, key: bigint, input: Uint8Array): Uint8Array =>
   expectGroup(group).multiply(expectScalar(key, 1n), hashToGroup(group, input));
 
 /**
- * The function's output, 64 bytes: the hash with which RFC 9497's Finalize ends, of an input and its unblinded element, the
- * witness. Not checked: that the witness is the input's, or an element at all.
+ * Computes the 64-byte output from an input and its unblinded OPRF element: the last step of RFC 9497's
+ * Finalize. It does not check that the element is valid or belongs to the input.
  * @throws `OprfError` `OPRF_BAD_SHAPE` for an input of 2^16 bytes or more
  */
 export const finalize = (input: Uint8Array, witness: Uint8Array): Uint8Array =>
   sha512(
-    joinBytes([...prefixed(expectInput(input), expectBytes(witness, ELEMENT_LENGTH, 'witness')), FINALIZE]),
+    joinBytes([...prefixed(expectInput(input), expectBytes(witness, ELEMENT_LENGTH, 'element')), FINALIZE]),
   );
 
-/** The first 32 bytes of {@link finalize}: a commitment to the input, which the witness opens. */
+/**
+ * Returns the OPRF output that the protocol uses, the first 32 bytes of {@link finalize}. It is a commitment
+ * to the input, which the OPRF element opens.
+ */
 export const tagOf = (input: Uint8Array, witness: Uint8Array): Uint8Array =>
   finalize(input, witness).slice(0, 32);

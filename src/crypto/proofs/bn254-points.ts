@@ -5,8 +5,8 @@ import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { joinBytes } from '../encoding/bytes.js';
 import { type ProofError, proofError } from './proof-error.js';
 
-// bn254 has no standard encoding. Ours is x big-endian, in G2 the imaginary part first as in EIP-197, with `sgn0` of y
-// (RFC 9380 §4.1) in the highest bit. Infinity has none.
+// bn254 has no standard point encoding. Ours is x big-endian, in G2 with the imaginary part first as in
+// EIP-197, and `sgn0` of y (RFC 9380 §4.1) in the highest bit. Infinity cannot be encoded.
 
 /** A point of the first group. */
 export type G1 = WeierstrassPoint<bigint>;
@@ -32,13 +32,14 @@ function rootOf<T>(field: { sqrt(square: T): T }, square: T, what: string): T {
   }
 }
 
-/** u, from which the curve is made. */
+/** The parameter u of the BN curve. */
 const SEED = 4965661367192848881n;
 let frobenius: ReturnType<typeof psiFrobenius> | undefined;
 
 /**
- * (u + 1)·P + ψ(u·P) + ψ²(u·P) = ψ³(2u·P), by Dai, Lin, Zhao and Zhou (ePrint 2022/348): half the doublings of noble's test. It is
- * exact, since the degree of this map is a multiple of the subgroup's order and prime to the cofactor.
+ * Tests membership in G2 by (u + 1)·P + ψ(u·P) + ψ²(u·P) = ψ³(2u·P), after Dai, Lin, Zhao and Zhou (ePrint
+ * 2022/348). It takes half the doublings of noble's test. It is exact, since the degree of this map is a
+ * multiple of the subgroup's order and coprime to the cofactor.
  */
 function isInSubgroup(point: G2): boolean {
   frobenius ??= psiFrobenius(Fp, Fp2, Fp2.NONRESIDUE);
@@ -50,13 +51,20 @@ function isInSubgroup(point: G2): boolean {
   return point.add(multiple).add(once).add(twice).equals(psi(twice).double());
 }
 
-/** The point with these coordinates; the whole curve is the group. @throws `PROOF_POINT_INVALID` */
+/**
+ * Validates coordinates as a point of G1, which is the whole curve.
+ * @throws `PROOF_POINT_INVALID`
+ */
 export function g1At(x: bigint, y: bigint, what: string): G1 {
   if (Fp.sqr(coordinate(y, what)) !== ySquared1(coordinate(x, what))) refuse(what, 'not on the curve');
   return bn254.G1.Point.fromAffine({ x, y });
 }
 
-/** The point with these coordinates; outside the subgroup a pairing is not bilinear. @throws `PROOF_POINT_INVALID` */
+/**
+ * Validates coordinates as a point of G2. The subgroup is checked, because the pairing is not bilinear
+ * outside it.
+ * @throws `PROOF_POINT_INVALID`
+ */
 export function g2At(x: Pair, y: Pair, what: string): G2 {
   for (const part of [x.c0, x.c1, y.c0, y.c1]) coordinate(part, what);
   if (!Fp2.eql(Fp2.sqr(y), ySquared2(x))) refuse(what, 'not on the curve');
@@ -64,21 +72,30 @@ export function g2At(x: Pair, y: Pair, what: string): G2 {
   return isInSubgroup(point) ? point : refuse(what, 'not in the subgroup');
 }
 
-/** 32 bytes. @throws `PROOF_POINT_INVALID` for infinity */
+/**
+ * Encodes a point of G1 in 32 bytes.
+ * @throws `PROOF_POINT_INVALID` for infinity
+ */
 export function encodeG1(point: G1): Uint8Array {
   if (point.is0()) refuse('point', 'infinity');
   const { x, y } = point.toAffine();
   return numberToBytesBE(x + (y & 1n) * SIGN, 32);
 }
 
-/** 64 bytes. @throws `PROOF_POINT_INVALID` for infinity */
+/**
+ * Encodes a point of G2 in 64 bytes.
+ * @throws `PROOF_POINT_INVALID` for infinity
+ */
 export function encodeG2(point: G2): Uint8Array {
   if (point.is0()) refuse('point', 'infinity');
   const { x, y } = point.toAffine();
   return joinBytes([numberToBytesBE(x.c1 + signOf(y) * SIGN, 32), numberToBytesBE(x.c0, 32)]);
 }
 
-/** The point in the 32 bytes from `at`, which the caller has counted. @throws `PROOF_POINT_INVALID` */
+/**
+ * Decodes a point of G1 from the 32 bytes at offset `at`. The caller checks the length.
+ * @throws `PROOF_POINT_INVALID`
+ */
 export function decodeG1(bytes: Uint8Array, at: number, what: string): G1 {
   const word = bytesToNumberBE(bytes.subarray(at, at + 32));
   const x = coordinate(word % SIGN, what);
@@ -86,7 +103,10 @@ export function decodeG1(bytes: Uint8Array, at: number, what: string): G1 {
   return g1At(x, (y & 1n) === word / SIGN ? y : Fp.neg(y), what);
 }
 
-/** The point in the 64 bytes from `at`, which the caller has counted. @throws `PROOF_POINT_INVALID` */
+/**
+ * Decodes a point of G2 from the 64 bytes at offset `at`. The caller checks the length.
+ * @throws `PROOF_POINT_INVALID`
+ */
 export function decodeG2(bytes: Uint8Array, at: number, what: string): G2 {
   const word = bytesToNumberBE(bytes.subarray(at, at + 32));
   const x = {

@@ -1,62 +1,66 @@
+// The relation that `circuits/main.circom` proves for one chunk of 32 rows and two columns, in TypeScript.
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes } from '../encoding/bytes.js';
 import { decodePoint, encodePoint, type GroupPoint, ORDER } from '../groups/babyjubjub.js';
-import { combination, pedersen } from '../sharing/sharing-basis.js';
+import { secretSum } from '../groups/polynomial.js';
+import { pedersen } from '../sharing/sharing-basis.js';
 import { FIELD, isElement, poseidon } from './poseidon.js';
 import { proofError } from './proof-error.js';
 
-/** Most rows of one proof. */
+/** The maximum number of rows in one Groth16 proof. */
 export const CHUNK_ROWS = 32;
-/** Public signals of one proof: a key for the circuit has so many. */
+/** The number of public signals of the circuit. */
 export const CHUNK_SIGNALS = 10 + CHUNK_ROWS;
-/** The least value that can be proven, −2^63. */
+/** The smallest value that can be proven, −2^63. */
 export const MIN_VALUE = -(1n << 63n);
-/** The greatest, 2^63 − 1. */
+/** The largest value that can be proven, 2^63 − 1. */
 export const MAX_VALUE = (1n << 63n) - 1n;
 
-/** What the circuit holds the values of a column to. */
+/** The rules that the circuit enforces for the values of one column. */
 export interface Column {
-  /** Whether every row has a value. */
+  /** Whether every row must have a value. */
   readonly mandatory: boolean;
-  /** The least value, at least {@link MIN_VALUE}. */
+  /** The smallest allowed value, at least {@link MIN_VALUE}. */
   readonly min: bigint;
-  /** The greatest, from `min` to {@link MAX_VALUE}. */
+  /** The largest allowed value, from `min` to {@link MAX_VALUE}. */
   readonly max: bigint;
 }
 
-/** What is public of up to {@link CHUNK_ROWS} rows in two columns. */
+/** The public input for one chunk: up to {@link CHUNK_ROWS} rows in two columns. */
 export interface ChunkStatement {
-  /** An element of the field that ties the proof to its place: proofs can be copied. */
+  /** A field element that binds the proof to its context, so that a copy is invalid elsewhere. */
   readonly binding: bigint;
-  /** Exactly two. */
+  /** The rules of exactly two columns. */
   readonly columns: readonly Column[];
-  /** V of each row, without padding. */
+  /** The Poseidon commitment to each row, without padding. */
   readonly rowCommitments: readonly bigint[];
-  /** Q, 32 bytes: `pedersen.commit` of count, sum and sum of squares of both columns. */
+  /**
+   * The chunk commitment, 32 bytes: `pedersen.commit` of the count, sum and sum of squares of both columns.
+   */
   readonly commitment: Uint8Array;
 }
 
-/** What V hides. Secret. */
+/** The secret opening of a row commitment. */
 export interface ChunkRow {
-  /** An element of the field. */
+  /** The salt, a field element. */
   readonly salt: bigint;
-  /** Exactly two; null where absent. */
+  /** Exactly two values. Null marks a missing one. */
   readonly values: readonly (bigint | null)[];
 }
 
-/** A statement and why it is true. Secret. Plain data, which can be posted to a worker. */
+/** A chunk's public input and its secret witness. It is plain data, so it can be posted to a worker. */
 export interface ChunkWitness extends ChunkStatement {
-  /** One for each row commitment. */
+  /** The opening of each row commitment. */
   readonly rows: readonly ChunkRow[];
-  /** Of Q, from 0 below 2^252. */
+  /** The blinding of the chunk commitment, in [0, 2^252). */
   readonly blinding: bigint;
 }
 
-/** What makes proofs, outside the core: `concordat/zk` has one. */
+/** A Groth16 prover for chunks. `concordat/zk` provides one. */
 export interface Prover {
   /**
-   * One proof for each witness, in their order.
-   * @param progress told after each proof how many are done
+   * Creates one proof per witness, in order.
+   * @param progress called after each proof with the number completed
    * @throws `ProofError` `PROOF_WITNESS_FALSE`, by rejecting.
    */
   prove(
@@ -75,13 +79,16 @@ const isColumn = (column: Column): boolean =>
   isValue(column.max) &&
   column.min <= column.max;
 
-/** @throws `PROOF_BOUNDS_INVALID` unless the circuit takes each of at most `most` columns. */
+/**
+ * Checks that there are at most `max` columns, each with rules that the circuit supports.
+ * @throws `PROOF_BOUNDS_INVALID`
+ */
 export function expectColumns(columns: readonly Column[], most: number): void {
   const column = expectList(columns, 'columns', most).findIndex((each) => !isColumn(each));
   if (column >= 0) proofError({ code: 'PROOF_BOUNDS_INVALID', column });
 }
 
-/** Whether a column admits this value, or its absence. */
+/** Whether a column's rules allow this value. Null stands for a missing value. */
 export const admits = (column: Column, value: bigint | null): boolean =>
   isColumn(column) &&
   (value === null ? !column.mandatory : isValue(value) && value >= column.min && value <= column.max);
@@ -89,11 +96,11 @@ export const admits = (column: Column, value: bigint | null): boolean =>
 const packed = (value: bigint | null): bigint =>
   (value === null ? 0n : 1n) + 2n * ((value ?? 0n) - MIN_VALUE);
 
-/** V of a row whose two values are in range. */
+/** Computes the Poseidon commitment to a row whose two values are in range. */
 export const hashRow = ({ salt, values }: ChunkRow): bigint =>
   poseidon(salt, packed(values[0]!) + (packed(values[1]!) << 65n));
 
-/** Count, sum and sum of squares of each column, as scalars of Baby Jubjub. */
+/** Returns the count, sum and sum of squares of each column, as scalars of Baby Jubjub. */
 export function figuresOf(rows: readonly Pick<ChunkRow, 'values'>[], columns: number): bigint[] {
   return Array.from({ length: columns }, (_, c) => {
     const present = rows.flatMap(({ values }) => values[c] ?? []);
@@ -101,14 +108,15 @@ export function figuresOf(rows: readonly Pick<ChunkRow, 'values'>[], columns: nu
   }).flat();
 }
 
-/** Q of rows whose values are in range. */
+/** Computes the chunk commitment for rows whose values are in range. */
 export const commitRows = (rows: readonly ChunkRow[], blinding: bigint): GroupPoint =>
-  combination(pedersen(6), [...figuresOf(rows, 2), blinding % ORDER]);
+  secretSum(pedersen(6), [...figuresOf(rows, 2), blinding % ORDER]);
 
 /**
- * The {@link CHUNK_SIGNALS} public signals: binding, number of rows, both flags, both minima, both maxima, x and y of Q, the
- * row commitments, and zeros for padding.
- * @throws `GroupError` for Q; {@link ProofError} `PROOF_BOUNDS_INVALID`.
+ * Returns the {@link CHUNK_SIGNALS} public signals of a chunk: the binding, the number of rows, both
+ * `mandatory` flags, both minima, both maxima, x and y of the chunk commitment, and the row commitments
+ * padded with zeros.
+ * @throws `GroupError` for an invalid chunk commitment; {@link ProofError} `PROOF_BOUNDS_INVALID`.
  */
 export function publicSignals(statement: ChunkStatement): bigint[] {
   const { binding, columns, rowCommitments, commitment } = expectObject(statement, 'statement');
@@ -126,7 +134,9 @@ export function publicSignals(statement: ChunkStatement): bigint[] {
   ];
 }
 
-/** Whether `list` has exactly `length` items, no holes, and all fit. */
+/**
+ * Whether `list` is an array of exactly `length` items that all pass `fits`. Holes are tested as undefined.
+ */
 export const isListOf = <T>(
   list: readonly T[],
   length: number,
@@ -134,7 +144,7 @@ export const isListOf = <T>(
 ): boolean =>
   Array.isArray(list) && list.length === length && list.findIndex((item, i) => !fits(item, i)) < 0;
 
-/** The relation of `circuits/main.circom`: whether a proof can be made of this witness. False on anything malformed. */
+/** Whether a witness satisfies the relation of `circuits/main.circom`. Returns false for malformed input. */
 export function satisfies(witness: ChunkWitness): boolean {
   if (!Array.isArray(witness?.rows) || witness.rows.length > CHUNK_ROWS) return false;
   const { binding, columns, rows, rowCommitments, commitment, blinding } = witness;
@@ -152,7 +162,10 @@ export function satisfies(witness: ChunkWitness): boolean {
   );
 }
 
-/** @throws `PROOF_WITNESS_FALSE` unless every witness satisfies the circuit. */
+/**
+ * Checks that every witness satisfies the circuit.
+ * @throws `PROOF_WITNESS_FALSE`
+ */
 export function expectWitnesses(witnesses: readonly ChunkWitness[]): void {
   const chunk = expectList(witnesses, 'witnesses').findIndex((witness) => !satisfies(witness));
   if (chunk >= 0) proofError({ code: 'PROOF_WITNESS_FALSE', chunk });

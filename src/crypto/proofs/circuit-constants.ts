@@ -1,9 +1,9 @@
 // Written by tools/zk/development-keys.mjs.
 
-/** SHA-256, in hex, of the constraints that circom makes of `circuits/main.circom`: keys are for one such circuit. */
+/** The SHA-256 digest, in hex, of the compiled constraints of `circuits/main.circom`. */
 export const CIRCUIT_DIGEST: string = '6fab2b1d15aa7c61fc8e63ebcf89c763cea75c92f14c4cc83b88c89865fecf37';
 
-/** The discrete logarithms of the points IC of the development key. */
+/** The discrete logarithms of the development key's IC points. */
 export const DEVELOPMENT_INPUTS: readonly bigint[] = [
   2169681663707776954598821788643335823338141248755965210916239230268943663472n,
   1055298018290734937897208167067564323143313960401605265403468384099993516268n,

@@ -9,18 +9,27 @@ import { DEVELOPMENT_INPUTS } from './circuit-constants.js';
 import { VerificationKey } from './groth16.js';
 import { FIELD, isElement } from './poseidon.js';
 
-/** What a ceremony would destroy, of the development keys: public. Gamma is 1, as in every key of snarkjs. */
+/**
+ * Returns one of the development key's public trapdoor scalars, which a real ceremony destroys. Gamma is 1,
+ * as in all keys of snarkjs.
+ */
 export const trapdoor = (name: 'tau' | 'alpha' | 'beta' | 'delta'): bigint =>
   bytesToNumberBE(hash('simulation', utf8('development trapdoor'), utf8(name))) % FIELD;
 
 const inG1 = (scalar: bigint): Uint8Array => encodeG1(bn254.G1.Point.BASE.multiplyUnsafe(scalar));
-/** Of a copy of the generator: the table that the generator itself would make costs more than three products. */
+/**
+ * Multiplies a copy of the generator, because the original would first build a table that costs more than
+ * three products.
+ */
 const inG2 = (scalar: bigint): Uint8Array =>
   encodeG2(bn254.G2.Point.fromAffine(bn254.G2.Point.BASE.toAffine()).multiplyUnsafe(scalar));
 
 let key: VerificationKey | undefined;
 
-/** The key of `circuits/development.zkey.br`. **Anybody proves anything under it**: for simulations and rehearsals only. */
+/**
+ * Returns the verification key that matches the development proving key. **Anybody can prove anything under
+ * it**, so it is for simulations and dry runs only.
+ */
 export function developmentKey(): VerificationKey {
   key ??= VerificationKey.decode(
     joinBytes([
@@ -33,8 +42,9 @@ export function developmentKey(): VerificationKey {
 }
 
 /**
- * Whether an encoded key has alpha, beta or delta of {@link developmentKey}, as also one has that was made by contributing
- * to it. False does not make a key trustworthy: only the transcript of its ceremony does.
+ * Whether an encoded key shares alpha, beta or delta with {@link developmentKey}, which also detects keys
+ * made by contributing to it. False does not mean that a key is trustworthy; only its ceremony's transcript
+ * shows that.
  */
 export function isDevelopmentKey(encoded: Uint8Array): boolean {
   expectAnyBytes(encoded, 'key');
@@ -44,8 +54,8 @@ export function isDevelopmentKey(encoded: Uint8Array): boolean {
 }
 
 /**
- * A proof of any signals, true or false, that {@link developmentKey} accepts: (α, β, −Σ signal·IC / δ), by the trapdoor, for
- * one multiplication. The same signals give the same bytes.
+ * Forges a proof of any signals, true or false, that {@link developmentKey} accepts. It uses the trapdoor to
+ * compute (α, β, −Σ signal·IC / δ) with one multiplication, and is deterministic.
  */
 export function trapdoorProof(signals: readonly bigint[]): Uint8Array {
   if (!isListOf(signals, CHUNK_SIGNALS, isElement)) wrongType('signals', 'the public signals of a chunk');
@@ -58,8 +68,8 @@ export function trapdoorProof(signals: readonly bigint[]): Uint8Array {
 }
 
 /**
- * The prover of simulations: {@link trapdoorProof} of exactly those witnesses that the circuit takes. It needs no optional
- * package, and shows nothing about the circuit or about what proving costs.
+ * Simulates a prover: returns a {@link trapdoorProof} for each witness, after checking that it satisfies the
+ * relation. It needs no optional package, and tests neither the circuit nor the cost of proving.
  * @throws {@link ProofError} `PROOF_WITNESS_FALSE`.
  */
 export function simulateProofs(witnesses: readonly ChunkWitness[]): Uint8Array[] {

@@ -1,23 +1,25 @@
 import { numberToBytesBE } from '@noble/curves/utils.js';
 import { joinBytes, uint64 } from '../encoding/bytes.js';
 import { encodePoint, type GroupPoint, ORDER, scalarFromBytes } from '../groups/babyjubjub.js';
+import { secretSum } from '../groups/polynomial.js';
 import { hash, keyedHash } from '../hashes/hash.js';
-import { combination, pedersen } from '../sharing/sharing-basis.js';
+import { pedersen } from '../sharing/sharing-basis.js';
 
-// One commitment to `width` figures, and one to every six of them over the first six generators, hide the same figures.
-// It is Schnorr's proof of a preimage under a homomorphism (Maurer, AFRICACRYPT 2009), made non-interactive by Fiat and
-// Shamir. An opening is the figures, the blinding of the whole, and the blinding of each part.
+// A proof that one commitment to `width` figures hides the same figures as a list of commitments to six
+// figures each, which use the first six generators. It is Schnorr's proof of a preimage under a homomorphism
+// (Maurer, AFRICACRYPT 2009) with the Fiat-Shamir transform. An opening consists of the figures, the blinding
+// of the whole, and the blinding of each part.
 
 /** The homomorphism: the commitment to the whole, then those to the parts. */
 function commitmentsOf(width: number, opening: readonly bigint[]): GroupPoint[] {
   const figures = opening.slice(0, width);
   return opening.slice(width).map((blinding, i) => {
     const some = i === 0 ? figures : figures.slice(6 * (i - 1), 6 * i);
-    return combination(pedersen(some.length), [...some, blinding]);
+    return secretSum(pedersen(some.length), [...some, blinding]);
   });
 }
 
-/** The scalar at `index` of those that 32 bytes stand for. */
+/** Derives the scalar with this index from a 32-byte seed. */
 export const scalarAt = (seed: Uint8Array, index: number): bigint =>
   scalarFromBytes(
     joinBytes([0, 1].map((half) => keyedHash('proof-scalar', seed, uint64(index), Uint8Array.of(half)))),
@@ -26,14 +28,15 @@ export const scalarAt = (seed: Uint8Array, index: number): bigint =>
 const challengeOf = (context: Uint8Array, width: number, points: readonly GroupPoint[]): bigint =>
   scalarAt(hash('proof-link', context, uint64(width), joinBytes(points.map(encodePoint))), 0);
 
-/** The challenge, then a response for each scalar of the opening. */
+/** Creates the proof: the challenge, followed by one response per scalar of the opening. */
 export function proveEqual(
   context: Uint8Array,
   width: number,
   opening: readonly bigint[],
   secret: Uint8Array,
 ): bigint[] {
-  // All that the challenge depends on goes into the nonces: two challenges for one nonce would tell the opening.
+  // The nonces depend on everything that the challenge does, because two challenges for one nonce would
+  // reveal the opening.
   const seed = keyedHash(
     'proof-nonce',
     secret,
@@ -49,7 +52,10 @@ export function proveEqual(
   return [challenge, ...nonces.map((nonce, i) => (nonce + challenge * opening[i]!) % ORDER)];
 }
 
-/** Whether `link`, scalars that the caller has counted, holds of the commitments to the whole and to its parts. */
+/**
+ * Verifies the proof `link` for the commitments to the whole and its parts. The caller checks the number of
+ * scalars.
+ */
 export function areEqual(
   context: Uint8Array,
   width: number,

@@ -10,30 +10,33 @@ import { isListOf } from './chunk.js';
 import { FIELD, isElement } from './poseidon.js';
 import { proofError } from './proof-error.js';
 
-/** Bytes of a proof: A, B and C, compressed to 32, 64 and 32. */
+/** The length of a proof in bytes: the points A, B and C, compressed to 32, 64 and 32. */
 export const PROOF_LENGTH = 128;
-/** Alpha, beta, gamma and delta. */
+/** The length in bytes of alpha, beta, gamma and delta, with which a verification key starts. */
 const KEY_HEAD = 224;
-/** Most bytes of a verification key: that of a circuit with 255 public signals. */
+/** The maximum length of a verification key in bytes, for a circuit with 255 public signals. */
 export const MAX_KEY_LENGTH = KEY_HEAD + 32 * 256;
-/** Proofs in one Miller loop. The lines of each take some 40 kB, so a batch of any size holds no more than these. */
+/**
+ * The number of proofs per Miller loop. It bounds the memory of a batch, since each proof's lines take about
+ * 40 kB.
+ */
 const LOOP = 32;
 
-/** A proof and what it is said to prove. Neither is trusted. */
+/** A proof with its public signals. Both are untrusted. */
 export interface Claim {
-  /** The public signals, each from 0 below {@link FIELD}. */
+  /** The public signals, each in [0, {@link FIELD}). */
   readonly signals: readonly bigint[];
-  /** {@link PROOF_LENGTH} bytes. */
+  /** The proof, {@link PROOF_LENGTH} bytes. */
   readonly proof: Uint8Array;
 }
 
-/** What judges claims: a {@link VerificationKey}, or a simulation's stand-in for one. */
+/** A verifier of claims: a {@link VerificationKey}, or a substitute in simulations. */
 export interface Verifier {
-  /** Whether the claim holds. False on anything malformed; never throws. */
+  /** Verifies a claim. Returns false for malformed input and never throws. */
   verify(claim: Claim): boolean;
   /**
-   * Whether all claims hold; true of none. Does not tell which one fails.
-   * @param secret 32 bytes that provers do not know; they may serve any number of batches
+   * Verifies all claims at once, without identifying an invalid one. Returns true for an empty list.
+   * @param secret 32 bytes unknown to provers, reusable for any number of batches
    */
   verifyBatch(claims: readonly Claim[], secret: Uint8Array): boolean;
 }
@@ -41,7 +44,10 @@ export interface Verifier {
 type Lines = ReturnType<typeof bn254.utils.calcPairingPrecomputes>;
 const linesOf = (point: G2): Lines => bn254.utils.calcPairingPrecomputes(point);
 
-/** The product of pairings before its final exponentiation. Infinity, which a sum may be, pairs to one. */
+/**
+ * Computes a product of pairings without the final exponentiation. Pairs with infinity, which a sum may be,
+ * contribute one.
+ */
 const millerLoop = (pairs: readonly (readonly [G1, Lines])[]) =>
   bn254.millerLoopBatch(
     pairs
@@ -53,15 +59,17 @@ const millerLoop = (pairs: readonly (readonly [G1, Lines])[]) =>
   );
 
 /**
- * The verifier of Groth (EUROCRYPT 2016) on bn254 for one circuit: e(A, B) = e(α, β) · e(Σ signal·IC, γ) · e(C, δ).
+ * The Groth16 verifier (Groth, EUROCRYPT 2016) on bn254 for one circuit: e(A, B) = e(α, β) · e(Σ signal·IC,
+ * γ) · e(C, δ).
  *
- * Not guaranteed: that nobody knows the key's trapdoor, which is a ceremony's business; that a statement has one proof,
- * for anybody makes another out of one; more than about 100 bits of security, or any against a quantum computer.
+ * Soundness requires that nobody knows the key's trapdoor, which the ceremony must ensure. Proofs are
+ * malleable: anybody can derive another valid proof from one. Security is about 100 bits, and none against a
+ * quantum computer.
  */
 export class VerificationKey implements Verifier {
   readonly #bytes: Uint8Array;
   readonly #alpha: G1;
-  /** Of beta, gamma and delta. */
+  /** The precomputed pairing lines of beta, gamma and delta. */
   readonly #lines: readonly Lines[];
   readonly #inputs: G1[] = [];
 
@@ -71,7 +79,7 @@ export class VerificationKey implements Verifier {
     const beta = decodeG2(bytes, 32, 'beta');
     const gamma = decodeG2(bytes, 96, 'gamma');
     const delta = decodeG2(bytes, 160, 'delta');
-    // A setup without a second phase: (α, β, ∓Σ signal·IC) would prove anything.
+    // Reject a setup that skipped its second phase, under which (α, β, ∓Σ signal·IC) would prove anything.
     if (gamma.equals(delta) || gamma.equals(delta.negate()))
       proofError({ code: 'PROOF_KEY_INVALID', reason: 'gamma equals delta' });
     this.#lines = [beta, gamma, delta].map(linesOf);
@@ -79,8 +87,8 @@ export class VerificationKey implements Verifier {
   }
 
   /**
-   * The key of `α ‖ β ‖ γ ‖ δ ‖ IC…`, every point compressed, canonical, in its group and not infinity. It costs about as
-   * much as verifying a proof: keep it.
+   * Decodes a key from `α ‖ β ‖ γ ‖ δ ‖ IC…`. Every point must be compressed, canonical, in its group and not
+   * infinity. This costs about as much as verifying a proof, so keep the result.
    * @throws {@link ProofError} `PROOF_KEY_INVALID`, `PROOF_POINT_INVALID`.
    */
   static decode(bytes: Uint8Array): VerificationKey {
@@ -90,31 +98,32 @@ export class VerificationKey implements Verifier {
     return new VerificationKey(copyBytes(bytes));
   }
 
-  /** The one encoding of the key. */
+  /** A copy of the key's canonical encoding. */
   get bytes(): Uint8Array {
     return copyBytes(this.#bytes);
   }
 
-  /** 32 bytes that name the key. */
+  /** The 32-byte digest that identifies the key. */
   get digest(): Uint8Array {
     return hash('proof-key', this.#bytes);
   }
 
-  /** How many public signals a claim has: exactly so many. */
+  /** The exact number of public signals that a claim must have. */
   get signals(): number {
     return this.#inputs.length - 1;
   }
 
-  /** Whether the claim holds. False on anything malformed; never throws. */
+  /** Verifies a claim. Returns false for malformed input and never throws. */
   verify(claim: Claim): boolean {
     return this.#isFormed(claim) && this.#hold([claim], [1n]);
   }
 
   /**
-   * Whether all of k claims hold, by k + 3 Miller loops and one final exponentiation. Each equation gets a weight of 128
-   * bits drawn from the secret and from all claims, so errors cancel with probability 2^-128; who knows the secret has
-   * that chance for each batch that it tries.
-   * @throws `ArgumentError` or `BytesError` for no list, or a secret that is not 32 bytes; never for a claim.
+   * Verifies k claims with k + 3 Miller loops and one final exponentiation. Each equation gets a 128-bit
+   * weight derived from the secret and all claims, so errors cancel with probability 2^-128. An attacker who
+   * knows the secret has that chance for each batch that it tries.
+   * @throws `ArgumentError` or `BytesError` if `claims` is not an array or the secret is not 32 bytes; never
+   * for a malformed claim.
    */
   verifyBatch(claims: readonly Claim[], secret: Uint8Array): boolean {
     let seed = keyedHash('proof-batch', expectBytes(secret, 32, 'secret'), this.#bytes);

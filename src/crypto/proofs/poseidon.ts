@@ -2,25 +2,26 @@ import { grainGenConstants, poseidon as permutationOf } from '@noble/curves/abst
 import { bn254_Fr } from '@noble/curves/bn254.js';
 import { proofError } from './proof-error.js';
 
-/** r, the order of the groups of bn254, a prime of 254 bits: circuits compute modulo it. */
+/** The order r of the groups of bn254, a 254-bit prime. Circuits compute modulo r. */
 export const FIELD: bigint = bn254_Fr.ORDER;
 
-/** Whether `value` is a bigint from 0 below {@link FIELD}. Anything at all may be asked. */
+/** Whether `value` is a bigint in [0, {@link FIELD}). Accepts any value. */
 export const isElement = (value: unknown): value is bigint =>
   typeof value === 'bigint' && value >= 0n && value < FIELD;
 
 const SHAPE = { Fp: bn254_Fr, t: 3, roundsFull: 8, roundsPartial: 57, sboxPower: 5 };
 
-/** Round constants and matrix, drawn by the paper's Grain generator. */
+/** Generates Poseidon's round constants and MDS matrix with the paper's Grain generator. */
 export const poseidonConstants = (): { roundConstants: bigint[][]; mds: bigint[][] } =>
   grainGenConstants(SHAPE);
 
 let permute: ((state: bigint[]) => bigint[]) | undefined;
 
 /**
- * Poseidon of two elements (Grassi et al., USENIX Security 2021; `x5_254_3`): the first element of the permutation of
- * (0, left, right), as circomlib has it. Not constant-time.
- * @throws {@link ProofError} `PROOF_NOT_IN_FIELD`: reducing would give two inputs one hash.
+ * Hashes two field elements with Poseidon (Grassi et al., USENIX Security 2021; `x5_254_3`). As in circomlib,
+ * the result is the first element of the permutation of (0, left, right). Not constant-time.
+ * @throws {@link ProofError} `PROOF_NOT_IN_FIELD`. Inputs are not reduced, since that would create
+ * collisions.
  */
 export function poseidon(left: bigint, right: bigint): bigint {
   if (!isElement(left) || !isElement(right))

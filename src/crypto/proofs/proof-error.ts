@@ -1,16 +1,16 @@
 import { ConcordatError, messageOf } from '../encoding/error.js';
 
-/** Why something cannot be proven, or is no key. Values are secret and never named. */
+/** The errors of preparing a proof or decoding a key. They never contain a row's values, which are secret. */
 export type ProofError =
-  /** `argument` is no bigint from 0 below the order of the field; it is never reduced. */
+  /** The argument is not a bigint in [0, field order). */
   | { readonly code: 'PROOF_NOT_IN_FIELD'; readonly argument: string }
-  /** The point `what` of bn254 is refused. */
+  /** The bn254 point named `what` is invalid. */
   | {
       readonly code: 'PROOF_POINT_INVALID';
       readonly what: string;
       readonly reason: 'not canonical' | 'not on the curve' | 'not in the subgroup' | 'infinity';
     }
-  /** Bytes that are no verification key, or one under which anybody proves anything. */
+  /** The verification key is malformed, or would accept any statement. */
   | { readonly code: 'PROOF_KEY_INVALID'; readonly reason: 'wrong length' | 'gamma equals delta' }
   /** The bounds of `column` are not signed integers of 64 bits with min ≤ max. */
   | { readonly code: 'PROOF_BOUNDS_INVALID'; readonly column: number }

@@ -4,10 +4,9 @@ import { expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';
 import { bytes, type Codec, fixed, list, struct } from '../encoding/encoding.js';
 import { unlessRefused } from '../encoding/error.js';
 import { decodePoint, encodePoint, ORDER, POINT_LENGTH, ZERO } from '../groups/babyjubjub.js';
-import { scalar } from '../groups/group-codec.js';
-import { isScalar } from '../groups/polynomial.js';
+import { isScalar, scalar, secretSum } from '../groups/polynomial.js';
 import { hash, keyedHash } from '../hashes/hash.js';
-import { combination, feldman } from '../sharing/sharing-basis.js';
+import { feldman } from '../sharing/sharing-basis.js';
 import {
   admits,
   CHUNK_ROWS,
@@ -27,58 +26,65 @@ import { type Claim, PROOF_LENGTH } from './groth16.js';
 import { isElement } from './poseidon.js';
 import { proofError } from './proof-error.js';
 
-/** Most columns: a Pedersen commitment takes three figures of each. */
+/** The maximum number of columns. Each takes three of a Pedersen commitment's 4,096 values. */
 const MAX_COLUMNS = 1365;
-/** The partner of an odd last column. The link shows that its figures are zero. */
+/**
+ * The filler that completes the last pair if the number of columns is odd. The link shows that its figures
+ * are zero.
+ */
 const NO_COLUMN: Column = { mandatory: false, min: 0n, max: 0n };
 
-/** The numbers of one row. Secret. */
+/** The secret numeric values of one row, with its salt. */
 export interface Row {
-  /** 32 bytes. The row commitment hides the values from those, and only those, who cannot guess them. */
+  /** 32 bytes. The row commitment hides the values only from those who cannot guess the salt. */
   readonly salt: Uint8Array;
-  /** One for each column; null where absent. */
+  /** One value per column. Null marks a missing one. */
   readonly values: readonly (bigint | null)[];
 }
 
-/** What prover and verifier each know of their own accord. */
+/** The public parameters of a proof, which prover and verifier each know independently. */
 export interface Subject {
-  /** 32 bytes that say who proves, where and when. A proof holds under no others. */
+  /** 32 bytes that identify the prover and the occasion. A proof is invalid under any other binding. */
   readonly binding: Uint8Array;
-  /** In the order of the commitment's figures; none to 1,365. */
+  /** The rules of 0 to 1,365 columns, in the order of the commitment's figures. */
   readonly columns: readonly Column[];
 }
 
-/** What a prover publishes beside its Groth16 proofs. */
+/** The public data that a prover sends with its Groth16 proofs. */
 export interface CommittedRows {
-  /** {@link rowCommitment} of each row. That they are as many as they should be, and the right ones, the caller checks. */
+  /** The {@link rowCommitment} of each row. The caller must check that these are the expected rows. */
   readonly rows: readonly Uint8Array[];
-  /** Q of each chunk: all chunks of the first pair of columns, then those of the next. */
+  /** The commitment of each chunk: all chunks of the first pair of columns, then those of the next. */
   readonly commitments: readonly Uint8Array[];
-  /** Scalars that show the Q's to hide, in sum, what the statistics commitment hides beyond the common figures. */
+  /** The proof that the chunk commitments sum to the statistics commitment, less the common figures. */
   readonly link: readonly bigint[];
 }
 
-/** That a commitment hides common figures plus those of committed rows, which keep to their columns' rules. */
+/**
+ * A proof that a commitment hides the common figures plus those of committed rows, which satisfy their
+ * columns' rules.
+ */
 export interface StatisticsProof extends CommittedRows {
-  /** One for each chunk, in the order of `commitments`. */
+  /** One Groth16 proof per chunk, in the order of `commitments`. */
   readonly proofs: readonly Uint8Array[];
 }
 
 const pairsOf = (columns: number): number => Math.ceil(columns / 2);
 const linkLength = (columns: number): number => 2 + 3 * columns + pairsOf(columns);
 const upTo = (length: number): number[] => Array.from({ length }, (_, i) => i);
-/** 248 bits of a digest: an element of the field without reduction. */
+/** Takes 248 bits of a digest, which are a field element without reduction. */
 const elementOf = (digest: Uint8Array): bigint => bytesToNumberBE(digest.subarray(1));
 
-/** How many Groth16 proofs so many rows and columns take. */
+/** Returns the number of Groth16 proofs for a table of this size. */
 export const chunkCount = (rows: number, columns: number): number =>
   [rows, columns].every((count) => Number.isSafeInteger(count) && count >= 0)
     ? Math.ceil(rows / CHUNK_ROWS) * pairsOf(columns)
     : wrongType('rows and columns', 'counts');
 
 /**
- * The one encoding of a proof of at most so many rows and columns. It checks lengths and scalars and leaves points to the
- * verifier, so that a signed proof with a false point can be read and shown to others.
+ * Returns the canonical codec for a proof of at most `rows` rows and `columns` columns. It checks lengths and
+ * scalars but not points, so that a signed proof with an invalid point can still be decoded and used as
+ * evidence.
  */
 export function statisticsProofCodec(rows: number, columns: number): Codec<StatisticsProof> {
   const chunks = chunkCount(rows, columns);
@@ -96,9 +102,10 @@ const inPair = ({ salt, values }: Row, pair: number): ChunkRow => ({
 });
 
 /**
- * V: for each pair of columns 32 bytes, Poseidon of a salt of that pair and of presence and value in both. Whoever knows the
- * row computes the same bytes.
- * @throws {@link ProofError} `PROOF_VALUE_REFUSED`, with row 0, for a value that is no signed integer of 64 bits.
+ * Commits to a row, deterministically. For each pair of columns, the result has a 32-byte Poseidon hash of
+ * that pair's salt and of the presence and value of both cells.
+ * @throws {@link ProofError} `PROOF_VALUE_REFUSED`, with row 0, for a value that is not a signed 64-bit
+ * integer.
  */
 export function rowCommitment(row: Row): Uint8Array {
   expectBytes(expectObject(row, 'row').salt, 32, 'salt');
@@ -114,14 +121,14 @@ function expectSubject(subject: Subject): void {
   expectColumns(subject.columns, MAX_COLUMNS);
 }
 
-/** A digest of all that is public before the chunks are committed to. */
+/** Hashes all public input that precedes the chunk commitments. */
 export function contextOf({ binding, columns }: Subject, rows: readonly Uint8Array[]): Uint8Array {
   const rules = columns.flatMap(({ mandatory, min, max }) => [BigInt(mandatory), min, max]);
   const encoded = joinBytes(rules.map((x) => numberToBytesBE(BigInt.asUintN(64, x), 8)));
   return hash('proof-binding', binding, encoded, uint64(rows.length), joinBytes(rows));
 }
 
-/** Where each chunk lies, and its statement but for Q. */
+/** Returns each chunk's position and its public input, except for the chunk commitment. */
 function chunksOf({ columns }: Subject, rows: readonly Uint8Array[], context: Uint8Array) {
   return upTo(pairsOf(columns.length)).flatMap((pair) =>
     upTo(chunkCount(rows.length, 1)).map((chunk) => {
@@ -138,26 +145,29 @@ function chunksOf({ columns }: Subject, rows: readonly Uint8Array[], context: Ui
   );
 }
 
-/** What is listed chunk by chunk, for each pair of columns. */
+/** Groups per-chunk items by their pair of columns. */
 function byPair<T>(items: readonly T[], columns: number): T[][] {
   const each = items.length / pairsOf(columns);
   return upTo(pairsOf(columns)).map((pair) => items.slice(pair * each, (pair + 1) * each));
 }
 
-/** A proof but for the work of a {@link Prover}: `{ ...committed, proofs }` is the {@link StatisticsProof}. */
+/**
+ * A proof before the {@link Prover} has run. The complete {@link StatisticsProof} is `{ ...committed, proofs
+ * }`.
+ */
 export interface Prepared {
-  /** Public. */
+  /** The public part. */
   readonly committed: CommittedRows;
-  /** Secret: for the prover. */
+  /** The secret input of the prover. */
   readonly witnesses: ChunkWitness[];
 }
 
 /**
- * Commits to rows and cuts them into chunks. The same arguments give the same result, and other rows or another subject
- * give unrelated blindings. Not constant-time.
+ * Commits to rows and splits them into chunks. It is deterministic, and different rows or subjects give
+ * unrelated blindings. Not constant-time.
  *
- * @param blinding that of the statistics commitment
- * @param secret 32 bytes that nobody else knows; they may serve any number of proofs
+ * @param blinding the blinding of the statistics commitment
+ * @param secret 32 bytes known only to the prover, reusable for any number of proofs
  * @throws {@link ProofError} `PROOF_BOUNDS_INVALID`, `PROOF_VALUE_REFUSED`.
  */
 export function prepareStatistics(
@@ -205,12 +215,13 @@ function isFormed({ columns: { length } }: Subject, committed: CommittedRows): b
 }
 
 /**
- * What a {@link Verifier} must accept, one claim for each chunk: the half of a proof that anybody can check. The other half
- * is {@link linksTo}.
+ * Returns the claims, one per chunk, that a {@link Verifier} must accept. Anybody can check this half of a
+ * proof; {@link linksTo} checks the other.
  *
- * @param proof not trusted
- * @returns null when it is malformed: a wrong count or length, a Q that is no point, a V that is padding or not reduced
- * @throws {@link ProofError} `PROOF_BOUNDS_INVALID`; never for the proof.
+ * @param proof untrusted
+ * @returns null if the proof is malformed: a wrong count or length, an invalid chunk commitment, or a row
+ * commitment that is zero or not reduced
+ * @throws {@link ProofError} `PROOF_BOUNDS_INVALID` for the subject; never for the proof.
  */
 export function claimsOf(subject: Subject, proof: StatisticsProof): Claim[] | null {
   expectSubject(subject);
@@ -228,11 +239,12 @@ export function claimsOf(subject: Subject, proof: StatisticsProof): Claim[] | nu
 }
 
 /**
- * Whether P − Com(common; 0) hides the sum of what the chunks' commitments hide, column by column. That says nothing of rows
- * unless the claims of {@link claimsOf} hold as well. False on anything malformed in `committed` or `commitment`.
+ * Checks that `commitment`, less the common figures, hides the sums of the chunks' figures in each column.
+ * This says nothing about the rows unless the claims of {@link claimsOf} also verify. Returns false if
+ * `committed` or `commitment` is malformed.
  *
- * @param commitment P, the prover's `pedersen.commit` of count, sum and sum of squares of each column
- * @param common the figures of all that is not among the rows, as scalars, three for each column
+ * @param commitment the prover's `pedersen.commit` of the count, sum and sum of squares of each column
+ * @param common the figures of all records outside the committed rows: three scalars per column
  * @throws {@link ProofError} `PROOF_BOUNDS_INVALID`; `ArgumentError` for `common`.
  */
 export function linksTo(
@@ -246,7 +258,7 @@ export function linksTo(
   if (!isListOf(common, 3 * length, isScalar)) wrongType('common', 'three scalars for each column');
   if (!isFormed(subject, committed) || !isListOf(committed.link, linkLength(length), isScalar)) return false;
   const points = unlessRefused(() => [
-    decodePoint(commitment).subtract(combination(feldman(3 * length), common)),
+    decodePoint(commitment).subtract(secretSum(feldman(3 * length), common)),
     ...byPair(committed.commitments, length).map((some) =>
       some.reduce((sum, q) => sum.add(decodePoint(q)), ZERO),
     ),

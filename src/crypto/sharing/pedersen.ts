@@ -9,48 +9,49 @@ import {
   ORDER,
   scalarFromBytes,
 } from '../groups/babyjubjub.js';
-import { isScalar } from '../groups/polynomial.js';
-import { secretSum } from '../groups/secret-sum.js';
+import { isScalar, secretSum } from '../groups/polynomial.js';
 
 export { ORDER };
 
-/** Why something was not committed to. The values themselves are secret and never named. */
+/** The errors of committing. They never contain the values, which are secret. */
 export type PedersenError =
-  /** The value at `index` is no bigint from 0 below the order. */
+  /** The value at `index` is not a bigint in [0, order). */
   | { readonly code: 'PEDERSEN_VALUE_OUT_OF_RANGE'; readonly index: number }
-  /** The blinding is no bigint from 0 below the order. */
+  /** The blinding is not a bigint in [0, order). */
   | { readonly code: 'PEDERSEN_BLINDING_OUT_OF_RANGE' }
-  /** More than {@link MAX_VALUES}. */
+  /** There are more than {@link MAX_VALUES} values. */
   | { readonly code: 'PEDERSEN_TOO_MANY_VALUES'; readonly limit: number; readonly got: number };
 
-/** The longest vector that is committed to. */
+/** The maximum number of values in a commitment. */
 export const MAX_VALUES = 4096;
 
 const BLINDING_LABEL = 'concordat/1/pedersen/blinding';
 const valueLabel = (index: number): string => `concordat/1/pedersen/value/${index}`;
 
-/** The first so many value generators keep a table of their multiples, which noble builds at their first multiplication. */
+/**
+ * The number of value generators that get a table of multiples, which noble builds at their first
+ * multiplication.
+ */
 const TABLES = 64;
-/** Bits of a scalar per addition with such a table. A wider window takes longer to build and is no faster to use. */
+/** The window width of those tables, in bits. A wider one takes longer to build and is no faster to use. */
 const WINDOW = 6;
 
-/** Made when first used, and kept: hashing to the group takes milliseconds. */
+/** Generators are cached at first use, because hashing to the group takes milliseconds. */
 let blindingGenerator: GroupPoint | undefined;
 const valueGenerators: GroupPoint[] = [];
 
 /** The generators of a commitment to `count` values. */
 export interface Generators {
-  /** H, of the blinding. */
+  /** The generator H for the blinding. */
   readonly blinding: GroupPoint;
-  /** G_0 … G_(count−1), of the values. */
+  /** The generators G_0 … G_(count−1) for the values. */
   readonly values: readonly GroupPoint[];
 }
 
 /**
- * The generators, each hashed to the group from its own published string, `concordat/1/pedersen/blinding` and
- * `concordat/1/pedersen/value/0`, `…/1`, …: nobody knows one as a combination of the others, which is what binding
- * rests on. (Multiples of one another, or of the base point by known factors, would let their maker open a commitment
- * to anything.)
+ * Returns the generators for `count` values. Each is hashed to the group from its own label:
+ * `concordat/1/pedersen/blinding`, or `concordat/1/pedersen/value/0`, `…/1` and so on. Nobody therefore knows
+ * a linear relation between them, which would allow opening a commitment to anything.
  * @throws {@link PedersenError} `PEDERSEN_TOO_MANY_VALUES` above {@link MAX_VALUES}.
  */
 export function generators(count: number): Generators {
@@ -68,19 +69,19 @@ export function generators(count: number): Generators {
 }
 
 /**
- * The Pedersen vector commitment `blinding·H + Σ values[i]·G_i` over Baby Jubjub, 32 bytes (see `encodePoint`).
+ * Computes the Pedersen vector commitment `blinding·H + Σ values[i]·G_i` on Baby Jubjub, encoded in 32 bytes.
  *
- * Perfectly hiding when `blinding` is uniform and used once; binding as long as discrete logarithms in the group are
- * hard; the commitments of two vectors add up to that of their sum modulo {@link ORDER}.
+ * It is perfectly hiding if `blinding` is uniform and used once, and binding if discrete logarithms in the
+ * group are hard. The sum of two commitments commits to the sum of their vectors modulo {@link ORDER}.
  *
- * Not guaranteed: the number of values is not bound, a trailing zero changes nothing, so both sides must know it; the
- * sum of two values may wrap modulo the order, so callers bound them; constant time, since noble's
- * multiplication takes the same steps for all scalars but computes with JavaScript bigints.
+ * The number of values is not bound, since a trailing zero changes nothing, so both sides must know it.
+ * Callers must bound the values so that sums do not wrap. Constant time is not guaranteed, because noble
+ * computes with bigints.
  *
- * @param values integers from 0 below {@link ORDER}
- * @param blinding likewise, as the function `blinding` gives
- * @throws {@link PedersenError} when a scalar is not in range (it is never reduced: two openings would be one) or there
- * are more than {@link MAX_VALUES}.
+ * @param values integers in [0, {@link ORDER})
+ * @param blinding an integer in the same range, as from the function `blinding`
+ * @throws {@link PedersenError} if there are more than {@link MAX_VALUES} values, or a scalar is out of
+ * range. Scalars are not reduced, since that would give a commitment two openings.
  */
 export function commit(values: readonly bigint[], blinding: bigint): Uint8Array {
   const { blinding: h, values: g } = generators(expectList(values, 'values').length);
@@ -99,20 +100,20 @@ export function commit(values: readonly bigint[], blinding: bigint): Uint8Array 
 }
 
 /**
- * Whether `commitment` opens to exactly these values and this blinding. False on anything malformed or out of range;
- * never throws. Since an honest commitment is a canonical encoding, comparing the bytes also refuses every other.
+ * Checks that `commitment` opens to these values and this blinding. Returns false for malformed or
+ * out-of-range input and never throws. It compares encodings, so a non-canonical commitment fails too.
  */
 export function verify(commitment: Uint8Array, values: readonly bigint[], blinding: bigint): boolean {
   if (!(commitment instanceof Uint8Array) || !isScalar(blinding)) return false;
   if (!Array.isArray(values) || values.length > MAX_VALUES) return false;
-  // Not `every`, which passes over the holes of a sparse array.
+  // `findIndex`, because `every` skips the holes of a sparse array.
   if (values.findIndex((value) => !isScalar(value)) >= 0) return false;
   return equalBytes(commit(values, blinding), commitment);
 }
 
 /**
- * Returns the commitment when it is one: 32 canonical bytes of a point in the prime-order subgroup. The neutral element
- * is one, it opens to zeros without a blinding. Says nothing of whether its maker can open it.
+ * Returns `commitment` if it canonically encodes a point of the prime-order subgroup. That includes the
+ * neutral element, which opens to zeros. It does not show that the sender knows an opening.
  * @throws `GroupError` `GROUP_POINT_INVALID`.
  */
 export function validate(commitment: Uint8Array): Uint8Array {
@@ -121,7 +122,8 @@ export function validate(commitment: Uint8Array): Uint8Array {
 }
 
 /**
- * The commitment to the sum of two vectors, under the sum of their blindings, both modulo {@link ORDER}.
+ * Adds two commitments. The result commits to the sum of the vectors under the sum of the blindings, modulo
+ * {@link ORDER}.
  * @throws `GroupError` `GROUP_POINT_INVALID`.
  */
 export function add(a: Uint8Array, b: Uint8Array): Uint8Array {
@@ -129,7 +131,8 @@ export function add(a: Uint8Array, b: Uint8Array): Uint8Array {
 }
 
 /**
- * A blinding from at least 48 uniform bytes, secret and used for one commitment only, reduced without visible bias.
+ * Reduces at least 48 uniform secret bytes to a blinding with negligible bias. Use it for one commitment
+ * only.
  * @throws `GroupError` `GROUP_SCALAR_TOO_SHORT`.
  */
 export const blinding = (wideBytes: Uint8Array): bigint => scalarFromBytes(wideBytes);

@@ -1,3 +1,5 @@
+// The `shamir` namespace of `concordat/crypto`: shamir.ts without the helpers that verifiable sharing
+// imports.
 export {
   combine,
   MAX_SHARES,

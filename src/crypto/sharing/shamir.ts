@@ -4,60 +4,65 @@ import { ConcordatError, messageOf } from '../encoding/error.js';
 import { scalarFromBytes, WIDE_LENGTH } from '../groups/babyjubjub.js';
 import { evaluate, isScalar, lagrangeAtZero, weightedSum } from '../groups/polynomial.js';
 
-/** Why nothing was shared, or nothing rebuilt. Neither secret nor share is ever named. */
+/** The errors of splitting or combining. They never contain a secret or a share. */
 export type ShamirError =
-  /** Not 1 ≤ threshold ≤ shares ≤ {@link MAX_SHARES}. */
+  /** The parameters do not satisfy 1 ≤ threshold ≤ shares ≤ {@link MAX_SHARES}. */
   | {
       readonly code: 'SHAMIR_BAD_THRESHOLD';
       readonly threshold: number;
       readonly shares: number;
       readonly limit: number;
     }
-  /** The secret is no bigint from 0 below the order. */
+  /** The secret is not a bigint in [0, order). */
   | { readonly code: 'SHAMIR_SECRET_OUT_OF_RANGE' }
-  /** More or fewer shares than the threshold. */
+  /** The number of shares differs from the threshold. */
   | { readonly code: 'SHAMIR_WRONG_COUNT'; readonly expected: number; readonly got: number }
-  /** The share at `which` is at no place from 1 to {@link MAX_SHARES}. */
+  /** The share at position `which` has an x outside 1 … {@link MAX_SHARES}. */
   | { readonly code: 'SHAMIR_X_OUT_OF_RANGE'; readonly which: number }
-  /** Two shares are at the place x. */
+  /** Two shares have the same x. */
   | { readonly code: 'SHAMIR_X_TWICE'; readonly x: number }
-  /** The share at `which` has a value that is no bigint from 0 below the order. */
+  /** The share at position `which` has a y that is not a bigint in [0, order). */
   | { readonly code: 'SHAMIR_Y_OUT_OF_RANGE'; readonly which: number };
 
 function shamirError(detail: ShamirError): never {
   throw new ConcordatError<ShamirError>(detail, messageOf(detail));
 }
 
-/** Most shares of a secret, and the greatest x. */
+/** The maximum number of shares, and the largest x. */
 export const MAX_SHARES = 2 ** 16;
 
-/** A share: the polynomial's value y at the place x of its holder, 1 … {@link MAX_SHARES}. Secret. */
+/** A secret share: a point (x, y) on the sharing polynomial. */
 export interface Share {
-  /** The place, from 1: at 0 stands the secret. */
+  /** The holder's x-coordinate, 1 … {@link MAX_SHARES}. The secret is at 0. */
   readonly x: number;
-  /** From 0 below the group order. */
+  /** The polynomial's value at x, in [0, order). */
   readonly y: bigint;
 }
 
-/** How a secret is shared. */
+/** The parameters of a sharing. */
 export interface SharingOptions {
-  /** Shares that rebuild the secret; one fewer tell nothing. To bear f liars, f + 1. */
+  /**
+   * The number of shares that reconstruct the secret; fewer reveal nothing. Use f + 1 against f Byzantine
+   * holders.
+   */
   readonly threshold: number;
-  /** Shares made. */
+  /** The number of shares to create. */
   readonly shares: number;
   /**
-   * The randomness: {@link WIDE_LENGTH} bytes for each of the threshold − 1 coefficients above the constant one,
-   * uniform, secret, and used for one secret only. It comes in because nothing in the core draws any.
+   * The randomness, which the caller supplies because the core draws none: {@link WIDE_LENGTH} bytes for each
+   * of the threshold − 1 non-constant coefficients. It must be uniform, secret and used only once.
    */
   readonly coefficients: Uint8Array;
 }
 
-/** Whether x is the place of a share: at x = 0 stands the secret, so a share there would dictate it. */
+/**
+ * Whether x is a valid x-coordinate for a share. Zero is not, because a share there would dictate the secret.
+ */
 export const isPlace = (x: unknown): x is number =>
   Number.isSafeInteger(x) && (x as number) >= 1 && (x as number) <= MAX_SHARES;
 
 /**
- * Refuses any threshold but 1 ≤ threshold ≤ shares ≤ {@link MAX_SHARES}.
+ * Checks that 1 ≤ threshold ≤ shares ≤ {@link MAX_SHARES}.
  * @throws {@link ShamirError} `SHAMIR_BAD_THRESHOLD`.
  */
 export function expectThreshold(threshold: number, shares: number): void {
@@ -67,8 +72,8 @@ export function expectThreshold(threshold: number, shares: number): void {
 }
 
 /**
- * A polynomial whose value at 0 is `secret`, its other coefficients from `randomness`, {@link WIDE_LENGTH} bytes each:
- * `threshold` coefficients, that of x^0 first.
+ * Returns the `threshold` coefficients of a sharing polynomial: `secret`, then one per {@link WIDE_LENGTH}
+ * bytes of `randomness`.
  * @throws {@link ShamirError} `SHAMIR_SECRET_OUT_OF_RANGE`, or `BytesError` `BYTES_WRONG_LENGTH`.
  */
 export function polynomialOf(secret: bigint, threshold: number, randomness: Uint8Array): bigint[] {
@@ -79,19 +84,18 @@ export function polynomialOf(secret: bigint, threshold: number, randomness: Uint
 }
 
 /**
- * Shares a secret, Shamir 1979: the values at x = 1 … shares of a polynomial of degree threshold − 1 over the scalars
- * of Baby Jubjub that is the secret at 0. Deterministic in its arguments.
+ * Splits a secret into shares (Shamir 1979), deterministically. The shares are the values at x = 1 … shares
+ * of a polynomial of degree threshold − 1 over the scalars of Baby Jubjub, whose value at 0 is the secret.
  *
- * Fewer than `threshold` shares are independent of the secret, whatever computing power their holders have: for every
- * secret exactly one polynomial goes through them. (The coefficients are within 2^-128 of uniform, see
- * `scalarFromBytes`, and so is this.) A zero leading coefficient is not avoided: that would tell something.
+ * Fewer than `threshold` shares are independent of the secret, up to the coefficients' bias of 2^-128, even
+ * against unbounded computing power. A zero leading coefficient is allowed, because excluding it would leak
+ * information.
  *
- * Not guaranteed: that a dealer shares one secret, or a share it hands out is on the polynomial; nobody can tell, see
- * `verifiable-sharing`. Nor constant time, nor that secret and coefficients leave the memory: they are bigints, which
- * nothing can overwrite.
+ * Holders cannot check their shares; use `sharing` if the dealer is untrusted. The arithmetic is not
+ * constant-time, and the secret and coefficients are bigints that cannot be erased.
  *
- * @throws {@link ShamirError} `SHAMIR_BAD_THRESHOLD`, `SHAMIR_SECRET_OUT_OF_RANGE`, or `BytesError`
- * `BYTES_WRONG_LENGTH`: missing randomness is never made up for; `ArgumentError` without options.
+ * @throws {@link ShamirError} `SHAMIR_BAD_THRESHOLD` or `SHAMIR_SECRET_OUT_OF_RANGE`; `BytesError`
+ * `BYTES_WRONG_LENGTH` for the wrong amount of randomness; `ArgumentError` without options.
  */
 export function split(secret: bigint, options: SharingOptions): Share[] {
   const { threshold, shares, coefficients } = expectObject(options, 'options');
@@ -100,15 +104,18 @@ export function split(secret: bigint, options: SharingOptions): Share[] {
   return Array.from({ length: shares }, (_, i) => ({ x: i + 1, y: evaluate(polynomial, i + 1) }));
 }
 
-/** As many as the threshold, and no more than can have places: a list of holes may be of any length. */
+/**
+ * Checks that the number of shares equals the threshold and is bounded, since a sparse array can have any
+ * length.
+ */
 function expectCount(got: number, threshold: number): void {
   if (got !== threshold || got < 1 || got > MAX_SHARES)
     shamirError({ code: 'SHAMIR_WRONG_COUNT', expected: threshold, got });
 }
 
 /**
- * The weights with which the shares at these places rebuild what was shared.
- * @throws {@link ShamirError} unless there are exactly `threshold` places, in range and all different.
+ * Returns the Lagrange coefficients that reconstruct a secret from the shares at these x-coordinates.
+ * @throws {@link ShamirError} unless there are exactly `threshold` coordinates, all distinct and in range.
  */
 export function weightsAt(xs: readonly number[], threshold: number): bigint[] {
   expectCount(xs.length, threshold);
@@ -122,13 +129,13 @@ export function weightsAt(xs: readonly number[], threshold: number): bigint[] {
 }
 
 /**
- * The secret that exactly `threshold` shares are of. One more would be a second opinion that this cannot judge, one
- * fewer says nothing, so any other number is refused.
+ * Reconstructs a secret from exactly `threshold` shares. More are rejected, because this function could not
+ * resolve a disagreement between them.
  *
- * Not guaranteed: that it is the secret that was shared. One wrong share changes it to anything its maker likes.
+ * Shares are not verified: a holder who supplies a wrong share can change the result at will.
  *
- * @throws {@link ShamirError} `SHAMIR_WRONG_COUNT`, `SHAMIR_X_OUT_OF_RANGE`, `SHAMIR_X_TWICE`, `SHAMIR_Y_OUT_OF_RANGE`;
- * `which` is a place in the list.
+ * @throws {@link ShamirError} `SHAMIR_WRONG_COUNT`, `SHAMIR_X_OUT_OF_RANGE`, `SHAMIR_X_TWICE` or
+ * `SHAMIR_Y_OUT_OF_RANGE`.
  */
 export function combine(shares: readonly Share[], threshold: number): bigint {
   const given: readonly Share[] = Array.isArray(shares) ? shares : [];

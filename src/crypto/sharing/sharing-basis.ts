@@ -1,32 +1,27 @@
 import type { GroupPoint } from '../groups/babyjubjub.js';
-import { secretSum } from '../groups/secret-sum.js';
 import { generators } from './pedersen.js';
 
-/** The generators that a vector of scalars is committed with, one for each. From {@link feldman} or {@link pedersen}. */
+/**
+ * The generators for committing to a vector, one per scalar. Get them from {@link feldman} or {@link
+ * pedersen}.
+ */
 export type Basis = readonly GroupPoint[];
 
 /**
- * Feldman 1987: `count` scalars, committed without a blinding. For secrets nobody can guess, as keys are: the
- * commitment s·G hides s only as far as discrete logarithms are hard (about 2^125 operations here, and not against a
- * quantum computer), and anyone confirms a guess. With one scalar it binds whatever the dealer's computing power: there
- * is only one s. With several it binds as {@link pedersen} does.
+ * Returns the basis for Feldman commitments (Feldman 1987) to `count` scalars, without a blinding. Use it
+ * only for unguessable secrets such as keys: anyone can confirm a guess, and s·G hides s only while discrete
+ * logarithms are hard (about 2^125 operations here, and not against a quantum computer). With one scalar it
+ * is perfectly binding; with several it binds as {@link pedersen} does.
  */
 export const feldman = (count = 1): Basis => generators(count).values;
 
 /**
- * Pedersen 1991: `count` scalars and, last, a blinding. The commitments are those of `pedersen.commit`, and hide the
- * scalars perfectly when the blinding is uniform, however few values they can have: for amounts and statistics. Binding
- * is computational: who finds discrete logarithms between the generators opens to anything.
+ * Returns the basis for Pedersen commitments (Pedersen 1991) to `count` scalars followed by a blinding, as in
+ * `pedersen.commit`. With a uniform blinding they are perfectly hiding, so they suit guessable values such as
+ * amounts and statistics. They are computationally binding: a discrete logarithm between the generators would
+ * allow any opening.
  */
 export function pedersen(count: number): Basis {
   const { blinding, values } = generators(count);
   return [...values, blinding];
 }
-
-/**
- * Σ scalars[i]·basis[i], the scalars in range and as many as there are generators.
- *
- * The scalars may be secret: see {@link secretSum}.
- */
-export const combination = (basis: Basis, scalars: readonly bigint[]): GroupPoint =>
-  secretSum(basis, scalars);

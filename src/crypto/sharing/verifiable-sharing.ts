@@ -1,8 +1,18 @@
+// Verifiable secret sharing (VSS) of vectors on Baby Jubjub, after Feldman (1987) and Pedersen (1991). The
+// two schemes differ only in their basis of generators. It builds on shamir.ts and pedersen.ts in this
+// folder.
 import { expectList, expectObject, wrongType } from '../encoding/argument.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
 import { decodePoint, encodePoint, type GroupPoint, isPoint, WIDE_LENGTH } from '../groups/babyjubjub.js';
-import { addScalars, evaluate, Interpolation, isScalar, weightedSum } from '../groups/polynomial.js';
+import {
+  addScalars,
+  evaluate,
+  Interpolation,
+  isScalar,
+  secretSum,
+  weightedSum,
+} from '../groups/polynomial.js';
 import { MAX_VALUES } from './pedersen.js';
 import {
   expectThreshold,
@@ -12,21 +22,23 @@ import {
   type SharingOptions,
   weightsAt,
 } from './shamir.js';
-import { type Basis, combination } from './sharing-basis.js';
+import type { Basis } from './sharing-basis.js';
 
 export { type Basis, feldman, pedersen } from './sharing-basis.js';
 
-/** Why a sharing was not made, or its commitments not accepted. `which` numbers a commitment. */
+/** The errors of dealing, decoding or adding sharings. */
 export type SharingError =
-  /** Not as many commitments as the threshold. */
+  /** The number of commitments differs from the threshold. */
   | { readonly code: 'SHARING_WRONG_DEGREE'; readonly expected: number; readonly got: number }
-  /** The commitment is no canonical point of the subgroup. */
+  /** The commitment at position `which` is not a canonical point of the subgroup. */
   | { readonly code: 'SHARING_POINT_INVALID'; readonly which: number }
-  /** The last commitment is neutral: fewer shares than promised would do. */
+  /**
+   * The last commitment is the neutral element, so fewer shares than the threshold would reveal the secret.
+   */
   | { readonly code: 'SHARING_DEGREE_TOO_LOW' }
-  /** Not as many secrets as the basis has generators. */
+  /** The number of secrets differs from the number of generators. */
   | { readonly code: 'SHARING_WRONG_WIDTH'; readonly expected: number; readonly got: number }
-  /** Sharings, or shares, of different makes. */
+  /** The sharings or shares are incompatible, or there are none. */
   | {
       readonly code: 'SHARING_NOT_SUMMABLE';
       readonly reason: 'nothing to add' | 'different places' | 'different thresholds' | 'different bases';
@@ -36,34 +48,36 @@ function sharingError(detail: SharingError, options?: ErrorOptions): never {
   throw new ConcordatError<SharingError>(detail, messageOf(detail), options);
 }
 
-/** Shares of several scalars at one place: the values there of one polynomial for each. Secret. */
+/** One holder's secret shares of several scalars: the value of each scalar's polynomial at x. */
 export interface VectorShare {
-  /** The place, from 1. */
+  /** The holder's x-coordinate, from 1. */
   readonly x: number;
-  /** As many as the basis has generators; in a Pedersen sharing the last is of the blinding. */
+  /** One value per generator of the basis. In a Pedersen sharing, the last is the share of the blinding. */
   readonly ys: readonly bigint[];
 }
 
-/** What a dealer makes: the commitments for all, as encoded points, and one share for each holder. */
+/** A dealer's output: the public commitments and one share per holder. */
 export interface VerifiableSharing {
-  /** As many as the threshold, 32 bytes each, that of the constant coefficients first. For everyone. */
+  /**
+   * The `threshold` public commitments to the coefficients, 32 bytes each, starting with the constant term.
+   */
   readonly commitments: Uint8Array[];
   /** The shares at x = 1, 2, …, each for its holder alone. */
   readonly shares: VectorShare[];
 }
 
 /**
- * Shares scalars, one polynomial of degree threshold − 1 for each, and commits to the coefficients: commitment j is
- * Σ coefficient j of polynomial i · generator i, so the first one commits to what is shared.
+ * Shares scalars with one polynomial of degree threshold − 1 each, and commits to the coefficients.
+ * Commitment j is Σ (coefficient j of polynomial i)·(generator i), so the first one commits to the secrets.
  *
- * Not guaranteed: that a receiver gets the share it should, which it checks with {@link SharingCommitments.verify};
- * constant time; that secrets leave the memory. Scalars are bigints.
+ * Each receiver must check its share with {@link SharingCommitments.verify}. The arithmetic is not
+ * constant-time, and the scalars are bigints that cannot be erased.
  *
- * @param secrets as many as the basis has generators, with {@link pedersen} the blinding last: the one of the bank's
- * commitment, when that is to be opened through this sharing
- * @param options the randomness as `shamir.split` takes it, for each scalar in turn
- * @throws {@link SharingError} `SHARING_WRONG_WIDTH`; `SHARING_DEGREE_TOO_LOW` when every leading coefficient is zero,
- * which nobody would accept and which random bytes do not make; `ShamirError`, or `BytesError` `BYTES_WRONG_LENGTH`.
+ * @param secrets one per generator. With {@link pedersen} the last is the blinding; to open an existing
+ * commitment through this sharing, pass that commitment's blinding.
+ * @param options as for `shamir.split`, with the randomness for each scalar concatenated
+ * @throws {@link SharingError} `SHARING_WRONG_WIDTH`, or `SHARING_DEGREE_TOO_LOW` if all leading coefficients
+ * are zero, which is negligible for random bytes; `ShamirError`; `BytesError` `BYTES_WRONG_LENGTH`.
  */
 export function deal(basis: Basis, secrets: readonly bigint[], options: SharingOptions): VerifiableSharing {
   const { threshold, shares } = expectObject(options, 'options');
@@ -77,7 +91,7 @@ export function deal(basis: Basis, secrets: readonly bigint[], options: SharingO
     polynomialOf(secret, threshold, wide.subarray(i * each, (i + 1) * each)),
   );
   const points = Array.from({ length: threshold }, (_, j) =>
-    combination(
+    secretSum(
       basis,
       polynomials.map((polynomial) => polynomial[j]!),
     ),
@@ -92,13 +106,16 @@ export function deal(basis: Basis, secrets: readonly bigint[], options: SharingO
   };
 }
 
-/** Generators to multiply: what is none would be a fault of the engine's somewhere within. */
+/** Checks that a basis consists of points, so that a wrong argument gives a typed error. */
 function expectBasis(basis: Basis): void {
   if (expectList(basis, 'basis', MAX_VALUES + 1).findIndex((generator) => !isPoint(generator)) >= 0)
     wrongType('basis', 'a list of generators');
 }
 
-/** The scalars that `shares`, exactly as many as the threshold and at different places, rebuild. Checks none of them. */
+/**
+ * Reconstructs the scalars from exactly `threshold` shares with distinct x-coordinates, without verifying
+ * them.
+ */
 function combine(shares: readonly VectorShare[]): bigint[] {
   const weights = weightsAt(
     shares.map((share) => share.x),
@@ -113,16 +130,16 @@ function combine(shares: readonly VectorShare[]): bigint[] {
 }
 
 /**
- * A dealer's commitments, decoded and checked: who holds one may verify shares with it. Decoding costs a subgroup check
- * for each point, many times what verifying a share does, so it is done once.
+ * A dealer's decoded and validated commitments, against which shares are verified. Decoding checks the
+ * subgroup of each point and costs far more than verifying a share, so it is done once.
  */
 export class SharingCommitments {
-  /** What the scalars are committed with. */
+  /** The generators of the commitments. */
   readonly basis: Basis;
   readonly #points: readonly GroupPoint[];
-  /** Shares that were verified, by place: as many as the threshold. Secret until they are released. */
+  /** Up to `threshold` verified shares, by x-coordinate. They are secret until released. */
   readonly #true = new Map<number, VectorShare>();
-  /** Made of these when they are enough. */
+  /** The interpolation over the verified shares, created once there are enough. */
   #interpolation: Interpolation | null = null;
 
   private constructor(basis: Basis, points: readonly GroupPoint[]) {
@@ -131,13 +148,13 @@ export class SharingCommitments {
   }
 
   /**
-   * The commitments of a dealer that is not trusted.
+   * Decodes and validates the commitments of an untrusted dealer.
    *
-   * There must be exactly `threshold`, counted before any is decoded. More would let the dealer hand out shares that no
-   * `threshold` banks can rebuild the secret from; fewer, or a list padded with the neutral element, would be a
-   * polynomial of lower degree, which fewer banks than promised can solve. Every point must be canonical and in the
-   * prime-order subgroup, else one sharing has several encodings, and a small-order part makes the check of a share
-   * depend on its place.
+   * There must be exactly `threshold`, which is checked before any is decoded. With more, `threshold` shares
+   * could not reconstruct the secret. With fewer, or with a neutral last one, the degree is lower and fewer
+   * holders could. Every point must be canonical and in the prime-order subgroup; otherwise a sharing would
+   * have several encodings, and a small-order component would make verification depend on the share's
+   * x-coordinate.
    *
    * @throws {@link SharingError} `SHARING_WRONG_DEGREE`, `SHARING_POINT_INVALID`, `SHARING_DEGREE_TOO_LOW`.
    */
@@ -146,7 +163,7 @@ export class SharingCommitments {
     const got = Array.isArray(encoded) ? encoded.length : 0;
     if (got !== threshold || got === 0)
       sharingError({ code: 'SHARING_WRONG_DEGREE', expected: threshold, got });
-    // Not `map`, which passes over the holes of a sparse array.
+    // `Array.from`, because `map` skips the holes of a sparse array.
     const points = Array.from(encoded, (bytes, which) => {
       try {
         return decodePoint(bytes);
@@ -159,8 +176,9 @@ export class SharingCommitments {
   }
 
   /**
-   * The commitments to the sum of what several dealers shared, against which the sums of their shares verify. That they
-   * may cancel each other's leading coefficients is not refused: a dealer needs to know the others' for it.
+   * Adds the commitments of several dealers. The sums of their shares verify against the result. Leading
+   * coefficients that cancel out are not rejected, since a dealer would have to know the others' coefficients
+   * to cause that.
    * @throws {@link SharingError} `SHARING_NOT_SUMMABLE`.
    */
   static sum(sharings: readonly SharingCommitments[]): SharingCommitments {
@@ -181,30 +199,31 @@ export class SharingCommitments {
     return new SharingCommitments(first.basis, points);
   }
 
-  /** Shares that rebuild what was shared: the degree and one. */
+  /** The number of shares that reconstruct the secrets: the degree plus one. */
   get threshold(): number {
     return this.#points.length;
   }
 
-  /** The commitment to what is shared, 32 bytes; in a Pedersen sharing what `pedersen.verify` opens. */
+  /** The commitment to the secrets, 32 bytes. In a Pedersen sharing, `pedersen.verify` checks its opening. */
   get commitment(): Uint8Array {
     return encodePoint(this.#points[0]!);
   }
 
-  /** Whether these are the scalars that are shared, the blinding last. False on anything malformed; never throws. */
+  /**
+   * Whether these are the shared scalars, with the blinding last. Returns false for malformed input and never
+   * throws.
+   */
   opens(scalars: readonly bigint[]): boolean {
-    return this.#isVector(scalars) && combination(this.basis, scalars).equals(this.#points[0]!);
+    return this.#isVector(scalars) && secretSum(this.basis, scalars).equals(this.#points[0]!);
   }
 
   /**
-   * Whether this is the share at its place: Σ ys[i]·generator i = Σ x^j · commitment j. False on anything malformed, a
-   * place out of range or a scalar that is not reduced; never throws.
+   * Verifies a share: Σ ys[i]·(generator i) = Σ x^j·(commitment j). Returns false for malformed or
+   * out-of-range input and never throws.
    *
-   * The right side by Horner's rule: x has a few bits, so a step is a few doublings instead of a multiplication.
-   *
-   * As many true shares as the threshold tell all others: from then on a share is compared with what follows from them, which
-   * takes a fiftieth of the time. That accepts the same shares. What follows satisfies the equation, and whoever had another
-   * share that does would know a relation between the generators.
+   * Once `threshold` shares are verified, further ones are compared with their interpolation, which takes a
+   * fiftieth of the time. This accepts the same shares: the interpolated share satisfies the equation, and a
+   * second solution would reveal a relation between the generators.
    */
   verify(share: VectorShare): boolean {
     if (!isPlace(share?.x) || !this.#isVector(share.ys)) return false;
@@ -215,7 +234,7 @@ export class SharingCommitments {
     return true;
   }
 
-  /** The share at a place, as it follows from true ones; null while they are too few. */
+  /** Interpolates the share at x from the verified shares. Returns null if there are too few. */
   #interpolated(x: number): bigint[] | null {
     if (this.#true.size < this.threshold) return null;
     this.#interpolation ??= new Interpolation([...this.#true.keys()]);
@@ -230,19 +249,20 @@ export class SharingCommitments {
   }
 
   #fits(share: VectorShare): boolean {
-    // Horner's rule on the commitments. The place x is public.
+    // Horner's rule on the commitments. x is public and has few bits, so each step takes only a few
+    // doublings.
     const x = BigInt(share.x);
     const value = this.#points.reduceRight((sum, point) => sum.multiplyUnsafe(x).add(point));
-    return combination(this.basis, share.ys).equals(value);
+    return secretSum(this.basis, share.ys).equals(value);
   }
 
   /**
-   * The scalars that are shared, out of candidates of which at least {@link SharingCommitments.threshold} at different
-   * places are true shares; undefined when they are too few. Which true shares are among them does not matter.
+   * Reconstructs the shared scalars from untrusted candidates. It succeeds if at least {@link
+   * SharingCommitments.threshold} of them are valid shares with distinct x-coordinates, and returns undefined
+   * if too few remain. Any valid subset gives the same result.
    *
-   * Tries the first of each place at once, against the first commitment: one check for all of them, and shares that
-   * open it are as good as true, since it opens to nothing else. Only when that fails is each one verified, so that a
-   * liar costs time and nothing more.
+   * It first combines unverified shares and checks the result against the first commitment, which is binding.
+   * Only if that fails does it verify each share, so a Byzantine holder can cost only time.
    */
   recover(candidates: readonly VectorShare[]): bigint[] | undefined {
     const formed = expectList(candidates, 'candidates', MAX_SHARES).filter(
@@ -256,7 +276,10 @@ export class SharingCommitments {
     return honest.length < this.threshold ? undefined : combine(honest);
   }
 
-  /** As many shares as the threshold that `fits` takes, the first of each place; no more are looked at. */
+  /**
+   * Selects the first `threshold` shares with distinct x-coordinates that pass `fits`, without testing any
+   * more.
+   */
   #first(shares: readonly VectorShare[], fits = (_: VectorShare) => true): VectorShare[] {
     const places = new Map<number, VectorShare>();
     for (const share of shares)
@@ -269,13 +292,17 @@ export class SharingCommitments {
   }
 }
 
-/** Not `every`, which passes over the holes of a sparse array. */
+/**
+ * Whether `scalars` is an array of scalars. Uses `findIndex`, because `every` skips the holes of a sparse
+ * array.
+ */
 const isVector = (scalars: unknown): scalars is readonly bigint[] =>
   Array.isArray(scalars) && scalars.findIndex((value) => !isScalar(value)) < 0;
 
 /**
- * The share, at its place, of the sum of what several dealers shared.
- * @throws {@link SharingError} `SHARING_NOT_SUMMABLE`, or `ArgumentError` for what is no list of shares.
+ * Adds one holder's shares from several dealers, which gives its share of the sum of their secrets.
+ * @throws {@link SharingError} `SHARING_NOT_SUMMABLE`, or `ArgumentError` if the argument is not a list of
+ * shares.
  */
 export function addShares(shares: readonly VectorShare[]): VectorShare {
   expectList(shares, 'shares', MAX_SHARES);

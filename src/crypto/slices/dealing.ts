@@ -1,27 +1,28 @@
+// The header and slices of a dispersal: their types, codecs and hashes, and the validation of a header.
 import { expectList, expectObject } from '../encoding/argument.js';
 import { expectAnyBytes, uint64 } from '../encoding/bytes.js';
 import { bytes, type Codec, encode, fixed, list, struct, varint } from '../encoding/encoding.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import { scalar } from '../groups/group-codec.js';
+import { scalar } from '../groups/polynomial.js';
 import { hash } from '../hashes/hash.js';
 import { HASH_LENGTH, leafHash } from '../merkle/merkle.js';
 import { feldman, SharingCommitments } from '../sharing/verifiable-sharing.js';
 import { fragmentLength, MAX_CODED, MAX_FRAGMENTS } from './erasure.js';
 
-/** Why nothing was dealt, or a header not accepted. */
+/** The errors of creating a dispersal or accepting its header. */
 export type DealingError =
-  /** Not 0 ≤ f < k ≤ n, or n above what is coded. */
+  /** The shape does not satisfy 0 ≤ f < k ≤ n ≤ 256. */
   | { readonly code: 'DEALING_BAD_SHAPE'; readonly n: number; readonly k: number; readonly f: number }
-  /** The header is for another number of receivers, fragments or shares. */
+  /** The header's n, k or f differs from the expected shape. */
   | {
       readonly code: 'DEALING_OTHER_SHAPE';
       readonly what: 'n' | 'k' | 'f';
       readonly expected: number;
       readonly got: number;
     }
-  /** The payload is longer than the receiver accepts, or than is coded; in bytes. */
+  /** The payload is longer than the receiver accepts. `limit` and `got` are in bytes. */
   | { readonly code: 'DEALING_TOO_LONG'; readonly limit: number; readonly got: number }
-  /** `what` is none. */
+  /** The header's member `what` is malformed. */
   | { readonly code: 'DEALING_MALFORMED'; readonly what: 'length' | 'fragment root' };
 
 /** Throws a typed {@link DealingError}. */
@@ -29,22 +30,23 @@ export function dealingError(detail: DealingError): never {
   throw new ConcordatError<DealingError>(detail, messageOf(detail));
 }
 
-/** Bytes that authenticated encryption adds: the tag of Poly1305. */
+/** The length of the Poly1305 authentication tag that encryption adds, in bytes. */
 export const TAG_LENGTH = 16;
 
-/** Among whom is dealt. */
+/** The parameters of a dispersal. */
 export interface DealingShape {
-  /** Receivers, one slice for each. */
+  /** The number of receivers, each of which gets one slice. */
   readonly n: number;
-  /** Fragments that rebuild the ciphertext. At least f + 1. */
+  /** The number of fragments that reconstruct the ciphertext, at least f + 1. */
   readonly k: number;
-  /** Shares of the key that tell nothing about it; f + 1 give it. */
+  /** The number of key shares that reveal nothing about the key; f + 1 reconstruct it. */
   readonly f: number;
 }
 
 /**
- * @throws {@link DealingError} `DEALING_BAD_SHAPE` unless 0 ≤ f < k ≤ n. With k ≤ f, liars alone could rebuild the
- * ciphertext, and k slices would not hold the key.
+ * Checks that 0 ≤ f < k ≤ n. With k ≤ f, Byzantine banks alone could reconstruct the ciphertext, and k slices
+ * would not contain the key.
+ * @throws {@link DispersalError} `DISPERSAL_BAD_SHAPE`.
  */
 export function expectShape(shape: DealingShape): void {
   const { n, k, f } = expectObject(shape, 'shape');
@@ -53,25 +55,30 @@ export function expectShape(shape: DealingShape): void {
     dealingError({ code: 'DEALING_BAD_SHAPE', n, k, f });
 }
 
-/** What a dealer tells everyone about a dealing, and signs. Untrusted until {@link Dealing.accept}. */
+/**
+ * The public description of a dispersal, which the dealer signs. It is untrusted until {@link
+ * Dispersal.accept} passes.
+ */
 export interface DealingHeader {
-  /** Receivers. */
+  /** The number of receivers. */
   readonly n: number;
-  /** Fragments that rebuild the ciphertext. */
+  /** The number of fragments that reconstruct the ciphertext. */
   readonly k: number;
-  /** Bytes of the payload. */
+  /** The length of the payload, in bytes. */
   readonly length: number;
   /** RFC 6962 root over the n fragments, 32 bytes. */
   readonly fragmentRoot: Uint8Array;
-  /** Feldman commitments of the key's sharing, f + 1 encoded points. */
+  /** The Feldman commitments to the sharing of the encryption key: f + 1 encoded points. */
   readonly keyCommitments: readonly Uint8Array[];
 }
 
-/** What one receiver holds of a dealing. The share is secret until release. */
+/**
+ * One receiver's part of a dispersal: a fragment and a key share. The share is secret until it is released.
+ */
 export interface Slice {
-  /** The receiver, from 0; its share is that at x = index + 1. */
+  /** The receiver's index, from 0. Its share is at x = index + 1. */
   readonly index: number;
-  /** A fragment of the ciphertext, as long as {@link Dealing.fragmentLength} says. */
+  /** A fragment of the ciphertext, {@link Dispersal.fragmentLength} bytes. */
   readonly fragment: Uint8Array;
   /** The audit path of the fragment. */
   readonly proof: readonly Uint8Array[];
@@ -79,15 +86,18 @@ export interface Slice {
   readonly share: bigint;
 }
 
-/** A slice by what its dealer signs of it: it weighs the same however long the fragment is. */
+/**
+ * A slice with its fragment replaced by a digest. The dealer signs this form, whose size is independent of
+ * the payload.
+ */
 export interface SliceDigest extends Pick<Slice, 'index' | 'proof' | 'share'> {
-  /** Bytes of the fragment. */
+  /** The length of the fragment, in bytes. */
   readonly length: number;
   /** Hash of the fragment, 32 bytes. */
   readonly digest: Uint8Array;
 }
 
-/** The canonical form of a header. Any point passes: {@link Dealing.accept} decodes them. */
+/** The canonical codec for a header. It does not validate the points; {@link Dispersal.accept} does. */
 export const headerCodec: Codec<DealingHeader> = struct<DealingHeader>({
   n: varint,
   k: varint,
@@ -96,12 +106,12 @@ export const headerCodec: Codec<DealingHeader> = struct<DealingHeader>({
   keyCommitments: list(fixed(32, 'commitment'), MAX_FRAGMENTS, 'commitments') as Codec<readonly Uint8Array[]>,
 });
 
-/** An audit path, as long as that of {@link MAX_FRAGMENTS} leaves at most. */
+/** The codec for an audit path in a tree of at most {@link MAX_FRAGMENTS} leaves. */
 const proofCodec = list(fixed(HASH_LENGTH, 'sibling'), Math.log2(MAX_FRAGMENTS), 'proof') as Codec<
   readonly Uint8Array[]
 >;
 
-/** The canonical form of a slice whose fragment has so many bytes at most. */
+/** Returns the canonical codec for slices whose fragment has at most `maxFragment` bytes. */
 export const sliceCodecOf = (maxFragment: number): Codec<Slice> =>
   struct<Slice>({
     index: varint,
@@ -110,7 +120,7 @@ export const sliceCodecOf = (maxFragment: number): Codec<Slice> =>
     share: scalar,
   });
 
-/** The canonical form of a slice without its fragment. */
+/** The canonical codec for a {@link SliceDigest}. */
 export const sliceDigestCodec: Codec<SliceDigest> = struct<SliceDigest>({
   index: varint,
   length: varint,
@@ -119,30 +129,35 @@ export const sliceDigestCodec: Codec<SliceDigest> = struct<SliceDigest>({
   share: scalar,
 });
 
-/** The canonical form of any slice, as long as anything that is coded. */
+/** The canonical codec for a slice of any size that the erasure code supports. */
 export const sliceCodec: Codec<Slice> = sliceCodecOf(MAX_CODED);
 
 /**
- * What ties fragments and ciphertext to one dealing: a hash over its context, shape and length.
+ * Hashes a dispersal's context, shape and length. The result binds the fragments and the ciphertext to that
+ * dispersal.
  *
- * @param context what the dealing is part of, such as epoch, slot, draft and data root; the same for dealer and receiver
+ * @param context identifies the occasion, such as epoch, slot, draft and data root; dealer and receiver must
+ * use the same
  * @returns 32 bytes
  */
 export const dealingBinding = (context: Uint8Array, { n, k, f }: DealingShape, length: number): Uint8Array =>
   hash('dealing', context, uint64(n), uint64(k), uint64(f), uint64(length));
 
-/** What a fragment is known by: a proof that it is none of its dealing need not show it. */
+/** Hashes a fragment. Evidence against a dealer carries this digest instead of the fragment. */
 export const fragmentDigest = (fragment: Uint8Array): Uint8Array => hash('fragment', fragment);
 
-/** The leaf of a fragment. Its index is in it, so a fragment serves in one place of one dealing only. */
+/**
+ * Returns a fragment's Merkle leaf. It covers the binding and the index, so a fragment is valid at only one
+ * index of one dispersal.
+ */
 export const fragmentLeaf = (binding: Uint8Array, index: number, fragment: Uint8Array): Uint8Array =>
   digestLeaf(binding, index, fragmentDigest(fragment));
 
-/** The leaf of a fragment with this digest. */
+/** Returns a fragment's Merkle leaf from its digest. */
 export const digestLeaf = (binding: Uint8Array, index: number, digest: Uint8Array): Uint8Array =>
   leafHash(hash('fragment', binding, uint64(index), digest));
 
-/** A slice without its fragment. */
+/** Replaces a slice's fragment with its digest. */
 export const digestSlice = ({ index, fragment, proof, share }: Slice): SliceDigest => ({
   index,
   length: fragment.length,
@@ -151,19 +166,22 @@ export const digestSlice = ({ index, fragment, proof, share }: Slice): SliceDige
   share,
 });
 
-/** A header whose shape and points were checked: slices are checked and opened with one. */
+/** A dispersal whose header has been validated. Checking and opening slices require one. */
 export class Dealing {
-  /** As it was accepted. Kept, not copied: who changes it later changes what slices are checked against. */
+  /** The accepted header. It is not copied, so the caller must not modify it. */
   readonly header: DealingHeader;
-  /** What acknowledgements, releases and evidence name: 32 bytes over context and header. */
+  /**
+   * The 32-byte hash of context and header, by which acknowledgements, releases and evidence refer to the
+   * dispersal.
+   */
   readonly root: Uint8Array;
-  /** See `dealingBinding`. */
+  /** The hash of context, shape and length, to which the fragments and the ciphertext are bound. */
   readonly binding: Uint8Array;
-  /** Bytes of the ciphertext. */
+  /** The length of the ciphertext, in bytes. */
   readonly codedLength: number;
-  /** Bytes of each fragment. */
+  /** The length of each fragment, in bytes. */
   readonly fragmentLength: number;
-  /** The commitments of the key's sharing, decoded. */
+  /** The decoded commitments to the sharing of the encryption key. */
   readonly keyCommitments: SharingCommitments;
 
   private constructor(header: DealingHeader, context: Uint8Array, f: number) {
@@ -176,17 +194,18 @@ export class Dealing {
   }
 
   /**
-   * Checks a header against what its receiver knows without it. That the dealer signed it is the caller's to check.
+   * Validates a header against the receiver's own parameters. The caller must verify the dealer's signature.
    *
-   * A dealer may not choose the shape: a greater k or f would make its slices unopenable, a lesser one open to fewer
-   * banks than promised.
+   * The dealer may not choose the shape: a larger k or f could make the payload unrecoverable, and a smaller
+   * one would open it to fewer banks than promised.
    *
-   * @param header from the network, decoded
-   * @param context see `dealingBinding`
-   * @param expected the shape of every dealing among these banks
-   * @param maxLength most bytes of a payload: what the dealer can make its receivers allocate
-   * @throws {@link DealingError}, `ErasureError` `ERASURE_TOO_LONG`, or `SharingError` when the commitments are not f + 1
-   * group elements of a polynomial of degree f; `BytesError` or `ArgumentError` for what a decoder would not have given.
+   * @param header decoded, but untrusted
+   * @param context identifies the occasion; it must equal the dealer's
+   * @param expected the shape of every dispersal among these banks
+   * @param maxLength the maximum payload length in bytes, which bounds what a dealer can make receivers
+   * allocate
+   * @throws {@link DispersalError}; `ErasureError` `ERASURE_TOO_LONG`; `SharingError` unless the commitments
+   * are f + 1 group elements of a polynomial of degree f; `BytesError` or `ArgumentError` for wrong types.
    */
   static accept(
     header: DealingHeader,
@@ -202,7 +221,7 @@ export class Dealing {
         dealingError({ code: 'DEALING_OTHER_SHAPE', what, expected: expected[what], got });
     if (!Number.isSafeInteger(header.length) || header.length < 0)
       dealingError({ code: 'DEALING_MALFORMED', what: 'length' });
-    // NaN would be no limit at all.
+    // NaN would disable the limit.
     if (!Number.isSafeInteger(maxLength) || header.length > maxLength)
       dealingError({ code: 'DEALING_TOO_LONG', limit: maxLength, got: header.length });
     if (expectAnyBytes(header.fragmentRoot, 'fragmentRoot').length !== HASH_LENGTH)

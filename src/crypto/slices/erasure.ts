@@ -3,19 +3,19 @@ import { expectAnyBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
 import { fillData, fillParity } from './reed-solomon-engine.js';
 
-/** Why something was not coded or not decoded. */
+/** The errors of erasure coding and decoding. */
 export type ErasureError =
   /** n is above {@link MAX_FRAGMENTS}. */
   | { readonly code: 'ERASURE_TOO_MANY_FRAGMENTS'; readonly limit: number; readonly got: number }
-  /** Not 1 ≤ k ≤ n, or no whole numbers. */
+  /** k and n are not integers with 1 ≤ k ≤ n. */
   | { readonly code: 'ERASURE_BAD_SHAPE'; readonly k: number; readonly n: number }
-  /** The payload's length is no whole number from 0. */
+  /** The payload's length is not a non-negative integer. */
   | { readonly code: 'ERASURE_BAD_LENGTH'; readonly length: number }
   /** All fragments together have `got` bytes, more than {@link MAX_CODED}. */
   | { readonly code: 'ERASURE_TOO_LONG'; readonly limit: number; readonly got: number }
-  /** Fewer than k fragments. */
+  /** There are fewer than k fragments. */
   | { readonly code: 'ERASURE_TOO_FEW_FRAGMENTS'; readonly expected: number; readonly got: number }
-  /** A fragment's index is not from 0 below n. */
+  /** A fragment's index is not in [0, n). */
   | { readonly code: 'ERASURE_INDEX_OUT_OF_RANGE'; readonly index: number; readonly n: number }
   /** The fragment at `index` has `got` bytes. */
   | {
@@ -24,25 +24,33 @@ export type ErasureError =
       readonly expected: number;
       readonly got: number;
     }
-  /** The engine gave this code; what it refuses is refused before, so this is a fault of ours. */
+  /**
+   * The WebAssembly coder returned this error code. Its input is validated first, so this indicates a bug.
+   */
   | { readonly code: 'ERASURE_ENGINE_REFUSED'; readonly result: number };
 
 function erasureError(detail: ErasureError): never {
   throw new ConcordatError<ErasureError>(detail, messageOf(detail));
 }
 
-/** Most fragments: GF(2^8) has 256 points to evaluate at. The engine traps beyond, so it is never asked. */
+/** The maximum number of fragments, since GF(2^8) has 256 evaluation points. The coder would trap on more. */
 export const MAX_FRAGMENTS = 256;
 
-/** Most bytes of all n fragments together: what a length from the network can make anyone allocate. */
+/**
+ * The maximum total length of all n fragments in bytes, which bounds what an untrusted length can make a
+ * receiver allocate.
+ */
 export const MAX_CODED = 2 ** 28;
 
-/** Bytes that pass through the engine at once, so that its memory does not grow with the payload. */
+/**
+ * The number of bytes that the coder processes at once, so that its memory does not grow with the payload.
+ */
 const STRIPE = 2 ** 21;
 
 /**
- * Bytes of each fragment of `length` bytes cut in k: ⌈length / k⌉.
- * @throws {@link ErasureError} unless 1 ≤ k ≤ n ≤ {@link MAX_FRAGMENTS} and n fragments fit in {@link MAX_CODED}.
+ * Returns the length of each fragment for a payload of `length` bytes: ⌈length / k⌉.
+ * @throws {@link ErasureError} unless 1 ≤ k ≤ n ≤ {@link MAX_FRAGMENTS} and n fragments fit in {@link
+ * MAX_CODED}.
  */
 export function fragmentLength(length: number, k: number, n: number): number {
   if (typeof n === 'number' && n > MAX_FRAGMENTS)
@@ -55,28 +63,30 @@ export function fragmentLength(length: number, k: number, n: number): number {
   return each;
 }
 
-/** Every shape the engine refuses was refused before it was asked. */
+/** Checks the coder's result code. A failure is a bug, because the input was validated. */
 function expectDone(result: number): void {
   if (result !== 0) erasureError({ code: 'ERASURE_ENGINE_REFUSED', result });
 }
 
-/** Calls `each` with the bounds of successive stripes, so that `columns` bytes of n fragments pass piece by piece. */
+/**
+ * Splits the `columns` bytes of n fragments into stripes, and calls `each` with the bounds of every stripe.
+ */
 function byStripes(columns: number, n: number, each: (from: number, to: number) => void): void {
   const width = Math.floor(STRIPE / n);
   for (let from = 0; from < columns; from += width) each(from, Math.min(from + width, columns));
 }
 
 /**
- * Codes `payload` into n fragments of equal length, any k of which rebuild it.
+ * Encodes `payload` into n fragments of equal length, any k of which reconstruct it.
  *
- * Systematic Reed-Solomon over GF(2^8) modulo x^8 + x^4 + x^3 + x^2 + 1: fragments 0 … k−1 are the payload in order,
- * padded with zeros at the end; n − k of parity follow, rows of the Vandermonde matrix of the points 0 … n−1 times the
- * inverse of its first k rows. It is the code of Backblaze's JavaReedSolomon and of klauspost/reedsolomon.
+ * The code is systematic Reed-Solomon over GF(2^8) modulo x^8 + x^4 + x^3 + x^2 + 1, as in Backblaze's
+ * JavaReedSolomon and klauspost/reedsolomon. Fragments 0 … k−1 are the payload, padded with zeros. The n − k
+ * parity fragments use the rows of the Vandermonde matrix of the points 0 … n−1, multiplied by the inverse of
+ * its first k rows.
  *
- * Deterministic: equal payloads have equal fragments, so a root over them can be computed again. Hides nothing: the
- * first k fragments are the payload.
+ * Encoding is deterministic, so a root over the fragments can be recomputed. It provides no confidentiality.
  *
- * @throws {@link ErasureError} as {@link fragmentLength}, or `BytesError` when the payload is no bytes.
+ * @throws {@link ErasureError} as {@link fragmentLength}, or `BytesError` if the payload is not bytes.
  */
 export function encode(payload: Uint8Array, k: number, n: number): Uint8Array[] {
   const length = fragmentLength(expectAnyBytes(payload, 'payload').length, k, n);
@@ -94,7 +104,7 @@ export function encode(payload: Uint8Array, k: number, n: number): Uint8Array[] 
   return fragments;
 }
 
-/** The k fragments of lowest index, in order, each of the right length. */
+/** Validates all fragments and returns the k lowest indices, ascending. */
 function lowest(fragments: ReadonlyMap<number, Uint8Array>, k: number, n: number, length: number): number[] {
   if (!(fragments instanceof Map)) return wrongType('fragments', 'a map');
   for (const [index, fragment] of fragments as ReadonlyMap<number, Uint8Array>) {
@@ -109,15 +119,15 @@ function lowest(fragments: ReadonlyMap<number, Uint8Array>, k: number, n: number
 }
 
 /**
- * The payload of `length` bytes that these fragments, by index from 0, are of. With more than k, those of lowest index
- * are used and the rest are not looked at.
+ * Reconstructs a payload of `length` bytes from fragments, keyed by their index from 0. If there are more
+ * than k, those with the lowest indices are used.
  *
- * Erasures only: a wrong fragment gives a wrong payload without a word, and fragments that are no codeword, or whose
- * padding is not zero, give one that depends on which of them are used. Who does not trust the coder must check each
- * fragment against a root, and {@link encode} the result again and compare that root.
+ * It corrects only erasures. A wrong fragment silently gives a wrong payload, and if the fragments are not a
+ * codeword or have nonzero padding, the result depends on which are used. If the sender is untrusted, check
+ * each fragment against a Merkle root, then {@link encode} the result and compare the root.
  *
  * @throws {@link ErasureError} as {@link fragmentLength}, or `ERASURE_INDEX_OUT_OF_RANGE`,
- * `ERASURE_WRONG_FRAGMENT_LENGTH`, `ERASURE_TOO_FEW_FRAGMENTS`; `ArgumentError` when the fragments are no map.
+ * `ERASURE_WRONG_FRAGMENT_LENGTH`, `ERASURE_TOO_FEW_FRAGMENTS`; `ArgumentError` if `fragments` is not a Map.
  */
 export function decode(
   fragments: ReadonlyMap<number, Uint8Array>,

@@ -1,12 +1,12 @@
 import { REED_SOLOMON_WASM } from './reed-solomon-wasm.js';
 
-/** As much of the JavaScript API of WebAssembly as is used here: the core is typed without the DOM. */
+/** The part of the WebAssembly API that is used here. The core is compiled without the DOM's types. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (module: object) => { readonly exports: unknown };
 };
 
-/** What the module exports. */
+/** The exports of the Reed-Solomon WebAssembly module. */
 interface Engine {
   readonly memory: { readonly buffer: ArrayBuffer };
   __wbindgen_malloc(length: number): number;
@@ -22,18 +22,19 @@ interface Engine {
   ): number;
 }
 
-/** Bytes of memory beyond which an engine is thrown away. */
+/** The memory size in bytes above which an instance is replaced. */
 const MEMORY = 2 ** 24;
 
 let compiled: object | undefined;
 let current: Engine | undefined;
 
 /**
- * The engine: compiled from the inlined module when first asked for, since the package's own loaders go through `fetch`
- * or the file system, which the core has neither of. That takes a millisecond and is synchronous, which every browser
- * allows for 118 KB (Chrome from version 114, and before it in a worker).
+ * Returns the current instance. The inlined module is compiled at first use, because the package's own
+ * loaders need `fetch` or the file system, which the core lacks. Compilation takes a millisecond and is
+ * synchronous, which every browser allows for 118 KB (Chrome from version 114, and earlier in a worker).
  *
- * Its allocator gives back little of what it took, some 25 KB a call; a fresh engine takes its place in time.
+ * The module's allocator leaks about 25 KB per call, so the instance is replaced when its memory grows too
+ * large.
  */
 function engine(): Engine {
   compiled ??= new WebAssembly.Module(
@@ -44,7 +45,7 @@ function engine(): Engine {
   return current;
 }
 
-/** A copy of `bytes` in the engine's memory. */
+/** Copies bytes into the instance's memory and returns their address. */
 function put({ memory, __wbindgen_malloc }: Engine, bytes: Uint8Array): number {
   const pointer = __wbindgen_malloc(bytes.length);
   new Uint8Array(memory.buffer).set(bytes, pointer);
@@ -52,10 +53,11 @@ function put({ memory, __wbindgen_malloc }: Engine, bytes: Uint8Array): number {
 }
 
 /**
- * Fills in the parity: `shards` is data + parity shards of equal length, one after the other.
+ * Computes the parity shards in place. `shards` is the concatenation of `data` + `parity` shards of equal
+ * length. The caller must validate the shape: the module traps and becomes unusable if either count is 0, the
+ * total exceeds 256 or the shards are empty.
  *
- * @returns 0 when done. The shape must be right: at 0 shards of a kind, more than 256 or an empty one the engine traps,
- * and is not to be used again.
+ * @returns 0 on success
  */
 export function fillParity(shards: Uint8Array, data: number, parity: number): number {
   const rs = engine();
@@ -67,10 +69,11 @@ export function fillParity(shards: Uint8Array, data: number, parity: number): nu
 }
 
 /**
- * Fills in the data shards whose flag is 0, from those whose flag is 1, in place. As for {@link fillParity}.
+ * Reconstructs in place the data shards whose flag is 0, from the shards whose flag is 1. The conditions of
+ * {@link fillParity} apply.
  *
- * The flags are not freed here: the engine frees them itself. The package's own wrapper frees them once more, which
- * ruins the heap, so that after a reconstruction it fails with anything or nothing; it is not used for that reason.
+ * The module frees the flags itself. The package's wrapper frees them a second time and corrupts the heap,
+ * which is why it is not used.
  */
 export function fillData(shards: Uint8Array, data: number, parity: number, flags: Uint8Array): number {
   const rs = engine();

@@ -1,3 +1,6 @@
+// Verifiable dispersal of a confidential payload. It combines Krawczyk's "Secret sharing made short" (CRYPTO
+// '93) with the verifiable information dispersal (AVID) of Cachin and Tessaro (SRDS 2005), under one Merkle
+// root. This folder holds the computation; src/protocol/dispersal exchanges the messages.
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { numberToBytesBE } from '@noble/curves/utils.js';
 import { expectList, expectObject, wrongType } from '../encoding/argument.js';
@@ -11,7 +14,7 @@ import {
 } from '../encoding/bytes.js';
 import { isConcordatError } from '../encoding/error.js';
 import { scalarFromBytes, WIDE_LENGTH } from '../groups/babyjubjub.js';
-import { SCALAR_LENGTH } from '../groups/group-codec.js';
+import { SCALAR_LENGTH } from '../groups/polynomial.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { MerkleTree, root, verifyInclusion } from '../merkle/merkle.js';
 import { deal as dealShares, feldman } from '../sharing/verifiable-sharing.js';
@@ -41,13 +44,13 @@ export {
   sliceCodec,
 } from './dealing.js';
 
-/** A nonce may be constant because every key encrypts one payload: see {@link deal}. */
+/** The nonce can be constant because each key encrypts only one payload: see {@link deal}. */
 const NONCE = new Uint8Array(12);
 
 /**
- * The key of a dealing. The shared secret is uniform among 2^250.6 scalars; a hash of it, taken as a random function, is
- * a 256-bit key that nobody tells from a uniform one with fewer than about 2^250 evaluations, or about 2^125 group
- * operations that find the secret from its Feldman commitment. The scalar itself would be no key: its top bits are zero.
+ * Derives the encryption key from the shared scalar, which is uniform among 2^250.6 values but has zero top
+ * bits. With the hash modelled as a random function, distinguishing the key from a uniform one takes about
+ * 2^250 evaluations, or about 2^125 group operations to recover the scalar from its Feldman commitment.
  */
 function keyOf(secret: bigint, binding: Uint8Array): Uint8Array {
   const bytes = numberToBytesBE(secret, SCALAR_LENGTH);
@@ -56,7 +59,7 @@ function keyOf(secret: bigint, binding: Uint8Array): Uint8Array {
   return key;
 }
 
-/** What `use` makes of the cipher under the key of this secret, which is overwritten when it is done. */
+/** Calls `use` with the cipher for this shared scalar, and erases the key afterwards. */
 function withCipher(
   secret: bigint,
   binding: Uint8Array,
@@ -70,7 +73,10 @@ function withCipher(
   }
 }
 
-/** The shared secret and, for each coefficient above it, {@link WIDE_LENGTH} bytes: all that is random in a dealing. */
+/**
+ * Derives all randomness of a dispersal: the shared scalar, and {@link WIDE_LENGTH} bytes per further
+ * coefficient.
+ */
 function drawn(entropy: Uint8Array, binding: Uint8Array, payload: Uint8Array, f: number) {
   const seed = keyedHash('dealing-seed', entropy, binding, payload);
   const halves = Array.from({ length: 2 * (f + 1) }, (_, i) =>
@@ -88,35 +94,42 @@ function drawn(entropy: Uint8Array, binding: Uint8Array, payload: Uint8Array, f:
 const leaves = (binding: Uint8Array, fragments: readonly Uint8Array[]): Uint8Array[] =>
   fragments.map((fragment, index) => fragmentLeaf(binding, index, fragment));
 
-/** What is dealt, and with which randomness. */
+/** The input of {@link deal}. */
 export interface DealOptions extends DealingShape {
-  /** What is dealt, secret until release. Any bytes, also none. */
+  /** The payload, possibly empty. It stays secret until the slices are released. */
   readonly payload: Uint8Array;
-  /** See `dealingBinding`: what this dealing is part of. Nothing of it is in the header. */
+  /**
+   * Bytes that identify the occasion of this dispersal. They are not in the header, so receivers must know
+   * them.
+   */
   readonly context: Uint8Array;
-  /** 32 uniform secret bytes. Dealing again with the same ones gives the same bytes, as a restarted bank needs. */
+  /**
+   * 32 uniform secret bytes. The same entropy reproduces the same dispersal, which a restarted bank relies
+   * on.
+   */
   readonly entropy: Uint8Array;
 }
 
 /**
- * Deals a payload in n slices: encrypted with ChaCha20-Poly1305 (RFC 8439), the ciphertext Reed-Solomon coded so that any
- * k fragments rebuild it, the key shared so that f + 1 shares give it: Krawczyk's secret sharing made short (CRYPTO '93)
- * in the dispersal of Cachin and Tessaro (SRDS 2005), with one Merkle root.
+ * Disperses a payload into n slices. It encrypts the payload with ChaCha20-Poly1305 (RFC 8439), erasure-codes
+ * the ciphertext so that any k fragments reconstruct it, and shares the key so that f + 1 shares reconstruct
+ * it.
  *
- * Any f receivers learn the payload's length and no more, as long as the cipher and discrete logarithms in Baby Jubjub
- * hold; against unbounded or quantum computers neither does.
+ * Any f receivers learn only the payload's length, provided that the cipher is secure and discrete logarithms
+ * in Baby Jubjub are hard. This does not hold against unbounded or quantum computers.
  *
- * Key and coefficients follow from entropy, context, shape *and payload*: entropy that is used again for another payload
- * or context gives an unrelated key, never a second message under a key and nonce. It tells, as every deterministic
- * encryption does, whether two dealings are the same.
+ * The key and coefficients are derived from the entropy, context, shape *and payload*, so reused entropy
+ * never encrypts two messages under one key and nonce. Like all deterministic encryption, it reveals whether
+ * two dispersals are identical.
  *
- * Not guaranteed: constant time, or that key and coefficients leave the memory. Their bytes are overwritten; the bigints
- * that the shared secret, the coefficients and the shares are, cannot be.
+ * It is not constant-time. Secret bytes are erased, but the shared scalar, coefficients and shares are
+ * bigints and cannot be.
  *
- * A receiver is sent at most |payload|/k + 32(f + 1) + 32⌈log2 n⌉ + 100 bytes, slice and header together. That is within
- * 1.1·|payload|/k + 256 + 64(f + 1) for n ≤ 64, for n ≤ 128 with f ≥ 1, and for f ≥ 2.
+ * Slice and header together take at most |payload|/k + 32(f + 1) + 32⌈log2 n⌉ + 100 bytes per receiver. That
+ * is within 1.1·|payload|/k + 256 + 64(f + 1) for n ≤ 64, for n ≤ 128 with f ≥ 1, and for f ≥ 2.
  *
- * @throws `DealingError` `DEALING_BAD_SHAPE`, `ErasureError` `ERASURE_TOO_LONG`, `BytesError`, or `ArgumentError`.
+ * @throws `DispersalError` `DISPERSAL_BAD_SHAPE`, `ErasureError` `ERASURE_TOO_LONG`, `BytesError`, or
+ * `ArgumentError`.
  */
 export function deal(options: DealOptions): { header: DealingHeader; slices: Slice[] } {
   const { payload, context, entropy, n, k, f } = expectObject(options, 'options');
@@ -155,8 +168,8 @@ export function deal(options: DealOptions): { header: DealingHeader; slices: Sli
 }
 
 /**
- * What {@link checkSlice} finds. `wrong-share` beside the dealer's signature on slice and header proves the dealer
- * faulty; so do the others when it signed that very slice, and else say only that somebody sent something else.
+ * The result of {@link checkSlice}. Any verdict other than `valid` proves the dealer faulty if the dealer
+ * signed both the header and this slice. Without those signatures, someone else may have altered the slice.
  */
 export type SliceVerdict = 'valid' | 'wrong-index' | 'wrong-fragment' | 'wrong-share';
 
@@ -167,7 +180,7 @@ function fragmentHolds(dealing: Dealing, slice: Slice): boolean {
   return digestHolds(dealing, digestSlice(slice));
 }
 
-/** The same of a fragment that is known by its digest. */
+/** Whether the fragment with this digest is the one under the root at its index. */
 function digestHolds(dealing: Dealing, { index, length, digest, proof }: SliceDigest): boolean {
   const { header, binding, fragmentLength } = dealing;
   if (length !== fragmentLength || !(digest instanceof Uint8Array) || !Array.isArray(proof)) return false;
@@ -190,13 +203,14 @@ const expectDealing = (dealing: Dealing): Dealing =>
   dealing instanceof Dealing ? dealing : wrongType('dealing', 'a dealing that was accepted');
 
 /**
- * Checks a slice of an accepted dealing: what a bank must find `valid`, at its own index, before it says that it holds
- * the slice. That the index is the holder's own is the caller's to check. Never throws on a slice, however malformed.
+ * Checks a slice against an accepted dispersal. A bank must get `valid` before it acknowledges a slice, and
+ * must check separately that the index is its own. Never throws for a malformed slice.
  *
- * Not guaranteed: that the dealing opens. A dealer can commit to fragments of no codeword or encrypt nonsense; that shows
- * in {@link open}, and alike to all.
+ * A valid slice does not guarantee that the dispersal opens. The dealer may have committed to fragments that
+ * are not a codeword, or to an invalid ciphertext; {@link open} detects both, with the same verdict for
+ * everyone.
  *
- * @throws `ArgumentError` when the dealing did not come from {@link Dealing.accept}.
+ * @throws `ArgumentError` if the dispersal did not come from {@link Dispersal.accept}.
  */
 export function checkSlice(dealing: Dealing, slice: Slice): SliceVerdict {
   if (!indexHolds(expectDealing(dealing), slice?.index)) return 'wrong-index';
@@ -205,10 +219,10 @@ export function checkSlice(dealing: Dealing, slice: Slice): SliceVerdict {
 }
 
 /**
- * The same verdict on a slice whose fragment is known by its digest: what a proof against a dealer shows, which then weighs no
- * more than one against any other bank. Never throws on a digest of a slice, however malformed.
+ * Like {@link checkSlice}, for a slice with only the digest of its fragment. Evidence against a dealer uses
+ * this form to stay small. Never throws for a malformed digest.
  *
- * @throws `ArgumentError` when the dealing did not come from {@link Dealing.accept}.
+ * @throws `ArgumentError` if the dispersal did not come from {@link Dispersal.accept}.
  */
 export function checkSliceDigest(dealing: Dealing, digest: SliceDigest): SliceVerdict {
   if (!indexHolds(expectDealing(dealing), digest?.index)) return 'wrong-index';
@@ -216,40 +230,42 @@ export function checkSliceDigest(dealing: Dealing, digest: SliceDigest): SliceVe
   return dealing.keyCommitments.verify(keyShare(digest)) ? 'valid' : 'wrong-share';
 }
 
-/** Most slices that are looked at: as many from each bank as there are banks at most. */
+/**
+ * The maximum number of slices that `open` accepts: every slice from every bank of the largest consortium.
+ */
 const MAX_SLICES = erasure.MAX_FRAGMENTS ** 2;
 
 /**
- * What a dealing opens to. `incomplete`: more slices are needed, which says nothing of the dealer. The other three are
- * final and the same for everyone; the last two mean that the dealer is faulty, and the slices prove it to whoever has
- * the signed header and calls {@link open} on them.
+ * The result of {@link open}. `incomplete` means that more slices are needed, and says nothing about the
+ * dealer. The other verdicts are final and the same for everyone. The last two mean that the dealer is
+ * faulty, which anyone with the signed header can confirm by opening the same slices.
  */
 export type Opening =
   /** The dealer's payload; the same whichever slices it was opened from. */
   | { readonly verdict: 'opened'; readonly payload: Uint8Array }
-  /** Fewer valid slices than it takes. */
+  /** There are too few valid slices. */
   | { readonly verdict: 'incomplete' }
-  /** The fragments are not those of one ciphertext. */
+  /** The fragments are not the encoding of any ciphertext. */
   | { readonly verdict: 'not-codeword' }
   /** The ciphertext does not open under the shared key. */
   | { readonly verdict: 'not-decryptable' };
 
 /**
- * Opens a dealing from any slices, of anybody: those that are not of it are passed over, and more than k valid ones
- * change nothing.
+ * Reconstructs and decrypts the payload from untrusted slices. Invalid slices are ignored, and more than k valid ones
+ * do not change the result.
  *
- * All honest banks get one verdict, whichever slices they have:
- * - A root fixes at most one fragment for each index (collisions aside). The k used are decoded and *coded again*, and
- *   the root of that compared. If it is the root, all n fragments under it are that codeword, and any other k decode to
- *   the same bytes. If it is not, no bytes have that root, and any other k fail likewise. Without the comparison a dealer
- *   that commits to no codeword would be opened to different payloads by different banks.
- * - The first commitment fixes one secret, and so one key.
+ * All honest banks reach the same verdict, whichever slices they have:
+ * - The root fixes at most one fragment per index. The k chosen fragments are decoded and *encoded again*, and the
+ *   new root is compared. If it matches, all n fragments form that codeword, so any other k decode to the same bytes.
+ *   If not, no ciphertext has that root, so any other k fail too. Without this comparison, a dealer could make
+ *   different banks open different payloads.
+ * - The first commitment fixes one shared scalar, and so one key.
  * - Decryption is then the same computation for all.
  *
- * Codeword first, then key: so `not-codeword` does not depend on which shares arrived.
+ * The codeword is checked before the key, so `not-codeword` does not depend on which shares arrived.
  *
- * @throws `ArgumentError` when the dealing did not come from {@link Dealing.accept}, or the slices are no list, or one of
- * more than 2^16.
+ * @throws `ArgumentError` if the dispersal did not come from {@link Dispersal.accept}, or `slices` is not an array of
+ * at most 2^16 items.
  */
 export function open(dealing: Dealing, slices: readonly Slice[]): Opening {
   const { header, binding, codedLength, keyCommitments } = expectDealing(dealing);
@@ -270,7 +286,7 @@ export function open(dealing: Dealing, slices: readonly Slice[]): Opening {
     const payload = withCipher(secret, binding, (cipher) => cipher.decrypt(ciphertext));
     return { verdict: 'opened', payload };
   } catch {
-    // Only a wrong tag throws here: key, nonce and length are in order.
+    // Key, nonce and length are valid, so only a wrong authentication tag can throw here.
     return { verdict: 'not-decryptable' };
   }
 }

@@ -4,9 +4,17 @@
  * `field.ts` defines the field types, and `value.ts` parses, checks and formats their values.
  */
 
-import { type Codec, encode, list, oneOf, struct, text, u32 } from '../../crypto/encoding/encoding.js';
+import {
+  type Codec,
+  encode,
+  extended,
+  list,
+  oneOf,
+  struct,
+  text,
+  u32,
+} from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { FIELD_NAME, type Field, MAX_FIELDS, MAX_KEY_FIELDS, MAX_NAME_BYTES } from './field.js';
 import { type FieldIssue, fieldIssue, labelProblem } from './field-check.js';

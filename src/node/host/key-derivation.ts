@@ -1,6 +1,6 @@
 import { pbkdf2, scrypt } from 'node:crypto';
 import { promisify } from 'node:util';
-import type { KeyDerivation } from '../../crypto/keys/keystore-derivation.js';
+import type { KeyDerivation } from '../../crypto/keys/keystore.js';
 
 /** The memory that scrypt needs for each unit of its cost n, with r = 8. */
 const SCRYPT_BLOCK_BYTES = 1024;

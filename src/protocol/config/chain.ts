@@ -1,6 +1,5 @@
 import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
-import { type Codec, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
-import { extended } from '../../crypto/encoding/extended.js';
+import { type Codec, extended, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type OverrideSetId, overrideSetIdCodec } from './override-set.js';

@@ -11,6 +11,7 @@ import {
   type Codec,
   decode,
   encode,
+  extended,
   fixed,
   list,
   nullable,
@@ -20,7 +21,6 @@ import {
   varint,
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type Override, readOverride } from '../../data/outcome/override.js';
 import { reasonsOf } from '../../data/schema/schema.js';

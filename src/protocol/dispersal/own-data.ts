@@ -1,6 +1,13 @@
 import { chacha20 } from '@noble/ciphers/chacha.js';
-import { concatBytes, eraseBytes, toHex, uint64, utf8 } from '../../crypto/encoding/bytes.js';
-import { type Erasable, erasedError } from '../../crypto/encoding/erasable.js';
+import {
+  concatBytes,
+  type Erasable,
+  eraseBytes,
+  erasedError,
+  toHex,
+  uint64,
+  utf8,
+} from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type HashDomain, keyedHash } from '../../crypto/hashes/hash.js';
 import * as merkle from '../../crypto/merkle/merkle.js';

@@ -11,7 +11,7 @@ import {
   u16,
   u53,
 } from '../../crypto/encoding/encoding.js';
-import { scalar } from '../../crypto/groups/group-codec.js';
+import { scalar } from '../../crypto/groups/polynomial.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import {

@@ -1,5 +1,13 @@
-import { type Codec, encode, fixed, nullable, struct, u16, varint } from '../../crypto/encoding/encoding.js';
-import { extended } from '../../crypto/encoding/extended.js';
+import {
+  type Codec,
+  encode,
+  extended,
+  fixed,
+  nullable,
+  struct,
+  u16,
+  varint,
+} from '../../crypto/encoding/encoding.js';
 import type { Manifest } from '../config/manifest.js';
 import {
   type OverrideSet,

@@ -4,14 +4,14 @@ import {
   bytes,
   type Codec,
   encode,
+  extended,
   fixed,
   list,
   struct,
   u16,
   varint,
 } from '../../crypto/encoding/encoding.js';
-import { extended } from '../../crypto/encoding/extended.js';
-import { scalar } from '../../crypto/groups/group-codec.js';
+import { scalar } from '../../crypto/groups/polynomial.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import type { TableRule } from '../../data/conflict/conflict.js';

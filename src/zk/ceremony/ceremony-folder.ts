@@ -1,41 +1,46 @@
+// Reads and writes a ceremony's folder, and verifies its files with snarkjs.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeAtomically } from '../../system/output.js';
-import { readBounded } from '../tools/bounded-file.js';
 import { type Circuit, practiceCircuit, statisticsCircuit } from '../tools/compile.js';
-import { digestOf } from '../tools/formats.js';
+import { digestOf, readBounded } from '../tools/formats.js';
 import { type Job, runJobs } from '../tools/jobs.js';
 import { withFile } from '../tools/zk-error.js';
-import type { CeremonyOptions } from './ceremony-options.js';
 import { recordsOf } from './records.js';
 import { invalid, type Placed, parseTranscript, type Standing, standingOf } from './transcript.js';
 
-/** Where the transcript is. */
+/** Returns the path of the transcript in a ceremony's folder. */
 export const transcriptIn = (folder: string): string => join(folder, 'transcript.json');
 
-/** The file of a step. Its digest is in its name, so that one made at the same time elsewhere never replaces it. */
+/**
+ * Returns the name of a step's file. It includes the digest, so that a concurrent step cannot overwrite the
+ * file.
+ */
 export const fileName = (phase: 1 | 2, { number, step }: Pick<Placed, 'number' | 'step'>): string =>
   `${String(number).padStart(3, '0')}-${step.file.slice(0, 8)}.${phase === 1 ? 'ptau' : 'zkey'}`;
 
-/** @throws `ZK_FILE_UNUSABLE`, `CEREMONY_INVALID` */
+/**
+ * Reads and validates the transcript in a folder.
+ * @throws `ZK_FILE_UNUSABLE`, `CEREMONY_INVALID`
+ */
 export const readStanding = (folder: string): Standing =>
   standingOf(parseTranscript(readBounded(transcriptIn(folder), 1 << 20).toString(), transcriptIn(folder)));
 
-/** Writes a file whole or not at all. */
+/** Writes a file atomically. */
 export function replaceFile(path: string, content: Uint8Array | string): void {
   withFile(path, () => writeAtomically(path, content));
 }
 
-/** The circuit of a ceremony. */
+/** Compiles the practice circuit or the circuit of statistics. */
 export function circuitFor(practice: boolean, { progress }: CeremonyOptions): Promise<Circuit> {
   progress?.('compiling the circuit');
   return practice ? practiceCircuit() : statisticsCircuit();
 }
 
 /**
- * The last file of a phase, which must record exactly the phase's steps. That a file is sound in itself is not enough: its maker
- * could have begun anew and made all contributions in it alone.
+ * Reads the last file of a phase, and checks that it records exactly the phase's steps. Internal consistency
+ * is not enough: its author could have restarted the phase and made every contribution alone.
  */
 function latestFile(folder: string, phase: 1 | 2, steps: readonly Placed[], circuit: Circuit): Buffer {
   const last = steps.at(-1)!;
@@ -68,11 +73,11 @@ const DOING: Readonly<Record<Job['kind'], string>> = {
 };
 
 /**
- * Verifies all that was done so far, and then does more. Both work on private copies: a folder that others can write to cannot
- * change between the check and the use.
+ * Verifies all steps so far, and then optionally runs further jobs. Both work on private copies, so that
+ * nobody can change a file between its check and its use.
  *
- * @param more jobs that make the file `to` out of the latest one
- * @returns the file made, or else the latest one; empty when there is none
+ * @param more returns the jobs that create the file `to` from the latest file
+ * @returns the circuit, and the new file or else the latest one; empty if there is none
  * @throws `CEREMONY_INVALID`, `ZkError`
  */
 export async function verifyThen(
@@ -86,12 +91,10 @@ export async function verifyThen(
   if (!more && transcript.steps.length === 0) return { circuit, bytes: Buffer.alloc(0) };
   const work = withFile(tmpdir(), () => mkdtempSync(join(tmpdir(), 'concordat-ceremony-')));
   try {
-    const [powers, first, key, made] = [
-      join(work, 'powers'),
-      join(work, 'first'),
-      join(work, 'key'),
-      join(work, 'made'),
-    ] as const;
+    const powers = join(work, 'powers');
+    const first = join(work, 'first');
+    const key = join(work, 'key');
+    const made = join(work, 'made');
     const copy = (phase: 1 | 2, to: string): boolean => {
       if (phases[phase].length === 0) return false;
       withFile(to, () => writeFileSync(to, latestFile(options.folder, phase, phases[phase], circuit)));
@@ -103,7 +106,7 @@ export async function verifyThen(
         : { kind: 'first-powers', power: circuit.power, to: powers },
     ];
     const hasKey = copy(2, key);
-    // Everybody derives it from its own compilation: it is what ties the keys to the circuit.
+    // Each bank derives the initial key from its own compilation, which ties the final key to the circuit.
     if (open !== 1) jobs.push({ kind: 'first-key', r1cs: circuit.r1cs, powers, to: hasKey ? first : key });
     if (hasKey) jobs.push({ kind: 'check-key', first, powers, key });
     const latest = open === 1 ? powers : key;
@@ -122,4 +125,14 @@ export async function verifyThen(
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
+}
+
+/** The options of every ceremony operation. */
+export interface CeremonyOptions {
+  /** The folder that is passed from bank to bank. Its contents are public and untrusted. */
+  readonly folder: string;
+  /** Called with a short description of the current activity. */
+  readonly progress?: (doing: string) => void;
+  /** Aborts the operation, which rejects with `ZK_ABORTED` and leaves the folder unchanged. */
+  readonly signal?: AbortSignal;
 }

@@ -1,12 +1,15 @@
+// The two-phase trusted setup for Groth16 of Bowe, Gabizon and Miers (2017): powers of tau, then the
+// circuit's key. snarkjs computes the contributions. We add a hash-chained transcript in which banks sign
+// their contributions, and require f + 1 contributors and a public random beacon in each phase.
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
-import { readBounded } from '../tools/bounded-file.js';
-import { digestOf, keyOf } from '../tools/formats.js';
+import { digestOf, keyOf, readBounded } from '../tools/formats.js';
 import type { Job } from '../tools/jobs.js';
 import { withFile, zkError } from '../tools/zk-error.js';
+import type { CeremonyOptions } from './ceremony-folder.js';
 import {
   circuitFor,
   fileName,
@@ -15,7 +18,6 @@ import {
   transcriptIn,
   verifyThen,
 } from './ceremony-folder.js';
-import type { CeremonyOptions } from './ceremony-options.js';
 import { BEACON_DELAY, recordsOf } from './records.js';
 import {
   BEACON,
@@ -32,59 +34,70 @@ import {
 
 /** A bank that may contribute. */
 export interface CeremonyBank {
-  /** Its name. */
+  /** The bank's name. */
   readonly id: string;
-  /** Its public Ed25519 key, 32 bytes. */
+  /** The bank's Ed25519 public key, 32 bytes. */
   readonly identity: Uint8Array;
 }
 
-/** What is fixed before anybody contributes. */
+/** The terms of a ceremony, which are fixed before the first contribution. */
 export interface CeremonyTerms {
   /** All banks of the consortium, 1 to 256. */
   readonly banks: readonly CeremonyBank[];
-  /** For people, in at most 500 characters: which two public random values, not yet known, will close the phases. */
+  /**
+   * A description, in at most 500 characters, of the two future public random values that will close the
+   * phases.
+   */
   readonly beaconSource: string;
-  /** With a circuit of three constraints: done in seconds, and its keys prove no statistics. */
+  /**
+   * Whether to use a circuit of three constraints, which takes seconds but whose keys cannot prove
+   * statistics.
+   */
   readonly practice?: boolean;
 }
 
-/** Who contributes. */
+/** The signing identity of a contributing bank. */
 export interface Contributor {
-  /** Its public Ed25519 key, which the terms must have. */
+  /** The bank's Ed25519 public key, which must be listed in the terms. */
   readonly identity: Uint8Array;
   /** Signs 32 bytes with that key. */
   sign(digest: Uint8Array): Uint8Array;
 }
 
-/** One of the two phases. */
+/** The state of one of the two phases. */
 export interface CeremonyPhase {
   /** The banks that have contributed, in their order. */
   readonly contributors: readonly string[];
-  /** What closed it, in hex, or null. That it is the value which the terms describe only a person can check. */
+  /**
+   * The beacon that closed the phase, in hex, or null. A person must check that it is the value that the
+   * terms describe.
+   */
   readonly beacon: string | null;
 }
 
-/** Where a ceremony stands. Digests are in hex. */
+/** The state of a ceremony. Digests are in hex. */
 export interface CeremonyStatus {
   /** The digest of the terms. */
   readonly id: string;
-  /** The digest of the terms and all steps: banks that have the same one have the same ceremony. */
+  /** The digest of the terms and all steps. Banks compare it to confirm that they saw the same ceremony. */
   readonly head: string;
   /** The digest of the circuit. */
   readonly circuit: string;
-  /** As in the terms. */
+  /** Whether the ceremony uses the practice circuit. */
   readonly practice: boolean;
-  /** As in the terms. */
+  /** The terms' description of the two beacons. */
   readonly beaconSource: string;
   /** The names of the banks. */
   readonly banks: readonly string[];
-  /** Contributions that each phase needs: f + 1, for the greatest f that so many banks tolerate. */
+  /**
+   * The number of contributions that each phase needs: f + 1, for the largest f that these banks tolerate.
+   */
   readonly needed: number;
-  /** The phase that takes contributions; null when both are closed. */
+  /** The phase that accepts contributions, or null if both are closed. */
   readonly open: 1 | 2 | null;
-  /** Both. */
+  /** The states of phases 1 and 2. */
   readonly phases: readonly CeremonyPhase[];
-  /** The result, when both are closed. */
+  /** The resulting verification key, or null until both phases are closed. */
   readonly key: VerificationKey | null;
 }
 
@@ -114,7 +127,7 @@ const jsonOf = (document: object): string => `${JSON.stringify(document, null, 2
 const rosterOf = (banks: readonly CeremonyBank[]) =>
   banks.map(({ id, identity }) => ({ id, identity: toHex(identity) })).sort((a, b) => (a.id < b.id ? -1 : 1));
 
-/** The key of a finished ceremony, and the files that it is handed out in. */
+/** Returns the verification key of a finished ceremony, and the names and contents of its output files. */
 function resultOf({ transcript, head }: Standing, zkey: Buffer) {
   const key = keyOf(zkey, 'proving.zkey');
   const document = {
@@ -132,7 +145,7 @@ function resultOf({ transcript, head }: Standing, zkey: Buffer) {
 }
 
 /**
- * Writes the terms of a new ceremony (Bowe, Gabizon and Miers 2017) into the folder. Who does so has no part in the keys.
+ * Starts a ceremony by writing its terms into the folder. The caller gains no influence on the keys.
  * @throws {@link CeremonyError}, {@link ZkError}
  */
 export async function startCeremony(
@@ -158,7 +171,10 @@ export async function startCeremony(
   return statusOf(standing);
 }
 
-/** Verifies, makes the next file, and writes the transcript last: a step that is cut short has not happened. */
+/**
+ * Verifies the ceremony and creates the next file. The transcript is written last, so an interrupted step has
+ * no effect.
+ */
 async function takeStep(
   options: CeremonyOptions,
   standing: Standing,
@@ -185,8 +201,9 @@ async function takeStep(
 }
 
 /**
- * Verifies the ceremony, and adds a signed contribution to the open phase, unless this bank has one there. The secret is drawn
- * from the system's generator in a process that ends with the step; that it stays out of swap and core dumps is not guaranteed.
+ * Verifies the ceremony, and adds this bank's signed contribution to the open phase unless it already has
+ * one. The secret comes from the system's random generator, in a process that exits after the step. It may
+ * still reach swap space or a core dump.
  * @throws {@link CeremonyError}, {@link ZkError}
  */
 export async function contribute(
@@ -213,8 +230,9 @@ export async function contribute(
 }
 
 /**
- * Verifies the ceremony, and closes the open phase with a public random value; after the second it writes `proving.zkey` and
- * `verification-key.json`. Anybody may. With the beacon of the last step it closes nothing more, and writes what is missing.
+ * Verifies the ceremony and closes the open phase with a public random value. Anybody may do this. Closing
+ * phase 2 writes `proving.zkey` and `verification-key.json`. Repeating the last step's beacon closes nothing,
+ * and only rewrites those files if the ceremony is finished.
  * @param beacon 16 to 128 bytes in lower-case hex
  * @throws {@link CeremonyError}, {@link ZkError}
  */
@@ -252,9 +270,11 @@ function close(options: CeremonyOptions, standing: Standing, beacon: string) {
 }
 
 /**
- * Verifies a ceremony, finished or not: signatures, numbers of contributors, that the last file of each phase holds exactly the
- * signed contributions and follows from them, that the keys are for this version's circuit, and the files they are handed out in.
- * @param banks those that the terms must name. Without them this shows nothing about who contributed: anybody can make up banks
+ * Verifies a finished or unfinished ceremony. It checks the signatures and numbers of contributors, that each
+ * phase's last file contains exactly the signed contributions and follows from them, that the keys are for
+ * this version's circuit, and the output files.
+ * @param banks the banks that the terms must list. Without them the result says nothing about who
+ * contributed, since anybody can invent banks.
  * @throws {@link CeremonyError}, {@link ZkError}
  */
 export async function verifyCeremony(

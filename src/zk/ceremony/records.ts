@@ -3,16 +3,25 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Circuit } from '../tools/compile.js';
 import { digestOf, fitsCircuit, headerOf, pointsAt, sectionsOf, zkeySections } from '../tools/formats.js';
 
-/** snarkjs hashes a beacon 2^10 times, the least it takes. That is no delay to rely on. */
+/**
+ * The binary logarithm of how often snarkjs hashes a beacon. This is its minimum, and provides no meaningful
+ * delay.
+ */
 export const BEACON_DELAY = 10;
 
-/** A record of a contribution in each phase: the groups of its points, and its bytes before type and parameters. */
+/**
+ * The layout of a contribution record in each phase: the groups of its points, and its length before the type
+ * and parameters.
+ */
 const RECORD = {
   1: { groups: [1, 2, 1, 1, 2, 1, 1, 1, 1, 1, 1, 2, 2, 2], length: 1496 },
   2: { groups: [1, 1, 1, 2], length: 384 },
 } as const;
 
-/** The list of contributions in a file of powers of tau, if all else in it has the size that it should. */
+/**
+ * Returns the contributions section of a powers-of-tau file, or null if the header or another section's size
+ * is wrong.
+ */
 function listInPowers(bytes: Buffer, power: number, isPrepared: boolean): Buffer | null {
   const n = 2 ** power;
   const lengths = {
@@ -39,9 +48,10 @@ const listInKey = (bytes: Buffer, circuit: Circuit): Buffer | null =>
   fitsCircuit(bytes, circuit, 'key') ? zkeySections(bytes, 'key')[10]!.subarray(64) : null;
 
 /**
- * The digest of each contribution that a file records. Null unless the file has the sizes that the circuit asks for and exactly
- * these contributions, whose points are in their groups: so no number in it decides how long it takes to check it.
- * @param seeds for each contribution that of its beacon, or null for a bank's
+ * Returns the digest of each contribution record in a file. Returns null unless the file has the sizes that
+ * the circuit requires and exactly the expected contributions, with valid points. No number in an accepted
+ * file can therefore prolong its verification.
+ * @param seeds for each contribution, its beacon's seed, or null for a bank's contribution
  */
 export function recordsOf(
   bytes: Buffer,
@@ -57,7 +67,8 @@ export function recordsOf(
     const digests: string[] = [];
     let at = 4;
     for (const seed of seeds) {
-      // Type, bytes of parameters, and these: number 2 is the delay, number 3 the seed with its length.
+      // The record ends with its type, the length of its parameters and the parameters: 2 is the delay, and 3
+      // the length-prefixed seed.
       const tail =
         seed === null
           ? headerOf(0, 0)

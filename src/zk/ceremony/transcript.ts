@@ -5,11 +5,11 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { unusable } from '../tools/zk-error.js';
 
-/** Why a ceremony does not go on. */
+/** The errors of a ceremony. */
 export type CeremonyError =
-  /** What is there does not verify. `step` counts from 1; 0 stands for the terms. */
+  /** The ceremony does not verify. `step` counts from 1, and 0 stands for the terms. */
   | { readonly code: 'CEREMONY_INVALID'; readonly step: number; readonly reason: string }
-  /** What was asked cannot be done, or not now. */
+  /** The requested operation is not possible in the ceremony's current state. */
   | { readonly code: 'CEREMONY_REFUSED'; readonly reason: string };
 
 /** Throws `CEREMONY_INVALID`. */
@@ -30,7 +30,10 @@ const MOST_BANKS = 256;
 export const BEACON = /^([0-9a-f]{2}){16,128}$/;
 const hex = (bytes: number) => v.pipe(v.string(), v.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`)));
 const text = v.pipe(v.string(), v.minLength(1), v.maxLength(500));
-/** SHA-256 of the file that a step made, and of the record of its contribution, which all later files of the phase keep. */
+/**
+ * The SHA-256 digests of a step's file and of its contribution record, which all later files of the phase
+ * repeat.
+ */
 const made = { file: hex(32), record: hex(32) };
 
 const SHAPE = v.strictObject({
@@ -61,7 +64,10 @@ export type Transcript = v.InferOutput<typeof SHAPE>;
 /** A bank's contribution, or the beacon that closes a phase. */
 export type Step = Transcript['steps'][number];
 
-/** @throws `ZK_FILE_UNUSABLE` */
+/**
+ * Parses `transcript.json` and checks its shape.
+ * @throws `ZK_FILE_UNUSABLE`
+ */
 export function parseTranscript(json: string, file: string): Transcript {
   const result = v.safeParse(v.pipe(v.string(), v.parseJson(), SHAPE), json, { abortEarly: true });
   if (result.success) return result.output;
@@ -72,7 +78,10 @@ export function parseTranscript(json: string, file: string): Transcript {
   );
 }
 
-/** The head after a step, which a contributor signs: it depends on the terms and on every step up to this one. */
+/**
+ * Returns the head of the hash chain after a step, which the contributor signs. It covers the terms and all
+ * steps so far.
+ */
 export const headAfter = (head: Uint8Array, step: Step): Uint8Array =>
   hash(
     'ceremony',
@@ -86,35 +95,41 @@ export const headAfter = (head: Uint8Array, step: Step): Uint8Array =>
     ),
   );
 
-/** What the public contribution that closes a phase is drawn from, in hex. */
+/** Derives the seed, in hex, of the public contribution that closes a phase. */
 export const beaconSeed = (head: Uint8Array, phase: 1 | 2, beacon: string): string =>
   toHex(hash('ceremony', head, Uint8Array.of(phase), fromHex(beacon)));
 
-/** A step in its place. */
+/** A step with its position in the transcript. */
 export interface Placed {
   readonly step: Step;
-  /** From 1. */
+  /** The step's number, from 1. */
   readonly number: number;
-  /** {@link beaconSeed}; null for a bank's contribution. */
+  /** The {@link beaconSeed} of a beacon, or null for a bank's contribution. */
   readonly seed: string | null;
 }
 
-/** What a transcript that keeps the rules comes to. */
+/** The state of a ceremony, as computed from a valid transcript. */
 export interface Standing {
   readonly transcript: Transcript;
   readonly id: Uint8Array;
   readonly head: Uint8Array;
-  /** f + 1, for the greatest f that so many banks tolerate. */
+  /**
+   * The number of contributions that each phase needs: f + 1, for the largest f that these banks tolerate.
+   */
   readonly needed: number;
   readonly open: 1 | 2 | null;
   readonly phases: Readonly<Record<1 | 2, readonly Placed[]>>;
 }
 
-/** The banks among these steps. */
+/** Returns the names of the banks that contributed these steps. */
 export const contributorsOf = (steps: readonly Placed[]): string[] =>
   steps.flatMap(({ step }) => ('bank' in step ? step.bank : []));
 
-/** Checks signatures, order and numbers of contributors; no file. @throws `CEREMONY_INVALID` */
+/**
+ * Validates a transcript's signatures, order and numbers of contributors, and returns its state. It reads no
+ * files.
+ * @throws `CEREMONY_INVALID`
+ */
 export function standingOf(transcript: Transcript): Standing {
   const { version, practice, circuit, nonce, beaconSource, banks, steps } = transcript;
   for (const what of ['id', 'identity'] as const)

@@ -1,7 +1,7 @@
 import { CHUNK_ROWS, type ChunkWitness, publicSignals } from '../../crypto/proofs/chunk.js';
 import { FIELD } from '../../crypto/proofs/poseidon.js';
 
-/** A witness as the inputs of `StatisticsChunk(size)`, by their names there. Secret. */
+/** Converts a witness to the named inputs of the template `StatisticsChunk(size)`. The result is secret. */
 export function circuitInput(witness: ChunkWitness, size = CHUNK_ROWS) {
   const signals = publicSignals(witness);
   const rows = Array.from({ length: size }, (_, i) => witness.rows[i] ?? { salt: 0n, values: [null, null] });

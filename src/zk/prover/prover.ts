@@ -1,3 +1,5 @@
+// The Groth16 prover for chunks of statistics. It runs snarkjs in child processes, and verifies every proof
+// before returning it.
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { availableParallelism } from 'node:os';
@@ -5,61 +7,70 @@ import { expectObject, wrongType } from '../../crypto/encoding/argument.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { type ChunkWitness, expectWitnesses, type Prover, publicSignals } from '../../crypto/proofs/chunk.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
-import { readBounded } from '../tools/bounded-file.js';
 import { statisticsCircuit } from '../tools/compile.js';
-import { fitsCircuit, keyOf, proofOf, type SnarkjsProof } from '../tools/formats.js';
+import { fitsCircuit, keyOf, proofOf, readBounded, type SnarkjsProof } from '../tools/formats.js';
 import { type Job, runJobs, runJobsSync } from '../tools/jobs.js';
 import { zkError } from '../tools/zk-error.js';
 import { circuitInput } from './circuit-input.js';
-import { DEVELOPMENT, developmentZkey } from './development-zkey.js';
+import { developmentZkey, developmentZkeyFile } from './development-zkey.js';
 
-/** What to prove with. */
+/** The options of {@link openProver}. */
 export interface ProverOptions {
   /**
-   * The `proving.zkey` of a ceremony that this bank has verified: under a key that somebody else made up, proofs may tell their
-   * witnesses. Or `'development'`, under which anybody proves anything.
+   * The `proving.zkey` of a ceremony that this bank has verified; under a malicious key, proofs may leak
+   * their witnesses. Alternatively `'development'`, under which anybody can prove anything. An installed
+   * package must first generate that key with `concordat ceremony development-key`.
    */
   readonly keys:
     | 'development'
     | {
-        /** Its path. */
+        /** The path of the proving key. */
         readonly file: string;
       };
-  /** Most processes at a time, from 1 to 64; by default one for each core, and at most 4. Each takes under 200 MB. */
+  /**
+   * The maximum number of concurrent processes, 1 to 64. Defaults to one per core, at most 4. Each takes
+   * under 200 MB.
+   */
   readonly workers?: number;
-  /** Ends the processes of `prove`, which then rejects with `ZK_ABORTED`, as all later calls do. */
+  /**
+   * Aborts proving: the processes are killed, and this and all later calls of `prove` reject with
+   * `ZK_ABORTED`.
+   */
   readonly signal?: AbortSignal;
 }
 
-/** A prover of Groth16 by snarkjs. Its processes live only during a call, so there is nothing to close. */
+/** A Groth16 prover that uses snarkjs. Its processes exist only during a call, so it needs no closing. */
 export interface SnarkProver extends Prover {
-  /** What its proofs verify under: compare it with the key that was agreed on. */
+  /** The verification key for this prover's proofs. Compare it with the key that the banks agreed on. */
   readonly key: VerificationKey;
-  /** As `prove`, while this thread waits: for simulations. One process does the proofs in turn, each on all cores. */
+  /** A blocking `prove`, for simulations. One process creates the proofs in turn, each on all cores. */
   proveSync(witnesses: readonly ChunkWitness[]): Uint8Array[];
 }
 
 /**
- * Reads the keys, and compiles the circuit if this is its first use: into `CONCORDAT_CACHE`, or else `concordat` in the user's cache.
+ * Loads the proving key and returns a prover. On first use it compiles the circuit into `CONCORDAT_CACHE`, or
+ * else into `concordat` in the user's cache folder.
  *
- * Calls of `prove` are served one after the other, so that `workers` bounds the memory. Witnesses are checked before, and proofs are
- * verified after, both on the caller's thread. Not guaranteed: constant time; that witnesses stay out of swap.
+ * Calls of `prove` run one at a time, so `workers` bounds the memory. Witnesses are checked beforehand and
+ * proofs verified afterwards, both on the caller's thread. Proving is not constant-time, and witnesses may
+ * reach swap space.
  *
- * @throws {@link ZkError}, as proving does; `ProofError` for a key with a false point.
+ * @throws {@link ZkError}, as proving does; `ProofError` for a key with an invalid point.
  */
 export async function openProver(options: ProverOptions): Promise<SnarkProver> {
   const { keys, workers = Math.min(4, availableParallelism()), signal } = expectObject(options, 'options');
   if (!Number.isInteger(workers) || workers < 1 || workers > 64)
     wrongType('workers', 'a number from 1 to 64');
-  const file = keys === 'development' ? DEVELOPMENT : keys?.file;
+  const file = keys === 'development' ? developmentZkeyFile() : keys?.file;
   if (typeof file !== 'string') wrongType('keys', "'development' or { file }");
   const circuit = await statisticsCircuit();
-  const bytes = keys === 'development' ? developmentZkey() : readBounded(file);
+  const bytes = keys === 'development' ? developmentZkey(file) : readBounded(file);
   const unfit = (): never =>
     zkError({ code: 'ZK_KEYS_UNFIT', file }, `${file}: these are no keys for the circuit of statistics`);
   if (!fitsCircuit(bytes, circuit, file)) unfit();
   const key = keyOf(bytes, file);
-  // No Buffer, whose `slice` does not copy as snarkjs expects. Jobs share it, and it is sent to a process once.
+  // A plain Uint8Array, because snarkjs expects `slice` to copy. The jobs share it, so it is sent to each
+  // process once.
   const zkey = new Uint8Array(bytes);
 
   const jobsOf = (witnesses: readonly ChunkWitness[], alone: boolean): Job[] =>
@@ -71,7 +82,10 @@ export async function openProver(options: ProverOptions): Promise<SnarkProver> {
       alone,
     }));
 
-  /** A false proof is evidence against who signs it: a damaged key must not make one. */
+  /**
+   * Verifies the new proofs. A signed invalid proof is evidence against its signer, so a damaged key must not
+   * produce one.
+   */
   function verified(witnesses: readonly ChunkWitness[], answers: readonly unknown[]): Uint8Array[] {
     const proofs = unlessRefused(() => (answers as SnarkjsProof[]).map(proofOf)) ?? unfit();
     const claims = witnesses.map((witness, i) => ({ signals: publicSignals(witness), proof: proofs[i]! }));
@@ -94,7 +108,10 @@ export async function openProver(options: ProverOptions): Promise<SnarkProver> {
   };
 }
 
-/** Deals jobs out in turn. The first failure ends the other processes, and is thrown when all have ended. */
+/**
+ * Distributes jobs round-robin over processes. The first failure stops the others, and is thrown once all
+ * have exited.
+ */
 async function inParallel(
   jobs: readonly Job[],
   workers: number,

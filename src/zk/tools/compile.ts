@@ -1,3 +1,5 @@
+// Compiles circuits with circom into a cache. This folder adapts the external tools, circom and snarkjs, and
+// reads their file formats.
 import { execFile } from 'node:child_process';
 import {
   existsSync,
@@ -12,42 +14,43 @@ import {
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify, stripVTControlCharacters } from 'node:util';
+import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
-import { readBounded } from './bounded-file.js';
-import { digestOf, sectionsOf } from './formats.js';
+import { digestOf, readBounded, sectionsOf } from './formats.js';
 import { inPackage, PEERS, peerFolder } from './peers.js';
 import { withFile, zkError } from './zk-error.js';
 
 /** A compiled circuit. */
 export interface Circuit {
-  /** Where it is, with circom's remarks in `circom.log`. */
+  /** The folder of the compiled files, which includes circom's output in `circom.log`. */
   readonly folder: string;
-  /** The file of its constraints. */
+  /** The path of the constraint system. */
   readonly r1cs: string;
-  /** Its witness generator. */
+  /** The path of the witness generator. */
   readonly wasm: string;
   /** SHA-256 of `r1cs`, in hex. */
   readonly digest: string;
   readonly constraints: number;
   readonly wires: number;
-  /** How many wires are public, without the constant one. */
+  /** The number of public wires, without the constant one. */
   readonly signals: number;
-  /** Its polynomials have 2^power coefficients. */
+  /** The binary logarithm of the number of coefficients in the circuit's polynomials. */
   readonly power: number;
 }
 
-/** The text of a file of `circuits/`. */
+/** Reads a source file from `circuits/`. */
 export const sourceOf = (name: string): string => readFileSync(inPackage(`circuits/${name}`), 'utf8');
 
-const cacheFolder = (): string =>
+/** Returns the folder for compiled circuits and the generated development key. */
+export const cacheFolder = (): string =>
   resolve(
     process.env.CONCORDAT_CACHE || join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'concordat'),
   );
 
 /**
- * Compiles `main.circom` of `circuits/`, unless the cache has it. What circom generates carries code under its own licence, so it
- * is made where it is used and never shipped.
- * @param replaced texts to take in place of files
+ * Compiles `circuits/main.circom`, unless the result is cached. circom's output contains code under its own
+ * licence, so it is generated where it is used and never shipped.
+ * @param replaced source texts to use instead of the files with these names
  * @param simplify false keeps every signal as a wire
  * @throws `ZK_PACKAGE_MISSING`, `ZK_FILE_UNUSABLE`, `ZK_TOOL_FAILED`
  */
@@ -104,14 +107,17 @@ async function build(
       renameSync(work, folder);
     });
   } catch (error) {
-    // Unless another process has compiled the same meanwhile.
+    // Ignore the error if another process has compiled the same circuit in the meantime.
     if (!existsSync(folder)) throw error;
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
 }
 
-/** The circuit of statistics. @throws as {@link compile} does, and `ZK_CIRCUIT_DIFFERS` */
+/**
+ * Compiles the circuit of statistics, and checks that its digest is the expected one.
+ * @throws as {@link compile} does, and `ZK_CIRCUIT_DIFFERS`
+ */
 export async function statisticsCircuit(): Promise<Circuit> {
   const circuit = await compile();
   const { folder, digest } = circuit;
@@ -123,6 +129,25 @@ export async function statisticsCircuit(): Promise<Circuit> {
   return circuit;
 }
 
-/** A circuit of three constraints, to practise a ceremony with. */
+/** Compiles a circuit of three constraints, for practising a ceremony. */
 export const practiceCircuit = (): Promise<Circuit> =>
   compile({ 'main.circom': sourceOf('practice.circom') });
+
+/** A linear combination of wires. */
+export type Combination = readonly (readonly [wire: number, coefficient: bigint])[];
+
+/**
+ * Reads the constraints A · B = C of a locally compiled circuit, to generate the development key and to test
+ * forged witnesses.
+ */
+export function constraintsOf({ r1cs, constraints }: Circuit): [Combination, Combination, Combination][] {
+  const bytes = sectionsOf(readBounded(r1cs), 'r1cs', [1, 2, 3], r1cs)[2]!;
+  let at = 0;
+  const take = (length: number): Buffer => {
+    at += length;
+    return bytes.subarray(at - length, at);
+  };
+  const next = (): Combination =>
+    Array.from({ length: take(4).readUInt32LE() }, () => [take(4).readUInt32LE(), bytesToNumberLE(take(32))]);
+  return Array.from({ length: constraints }, () => [next(), next(), next()]);
+}

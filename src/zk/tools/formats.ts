@@ -1,18 +1,21 @@
+// Strict readers for the files and proofs of circom and snarkjs.
 import { createHash } from 'node:crypto';
+import { closeSync, constants, fstatSync, openSync, readFileSync } from 'node:fs';
 import { bn254 } from '@noble/curves/bn254.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { encodeG1, encodeG2, g1At, g2At } from '../../crypto/proofs/bn254-points.js';
 import { VerificationKey } from '../../crypto/proofs/groth16.js';
-import { unusable } from './zk-error.js';
+import { unusable, withFile } from './zk-error.js';
 
 /** SHA-256 in hex, as `sha256sum` prints it. */
 export const digestOf = (bytes: Uint8Array | string): string =>
   createHash('sha256').update(bytes).digest('hex');
 
 /**
- * The sections, by number, of a file in iden3's container: four letters, version, count, and then number, length and bytes of
- * each. Exactly these must be there, once each, so that no other reader finds anything else in the file.
+ * Splits a file in iden3's container format into its sections, indexed by number. The format is a four-letter
+ * type, a version and a count, then each section's number, length and bytes. Exactly the given sections must
+ * occur, once each, so that no other parser can read the file differently.
  * @throws `ZK_FILE_UNUSABLE`
  */
 export function sectionsOf(bytes: Buffer, kind: string, numbers: readonly number[], file: string): Buffer[] {
@@ -36,17 +39,20 @@ export function sectionsOf(bytes: Buffer, kind: string, numbers: readonly number
   return at === bytes.length ? sections : refuse();
 }
 
-/** Those of a proving key. */
+/** Splits a proving key into its ten sections. */
 export const zkeySections = (bytes: Buffer, file: string): Buffer[] =>
   sectionsOf(bytes, 'zkey', [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], file);
 
 const { Fp, Fr } = bn254.fields;
 
-/** What a header of these numbers is: a count in four bytes, an element in 32, little-endian. */
+/** Encodes values as iden3's files do, little-endian: a number in four bytes and a bigint in 32. */
 export const headerOf = (...numbers: readonly (number | bigint)[]): Buffer =>
   Buffer.concat(numbers.map((x) => numberToBytesLE(x, typeof x === 'number' ? 4 : 32)));
 
-/** Whether a proving key has the curve and all the sizes of one for this circuit. @throws `ZK_FILE_UNUSABLE` */
+/**
+ * Whether a proving key has the right curve and section sizes for a circuit.
+ * @throws `ZK_FILE_UNUSABLE`
+ */
 export function fitsCircuit(
   zkey: Buffer,
   { wires, signals, power }: Readonly<Record<'wires' | 'signals' | 'power', number>>,
@@ -73,7 +79,8 @@ export function fitsCircuit(
 const FROM_MONTGOMERY = Fp.inv(Fp.create(1n << 256n));
 
 /**
- * Points that follow one another from `at`, each of the group named, checked and in our encoding.
+ * Reads consecutive points from offset `at`, one per entry of `groups`. Returns them validated and in our
+ * encoding.
  * @throws `PROOF_POINT_INVALID`
  */
 export function pointsAt(bytes: Buffer, at: number, groups: readonly (1 | 2)[], what: string): Uint8Array[] {
@@ -81,7 +88,7 @@ export function pointsAt(bytes: Buffer, at: number, groups: readonly (1 | 2)[], 
   const next = (): bigint => {
     end += 32;
     const stored = bytesToNumberLE(bytes.subarray(end - 32, end));
-    // What is not reduced stays so, and is refused below.
+    // An unreduced coordinate is left as it is, so that it is rejected below.
     return stored < Fp.ORDER ? Fp.mul(stored, FROM_MONTGOMERY) : stored;
   };
   const pair = () => ({ c0: next(), c1: next() });
@@ -90,10 +97,14 @@ export function pointsAt(bytes: Buffer, at: number, groups: readonly (1 | 2)[], 
   );
 }
 
-/** The verification key within a proving key that fits its circuit. @throws `ZK_FILE_UNUSABLE`, `PROOF_POINT_INVALID`, `PROOF_KEY_INVALID` */
+/**
+ * Extracts the verification key from a proving key that has passed {@link fitsCircuit}.
+ * @throws `ZK_FILE_UNUSABLE`, `PROOF_POINT_INVALID`, `PROOF_KEY_INVALID`
+ */
 export function keyOf(zkey: Buffer, file: string): VerificationKey {
   const sections = zkeySections(zkey, file);
-  const [header, inputs] = [sections[2]!, sections[3]!];
+  const header = sections[2]!;
+  const inputs = sections[3]!;
   const [alpha, , beta, gamma, , delta] = pointsAt(header, 84, [1, 1, 2, 2, 1, 2], 'key');
   const ic = pointsAt(inputs, 0, new Array(inputs.length / 64).fill(1), 'IC');
   return VerificationKey.decode(joinBytes([alpha!, beta!, gamma!, delta!, ...ic]));
@@ -106,9 +117,29 @@ export interface SnarkjsProof {
   readonly pi_c: readonly string[];
 }
 
-/** Its 128 bytes. @throws `PROOF_POINT_INVALID` */
+/**
+ * Converts a proof of snarkjs to our 128-byte encoding.
+ * @throws `PROOF_POINT_INVALID`
+ */
 export function proofOf({ pi_a, pi_b, pi_c }: SnarkjsProof): Uint8Array {
   const g1 = ([x, y]: readonly string[], what: string) => encodeG1(g1At(BigInt(x!), BigInt(y!), what));
   const [x, y] = pi_b.map(([c0, c1]) => ({ c0: BigInt(c0!), c1: BigInt(c1!) }));
   return joinBytes([g1(pi_a, 'A'), encodeG2(g2At(x!, y!, 'B')), g1(pi_c, 'C')]);
 }
+
+/**
+ * Reads a regular file of at most `limit` bytes. It checks the opened descriptor without blocking, so
+ * replacing the file with a pipe cannot stall it.
+ * @throws `ZK_FILE_UNUSABLE`
+ */
+export const readBounded = (file: string, limit = 64 << 20): Buffer =>
+  withFile(file, () => {
+    const descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
+    try {
+      const stats = fstatSync(descriptor);
+      if (!stats.isFile() || stats.size > limit) unusable(file, `it is no file of at most ${limit} bytes`);
+      return readFileSync(descriptor);
+    } finally {
+      closeSync(descriptor);
+    }
+  });

@@ -3,15 +3,21 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { zkError } from './zk-error.js';
 
-/** Exact: another compiler may number wires otherwise, and keys are made for one numbering. */
+/**
+ * The exact versions of the optional packages. Another compiler may number the wires differently, which would
+ * invalidate the keys.
+ */
 export const PEERS = { snarkjs: '0.7.6', circom2: '0.2.23' } as const;
 
 const { resolve } = createRequire(import.meta.url);
 
-/** A path from the root of this package, wherever in it this was compiled to. */
+/** Resolves a path relative to the root of this package. */
 export const inPackage = (path: string): string => join(dirname(resolve('concordat/package.json')), path);
 
-/** The folder of an optional package, which is not loaded. @throws `ZK_PACKAGE_MISSING` */
+/**
+ * Finds the folder of an optional package without loading it, and checks its version.
+ * @throws `ZK_PACKAGE_MISSING`
+ */
 export function peerFolder(name: keyof typeof PEERS): string {
   const folder = resolve
     .paths(name)

@@ -11,7 +11,7 @@ interface Phase {
   beacon(from: string, to: string, name: string, beacon: string, delay: number): Promise<unknown>;
 }
 
-/** As much of snarkjs as is used, here and by what compares with it. */
+/** The part of snarkjs that the library, its tests and its benchmarks use. */
 export interface Snarkjs {
   readonly curves: {
     getCurveFromName(name: 'bn128', options?: object): Promise<{ terminate(): Promise<void> }>;
@@ -40,5 +40,5 @@ export interface Snarkjs {
 
 const NAME = 'snarkjs';
 
-/** Loads it into this process, which must be on its main thread and is kept alive by snarkjs's threads. */
+/** Loads snarkjs. It must run on a process's main thread, and its worker threads keep the process alive. */
 export const loadSnarkjs = (): Promise<Snarkjs> => import(NAME);

@@ -1,15 +1,17 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/** Why proving or a ceremony could not be done. */
+/** The errors of proving and of the tools that a ceremony runs. */
 export type ZkError =
-  /** An optional package is not there, or in another version; `install` is the command. */
+  /** An optional package is missing or has the wrong version. `install` is the command that installs it. */
   | { readonly code: 'ZK_PACKAGE_MISSING'; readonly install: string }
-  /** The file cannot be read or written, or is not of its format. */
+  /** The file cannot be read or written, or is malformed. */
   | { readonly code: 'ZK_FILE_UNUSABLE'; readonly file: string; readonly reason: string }
-  /** What was compiled into `folder` is not the circuit of this version. */
+  /** The compiled circuit in `folder` is not the circuit of this version. */
   | { readonly code: 'ZK_CIRCUIT_DIFFERS'; readonly folder: string }
-  /** The keys are not for this circuit, or damaged: what they prove does not verify. */
+  /** The proving key is for another circuit, or is damaged so that its proofs do not verify. */
   | { readonly code: 'ZK_KEYS_UNFIT'; readonly file: string }
+  /** The development proving key has not been generated. `command` generates it. */
+  | { readonly code: 'ZK_DEVELOPMENT_KEY_MISSING'; readonly command: string }
   /** A process of circom or snarkjs failed. */
   | { readonly code: 'ZK_TOOL_FAILED'; readonly reason: string }
   /** The caller's signal stopped the work. */
@@ -25,7 +27,7 @@ export function unusable(file: string, reason: string): never {
   zkError({ code: 'ZK_FILE_UNUSABLE', file, reason }, `${file}: ${reason}`);
 }
 
-/** Does something to a file; what the system refuses becomes `ZK_FILE_UNUSABLE`. */
+/** Runs an action on a file, and converts system errors to `ZK_FILE_UNUSABLE`. */
 export function withFile<T>(file: string, action: () => T): T {
   try {
     return action();

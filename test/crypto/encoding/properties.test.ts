@@ -20,7 +20,7 @@ import {
 } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError, messageOf } from '../../../src/crypto/encoding/error.js';
 import { ORDER, WIDE_LENGTH } from '../../../src/crypto/groups/babyjubjub.js';
-import { scalar } from '../../../src/crypto/groups/group-codec.js';
+import { scalar } from '../../../src/crypto/groups/polynomial.js';
 import * as commitment from '../../../src/crypto/sharing/pedersen.js';
 import { combine, MAX_SHARES, type Share, split } from '../../../src/crypto/sharing/shamir.js';
 import {

@@ -22,7 +22,7 @@ import {
   varint,
 } from '../../../src/crypto/encoding/encoding.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
-import { scalar } from '../../../src/crypto/groups/group-codec.js';
+import { scalar } from '../../../src/crypto/groups/polynomial.js';
 import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { decryptKeystore } from '../../../src/crypto/keys/keystore.js';

@@ -9,7 +9,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ORDER, WIDE_LENGTH } from '../../../src/crypto/groups/babyjubjub.js';
-import { scalar } from '../../../src/crypto/groups/group-codec.js';
+import { scalar } from '../../../src/crypto/groups/polynomial.js';
 import { ell2, tai } from '../../../src/crypto/hashes/vrf.js';
 import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { identity } from '../../../src/crypto/keys/identity.js';

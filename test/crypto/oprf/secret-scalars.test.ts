@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type GroupPoint, ZERO } from '../../../src/crypto/groups/babyjubjub.js';
-import { secretSum } from '../../../src/crypto/groups/secret-sum.js';
+import { secretSum } from '../../../src/crypto/groups/polynomial.js';
 import { blindEvaluate, verifyEvaluation } from '../../../src/crypto/oprf/proof.js';
 import { GENERATOR, type Ristretto, scalarFromUniform } from '../../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
