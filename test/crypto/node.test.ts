@@ -8,7 +8,7 @@ import { identity } from '../../src/crypto/keys/identity.js';
 import { leafHash, MerkleTree } from '../../src/crypto/merkle/merkle.js';
 import { combine } from '../../src/crypto/sharing/shamir.js';
 import * as erasure from '../../src/crypto/slices/erasure.js';
-import { Dealing, deal as dealSlices, type Slice } from '../../src/crypto/slices/slices.js';
+import { Dispersal, deal as dealSlices, type Slice } from '../../src/crypto/slices/slices.js';
 import { codeOf, randomness } from './fixtures/sharing-fixture.js';
 
 describe('bytes of Node’s', () => {
@@ -64,7 +64,7 @@ describe('a second implementation', () => {
     const payload = randomness('payload', 77);
     const context = randomness('context', 5);
     const { header, slices } = dealSlices({ ...shape, payload, context, entropy: randomness('entropy', 32) });
-    const dealing = Dealing.accept(header, context, shape, 100);
+    const dealing = Dispersal.accept(header, context, shape, 100);
     const shares = slices.map(({ index, share }: Slice) => ({ x: index + 1, y: share }));
     const key = hash('dealing-key', dealing.binding, encode(scalar, combine(shares.slice(0, 2), 2)));
     const ciphertext = erasure.decode(

@@ -5,9 +5,9 @@ import { loadBls } from '../../src/crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../src/crypto/encoding/bytes.js';
 import { identity } from '../../src/crypto/keys/identity.js';
 import { isDevelopmentKey, VerificationKey } from '../../src/crypto/proofs/proofs-exports.js';
-import { fileName, readStanding } from '../../src/zk/ceremony/ceremony-folder.js';
+import { fileName, readCeremonyState } from '../../src/zk/ceremony/ceremony-folder.js';
 import { recordsOf } from '../../src/zk/ceremony/records.js';
-import { headAfter, type Step, standingOf, type Transcript } from '../../src/zk/ceremony/transcript.js';
+import { headAfter, type Step, validateTranscript, type Transcript } from '../../src/zk/ceremony/transcript.js';
 import { type Contributor, contribute, openProver } from '../../src/zk/index.js';
 import { practiceCircuit } from '../../src/zk/tools/compile.js';
 import {
@@ -44,7 +44,7 @@ beforeAll(async () => {
     expect(ran.code, `${line}\n${ran.stderr}`).toBe(0);
     lastSaid = ran.stdout;
   }
-  ({ transcript } = readStanding(complete.at('setup')));
+  ({ transcript } = readCeremonyState(complete.at('setup')));
   const secret = (await openKeystore(complete.at('bank-b.keystore.json'), {}, await loadBls())).identity;
   bankB = { identity: identity.publicKey(secret), sign: (digest) => identity.sign(secret, digest) };
 }, 300_000);
@@ -73,7 +73,7 @@ function copyWith(changes: Partial<Transcript>): Folder {
 /** So many steps, and one that bank-b signs. */
 function signedAfter(count: number, { file, record }: Pick<Step, 'file' | 'record'>): Step[] {
   const step = { bank: 'bank-b', file, record, signature: '' };
-  const { head } = standingOf({ ...transcript, steps: first(count) });
+  const { head } = validateTranscript({ ...transcript, steps: first(count) });
   return [...first(count), { ...step, signature: toHex(bankB.sign(headAfter(head, step))) }];
 }
 
@@ -216,11 +216,11 @@ describe('a ceremony', () => {
     await expect(
       contribute({ folder, signal: stop.signal, progress: when(() => stop.abort()) }, bankB),
     ).rejects.toMatchObject({ code: 'ZK_ABORTED' });
-    expect([readdirSync(folder), readStanding(folder).transcript.steps]).toEqual([before, []]);
+    expect([readdirSync(folder), readCeremonyState(folder).transcript.steps]).toEqual([before, []]);
     const overtake = when(() => copy.alter('setup/transcript.json', { steps: first(2) }));
     await expect(contribute({ folder, progress: overtake }, bankB)).rejects.toThrow('meanwhile');
     await contribute({ folder }, bankB);
-    expect(readStanding(folder).transcript.steps).toEqual(first(2));
+    expect(readCeremonyState(folder).transcript.steps).toEqual(first(2));
   });
 
   it('finds keys that are not its result, and writes them again when it is finished again', async () => {

@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { encodePoint, ORDER } from '../../src/crypto/groups/babyjubjub.js';
-import { secretSum } from '../../src/crypto/groups/polynomial.js';
+import { linearCombination } from '../../src/crypto/groups/polynomial.js';
 import {
   type ChunkWitness,
-  type Column,
+  type ColumnRules,
   commitRows,
   MAX_VALUE,
   MIN_VALUE,
@@ -36,7 +36,7 @@ const hashOf = (salt: bigint, present: readonly bigint[], values: readonly bigin
   );
 
 /** Of any values, admitted or not. */
-function witnessOf(columns: Column[], table: (bigint | null)[][], blinding = BLINDING): ChunkWitness {
+function witnessOf(columns: ColumnRules[], table: (bigint | null)[][], blinding = BLINDING): ChunkWitness {
   const rows = table.map((values, i) => ({ salt: drawn(i), values }));
   const rowCommitments = rows.map(({ salt, values }) =>
     hashOf(
@@ -66,7 +66,7 @@ function recommit(input: Input, alter = (_figures: bigint[]): unknown => null): 
     total((i) => values[i]![c]! ** 2n),
   ]);
   alter(figures);
-  const { x, y } = secretSum(
+  const { x, y } = linearCombination(
     pedersen(6),
     [...figures, input.blinding].map((each) => mod(each, ORDER)),
   ).toAffine();

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { FIELD } from '../../src/crypto/proofs/poseidon.js';
-import { type Combination, compile, constraintsOf, sourceOf } from '../../src/zk/tools/compile.js';
+import { type WireCombination, compile, constraintsOf, sourceOf } from '../../src/zk/tools/compile.js';
 import { sectionsOf } from '../../src/zk/tools/formats.js';
 import { inPackage } from '../../src/zk/tools/peers.js';
 
@@ -27,7 +27,7 @@ export async function systemOf(replaced: Record<string, string> = {}) {
   const generator = await build(readFileSync(lax.wasm));
   const signalOfWire = sectionsOf(readFileSync(circuit.r1cs), 'r1cs', [1, 2, 3], circuit.r1cs)[3]!;
   const constraints = constraintsOf(circuit);
-  const value = (terms: Combination, wires: readonly bigint[]) =>
+  const value = (terms: WireCombination, wires: readonly bigint[]) =>
     terms.reduce((sum, [wire, x]) => sum + x * wires[wire]!, 0n);
   const wiresOf = async (input: object): Promise<bigint[]> => {
     const signals = Buffer.from(await generator.calculateBinWitness(input, false));

@@ -3,20 +3,20 @@ import { bytesToNumberBE } from '@noble/curves/utils.js';
 import { utf8 } from '../../src/crypto/encoding/bytes.js';
 import { ORDER } from '../../src/crypto/groups/babyjubjub.js';
 import { hash } from '../../src/crypto/hashes/hash.js';
-import { type Column, MAX_VALUE, MIN_VALUE } from '../../src/crypto/proofs/chunk.js';
+import { type ColumnRules, MAX_VALUE, MIN_VALUE } from '../../src/crypto/proofs/chunk.js';
 import { FIELD } from '../../src/crypto/proofs/poseidon.js';
-import { prepareStatistics, type Row } from '../../src/crypto/proofs/statistics-proof.js';
+import { prepareStatistics, type ProofRow } from '../../src/crypto/proofs/statistics-proof.js';
 
 export const seeded = (label: unknown): Uint8Array => hash('simulation', utf8(String(label)));
 export const drawn = (label: unknown, below = FIELD): bigint => bytesToNumberBE(seeded(label)) % below;
 export const mod = (x: bigint, order = FIELD): bigint => ((x % order) + order) % order;
 export const upTo = (length: number): number[] => Array.from({ length }, (_, i) => i);
 
-export const ANY: Column = { mandatory: false, min: MIN_VALUE, max: MAX_VALUE };
+export const ANY: ColumnRules = { mandatory: false, min: MIN_VALUE, max: MAX_VALUE };
 export const BLINDING = drawn('blinding', ORDER);
 
 /** Rows of any values of 64 bits, one in five absent. */
-export const rowsOf = (count: number, columns = 2): Row[] =>
+export const rowsOf = (count: number, columns = 2): ProofRow[] =>
   upTo(count).map((i) => ({
     salt: seeded(['salt', i]),
     values: upTo(columns).map((c) => ((i + c) % 5 === 4 ? null : MIN_VALUE + drawn([i, c], 1n << 64n))),

@@ -55,7 +55,7 @@ export async function measureOprf(): Promise<Table[]> {
     )),
     ...(await timedRows(
       'one sum of the check',
-      onEach((on) => on.weigh(weights, elements)),
+      onEach((on) => on.weightedSum(weights, elements)),
     )),
     ...(await timedRows('evaluate and prove 16 only', [
       ...onEach((on) => blindEvaluate(on, keys[0]!, joinBytes(few))),

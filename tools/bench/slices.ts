@@ -1,4 +1,4 @@
-import { checkSlice, Dealing, deal, open } from '../../src/crypto/slices/slices.js';
+import { checkSlice, Dispersal, deal, open } from '../../src/crypto/slices/slices.js';
 import { randomBytes } from './random-bytes.js';
 import { type Row, type Table, timedRow } from './table.js';
 
@@ -11,12 +11,12 @@ async function sizeRows(n: number): Promise<Row[]> {
   const context = randomBytes('context', 0, 32);
   const options = { ...shape, payload, context, entropy: randomBytes('entropy', 0, 32) };
   const { header, slices } = deal(options);
-  const dealing = Dealing.accept(header, context, shape, LENGTH);
+  const dealing = Dispersal.accept(header, context, shape, LENGTH);
   const last = slices.slice(-shape.k);
   return [
     await timedRow(`deal 100 kB to ${n}, any ${shape.k} open`, () => deal(options)),
     await timedRow(`accept the header of a dealing to ${n}`, () =>
-      Dealing.accept(header, context, shape, LENGTH),
+      Dispersal.accept(header, context, shape, LENGTH),
     ),
     await timedRow(`check one slice of ${n}`, () => {
       if (checkSlice(dealing, slices[n - 1]!) !== 'valid') throw new Error('a good slice failed');

@@ -1,16 +1,16 @@
 import { expectAnyBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
-import { areParallel, distinctMessages, expectSecretKey, provePossession } from './bls-core.js';
+import { haveSameLength, distinctMessages, expectSecretKey, provePossession } from './bls-core.js';
 
 /** A curve point of blst that can be serialized. */
-export interface Serialized {
+export interface SerializablePoint {
   /** Serializes the point, in compressed form by default. */
   toBytes(compress?: boolean): Uint8Array;
 }
 
 /** The part of `@chainsafe/blst` that is used, so that the types do not need the optional package. */
-export interface BlstModule<P extends Serialized = Serialized, S extends Serialized = Serialized> {
+export interface BlstModule<P extends SerializablePoint = SerializablePoint, S extends SerializablePoint = SerializablePoint> {
   /** Secret keys: big-endian scalars, above zero and below the group order. */
   readonly SecretKey: {
     /** Decodes a secret key from 32 bytes. */
@@ -61,7 +61,7 @@ export interface BlstModule<P extends Serialized = Serialized, S extends Seriali
  * each point once, when it decodes it.
  * @param blst the module `@chainsafe/blst`
  */
-export function blstBls<P extends Serialized, S extends Serialized>(blst: BlstModule<P, S>): Bls {
+export function blstBls<P extends SerializablePoint, S extends SerializablePoint>(blst: BlstModule<P, S>): Bls {
   const points = new WeakMap<ProvenKey, P>();
 
   const pointOf = (key: ProvenKey): P => {
@@ -128,7 +128,7 @@ export function blstBls<P extends Serialized, S extends Serialized>(blst: BlstMo
     },
 
     aggregateVerify(keys, messages, signature) {
-      if (!areParallel(keys, messages)) return false;
+      if (!haveSameLength(keys, messages)) return false;
       try {
         return blst.aggregateVerify([...messages], Array.from(keys, pointOf), decodeSignature(signature));
       } catch {
@@ -137,15 +137,15 @@ export function blstBls<P extends Serialized, S extends Serialized>(blst: BlstMo
     },
 
     verifyBatch(keys, messages, signatures) {
-      if (!areParallel(keys, messages, signatures)) return false;
+      if (!haveSameLength(keys, messages, signatures)) return false;
       const distinct = distinctMessages(messages);
       // Check the lengths here too, because `aggregateWithRandomness` decodes the signatures itself.
       if (distinct === null || Array.from(signatures).some((each) => each?.length !== 96)) return false;
       try {
-        const sets = distinct.map(({ message, places }) => ({
+        const sets = distinct.map(({ message, indices }) => ({
           msg: message,
           ...blst.aggregateWithRandomness(
-            places.map((place) => ({ pk: pointOf(keys[place]!), sig: signatures[place]! })),
+            indices.map((index) => ({ pk: pointOf(keys[index]!), sig: signatures[index]! })),
           ),
         }));
         return blst.verifyMultipleAggregateSignatures(sets);

@@ -47,11 +47,11 @@ export function certificateCodec(members: number): Codec<Certificate> {
 }
 
 /** Caches the hex form of each key, because the same keys occur in every certificate. */
-const names = new WeakMap<ProvenKey, string>();
+const hexKeys = new WeakMap<ProvenKey, string>();
 
-function nameOf(key: ProvenKey): string {
-  const name = names.get(key) ?? toHex(key.bytes);
-  names.set(key, name);
+function hexOf(key: ProvenKey): string {
+  const name = hexKeys.get(key) ?? toHex(key.bytes);
+  hexKeys.set(key, name);
   return name;
 }
 
@@ -79,7 +79,7 @@ export function verifyCertificate(
   if (!Array.isArray(keys) || !areAscending(signers, keys.length)) return false;
   if (!isReached(threshold, signers.length)) return false;
   const signing = signers.map((signer) => keys[signer] as ProvenKey);
-  if (!signing.every(ProvenKey.is) || new Set(signing.map(nameOf)).size < signing.length) return false;
+  if (!signing.every(ProvenKey.is) || new Set(signing.map(hexOf)).size < signing.length) return false;
   return expectObject(bls, 'bls', 'fastAggregateVerify').fastAggregateVerify(
     signing,
     message,

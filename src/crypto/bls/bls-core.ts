@@ -42,7 +42,7 @@ export type PublicPoint = ReturnType<typeof scheme.getPublicKey>;
 /** A point of G2, the group of signatures and hashed messages. */
 export type SignaturePoint = ReturnType<typeof scheme.sign>;
 
-const finite = (point: WeierstrassPoint<unknown>): boolean => !point.is0();
+const isFinitePoint = (point: WeierstrassPoint<unknown>): boolean => !point.is0();
 
 /**
  * Returns `secretKey` if it is a 32-byte big-endian scalar in [1, r). The check keeps the backends
@@ -94,7 +94,7 @@ export function decodePublicKey(publicKey: Uint8Array): PublicPoint {
   } catch {
     throw keyInvalid('point');
   }
-  if (!finite(point)) throw keyInvalid('infinity');
+  if (!isFinitePoint(point)) throw keyInvalid('infinity');
   return point;
 }
 
@@ -106,7 +106,7 @@ export function decodePublicKey(publicKey: Uint8Array): PublicPoint {
 export function decodeSignature(signature: Uint8Array): SignaturePoint | null {
   try {
     const point = scheme.Signature.fromBytes(signature);
-    return finite(point) ? point : null;
+    return isFinitePoint(point) ? point : null;
   } catch {
     return null;
   }
@@ -139,7 +139,7 @@ export function coreVerify(
   dst: string,
 ): boolean {
   const point = decodeSignature(signature);
-  if (point === null || !finite(key) || !(message instanceof Uint8Array)) return false;
+  if (point === null || !isFinitePoint(key) || !(message instanceof Uint8Array)) return false;
   return scheme.verify(point, hashToPoint(message, dst), key);
 }
 
@@ -162,7 +162,7 @@ export function provePossession(secretKey: Uint8Array): Uint8Array {
 /** A message and the indices at which it occurs in a list. */
 export interface DistinctMessage {
   readonly message: Uint8Array;
-  readonly places: number[];
+  readonly indices: number[];
 }
 
 /**
@@ -171,18 +171,18 @@ export interface DistinctMessage {
  */
 export function distinctMessages(messages: readonly Uint8Array[]): DistinctMessage[] | null {
   const distinct = new Map<string, DistinctMessage>();
-  for (const [place, message] of messages.entries()) {
+  for (const [index, message] of messages.entries()) {
     if (!(message instanceof Uint8Array)) return null;
     const id = toHex(message);
     const known = distinct.get(id);
-    if (known) known.places.push(place);
-    else distinct.set(id, { message, places: [place] });
+    if (known) known.indices.push(index);
+    else distinct.set(id, { message, indices: [index] });
   }
   return [...distinct.values()];
 }
 
 /** Whether all arguments are non-empty arrays of the same length. */
-export function areParallel(...lists: readonly unknown[]): boolean {
+export function haveSameLength(...lists: readonly unknown[]): boolean {
   const [first] = lists;
   return (
     Array.isArray(first) &&

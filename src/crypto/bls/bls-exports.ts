@@ -3,7 +3,7 @@
 // and certificates, batches and namespaces build on it.
 export { type Bls, type BlsError, ProvenKey } from './bls.js';
 export { findInvalid, type SignedMessage } from './bls-batch.js';
-export { type BlstModule, blstBls, type Serialized } from './bls-blst.js';
+export { type BlstModule, blstBls, type SerializablePoint } from './bls-blst.js';
 export {
   type Certificate,
   certificateCodec,

@@ -31,19 +31,19 @@ export function inNamespace(bls: Bls, namespace: string): Bls {
   expectObject(bls, 'bls', 'sign', 'fastAggregateVerify');
   const name = domainBytes(namespace, 'namespace');
   const prefix = Uint8Array.of(name.length, ...name);
-  const named = (message: Uint8Array): Uint8Array =>
+  const prefixed = (message: Uint8Array): Uint8Array =>
     // A malformed message is passed on unchanged, so that the backend rejects it as usual.
     message instanceof Uint8Array ? concatBytes(prefix, message) : message;
-  const all = (messages: readonly Uint8Array[]): readonly Uint8Array[] =>
-    Array.isArray(messages) ? Array.from(messages as Uint8Array[], named) : messages;
+  const allPrefixed = (messages: readonly Uint8Array[]): readonly Uint8Array[] =>
+    Array.isArray(messages) ? Array.from(messages as Uint8Array[], prefixed) : messages;
   return {
     ...bls,
-    sign: (secretKey, message) => bls.sign(secretKey, named(message)),
-    verify: (key, message, signature) => bls.verify(key, named(message), signature),
+    sign: (secretKey, message) => bls.sign(secretKey, prefixed(message)),
+    verify: (key, message, signature) => bls.verify(key, prefixed(message), signature),
     fastAggregateVerify: (keys, message, signature) =>
-      bls.fastAggregateVerify(keys, named(message), signature),
-    aggregateVerify: (keys, messages, signature) => bls.aggregateVerify(keys, all(messages), signature),
-    verifyBatch: (keys, messages, signatures) => bls.verifyBatch(keys, all(messages), signatures),
+      bls.fastAggregateVerify(keys, prefixed(message), signature),
+    aggregateVerify: (keys, messages, signature) => bls.aggregateVerify(keys, allPrefixed(messages), signature),
+    verifyBatch: (keys, messages, signatures) => bls.verifyBatch(keys, allPrefixed(messages), signatures),
   };
 }
 

@@ -5,7 +5,7 @@ import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
 import {
-  areParallel,
+  haveSameLength,
   coreSign,
   coreVerify,
   type DistinctMessage,
@@ -59,8 +59,8 @@ function pairingHolds(
   // A pair with a point at infinity contributes the factor one, and noble would throw on it. This happens if
   // keys of one owner cancel out, or forged signatures in a batch do.
   const pairs = [{ g1: G1.BASE.negate(), g2: signature }];
-  for (const { message, places } of distinct) {
-    const key = sum(places.map((place) => keys[place]!));
+  for (const { message, indices } of distinct) {
+    const key = sum(indices.map((index) => keys[index]!));
     pairs.push({ g1: key, g2: hashToPoint(message, SIGNATURE_DST) });
   }
   return Fp12.eql(bls12_381.pairingBatch(pairs.filter(({ g1, g2 }) => !g1.is0() && !g2.is0())), Fp12.ONE);
@@ -124,7 +124,7 @@ export const nobleBls: Bls = {
   },
 
   aggregateVerify(keys, messages, signature) {
-    if (!areParallel(keys, messages)) return false;
+    if (!haveSameLength(keys, messages)) return false;
     const found = pointsOf(keys);
     const distinct = distinctMessages(messages);
     const point = decodeSignature(signature);
@@ -132,7 +132,7 @@ export const nobleBls: Bls = {
   },
 
   verifyBatch(keys, messages, signatures) {
-    if (!areParallel(keys, messages, signatures)) return false;
+    if (!haveSameLength(keys, messages, signatures)) return false;
     const found = pointsOf(keys);
     const distinct = distinctMessages(messages);
     const points = Array.from(signatures, decodeSignature);

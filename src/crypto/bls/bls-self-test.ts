@@ -1,5 +1,5 @@
 import { equalBytes, fromHex } from '../encoding/bytes.js';
-import type { BlstModule, Serialized } from './bls-blst.js';
+import type { BlstModule, SerializablePoint } from './bls-blst.js';
 
 /** A signing case from Ethereum's consensus specification, which uses the same ciphersuite. */
 export const KNOWN_ANSWER = {
@@ -21,11 +21,11 @@ const negated = (signature: Uint8Array): Uint8Array => signature.with(0, signatu
 const INFINITE_KEY = new Uint8Array(48).with(0, 0xc0);
 const INFINITE_SIGNATURE = new Uint8Array(96).with(0, 0xc0);
 /** The point with x = 0 on the curve of G1, which has order 3. */
-const STRAY_KEY = new Uint8Array(48).with(0, 0x80);
+const KEY_OUTSIDE_SUBGROUP = new Uint8Array(48).with(0, 0x80);
 /** A point with x = 2 on the curve of G2, which is outside the subgroup. */
-const STRAY_SIGNATURE = new Uint8Array(96).with(0, 0xa0).with(95, 2);
+const SIGNATURE_OUTSIDE_SUBGROUP = new Uint8Array(96).with(0, 0xa0).with(95, 2);
 
-const refuses = (decode: () => unknown): boolean => {
+const throws = (decode: () => unknown): boolean => {
   try {
     decode();
     return false;
@@ -37,7 +37,7 @@ const refuses = (decode: () => unknown): boolean => {
 /**
  * Returns the checks by name. Each verifier also gets a negative case, so one that accepts everything fails.
  */
-function questions<P extends Serialized, S extends Serialized>(
+function selfTestChecks<P extends SerializablePoint, S extends SerializablePoint>(
   blst: BlstModule<P, S>,
 ): Record<string, () => boolean> {
   const key = () => blst.PublicKey.fromBytes(KEY, true);
@@ -50,11 +50,11 @@ function questions<P extends Serialized, S extends Serialized>(
     signing: () => equalBytes(blst.SecretKey.fromBytes(SECRET).sign(MESSAGE).toBytes(true), SIGNATURE),
     'decoding keys': () =>
       equalBytes(key().toBytes(true), KEY) &&
-      [INFINITE_KEY, STRAY_KEY].every((bytes) => refuses(() => blst.PublicKey.fromBytes(bytes, true))),
+      [INFINITE_KEY, KEY_OUTSIDE_SUBGROUP].every((bytes) => throws(() => blst.PublicKey.fromBytes(bytes, true))),
     'decoding signatures': () =>
       equalBytes(signature().toBytes(true), SIGNATURE) &&
-      [INFINITE_SIGNATURE, STRAY_SIGNATURE].every((bytes) =>
-        refuses(() => blst.Signature.fromBytes(bytes, true, true)),
+      [INFINITE_SIGNATURE, SIGNATURE_OUTSIDE_SUBGROUP].every((bytes) =>
+        throws(() => blst.Signature.fromBytes(bytes, true, true)),
       ),
     verify: () => only((message) => blst.verify(message, key(), signature())),
     fastAggregateVerify: () =>
@@ -68,7 +68,7 @@ function questions<P extends Serialized, S extends Serialized>(
         blst.aggregateWithRandomness([key(), key()].map((pk) => ({ pk, sig })));
       return (
         only((msg) => blst.verifyMultipleAggregateSignatures([{ msg, ...sums(SIGNATURE) }])) &&
-        [INFINITE_SIGNATURE, STRAY_SIGNATURE].every((bytes) => refuses(() => sums(bytes)))
+        [INFINITE_SIGNATURE, SIGNATURE_OUTSIDE_SUBGROUP].every((bytes) => throws(() => sums(bytes)))
       );
     },
     // Tests errors that cancel out in an unweighted sum, both within one message and across two. A correct
@@ -103,12 +103,12 @@ function questions<P extends Serialized, S extends Serialized>(
  * one.
  * @returns the name of the first failed check, or null
  */
-export function failedSelfTest<P extends Serialized, S extends Serialized>(
+export function failedSelfTest<P extends SerializablePoint, S extends SerializablePoint>(
   blst: BlstModule<P, S>,
 ): string | null {
-  for (const [name, answersRight] of Object.entries(questions(blst))) {
+  for (const [name, passes] of Object.entries(selfTestChecks(blst))) {
     try {
-      if (!answersRight()) return name;
+      if (!passes()) return name;
     } catch {
       return name; // It threw on valid input, or lacks a function.
     }

@@ -36,9 +36,9 @@ export function expectObject<T>(value: T, argument: string, ...methods: (keyof T
  * memory, so pass a limit before iterating over an array whose length is otherwise unchecked.
  * @throws {@link ArgumentError}
  */
-export function expectList<T extends readonly unknown[]>(value: T, argument: string, most?: number): T {
+export function expectList<T extends readonly unknown[]>(value: T, argument: string, max?: number): T {
   if (!Array.isArray(value)) return wrongType(argument, 'a list');
-  if (most !== undefined && value.length > most) return wrongType(argument, `a list of at most ${most}`);
+  if (max !== undefined && value.length > max) return wrongType(argument, `a list of at most ${max}`);
   return value;
 }
 

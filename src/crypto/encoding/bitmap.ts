@@ -10,7 +10,7 @@ export function toBitmap(members: Iterable<number>, size: number): Uint8Array {
   return bitmap;
 }
 
-function setBits(byte: number): number {
+function countBits(byte: number): number {
   let count = 0;
   for (let rest = byte; rest > 0; rest &= rest - 1) count++;
   return count;
@@ -45,7 +45,7 @@ export function areAscending(members: unknown, size: number): members is readonl
  * @param max the maximum number of members. It is checked before the list is built, because a list takes far
  * more memory than its bitmap.
  */
-export function bitmapCodec(size: number, most = size): Codec<number[]> {
+export function bitmapCodec(size: number, max = size): Codec<number[]> {
   const raw = fixed(bitmapLength(size), 'bitmap');
   return {
     write: (writer, members) => {
@@ -57,8 +57,8 @@ export function bitmapCodec(size: number, most = size): Codec<number[]> {
       const bitmap = raw.read(reader);
       if (size % 8 !== 0 && bitmap[bitmap.length - 1]! >> (size % 8) !== 0)
         encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'bitmap', offset });
-      const got = bitmap.reduce((count, byte) => count + setBits(byte), 0);
-      if (got > most) encodingError({ code: 'ENCODING_TOO_LARGE', what: 'bitmap', limit: most, got });
+      const got = bitmap.reduce((count, byte) => count + countBits(byte), 0);
+      if (got > max) encodingError({ code: 'ENCODING_TOO_LARGE', what: 'bitmap', limit: max, got });
       return fromBitmap(bitmap, size);
     },
   };

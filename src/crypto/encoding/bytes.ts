@@ -33,7 +33,7 @@ export type BytesError =
 
 /** Encodes bytes as lower-case hexadecimal. */
 export function toHex(bytes: Uint8Array): string {
-  if (!(bytes instanceof Uint8Array) || bytes.length > SHORT) return bytesToHex(bytes);
+  if (!(bytes instanceof Uint8Array) || bytes.length > MAX_FLAT_HEX_BYTES) return bytesToHex(bytes);
   const codes = new Array<number>(2 * bytes.length);
   for (let i = 0; i < bytes.length; i++) {
     codes[2 * i] = HEX_DIGITS.charCodeAt(bytes[i]! >> 4);
@@ -47,7 +47,7 @@ const HEX_DIGITS = '0123456789abcdef';
  * Up to this many bytes, `toHex` builds a flat string. Digests serve as map keys, and appending would make
  * each a chain of objects.
  */
-const SHORT = 128;
+const MAX_FLAT_HEX_BYTES = 128;
 
 /**
  * Decodes hexadecimal of even length, in either case and without a `0x` prefix.

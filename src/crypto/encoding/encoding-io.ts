@@ -39,10 +39,10 @@ const expectWidth = (width: number, what: string): void => {
 const RANGES: readonly number[] = Array.from({ length: 9 }, (_, width) => 2 ** (8 * width));
 
 /** Up to this many bytes, a loop is faster than a call to a built-in. */
-const FEW = 32;
+const MAX_LOOP_BYTES = 32;
 
 function copyOf(bytes: Uint8Array, from: number, length: number): Uint8Array {
-  if (length > FEW) return bytes.slice(from, from + length);
+  if (length > MAX_LOOP_BYTES) return bytes.slice(from, from + length);
   const out = new Uint8Array(length);
   for (let i = 0; i < length; i++) out[i] = bytes[from + i]!;
   return out;
@@ -75,7 +75,7 @@ export class Writer {
   bytes(bytes: Uint8Array): void {
     const at = this.#grow(expectAnyBytes(bytes, 'bytes').length);
     // A loop copies a few bytes faster than `set`.
-    if (bytes.length >= FEW) this.#buffer.set(bytes, at);
+    if (bytes.length >= MAX_LOOP_BYTES) this.#buffer.set(bytes, at);
     else for (let i = 0; i < bytes.length; i++) this.#buffer[at + i] = bytes[i]!;
   }
 
@@ -138,7 +138,7 @@ export class Writer {
 
   /** Empties the writer and overwrites the written bytes with zeros. */
   erase(): void {
-    if (this.#length > FEW) this.#buffer.fill(0, 0, this.#length);
+    if (this.#length > MAX_LOOP_BYTES) this.#buffer.fill(0, 0, this.#length);
     else for (let i = 0; i < this.#length; i++) this.#buffer[i] = 0;
     this.clear();
   }
@@ -187,7 +187,7 @@ function writeUtf8(text: string, out: Uint8Array, from: number): void {
 /** Returns the length in bytes of well-formed text in UTF-8. */
 export function utf8Length(text: string): number {
   let length = text.length;
-  if (length > FEW && !BEYOND_ASCII.test(text)) return length;
+  if (length > MAX_LOOP_BYTES && !BEYOND_ASCII.test(text)) return length;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
     // A surrogate pair is two code units and four bytes.
@@ -223,7 +223,7 @@ export class Reader {
   }
 
   /** Skips `prefix` if the input continues with it, and returns whether it did. */
-  skips(prefix: Uint8Array): boolean {
+  skipPrefix(prefix: Uint8Array): boolean {
     expectAnyBytes(prefix, 'prefix');
     if (!prefix.every((byte, i) => this.#bytes[this.#offset + i] === byte)) return false;
     this.#offset += prefix.length;
@@ -240,7 +240,7 @@ export class Reader {
    * @throws {@link EncodingError} `ENCODING_TRUNCATED`, or `ENCODING_OUT_OF_RANGE` for an invalid length.
    */
   bytes(length: number, what: string): Uint8Array {
-    return copyOf(this.#bytes, this.#pass(length, what), length);
+    return copyOf(this.#bytes, this.#advance(length, what), length);
   }
 
   /**
@@ -248,8 +248,8 @@ export class Reader {
    * @throws {@link EncodingError} as {@link Reader.bytes} does.
    */
   text(length: number, what: string): string | null {
-    const from = this.#pass(length, what);
-    const ascii = length <= FEW ? asciiOf(this.#bytes, from, length) : null;
+    const from = this.#advance(length, what);
+    const ascii = length <= MAX_LOOP_BYTES ? asciiOf(this.#bytes, from, length) : null;
     try {
       return ascii ?? strictDecoder.decode(copyOf(this.#bytes, from, length));
     } catch {
@@ -258,7 +258,7 @@ export class Reader {
   }
 
   /** Advances by `length` bytes and returns the previous offset. */
-  #pass(length: number, what: string): number {
+  #advance(length: number, what: string): number {
     if (!Number.isSafeInteger(length) || length < 0) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what });
     if (length > this.left) encodingError({ code: 'ENCODING_TRUNCATED', what, offset: this.#offset });
     this.#offset += length;

@@ -41,20 +41,20 @@ const expectLimit = (limit: number, what: string): number =>
  * if it has the wrong type.
  */
 export function encode<T>(codec: Codec<T>, value: T): Uint8Array {
-  const writer = spare ?? new Writer();
-  spare = null;
+  const writer = pooledWriter ?? new Writer();
+  pooledWriter = null;
   expectCodec(codec, 'codec').write(writer, value);
   const encoded = writer.finish();
-  if (encoded.length <= MOST_SPARE) {
+  if (encoded.length <= MAX_POOLED_LENGTH) {
     writer.erase();
-    spare = writer;
+    pooledWriter = writer;
   }
   return encoded;
 }
 
 /** An empty writer that `encode` reuses. Null while in use, since a codec may call `encode` for a part. */
-let spare: Writer | null = null;
-const MOST_SPARE = 1 << 16;
+let pooledWriter: Writer | null = null;
+const MAX_POOLED_LENGTH = 1 << 16;
 
 /**
  * Decodes a value that spans all of `bytes`. The value shares no memory with them.
@@ -270,15 +270,15 @@ export function union<M extends Record<string, object>>(
   };
 }
 
-const mark = Uint8Array.of(0x80, 0);
-const markCodec = fixed(2, 'escape');
+const MARKER = Uint8Array.of(0x80, 0);
+const markerCodec = fixed(2, 'escape');
 
 /**
  * Adds an optional member to a codec, at no cost when it is absent. If present, it comes first, after the
  * marker 0x80 0x00. No minimal varint, `u53` or `u16` bank index starts with those bytes.
  * @param base a codec whose output never starts with the marker
  */
-export function extended<T, K extends keyof T>(
+export function withOptionalMember<T, K extends keyof T>(
   name: K,
   member: Codec<NonNullable<T[K]>>,
   base: Codec<Omit<T, K>>,
@@ -287,12 +287,12 @@ export function extended<T, K extends keyof T>(
     write(writer, value) {
       const more = value?.[name];
       if (more) {
-        markCodec.write(writer, mark);
+        markerCodec.write(writer, MARKER);
         member.write(writer, more);
       }
       base.write(writer, value);
     },
     read: (reader) =>
-      (reader.skips(mark) ? { [name]: member.read(reader), ...base.read(reader) } : base.read(reader)) as T,
+      (reader.skipPrefix(MARKER) ? { [name]: member.read(reader), ...base.read(reader) } : base.read(reader)) as T,
   };
 }

@@ -33,15 +33,15 @@ export class ConcordatError<D extends { readonly code: string } = { readonly cod
 }
 
 /** The maximum number of characters of a string, or items of a list, that a message shows. */
-const MAX_TOLD = 200;
+const MAX_SHOWN = 200;
 
 /** A JSON replacer that shortens large values. It hides bytes, which may be a misplaced secret. */
-function toldOf(_: string, fact: unknown): unknown {
+function summarizeDetail(_: string, fact: unknown): unknown {
   if (typeof fact === 'bigint')
     return fact < 1n << 256n && fact > -1n << 256n ? `${fact}n` : 'a large integer';
-  if (typeof fact === 'string' && fact.length > MAX_TOLD) return `${fact.slice(0, MAX_TOLD)}…`;
+  if (typeof fact === 'string' && fact.length > MAX_SHOWN) return `${fact.slice(0, MAX_SHOWN)}…`;
   if (ArrayBuffer.isView(fact)) return `${fact.byteLength} bytes`;
-  if (Array.isArray(fact) && fact.length > MAX_TOLD) return `a list of ${fact.length}`;
+  if (Array.isArray(fact) && fact.length > MAX_SHOWN) return `a list of ${fact.length}`;
   return fact;
 }
 
@@ -52,7 +52,7 @@ function toldOf(_: string, fact: unknown): unknown {
 export function messageOf({ code, ...facts }: { readonly code: string }): string {
   const name = code.toLowerCase().replaceAll('_', ' ');
   try {
-    return `${name}: ${JSON.stringify(facts, toldOf)}`;
+    return `${name}: ${JSON.stringify(facts, summarizeDetail)}`;
   } catch {
     return name;
   }

@@ -94,7 +94,7 @@ export const scalar: Codec<bigint> = {
  * noble rejects the scalar 0, so a zero is multiplied as 1 and the product discarded. Skipping the term would
  * reveal through timing which values are zero.
  */
-export function secretSum(points: readonly GroupPoint[], scalars: readonly bigint[]): GroupPoint {
+export function linearCombination(points: readonly GroupPoint[], scalars: readonly bigint[]): GroupPoint {
   return points.reduce((sum, point, i) => {
     const isZero = scalars[i] === 0n;
     const product = point.multiply(isZero ? 1n : scalars[i]!);

@@ -246,11 +246,11 @@ const prefixes = new Map<HashDomain, Uint8Array>(
 function prefixOf(domain: HashDomain, parts: readonly Uint8Array[]): Uint8Array {
   const prefix = prefixes.get(domain);
   // A string or another typed array would be copied as zeros or truncated, so different inputs would collide.
-  const odd = parts.findIndex((part) => !(part instanceof Uint8Array));
-  if (!prefix || odd >= 0)
+  const invalid = parts.findIndex((part) => !(part instanceof Uint8Array));
+  if (!prefix || invalid >= 0)
     throw new ConcordatError<BytesError>(
-      { code: 'BYTES_NOT_BYTES', argument: prefix ? `part ${odd}` : 'domain' },
-      prefix ? `part ${odd} of a hash is not a Uint8Array` : 'the hash domain is not one of HASH_DOMAINS',
+      { code: 'BYTES_NOT_BYTES', argument: prefix ? `part ${invalid}` : 'domain' },
+      prefix ? `part ${invalid} of a hash is not a Uint8Array` : 'the hash domain is not one of HASH_DOMAINS',
     );
   return prefix;
 }

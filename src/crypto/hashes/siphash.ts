@@ -43,13 +43,13 @@ export function sipHashLanes(
   length: number,
   out: Uint32Array,
 ): void {
-  fast ??= inWebAssembly() ?? inJavaScript;
-  if (length === 6 || length === 8) fast(key, message, from, length, out);
+  fastHash ??= inWebAssembly() ?? inJavaScript;
+  if (length === 6 || length === 8) fastHash(key, message, from, length, out);
   else inJavaScript(key, message, from, length, out);
 }
 
 /** The implementation for messages of six or eight lanes, chosen at first use. */
-let fast: typeof sipHashLanes | undefined;
+let fastHash: typeof sipHashLanes | undefined;
 
 const inJavaScript: typeof sipHashLanes = (key, message, from, length, out) =>
   sipHash(key, message, from, length, 0, (length << 26) | 0, out);
@@ -69,13 +69,13 @@ export function inWebAssembly(): typeof sipHashLanes | null {
       else digest();
       for (let i = 0; i < 4; i++) out[i] = lanes[LANE.out + i]!;
     };
-    return answers(hash) === answers(inJavaScript) ? hash : null;
+    return probeOutputs(hash) === probeOutputs(inJavaScript) ? hash : null;
   } catch {
     return null;
   }
 }
 
-function answers(hash: typeof sipHashLanes): string {
+function probeOutputs(hash: typeof sipHashLanes): string {
   const input = new Uint32Array(12).map((_, i) => Math.imul(i + 1, 0x9e3779b1));
   const out = new Uint32Array(8);
   hash(input, input, 4, 6, out);

@@ -38,7 +38,7 @@ export function createBankKeystore(
 ): Keystore {
   expectObject(bls, 'bls', 'publicKey');
   expectObject(options, 'options');
-  const pubkey = publicKeyOfWords(bls, mnemonic);
+  const pubkey = publicKeyOfMnemonic(bls, mnemonic);
   const entropy = mnemonicToEntropy(mnemonic, wordlist);
   try {
     return encryptKeystore(entropy, { ...options, description: DESCRIPTION, pubkey });
@@ -101,7 +101,7 @@ function secretsIn({ secret, pubkey }: OpenedKeystore, bls: Bls): BankSecrets {
 const publicKeyOf = (bls: Bls, secrets: BankSecrets): Uint8Array =>
   secrets.use('bls', (key) => bls.publicKey(key));
 
-function publicKeyOfWords(bls: Bls, mnemonic: string): Uint8Array {
+function publicKeyOfMnemonic(bls: Bls, mnemonic: string): Uint8Array {
   const secrets = deriveSecrets(mnemonic);
   try {
     return publicKeyOf(bls, secrets);

@@ -18,14 +18,14 @@ type ImportSecret = (node: NodeCrypto, secretKey: Uint8Array) => NodeKey;
  * runtime that signed with the given `x` would leak the secret; it fails the self-test, whose secret is
  * worthless.
  */
-const asJwk: ImportSecret = (node, secretKey) => {
+const importAsJwk: ImportSecret = (node, secretKey) => {
   const base64 = btoa(String.fromCharCode(...secretKey));
   const d = base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
   return node.createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x: 'A'.repeat(43) }, format: 'jwk' });
 };
 
 /** Imports a secret key as DER, for runtimes that check `x` against the secret, as Node 24 does. */
-const asDer: ImportSecret = (node, secretKey) => {
+const importAsDer: ImportSecret = (node, secretKey) => {
   const key = concatBytes(PKCS8, secretKey);
   try {
     return node.createPrivateKey({ key, format: 'der', type: 'pkcs8' });
@@ -35,7 +35,7 @@ const asDer: ImportSecret = (node, secretKey) => {
 };
 
 /** The capacity of the cache of imported public keys. A consortium has at most 256 banks. */
-const MOST_KEYS = 1024;
+const MAX_CACHED_KEYS = 1024;
 
 /** The runtime's Ed25519, limited to the results that are certain to agree with noble. */
 export interface NativeEd25519 {
@@ -53,7 +53,7 @@ export interface NativeEd25519 {
 }
 
 /** Whether noble accepts a public key: its encoding is canonical and its order is not small. */
-function isSound(publicKey: Uint8Array): boolean {
+function isAcceptableKey(publicKey: Uint8Array): boolean {
   try {
     return !ed25519.Point.fromBytes(publicKey, false).isSmallOrder();
   } catch {
@@ -61,16 +61,16 @@ function isSound(publicKey: Uint8Array): boolean {
   }
 }
 
-function over(node: NodeCrypto, importSecret: ImportSecret): NativeEd25519 {
+function createBackend(node: NodeCrypto, importSecret: ImportSecret): NativeEd25519 {
   /** Imported public keys by their hex form. Null marks a key that noble rejects. */
   const keys = new Map<string, NodeKey | null>();
   const keyOf = (publicKey: Uint8Array): NodeKey | null => {
     const name = toHex(publicKey);
     const known = keys.get(name);
     if (known !== undefined) return known;
-    if (keys.size === MOST_KEYS) keys.clear();
+    if (keys.size === MAX_CACHED_KEYS) keys.clear();
     const der = { key: concatBytes(SPKI, publicKey), format: 'der', type: 'spki' } as const;
-    const key = isSound(publicKey) ? node.createPublicKey(der) : null;
+    const key = isAcceptableKey(publicKey) ? node.createPublicKey(der) : null;
     keys.set(name, key);
     return key;
   };
@@ -89,7 +89,7 @@ function over(node: NodeCrypto, importSecret: ImportSecret): NativeEd25519 {
  * Checks that the backend signs as noble does, and rejects a different message, an altered R and an unreduced
  * S.
  */
-function answersRight(native: NativeEd25519): boolean {
+function passesSelfTest(native: NativeEd25519): boolean {
   const secret = new Uint8Array(32).fill(7);
   const message = new Uint8Array(40).fill(9);
   const key = ed25519.getPublicKey(secret);
@@ -112,21 +112,21 @@ function answersRight(native: NativeEd25519): boolean {
   );
 }
 
-function tested(importSecret: ImportSecret): NativeEd25519 | null {
+function selfTestedBackend(importSecret: ImportSecret): NativeEd25519 | null {
   try {
     const node = nodeCrypto();
-    const native = node && over(node, importSecret);
-    return native && answersRight(native) ? native : null;
+    const native = node && createBackend(node, importSecret);
+    return native && passesSelfTest(native) ? native : null;
   } catch {
     return null; // The runtime has the module, but not this curve or key format.
   }
 }
 
 /** The backend, chosen at first use. Null if noble does all the work. */
-let chosen: NativeEd25519 | null | undefined;
+let backend: NativeEd25519 | null | undefined;
 
 /** Returns the runtime's Ed25519 if it has one that passes the self-test, and null otherwise. */
 export function nativeEd25519(): NativeEd25519 | null {
-  if (chosen === undefined) chosen = tested(asJwk) ?? tested(asDer);
-  return chosen;
+  if (backend === undefined) backend = selfTestedBackend(importAsJwk) ?? selfTestedBackend(importAsDer);
+  return backend;
 }

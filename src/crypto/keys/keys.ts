@@ -57,9 +57,9 @@ const PURPOSES = Object.keys(KEY_PATHS) as readonly (keyof SecretBytes)[];
 export class BankSecrets implements SecretBytes {
   readonly #bytes: SecretBytes;
   /** Weak references to the returned copies and derived objects that `erase` must also erase. */
-  #others: WeakRef<Uint8Array | Erasable>[] = [];
+  #dependents: WeakRef<Uint8Array | Erasable>[] = [];
   /** The length of `#dependents` at which dead references are next removed. */
-  #room = 64;
+  #pruneAt = 64;
   #isErased = false;
 
   /**
@@ -96,7 +96,7 @@ export class BankSecrets implements SecretBytes {
    */
   alsoErase(made: Erasable): void {
     this.#expectSecrets();
-    this.#remember(expectObject(made, 'made', 'erase'));
+    this.#track(expectObject(made, 'made', 'erase'));
   }
 
   /**
@@ -108,20 +108,20 @@ export class BankSecrets implements SecretBytes {
   erase(): void {
     this.#isErased = true;
     eraseBytes(...Object.values(this.#bytes));
-    for (const reference of this.#others) {
+    for (const reference of this.#dependents) {
       const other = reference.deref();
       if (other instanceof Uint8Array) eraseBytes(other);
       else other?.erase();
     }
-    this.#others = [];
+    this.#dependents = [];
   }
 
-  #remember(other: Uint8Array | Erasable): void {
-    if (this.#others.length >= this.#room) {
-      this.#others = this.#others.filter((each) => each.deref() !== undefined);
-      this.#room = 2 * this.#others.length + 64;
+  #track(other: Uint8Array | Erasable): void {
+    if (this.#dependents.length >= this.#pruneAt) {
+      this.#dependents = this.#dependents.filter((each) => each.deref() !== undefined);
+      this.#pruneAt = 2 * this.#dependents.length + 64;
     }
-    this.#others.push(new WeakRef(other));
+    this.#dependents.push(new WeakRef(other));
   }
 
   /** Whether {@link BankSecrets.erase} was called. */
@@ -134,9 +134,9 @@ export class BankSecrets implements SecretBytes {
   }
 
   /** Returns a copy of a secret, and tracks it for {@link BankSecrets.erase}. */
-  #handOut(purpose: keyof SecretBytes): Uint8Array {
+  #trackedCopy(purpose: keyof SecretBytes): Uint8Array {
     const copy = this.#copy(purpose);
-    this.#remember(copy);
+    this.#track(copy);
     return copy;
   }
 
@@ -152,27 +152,27 @@ export class BankSecrets implements SecretBytes {
 
   /** The BLS12-381 secret key. If derived from a mnemonic, it is a big-endian scalar in [1, r). */
   get bls(): Uint8Array {
-    return this.#handOut('bls');
+    return this.#trackedCopy('bls');
   }
 
   /** Ed25519 secret key (RFC 8032). */
   get identity(): Uint8Array {
-    return this.#handOut('identity');
+    return this.#trackedCopy('identity');
   }
 
   /** ECVRF secret key (RFC 9381, edwards25519). */
   get vrf(): Uint8Array {
-    return this.#handOut('vrf');
+    return this.#trackedCopy('vrf');
   }
 
   /** X25519 secret key (RFC 7748), clamped where it is used. */
   get x25519(): Uint8Array {
-    return this.#handOut('x25519');
+    return this.#trackedCopy('x25519');
   }
 
   /** The vault key, from which the bank derives salts and blinding factors. It has no public key. */
   get vault(): Uint8Array {
-    return this.#handOut('vault');
+    return this.#trackedCopy('vault');
   }
 
   /** Returns a placeholder, so that JSON never contains the secrets. */
@@ -267,16 +267,16 @@ export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
  */
 export function publicKeys(bls: Bls, secrets: SecretBytes): BankPublicKeys {
   expectObject(bls, 'bls', 'publicKey', 'provePossession');
-  if (secrets instanceof BankSecrets) return publicHalves(bls, secrets);
+  if (secrets instanceof BankSecrets) return derivePublicKeys(bls, secrets);
   const own = new BankSecrets(secrets);
   try {
-    return publicHalves(bls, own);
+    return derivePublicKeys(bls, own);
   } finally {
     own.erase();
   }
 }
 
-const publicHalves = (bls: Bls, secrets: BankSecrets): BankPublicKeys => ({
+const derivePublicKeys = (bls: Bls, secrets: BankSecrets): BankPublicKeys => ({
   bls: secrets.use('bls', (key) => bls.publicKey(key)),
   possession: secrets.use('bls', (key) => bls.provePossession(key)),
   identity: secrets.use('identity', (key) => identity.publicKey(key)),

@@ -243,9 +243,9 @@ export function encryptKeystore(secret: Uint8Array, options: KeystoreOptions): K
     params: { dklen: 32, n: 2 ** cost, p: 1, r: 8, salt: toHex(salt) },
     message: '',
   };
-  const typed = passwordBytes(password);
-  const key = deriveKey(requestOf(typed, kdf));
-  eraseBytes(typed);
+  const passwordData = passwordBytes(password);
+  const key = deriveKey(requestOf(passwordData, kdf));
+  eraseBytes(passwordData);
   const message = ctr(key.subarray(0, 16), iv).encrypt(secret);
   const checksum = checksumOf(key, message);
   eraseBytes(key);
@@ -283,9 +283,9 @@ export function decryptKeystore(
   limits: OpeningLimits = {},
 ): OpenedKeystore {
   const { crypto, pubkey } = expectOpenable(document, limits);
-  const typed = passwordBytes(password);
-  const key = deriveKey(requestOf(typed, crypto.kdf));
-  eraseBytes(typed);
+  const passwordData = passwordBytes(password);
+  const key = deriveKey(requestOf(passwordData, crypto.kdf));
+  eraseBytes(passwordData);
   return decryptWith(key, crypto, pubkey);
 }
 
@@ -302,12 +302,12 @@ export async function decryptKeystoreWith(
 ): Promise<OpenedKeystore> {
   expectFunction(derive, 'derive');
   const { crypto, pubkey } = expectOpenable(document, limits);
-  const typed = passwordBytes(password);
+  const passwordData = passwordBytes(password);
   try {
-    const key = await derive(requestOf(typed, crypto.kdf));
+    const key = await derive(requestOf(passwordData, crypto.kdf));
     return decryptWith(expectBytes(key, 32, 'derived key'), crypto, pubkey);
   } finally {
-    eraseBytes(typed);
+    eraseBytes(passwordData);
   }
 }
 
@@ -368,7 +368,7 @@ const withoutControls = (text: string): string => text.replace(/\p{Cc}/gu, '');
 
 /**
  * Counts the code points of a password, without the control characters that EIP-2335 drops. It takes the
- * smaller count of the text as typed and in NFKC, so that a letter with a combining accent counts once, and
+ * smaller count of the text as passwordData and in NFKC, so that a letter with a combining accent counts once, and
  * so does a character that normalization expands, such as U+FDFA.
  */
 export function passwordLength(password: string): number {

@@ -1,4 +1,4 @@
-import type { NodePlace } from './merkle-multiproof.js';
+import type { NodePosition } from './merkle-multiproof.js';
 
 /** The claim that the tree under `newRoot` begins with the leaves of the tree under `oldRoot`. */
 export interface Consistency {
@@ -18,7 +18,7 @@ export interface Consistency {
 }
 
 /** The position and role of one hash in a consistency proof. */
-export interface ConsistencyStep extends NodePlace {
+export interface ConsistencyStep extends NodePosition {
   /**
    * `start` is the largest complete subtree at the end of the old tree, from which both roots are computed. A
    * `left` node covers leaves of both trees, and a `right` node only leaves of the new one.

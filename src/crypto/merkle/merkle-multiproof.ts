@@ -16,7 +16,7 @@ export interface MultiInclusion {
 }
 
 /** The position of a node. It covers up to 2^`height` leaves, starting at leaf `node`·2^`height`. */
-export interface NodePlace {
+export interface NodePosition {
   /** The height, which is 0 for leaves. */
   readonly height: number;
   /** The index among the nodes of that height, from 0. */
@@ -68,8 +68,8 @@ export function walkMultiproof<N>(
 }
 
 /** Lists the nodes of a multiproof in order. The arguments are those of {@link walkMultiproof}. */
-export function multiproofNodes(indices: readonly number[], size: number): NodePlace[] {
-  const nodes: NodePlace[] = [];
+export function multiproofNodes(indices: readonly number[], size: number): NodePosition[] {
+  const nodes: NodePosition[] = [];
   walkMultiproof<void>(indices, size, {
     leaf: () => {},
     other: (height, node) => {

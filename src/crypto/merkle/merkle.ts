@@ -14,7 +14,7 @@ import {
   multiproofLength,
   multiproofNodes,
   multiproofRoot,
-  type NodePlace,
+  type NodePosition,
 } from './merkle-multiproof.js';
 
 export type { Consistency } from './merkle-consistency.js';
@@ -175,7 +175,7 @@ export class MerkleTree {
    */
   multiproof(indices: readonly number[]): Uint8Array[] {
     expectIndices(indices, this.size);
-    return multiproofNodes(indices, this.size).map((place) => this.#node(place));
+    return multiproofNodes(indices, this.size).map((position) => this.#node(position));
   }
 
   /**
@@ -186,14 +186,14 @@ export class MerkleTree {
    */
   consistency(oldSize: number): Uint8Array[] {
     expectSizes(oldSize, this.size);
-    return consistencyPath(oldSize, this.size).map((place) => this.#node(place));
+    return consistencyPath(oldSize, this.size).map((position) => this.#node(position));
   }
 
   /**
    * Returns a copy of a proof's node. Such a node has a sibling or is complete, so its bucket has a layer at
    * that height.
    */
-  #node({ height, node }: NodePlace): Uint8Array {
+  #node({ height, node }: NodePosition): Uint8Array {
     if (height >= BUCKET_HEIGHT) return Uint8Array.from(this.#top[height - BUCKET_HEIGHT]![node]!);
     const perBucket = 2 ** (BUCKET_HEIGHT - height);
     return Uint8Array.from(this.#open(Math.floor(node / perBucket))[height]![node % perBucket]!);

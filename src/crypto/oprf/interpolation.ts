@@ -6,7 +6,7 @@ import { expectGroup } from './voprf.js';
 export const MAX_HOLDERS = 1024;
 
 /** Returns the x-coordinate of a holder's share. The OPRF key is at 0. */
-const placeOf = (holder: number): bigint =>
+const coordinateOf = (holder: number): bigint =>
   Number.isInteger(holder) && holder >= 0 && holder < MAX_HOLDERS
     ? BigInt(holder + 1)
     : refuse({ code: 'OPRF_BAD_SHAPE', argument: 'holder' });
@@ -21,7 +21,7 @@ export function publicShare(
   commitments: readonly Uint8Array[],
   holder: number,
 ): Uint8Array {
-  const x = placeOf(holder);
+  const x = coordinateOf(holder);
   const powers = expectList(commitments, 'commitments', MAX_HOLDERS).map((_, j) => Scalars.pow(x, BigInt(j)));
   return expectGroup(group).sum(powers, commitments);
 }
@@ -32,13 +32,13 @@ export function publicShare(
  * @throws `OprfError` `OPRF_BAD_SHAPE`
  */
 export function lagrange(holders: readonly number[]): bigint[] {
-  const places = Array.from(expectList(holders, 'holders', MAX_HOLDERS), placeOf);
-  if (places.length === 0 || new Set(places).size < places.length)
+  const coordinates = Array.from(expectList(holders, 'holders', MAX_HOLDERS), coordinateOf);
+  if (coordinates.length === 0 || new Set(coordinates).size < coordinates.length)
     refuse({ code: 'OPRF_BAD_SHAPE', argument: 'holders' });
-  return places.map((own) => {
+  return coordinates.map((own) => {
     let numerator = 1n;
     let denominator = 1n;
-    for (const other of places) {
+    for (const other of coordinates) {
       if (other === own) continue;
       numerator = Scalars.mul(numerator, other);
       denominator = Scalars.mul(denominator, Scalars.sub(other, own));

@@ -32,14 +32,14 @@ export const nobleRistretto: Ristretto = {
   multiply: (scalar, element) => times(expectScalar(scalar), decode(element)).toBytes(),
   multiplyBase: (scalar) => times(expectScalar(scalar), Point.BASE).toBytes(),
   add: (a, b) => decode(a).add(decode(b)).toBytes(),
-  shift(elements, scalars, base) {
+  addMultiples(elements, scalars, base) {
     expectTerms(scalars, elements);
     const point = decode(base);
     // A table of the base's multiples pays for itself after a few products, and a wider one after about a hundred.
     if (scalars.length > 8) point.precompute(scalars.length > 128 ? 6 : 4);
     return scalars.map((scalar, i) => decode(elements[i]!).add(times(scalar, point)).toBytes());
   },
-  weigh(weights, elements) {
+  weightedSum(weights, elements) {
     expectWeights(weights, elements);
     return weights
       .reduce((sum, weight, i) => sum.add(times(bytesToNumberLE(weight), decode(elements[i]!))), Point.ZERO)

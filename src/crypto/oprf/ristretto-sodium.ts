@@ -98,7 +98,7 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
       expectTerms(scalars, elements);
       return scalars.reduce((total, scalar, i) => addTerm(total, scalar, elements[i]!), identity());
     },
-    weigh(weights, elements) {
+    weightedSum(weights, elements) {
       expectWeights(weights, elements);
       return weights.reduce((total, weight, i) => {
         const scalar = new Uint8Array(ELEMENT_LENGTH);
@@ -106,7 +106,7 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
         return add(total, times(scalar, elements[i]!));
       }, identity());
     },
-    shift(elements, scalars, base) {
+    addMultiples(elements, scalars, base) {
       expectTerms(scalars, elements);
       if (!isValid(base)) refuse({ code: 'OPRF_BAD_ELEMENT' });
       return scalars.map((scalar, i) => add(elements[i]!, multiply(scalar, base)));

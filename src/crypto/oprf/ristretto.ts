@@ -59,14 +59,14 @@ export interface Ristretto {
    */
   sum(scalars: readonly bigint[], elements: readonly Uint8Array[]): Uint8Array;
   /** Σ weights[i]·elements[i], for weights of 16 bytes each, little-endian. They may be secret. */
-  weigh(weights: readonly Uint8Array[], elements: readonly Uint8Array[]): Uint8Array;
+  weightedSum(weights: readonly Uint8Array[], elements: readonly Uint8Array[]): Uint8Array;
   /** elements[i] + scalars[i]·base for each i. The scalars may be secret. */
-  shift(elements: readonly Uint8Array[], scalars: readonly bigint[], base: Uint8Array): Uint8Array[];
+  addMultiples(elements: readonly Uint8Array[], scalars: readonly bigint[], base: Uint8Array): Uint8Array[];
 }
 
 /** Returns `scalar` if it is a bigint in [`min`, order). */
-export const expectScalar = (scalar: bigint, least = 0n): bigint =>
-  typeof scalar === 'bigint' && scalar >= least && scalar < ORDER
+export const expectScalar = (scalar: bigint, min = 0n): bigint =>
+  typeof scalar === 'bigint' && scalar >= min && scalar < ORDER
     ? scalar
     : refuse({ code: 'OPRF_BAD_SCALAR' });
 

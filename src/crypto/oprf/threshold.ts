@@ -20,7 +20,7 @@ import {
 import { expectGroup, expectNoIdentity, hashToGroup } from './voprf.js';
 
 /** A batch of inputs that a client wants evaluated. Both members are secret. */
-export interface Batch {
+export interface OprfBatch {
   /** The concatenated inputs: 1 to 65,534, of 32 bytes each. */
   readonly inputs: Uint8Array;
   /** 32 uniform bytes. All blinds and weights are derived from them and the inputs. */
@@ -34,12 +34,12 @@ export interface ShareEvaluation extends Evaluation {
 }
 
 /** The result of combining evaluations: either OPRF elements or culprits. */
-export interface Combination {
+export interface CombinedEvaluations {
   /**
    * The unblinded OPRF elements, concatenated, 32 bytes each, for the prefix of inputs that all holders
    * evaluated.
    */
-  readonly witnesses: Uint8Array;
+  readonly elements: Uint8Array;
   /** The holders whose proofs are invalid. */
   readonly culprits: readonly number[];
 }
@@ -54,7 +54,7 @@ export const blindedCount = (inputs: number): number => (inputs > 1 ? inputs + 1
 const WIDE = 64;
 
 /** Derives a blind and a weight for each input, and the blind of the check element. */
-function secretsOf(batch: Batch): { blinds: bigint[]; weights: Uint8Array[]; mask: bigint } {
+function secretsOf(batch: OprfBatch): { blinds: bigint[]; weights: Uint8Array[]; mask: bigint } {
   const inputs = unpack(expectObject(batch, 'batch').inputs, 'inputs');
   const key = keyedHash('tag-blinds', expectBytes(batch.seed, 32, 'seed'), batch.inputs);
   const stream = chacha20(
@@ -80,16 +80,16 @@ function secretsOf(batch: Batch): { blinds: bigint[]; weights: Uint8Array[]; mas
  * RFC 9497 multiplies by the blind instead; a server sees no difference, and the output is the same.
  * @throws `OprfError` `OPRF_BAD_SHAPE`
  */
-export function blind(group: Ristretto, batch: Batch): Uint8Array {
+export function blind(group: Ristretto, batch: OprfBatch): Uint8Array {
   const { blinds, weights, mask } = secretsOf(batch);
   const hashed = unpack(batch.inputs, 'inputs').map((input) => hashToGroup(group, input));
-  const elements = group.shift(hashed, blinds, GENERATOR);
-  if (elements.length > 1) elements.push(group.add(group.multiplyBase(mask), group.weigh(weights, elements)));
+  const elements = group.addMultiples(hashed, blinds, GENERATOR);
+  if (elements.length > 1) elements.push(group.add(group.multiplyBase(mask), group.weightedSum(weights, elements)));
   return joinBytes(elements);
 }
 
 /** Verifies a holder's DLEQ proof for the prefix of the blinded elements that it evaluated. */
-export function holdsForShare(
+export function verifyShareEvaluation(
   group: Ristretto,
   commitments: readonly Uint8Array[],
   blinded: Uint8Array,
@@ -129,10 +129,10 @@ function interpolate(group: Ristretto, shares: readonly ShareEvaluation[], lengt
 export function combine(
   group: Ristretto,
   commitments: readonly Uint8Array[],
-  batch: Batch,
+  batch: OprfBatch,
   blinded: Uint8Array,
   shares: readonly ShareEvaluation[],
-): Combination {
+): CombinedEvaluations {
   expectGroup(group);
   const { blinds, weights, mask } = secretsOf(batch);
   expectBytes(blinded, ELEMENT_LENGTH * blindedCount(blinds.length), 'blinded');
@@ -143,9 +143,9 @@ export function combine(
     (share) => expectAnyBytes(expectObject(share, 'share').evaluated, 'evaluated').length,
   );
   const publicKey = commitments[0]!;
-  const unblind = (elements: Uint8Array[]): Combination => ({
-    witnesses: joinBytes(
-      group.shift(
+  const unblind = (elements: Uint8Array[]): CombinedEvaluations => ({
+    elements: joinBytes(
+      group.addMultiples(
         elements,
         elements.map((_, i) => Scalars.neg(blinds[i]!)),
         publicKey,
@@ -158,11 +158,11 @@ export function combine(
     const elements = unlessRefused(() => interpolate(group, shares, blinds.length + 1));
     if (elements) {
       const check = elements.pop()!;
-      const expected = group.add(group.multiply(mask, publicKey), group.weigh(weights, elements));
+      const expected = group.add(group.multiply(mask, publicKey), group.weightedSum(weights, elements));
       if (equalBytes(check, expected)) return unblind(elements);
     }
   }
-  const wrong = shares.filter((share) => !holdsForShare(group, commitments, blinded, share));
-  if (wrong.length > 0) return { witnesses: new Uint8Array(0), culprits: wrong.map(({ holder }) => holder) };
+  const wrong = shares.filter((share) => !verifyShareEvaluation(group, commitments, blinded, share));
+  if (wrong.length > 0) return { elements: new Uint8Array(0), culprits: wrong.map(({ holder }) => holder) };
   return unblind(interpolate(group, shares, Math.min(batch.inputs.length, ...lengths) / ELEMENT_LENGTH));
 }

@@ -58,7 +58,7 @@ export const hashToGroup = (group: Ristretto, input: Uint8Array): Uint8Array =>
  * nobody in a real consortium has.
  * @throws `OprfError`
  */
-export const witnessOf = (group: Ristretto, key: bigint, input: Uint8Array): Uint8Array =>
+export const oprfElementOf = (group: Ristretto, key: bigint, input: Uint8Array): Uint8Array =>
   expectGroup(group).multiply(expectScalar(key, 1n), hashToGroup(group, input));
 
 /**
@@ -66,14 +66,14 @@ export const witnessOf = (group: Ristretto, key: bigint, input: Uint8Array): Uin
  * Finalize. It does not check that the element is valid or belongs to the input.
  * @throws `OprfError` `OPRF_BAD_SHAPE` for an input of 2^16 bytes or more
  */
-export const finalize = (input: Uint8Array, witness: Uint8Array): Uint8Array =>
+export const finalize = (input: Uint8Array, element: Uint8Array): Uint8Array =>
   sha512(
-    joinBytes([...prefixed(expectInput(input), expectBytes(witness, ELEMENT_LENGTH, 'element')), FINALIZE]),
+    joinBytes([...prefixed(expectInput(input), expectBytes(element, ELEMENT_LENGTH, 'element')), FINALIZE]),
   );
 
 /**
  * Returns the OPRF output that the protocol uses, the first 32 bytes of {@link finalize}. It is a commitment
  * to the input, which the OPRF element opens.
  */
-export const tagOf = (input: Uint8Array, witness: Uint8Array): Uint8Array =>
-  finalize(input, witness).slice(0, 32);
+export const oprfOutputOf = (input: Uint8Array, element: Uint8Array): Uint8Array =>
+  finalize(input, element).slice(0, 32);

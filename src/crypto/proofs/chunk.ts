@@ -2,7 +2,7 @@
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes } from '../encoding/bytes.js';
 import { decodePoint, encodePoint, type GroupPoint, ORDER } from '../groups/babyjubjub.js';
-import { secretSum } from '../groups/polynomial.js';
+import { linearCombination } from '../groups/polynomial.js';
 import { pedersen } from '../sharing/sharing-basis.js';
 import { FIELD, isElement, poseidon } from './poseidon.js';
 import { proofError } from './proof-error.js';
@@ -17,7 +17,7 @@ export const MIN_VALUE = -(1n << 63n);
 export const MAX_VALUE = (1n << 63n) - 1n;
 
 /** The rules that the circuit enforces for the values of one column. */
-export interface Column {
+export interface ColumnRules {
   /** Whether every row must have a value. */
   readonly mandatory: boolean;
   /** The smallest allowed value, at least {@link MIN_VALUE}. */
@@ -31,7 +31,7 @@ export interface ChunkStatement {
   /** A field element that binds the proof to its context, so that a copy is invalid elsewhere. */
   readonly binding: bigint;
   /** The rules of exactly two columns. */
-  readonly columns: readonly Column[];
+  readonly columns: readonly ColumnRules[];
   /** The Poseidon commitment to each row, without padding. */
   readonly rowCommitments: readonly bigint[];
   /**
@@ -73,7 +73,7 @@ export interface Prover {
 export const isValue = (value: unknown): value is bigint =>
   typeof value === 'bigint' && value >= MIN_VALUE && value <= MAX_VALUE;
 
-const isColumn = (column: Column): boolean =>
+const isColumn = (column: ColumnRules): boolean =>
   typeof column?.mandatory === 'boolean' &&
   isValue(column.min) &&
   isValue(column.max) &&
@@ -83,13 +83,13 @@ const isColumn = (column: Column): boolean =>
  * Checks that there are at most `max` columns, each with rules that the circuit supports.
  * @throws `PROOF_BOUNDS_INVALID`
  */
-export function expectColumns(columns: readonly Column[], most: number): void {
-  const column = expectList(columns, 'columns', most).findIndex((each) => !isColumn(each));
+export function expectColumns(columns: readonly ColumnRules[], max: number): void {
+  const column = expectList(columns, 'columns', max).findIndex((each) => !isColumn(each));
   if (column >= 0) proofError({ code: 'PROOF_BOUNDS_INVALID', column });
 }
 
 /** Whether a column's rules allow this value. Null stands for a missing value. */
-export const admits = (column: Column, value: bigint | null): boolean =>
+export const admits = (column: ColumnRules, value: bigint | null): boolean =>
   isColumn(column) &&
   (value === null ? !column.mandatory : isValue(value) && value >= column.min && value <= column.max);
 
@@ -110,7 +110,7 @@ export function figuresOf(rows: readonly Pick<ChunkRow, 'values'>[], columns: nu
 
 /** Computes the chunk commitment for rows whose values are in range. */
 export const commitRows = (rows: readonly ChunkRow[], blinding: bigint): GroupPoint =>
-  secretSum(pedersen(6), [...figuresOf(rows, 2), blinding % ORDER]);
+  linearCombination(pedersen(6), [...figuresOf(rows, 2), blinding % ORDER]);
 
 /**
  * Returns the {@link CHUNK_SIGNALS} public signals of a chunk: the binding, the number of rows, both

@@ -1,7 +1,7 @@
 import { numberToBytesBE } from '@noble/curves/utils.js';
 import { joinBytes, uint64 } from '../encoding/bytes.js';
 import { encodePoint, type GroupPoint, ORDER, scalarFromBytes } from '../groups/babyjubjub.js';
-import { secretSum } from '../groups/polynomial.js';
+import { linearCombination } from '../groups/polynomial.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { pedersen } from '../sharing/sharing-basis.js';
 
@@ -15,7 +15,7 @@ function commitmentsOf(width: number, opening: readonly bigint[]): GroupPoint[] 
   const figures = opening.slice(0, width);
   return opening.slice(width).map((blinding, i) => {
     const some = i === 0 ? figures : figures.slice(6 * (i - 1), 6 * i);
-    return secretSum(pedersen(some.length), [...some, blinding]);
+    return linearCombination(pedersen(some.length), [...some, blinding]);
   });
 }
 
@@ -29,7 +29,7 @@ const challengeOf = (context: Uint8Array, width: number, points: readonly GroupP
   scalarAt(hash('proof-link', context, uint64(width), joinBytes(points.map(encodePoint))), 0);
 
 /** Creates the proof: the challenge, followed by one response per scalar of the opening. */
-export function proveEqual(
+export function proveEqualOpenings(
   context: Uint8Array,
   width: number,
   opening: readonly bigint[],
@@ -56,7 +56,7 @@ export function proveEqual(
  * Verifies the proof `link` for the commitments to the whole and its parts. The caller checks the number of
  * scalars.
  */
-export function areEqual(
+export function verifyEqualOpenings(
   context: Uint8Array,
   width: number,
   commitments: readonly GroupPoint[],

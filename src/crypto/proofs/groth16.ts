@@ -20,7 +20,7 @@ export const MAX_KEY_LENGTH = KEY_HEAD + 32 * 256;
  * The number of proofs per Miller loop. It bounds the memory of a batch, since each proof's lines take about
  * 40 kB.
  */
-const LOOP = 32;
+const PROOFS_PER_LOOP = 32;
 
 /** A proof with its public signals. Both are untrusted. */
 export interface Claim {
@@ -115,7 +115,7 @@ export class VerificationKey implements Verifier {
 
   /** Verifies a claim. Returns false for malformed input and never throws. */
   verify(claim: Claim): boolean {
-    return this.#isFormed(claim) && this.#hold([claim], [1n]);
+    return this.#isWellFormed(claim) && this.#checkPairings([claim], [1n]);
   }
 
   /**
@@ -128,7 +128,7 @@ export class VerificationKey implements Verifier {
   verifyBatch(claims: readonly Claim[], secret: Uint8Array): boolean {
     let seed = keyedHash('proof-batch', expectBytes(secret, 32, 'secret'), this.#bytes);
     for (const claim of expectList(claims, 'claims')) {
-      if (!this.#isFormed(claim)) return false;
+      if (!this.#isWellFormed(claim)) return false;
       seed = hash(
         'proof-batch',
         seed,
@@ -139,15 +139,15 @@ export class VerificationKey implements Verifier {
     const weights = claims.map(
       (_, i) => 1n + bytesToNumberBE(hash('proof-batch', seed, uint64(i)).subarray(16)),
     );
-    return claims.length === 0 || this.#hold(claims, weights);
+    return claims.length === 0 || this.#checkPairings(claims, weights);
   }
 
-  #isFormed(claim: Claim): boolean {
+  #isWellFormed(claim: Claim): boolean {
     if (!(claim?.proof instanceof Uint8Array) || claim.proof.length !== PROOF_LENGTH) return false;
     return isListOf(claim.signals, this.signals, isElement);
   }
 
-  #hold(claims: readonly Claim[], weights: bigint[]): boolean {
+  #checkPairings(claims: readonly Claim[], weights: bigint[]): boolean {
     const { Fp12 } = bn254.fields;
     const proofs = unlessRefused(() =>
       claims.map(({ proof }) => ({
@@ -170,9 +170,9 @@ export class VerificationKey implements Verifier {
       cs.length === 1 ? cs[0]!.multiplyUnsafe(weights[0]!) : pippenger(bn254.G1.Point, cs, weights),
     ].map((point, i) => [point.negate(), this.#lines[i]!] as const);
     let product = Fp12.ONE;
-    for (let at = 0; at < proofs.length; at += LOOP) {
+    for (let at = 0; at < proofs.length; at += PROOFS_PER_LOOP) {
       const left = proofs
-        .slice(at, at + LOOP)
+        .slice(at, at + PROOFS_PER_LOOP)
         .map(({ a, b }, i) => [a.multiplyUnsafe(weights[at + i]!), linesOf(b)] as const);
       product = Fp12.mul(product, millerLoop(at === 0 ? [...left, ...right] : left));
     }

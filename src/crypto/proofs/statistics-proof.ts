@@ -4,7 +4,7 @@ import { expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';
 import { bytes, type Codec, fixed, list, struct } from '../encoding/encoding.js';
 import { unlessRefused } from '../encoding/error.js';
 import { decodePoint, encodePoint, ORDER, POINT_LENGTH, ZERO } from '../groups/babyjubjub.js';
-import { isScalar, scalar, secretSum } from '../groups/polynomial.js';
+import { isScalar, scalar, linearCombination } from '../groups/polynomial.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { feldman } from '../sharing/sharing-basis.js';
 import {
@@ -12,7 +12,7 @@ import {
   CHUNK_ROWS,
   type ChunkRow,
   type ChunkWitness,
-  type Column,
+  type ColumnRules,
   commitRows,
   expectColumns,
   figuresOf,
@@ -21,7 +21,7 @@ import {
   isValue,
   publicSignals,
 } from './chunk.js';
-import { areEqual, proveEqual, scalarAt } from './equal-openings.js';
+import { verifyEqualOpenings, proveEqualOpenings, scalarAt } from './equal-openings.js';
 import { type Claim, PROOF_LENGTH } from './groth16.js';
 import { isElement } from './poseidon.js';
 import { proofError } from './proof-error.js';
@@ -32,10 +32,10 @@ const MAX_COLUMNS = 1365;
  * The filler that completes the last pair if the number of columns is odd. The link shows that its figures
  * are zero.
  */
-const NO_COLUMN: Column = { mandatory: false, min: 0n, max: 0n };
+const NO_COLUMN: ColumnRules = { mandatory: false, min: 0n, max: 0n };
 
 /** The secret numeric values of one row, with its salt. */
-export interface Row {
+export interface ProofRow {
   /** 32 bytes. The row commitment hides the values only from those who cannot guess the salt. */
   readonly salt: Uint8Array;
   /** One value per column. Null marks a missing one. */
@@ -43,11 +43,11 @@ export interface Row {
 }
 
 /** The public parameters of a proof, which prover and verifier each know independently. */
-export interface Subject {
+export interface ProofSubject {
   /** 32 bytes that identify the prover and the occasion. A proof is invalid under any other binding. */
   readonly binding: Uint8Array;
   /** The rules of 0 to 1,365 columns, in the order of the commitment's figures. */
-  readonly columns: readonly Column[];
+  readonly columns: readonly ColumnRules[];
 }
 
 /** The public data that a prover sends with its Groth16 proofs. */
@@ -96,7 +96,7 @@ export function statisticsProofCodec(rows: number, columns: number): Codec<Stati
   });
 }
 
-const inPair = ({ salt, values }: Row, pair: number): ChunkRow => ({
+const inPair = ({ salt, values }: ProofRow, pair: number): ChunkRow => ({
   salt: elementOf(hash('proof-salt', salt, uint64(pair))),
   values: [values[2 * pair] ?? null, values[2 * pair + 1] ?? null],
 });
@@ -107,7 +107,7 @@ const inPair = ({ salt, values }: Row, pair: number): ChunkRow => ({
  * @throws {@link ProofError} `PROOF_VALUE_REFUSED`, with row 0, for a value that is not a signed 64-bit
  * integer.
  */
-export function rowCommitment(row: Row): Uint8Array {
+export function rowCommitment(row: ProofRow): Uint8Array {
   expectBytes(expectObject(row, 'row').salt, 32, 'salt');
   const column = expectList(row.values, 'values', MAX_COLUMNS).findIndex((x) => x !== null && !isValue(x));
   if (column >= 0) proofError({ code: 'PROOF_VALUE_REFUSED', row: 0, column });
@@ -116,20 +116,20 @@ export function rowCommitment(row: Row): Uint8Array {
   );
 }
 
-function expectSubject(subject: Subject): void {
+function expectSubject(subject: ProofSubject): void {
   expectBytes(expectObject(subject, 'subject').binding, 32, 'binding');
   expectColumns(subject.columns, MAX_COLUMNS);
 }
 
 /** Hashes all public input that precedes the chunk commitments. */
-export function contextOf({ binding, columns }: Subject, rows: readonly Uint8Array[]): Uint8Array {
+export function contextOf({ binding, columns }: ProofSubject, rows: readonly Uint8Array[]): Uint8Array {
   const rules = columns.flatMap(({ mandatory, min, max }) => [BigInt(mandatory), min, max]);
   const encoded = joinBytes(rules.map((x) => numberToBytesBE(BigInt.asUintN(64, x), 8)));
   return hash('proof-binding', binding, encoded, uint64(rows.length), joinBytes(rows));
 }
 
 /** Returns each chunk's position and its public input, except for the chunk commitment. */
-function chunksOf({ columns }: Subject, rows: readonly Uint8Array[], context: Uint8Array) {
+function chunksOf({ columns }: ProofSubject, rows: readonly Uint8Array[], context: Uint8Array) {
   return upTo(pairsOf(columns.length)).flatMap((pair) =>
     upTo(chunkCount(rows.length, 1)).map((chunk) => {
       const from = chunk * CHUNK_ROWS;
@@ -155,7 +155,7 @@ function byPair<T>(items: readonly T[], columns: number): T[][] {
  * A proof before the {@link Prover} has run. The complete {@link StatisticsProof} is `{ ...committed, proofs
  * }`.
  */
-export interface Prepared {
+export interface PreparedProof {
   /** The public part. */
   readonly committed: CommittedRows;
   /** The secret input of the prover. */
@@ -171,11 +171,11 @@ export interface Prepared {
  * @throws {@link ProofError} `PROOF_BOUNDS_INVALID`, `PROOF_VALUE_REFUSED`.
  */
 export function prepareStatistics(
-  subject: Subject,
-  rows: readonly Row[],
+  subject: ProofSubject,
+  rows: readonly ProofRow[],
   blinding: bigint,
   secret: Uint8Array,
-): Prepared {
+): PreparedProof {
   expectSubject(subject);
   const { columns } = subject;
   if (!isScalar(blinding)) wrongType('blinding', 'a scalar');
@@ -194,7 +194,7 @@ export function prepareStatistics(
   const sums = byPair(witnesses, columns.length).map(
     (some) => some.reduce((sum, w) => sum + w.blinding, 0n) % ORDER,
   );
-  const link = proveEqual(
+  const link = proveEqualOpenings(
     context,
     3 * columns.length,
     [...figuresOf(rows, columns.length), blinding, ...sums],
@@ -205,7 +205,7 @@ export function prepareStatistics(
 
 const hasLength = (length: number) => (item: unknown) => item instanceof Uint8Array && item.length === length;
 
-function isFormed({ columns: { length } }: Subject, committed: CommittedRows): boolean {
+function isWellFormed({ columns: { length } }: ProofSubject, committed: CommittedRows): boolean {
   if (!Array.isArray(committed?.rows)) return false;
   const { rows, commitments } = committed;
   return (
@@ -223,9 +223,9 @@ function isFormed({ columns: { length } }: Subject, committed: CommittedRows): b
  * commitment that is zero or not reduced
  * @throws {@link ProofError} `PROOF_BOUNDS_INVALID` for the subject; never for the proof.
  */
-export function claimsOf(subject: Subject, proof: StatisticsProof): Claim[] | null {
+export function claimsOf(subject: ProofSubject, proof: StatisticsProof): Claim[] | null {
   expectSubject(subject);
-  if (!isFormed(subject, proof) || !isListOf(proof.proofs, proof.commitments.length, hasLength(PROOF_LENGTH)))
+  if (!isWellFormed(subject, proof) || !isListOf(proof.proofs, proof.commitments.length, hasLength(PROOF_LENGTH)))
     return null;
   const chunks = chunksOf(subject, proof.rows, contextOf(subject, proof.rows));
   if (chunks.some(({ statement }) => statement.rowCommitments.some((v) => v === 0n || !isElement(v))))
@@ -248,7 +248,7 @@ export function claimsOf(subject: Subject, proof: StatisticsProof): Claim[] | nu
  * @throws {@link ProofError} `PROOF_BOUNDS_INVALID`; `ArgumentError` for `common`.
  */
 export function linksTo(
-  subject: Subject,
+  subject: ProofSubject,
   committed: CommittedRows,
   commitment: Uint8Array,
   common: readonly bigint[],
@@ -256,12 +256,12 @@ export function linksTo(
   expectSubject(subject);
   const { length } = subject.columns;
   if (!isListOf(common, 3 * length, isScalar)) wrongType('common', 'three scalars for each column');
-  if (!isFormed(subject, committed) || !isListOf(committed.link, linkLength(length), isScalar)) return false;
+  if (!isWellFormed(subject, committed) || !isListOf(committed.link, linkLength(length), isScalar)) return false;
   const points = unlessRefused(() => [
-    decodePoint(commitment).subtract(secretSum(feldman(3 * length), common)),
+    decodePoint(commitment).subtract(linearCombination(feldman(3 * length), common)),
     ...byPair(committed.commitments, length).map((some) =>
       some.reduce((sum, q) => sum.add(decodePoint(q)), ZERO),
     ),
   ]);
-  return points !== null && areEqual(contextOf(subject, committed.rows), 3 * length, points, committed.link);
+  return points !== null && verifyEqualOpenings(contextOf(subject, committed.rows), 3 * length, points, committed.link);
 }

@@ -9,7 +9,7 @@ import {
   ORDER,
   scalarFromBytes,
 } from '../groups/babyjubjub.js';
-import { isScalar, secretSum } from '../groups/polynomial.js';
+import { isScalar, linearCombination } from '../groups/polynomial.js';
 
 export { ORDER };
 
@@ -96,7 +96,7 @@ export function commit(values: readonly bigint[], blinding: bigint): Uint8Array 
       { code: 'PEDERSEN_BLINDING_OUT_OF_RANGE' },
       'the blinding is not from 0 below the group order',
     );
-  return encodePoint(secretSum([h, ...g], [blinding, ...values]));
+  return encodePoint(linearCombination([h, ...g], [blinding, ...values]));
 }
 
 /**

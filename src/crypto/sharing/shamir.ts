@@ -58,7 +58,7 @@ export interface SharingOptions {
 /**
  * Whether x is a valid x-coordinate for a share. Zero is not, because a share there would dictate the secret.
  */
-export const isPlace = (x: unknown): x is number =>
+export const isCoordinate = (x: unknown): x is number =>
   Number.isSafeInteger(x) && (x as number) >= 1 && (x as number) <= MAX_SHARES;
 
 /**
@@ -121,7 +121,7 @@ export function weightsAt(xs: readonly number[], threshold: number): bigint[] {
   expectCount(xs.length, threshold);
   const seen = new Set<number>();
   for (const [which, x] of xs.entries()) {
-    if (!isPlace(x)) shamirError({ code: 'SHAMIR_X_OUT_OF_RANGE', which });
+    if (!isCoordinate(x)) shamirError({ code: 'SHAMIR_X_OUT_OF_RANGE', which });
     if (seen.has(x)) shamirError({ code: 'SHAMIR_X_TWICE', x });
     seen.add(x);
   }

@@ -10,13 +10,13 @@ import {
   evaluate,
   Interpolation,
   isScalar,
-  secretSum,
+  linearCombination,
   weightedSum,
 } from '../groups/polynomial.js';
 import { MAX_VALUES } from './pedersen.js';
 import {
   expectThreshold,
-  isPlace,
+  isCoordinate,
   MAX_SHARES,
   polynomialOf,
   type SharingOptions,
@@ -91,7 +91,7 @@ export function deal(basis: Basis, secrets: readonly bigint[], options: SharingO
     polynomialOf(secret, threshold, wide.subarray(i * each, (i + 1) * each)),
   );
   const points = Array.from({ length: threshold }, (_, j) =>
-    secretSum(
+    linearCombination(
       basis,
       polynomials.map((polynomial) => polynomial[j]!),
     ),
@@ -138,7 +138,7 @@ export class SharingCommitments {
   readonly basis: Basis;
   readonly #points: readonly GroupPoint[];
   /** Up to `threshold` verified shares, by x-coordinate. They are secret until released. */
-  readonly #true = new Map<number, VectorShare>();
+  readonly #verified = new Map<number, VectorShare>();
   /** The interpolation over the verified shares, created once there are enough. */
   #interpolation: Interpolation | null = null;
 
@@ -214,7 +214,7 @@ export class SharingCommitments {
    * throws.
    */
   opens(scalars: readonly bigint[]): boolean {
-    return this.#isVector(scalars) && secretSum(this.basis, scalars).equals(this.#points[0]!);
+    return this.#isVector(scalars) && linearCombination(this.basis, scalars).equals(this.#points[0]!);
   }
 
   /**
@@ -226,20 +226,20 @@ export class SharingCommitments {
    * second solution would reveal a relation between the generators.
    */
   verify(share: VectorShare): boolean {
-    if (!isPlace(share?.x) || !this.#isVector(share.ys)) return false;
-    const known = this.#true.get(share.x)?.ys ?? this.#interpolated(share.x);
+    if (!isCoordinate(share?.x) || !this.#isVector(share.ys)) return false;
+    const known = this.#verified.get(share.x)?.ys ?? this.#interpolated(share.x);
     if (known) return known.every((y, i) => y === share.ys[i]);
-    if (!this.#fits(share)) return false;
-    this.#true.set(share.x, { x: share.x, ys: [...share.ys] });
+    if (!this.#satisfiesEquation(share)) return false;
+    this.#verified.set(share.x, { x: share.x, ys: [...share.ys] });
     return true;
   }
 
   /** Interpolates the share at x from the verified shares. Returns null if there are too few. */
   #interpolated(x: number): bigint[] | null {
-    if (this.#true.size < this.threshold) return null;
-    this.#interpolation ??= new Interpolation([...this.#true.keys()]);
+    if (this.#verified.size < this.threshold) return null;
+    this.#interpolation ??= new Interpolation([...this.#verified.keys()]);
     const weights = this.#interpolation.weightsAt(x);
-    const shares = [...this.#true.values()];
+    const shares = [...this.#verified.values()];
     return this.basis.map((_, i) =>
       weightedSum(
         weights,
@@ -248,12 +248,12 @@ export class SharingCommitments {
     );
   }
 
-  #fits(share: VectorShare): boolean {
+  #satisfiesEquation(share: VectorShare): boolean {
     // Horner's rule on the commitments. x is public and has few bits, so each step takes only a few
     // doublings.
     const x = BigInt(share.x);
     const value = this.#points.reduceRight((sum, point) => sum.multiplyUnsafe(x).add(point));
-    return secretSum(this.basis, share.ys).equals(value);
+    return linearCombination(this.basis, share.ys).equals(value);
   }
 
   /**
@@ -266,13 +266,13 @@ export class SharingCommitments {
    */
   recover(candidates: readonly VectorShare[]): bigint[] | undefined {
     const formed = expectList(candidates, 'candidates', MAX_SHARES).filter(
-      (share) => isPlace(share?.x) && this.#isVector(share.ys),
+      (share) => isCoordinate(share?.x) && this.#isVector(share.ys),
     );
-    const first = this.#first(formed);
+    const first = this.#selectShares(formed);
     if (first.length < this.threshold) return undefined;
     const scalars = combine(first);
     if (this.opens(scalars)) return scalars;
-    const honest = this.#first(formed, (share) => this.verify(share));
+    const honest = this.#selectShares(formed, (share) => this.verify(share));
     return honest.length < this.threshold ? undefined : combine(honest);
   }
 
@@ -280,11 +280,11 @@ export class SharingCommitments {
    * Selects the first `threshold` shares with distinct x-coordinates that pass `fits`, without testing any
    * more.
    */
-  #first(shares: readonly VectorShare[], fits = (_: VectorShare) => true): VectorShare[] {
-    const places = new Map<number, VectorShare>();
+  #selectShares(shares: readonly VectorShare[], fits = (_: VectorShare) => true): VectorShare[] {
+    const byCoordinate = new Map<number, VectorShare>();
     for (const share of shares)
-      if (places.size < this.threshold && !places.has(share.x) && fits(share)) places.set(share.x, share);
-    return [...places.values()];
+      if (byCoordinate.size < this.threshold && !byCoordinate.has(share.x) && fits(share)) byCoordinate.set(share.x, share);
+    return [...byCoordinate.values()];
   }
 
   #isVector(scalars: unknown): boolean {
@@ -306,7 +306,7 @@ const isVector = (scalars: unknown): scalars is readonly bigint[] =>
  */
 export function addShares(shares: readonly VectorShare[]): VectorShare {
   expectList(shares, 'shares', MAX_SHARES);
-  if (shares.findIndex((share) => !isPlace(share?.x) || !isVector(share.ys)) >= 0)
+  if (shares.findIndex((share) => !isCoordinate(share?.x) || !isVector(share.ys)) >= 0)
     return wrongType('shares', 'a list of shares');
   const [first, ...rest] = shares;
   if (!first) return sharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'nothing to add' });

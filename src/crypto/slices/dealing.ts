@@ -10,31 +10,31 @@ import { feldman, SharingCommitments } from '../sharing/verifiable-sharing.js';
 import { fragmentLength, MAX_CODED, MAX_FRAGMENTS } from './erasure.js';
 
 /** The errors of creating a dispersal or accepting its header. */
-export type DealingError =
+export type DispersalError =
   /** The shape does not satisfy 0 ≤ f < k ≤ n ≤ 256. */
-  | { readonly code: 'DEALING_BAD_SHAPE'; readonly n: number; readonly k: number; readonly f: number }
+  | { readonly code: 'DISPERSAL_BAD_SHAPE'; readonly n: number; readonly k: number; readonly f: number }
   /** The header's n, k or f differs from the expected shape. */
   | {
-      readonly code: 'DEALING_OTHER_SHAPE';
+      readonly code: 'DISPERSAL_OTHER_SHAPE';
       readonly what: 'n' | 'k' | 'f';
       readonly expected: number;
       readonly got: number;
     }
   /** The payload is longer than the receiver accepts. `limit` and `got` are in bytes. */
-  | { readonly code: 'DEALING_TOO_LONG'; readonly limit: number; readonly got: number }
+  | { readonly code: 'DISPERSAL_TOO_LONG'; readonly limit: number; readonly got: number }
   /** The header's member `what` is malformed. */
-  | { readonly code: 'DEALING_MALFORMED'; readonly what: 'length' | 'fragment root' };
+  | { readonly code: 'DISPERSAL_MALFORMED'; readonly what: 'length' | 'fragment root' };
 
-/** Throws a typed {@link DealingError}. */
-export function dealingError(detail: DealingError): never {
-  throw new ConcordatError<DealingError>(detail, messageOf(detail));
+/** Throws a typed {@link DispersalError}. */
+export function dispersalError(detail: DispersalError): never {
+  throw new ConcordatError<DispersalError>(detail, messageOf(detail));
 }
 
 /** The length of the Poly1305 authentication tag that encryption adds, in bytes. */
 export const TAG_LENGTH = 16;
 
 /** The parameters of a dispersal. */
-export interface DealingShape {
+export interface DispersalShape {
   /** The number of receivers, each of which gets one slice. */
   readonly n: number;
   /** The number of fragments that reconstruct the ciphertext, at least f + 1. */
@@ -48,18 +48,18 @@ export interface DealingShape {
  * would not contain the key.
  * @throws {@link DispersalError} `DISPERSAL_BAD_SHAPE`.
  */
-export function expectShape(shape: DealingShape): void {
+export function expectShape(shape: DispersalShape): void {
   const { n, k, f } = expectObject(shape, 'shape');
   const whole = [n, k, f].every(Number.isSafeInteger);
   if (!whole || f < 0 || f >= k || k > n || n > MAX_FRAGMENTS)
-    dealingError({ code: 'DEALING_BAD_SHAPE', n, k, f });
+    dispersalError({ code: 'DISPERSAL_BAD_SHAPE', n, k, f });
 }
 
 /**
  * The public description of a dispersal, which the dealer signs. It is untrusted until {@link
  * Dispersal.accept} passes.
  */
-export interface DealingHeader {
+export interface DispersalHeader {
   /** The number of receivers. */
   readonly n: number;
   /** The number of fragments that reconstruct the ciphertext. */
@@ -98,7 +98,7 @@ export interface SliceDigest extends Pick<Slice, 'index' | 'proof' | 'share'> {
 }
 
 /** The canonical codec for a header. It does not validate the points; {@link Dispersal.accept} does. */
-export const headerCodec: Codec<DealingHeader> = struct<DealingHeader>({
+export const headerCodec: Codec<DispersalHeader> = struct<DispersalHeader>({
   n: varint,
   k: varint,
   length: varint,
@@ -140,7 +140,7 @@ export const sliceCodec: Codec<Slice> = sliceCodecOf(MAX_CODED);
  * use the same
  * @returns 32 bytes
  */
-export const dealingBinding = (context: Uint8Array, { n, k, f }: DealingShape, length: number): Uint8Array =>
+export const dispersalBinding = (context: Uint8Array, { n, k, f }: DispersalShape, length: number): Uint8Array =>
   hash('dealing', context, uint64(n), uint64(k), uint64(f), uint64(length));
 
 /** Hashes a fragment. Evidence against a dealer carries this digest instead of the fragment. */
@@ -167,9 +167,9 @@ export const digestSlice = ({ index, fragment, proof, share }: Slice): SliceDige
 });
 
 /** A dispersal whose header has been validated. Checking and opening slices require one. */
-export class Dealing {
+export class Dispersal {
   /** The accepted header. It is not copied, so the caller must not modify it. */
-  readonly header: DealingHeader;
+  readonly header: DispersalHeader;
   /**
    * The 32-byte hash of context and header, by which acknowledgements, releases and evidence refer to the
    * dispersal.
@@ -184,9 +184,9 @@ export class Dealing {
   /** The decoded commitments to the sharing of the encryption key. */
   readonly keyCommitments: SharingCommitments;
 
-  private constructor(header: DealingHeader, context: Uint8Array, f: number) {
+  private constructor(header: DispersalHeader, context: Uint8Array, f: number) {
     this.header = header;
-    this.binding = dealingBinding(context, { n: header.n, k: header.k, f }, header.length);
+    this.binding = dispersalBinding(context, { n: header.n, k: header.k, f }, header.length);
     this.codedLength = header.length + TAG_LENGTH;
     this.fragmentLength = fragmentLength(this.codedLength, header.k, header.n);
     this.keyCommitments = SharingCommitments.decode(feldman(), f + 1, header.keyCommitments);
@@ -208,24 +208,24 @@ export class Dealing {
    * are f + 1 group elements of a polynomial of degree f; `BytesError` or `ArgumentError` for wrong types.
    */
   static accept(
-    header: DealingHeader,
+    header: DispersalHeader,
     context: Uint8Array,
-    expected: DealingShape,
+    expected: DispersalShape,
     maxLength: number,
-  ): Dealing {
+  ): Dispersal {
     expectShape(expected);
     expectAnyBytes(context, 'context');
     const f = expectList(expectObject(header, 'header').keyCommitments, 'keyCommitments').length - 1;
     for (const [what, got] of Object.entries({ n: header.n, k: header.k, f }) as ['n' | 'k' | 'f', number][])
       if (got !== expected[what])
-        dealingError({ code: 'DEALING_OTHER_SHAPE', what, expected: expected[what], got });
+        dispersalError({ code: 'DISPERSAL_OTHER_SHAPE', what, expected: expected[what], got });
     if (!Number.isSafeInteger(header.length) || header.length < 0)
-      dealingError({ code: 'DEALING_MALFORMED', what: 'length' });
+      dispersalError({ code: 'DISPERSAL_MALFORMED', what: 'length' });
     // NaN would disable the limit.
     if (!Number.isSafeInteger(maxLength) || header.length > maxLength)
-      dealingError({ code: 'DEALING_TOO_LONG', limit: maxLength, got: header.length });
+      dispersalError({ code: 'DISPERSAL_TOO_LONG', limit: maxLength, got: header.length });
     if (expectAnyBytes(header.fragmentRoot, 'fragmentRoot').length !== HASH_LENGTH)
-      dealingError({ code: 'DEALING_MALFORMED', what: 'fragment root' });
-    return new Dealing(header, context, f);
+      dispersalError({ code: 'DISPERSAL_MALFORMED', what: 'fragment root' });
+    return new Dispersal(header, context, f);
   }
 }

@@ -27,7 +27,7 @@ export type ErasureError =
   /**
    * The WebAssembly coder returned this error code. Its input is validated first, so this indicates a bug.
    */
-  | { readonly code: 'ERASURE_ENGINE_REFUSED'; readonly result: number };
+  | { readonly code: 'ERASURE_CODER_FAILED'; readonly result: number };
 
 function erasureError(detail: ErasureError): never {
   throw new ConcordatError<ErasureError>(detail, messageOf(detail));
@@ -65,7 +65,7 @@ export function fragmentLength(length: number, k: number, n: number): number {
 
 /** Checks the coder's result code. A failure is a bug, because the input was validated. */
 function expectDone(result: number): void {
-  if (result !== 0) erasureError({ code: 'ERASURE_ENGINE_REFUSED', result });
+  if (result !== 0) erasureError({ code: 'ERASURE_CODER_FAILED', result });
 }
 
 /**
@@ -105,7 +105,7 @@ export function encode(payload: Uint8Array, k: number, n: number): Uint8Array[] 
 }
 
 /** Validates all fragments and returns the k lowest indices, ascending. */
-function lowest(fragments: ReadonlyMap<number, Uint8Array>, k: number, n: number, length: number): number[] {
+function lowestIndices(fragments: ReadonlyMap<number, Uint8Array>, k: number, n: number, length: number): number[] {
   if (!(fragments instanceof Map)) return wrongType('fragments', 'a map');
   for (const [index, fragment] of fragments as ReadonlyMap<number, Uint8Array>) {
     if (!Number.isSafeInteger(index) || index < 0 || index >= n)
@@ -136,7 +136,7 @@ export function decode(
   length: number,
 ): Uint8Array {
   const each = fragmentLength(length, k, n);
-  const used = lowest(fragments, k, n, each);
+  const used = lowestIndices(fragments, k, n, each);
   const data = new Uint8Array(k * each);
   for (const i of used) if (i < k) data.set(fragments.get(i)!, i * each);
   if (used.at(-1)! >= k) {

@@ -7,7 +7,7 @@ declare const WebAssembly: {
 };
 
 /** The exports of the Reed-Solomon WebAssembly module. */
-interface Engine {
+interface Coder {
   readonly memory: { readonly buffer: ArrayBuffer };
   __wbindgen_malloc(length: number): number;
   __wbindgen_free(pointer: number, length: number): void;
@@ -23,10 +23,10 @@ interface Engine {
 }
 
 /** The memory size in bytes above which an instance is replaced. */
-const MEMORY = 2 ** 24;
+const MAX_MEMORY = 2 ** 24;
 
 let compiled: object | undefined;
-let current: Engine | undefined;
+let current: Coder | undefined;
 
 /**
  * Returns the current instance. The inlined module is compiled at first use, because the package's own
@@ -36,17 +36,17 @@ let current: Engine | undefined;
  * The module's allocator leaks about 25 KB per call, so the instance is replaced when its memory grows too
  * large.
  */
-function engine(): Engine {
+function coder(): Coder {
   compiled ??= new WebAssembly.Module(
     Uint8Array.from(atob(REED_SOLOMON_WASM), (character) => character.charCodeAt(0)),
   );
-  if (!current || current.memory.buffer.byteLength > MEMORY)
-    current = new WebAssembly.Instance(compiled).exports as Engine;
+  if (!current || current.memory.buffer.byteLength > MAX_MEMORY)
+    current = new WebAssembly.Instance(compiled).exports as Coder;
   return current;
 }
 
 /** Copies bytes into the instance's memory and returns their address. */
-function put({ memory, __wbindgen_malloc }: Engine, bytes: Uint8Array): number {
+function put({ memory, __wbindgen_malloc }: Coder, bytes: Uint8Array): number {
   const pointer = __wbindgen_malloc(bytes.length);
   new Uint8Array(memory.buffer).set(bytes, pointer);
   return pointer;
@@ -60,7 +60,7 @@ function put({ memory, __wbindgen_malloc }: Engine, bytes: Uint8Array): number {
  * @returns 0 on success
  */
 export function fillParity(shards: Uint8Array, data: number, parity: number): number {
-  const rs = engine();
+  const rs = coder();
   const pointer = put(rs, shards);
   const result = rs.encode(pointer, shards.length, data, parity);
   shards.set(new Uint8Array(rs.memory.buffer, pointer, shards.length));
@@ -76,7 +76,7 @@ export function fillParity(shards: Uint8Array, data: number, parity: number): nu
  * which is why it is not used.
  */
 export function fillData(shards: Uint8Array, data: number, parity: number, flags: Uint8Array): number {
-  const rs = engine();
+  const rs = coder();
   const pointer = put(rs, shards);
   const result = rs.reconstruct(pointer, shards.length, data, parity, put(rs, flags), flags.length);
   shards.set(new Uint8Array(rs.memory.buffer, pointer, shards.length));

@@ -19,10 +19,10 @@ import { hash, keyedHash } from '../hashes/hash.js';
 import { MerkleTree, root, verifyInclusion } from '../merkle/merkle.js';
 import { deal as dealShares, feldman } from '../sharing/verifiable-sharing.js';
 import {
-  Dealing,
-  type DealingHeader,
-  type DealingShape,
-  dealingBinding,
+  Dispersal,
+  type DispersalHeader,
+  type DispersalShape,
+  dispersalBinding,
   digestLeaf,
   digestSlice,
   expectShape,
@@ -34,10 +34,10 @@ import {
 import * as erasure from './erasure.js';
 
 export {
-  Dealing,
-  type DealingError,
-  type DealingHeader,
-  type DealingShape,
+  Dispersal,
+  type DispersalError,
+  type DispersalHeader,
+  type DispersalShape,
   headerCodec,
   type Slice,
   type SliceDigest,
@@ -77,7 +77,7 @@ function withCipher(
  * Derives all randomness of a dispersal: the shared scalar, and {@link WIDE_LENGTH} bytes per further
  * coefficient.
  */
-function drawn(entropy: Uint8Array, binding: Uint8Array, payload: Uint8Array, f: number) {
+function deriveRandomness(entropy: Uint8Array, binding: Uint8Array, payload: Uint8Array, f: number) {
   const seed = keyedHash('dealing-seed', entropy, binding, payload);
   const halves = Array.from({ length: 2 * (f + 1) }, (_, i) =>
     keyedHash('dealing-scalars', seed, uint64(i >> 1), Uint8Array.of(i & 1)),
@@ -95,7 +95,7 @@ const leaves = (binding: Uint8Array, fragments: readonly Uint8Array[]): Uint8Arr
   fragments.map((fragment, index) => fragmentLeaf(binding, index, fragment));
 
 /** The input of {@link deal}. */
-export interface DealOptions extends DealingShape {
+export interface DealOptions extends DispersalShape {
   /** The payload, possibly empty. It stays secret until the slices are released. */
   readonly payload: Uint8Array;
   /**
@@ -131,15 +131,15 @@ export interface DealOptions extends DealingShape {
  * @throws `DispersalError` `DISPERSAL_BAD_SHAPE`, `ErasureError` `ERASURE_TOO_LONG`, `BytesError`, or
  * `ArgumentError`.
  */
-export function deal(options: DealOptions): { header: DealingHeader; slices: Slice[] } {
+export function deal(options: DealOptions): { header: DispersalHeader; slices: Slice[] } {
   const { payload, context, entropy, n, k, f } = expectObject(options, 'options');
   expectShape(options);
   expectAnyBytes(payload, 'payload');
   expectBytes(entropy, 32, 'entropy');
   erasure.fragmentLength(payload.length + TAG_LENGTH, k, n);
-  const binding = dealingBinding(context, options, payload.length);
+  const binding = dispersalBinding(context, options, payload.length);
 
-  const { secret, coefficients } = drawn(entropy, binding, payload, f);
+  const { secret, coefficients } = deriveRandomness(entropy, binding, payload, f);
   const { commitments, shares } = dealShares(feldman(), [secret], {
     threshold: f + 1,
     shares: n,
@@ -174,15 +174,15 @@ export function deal(options: DealOptions): { header: DealingHeader; slices: Sli
 export type SliceVerdict = 'valid' | 'wrong-index' | 'wrong-fragment' | 'wrong-share';
 
 /** Whether the fragment is the one under the root at its index. */
-function fragmentHolds(dealing: Dealing, slice: Slice): boolean {
-  if (!(slice.fragment instanceof Uint8Array) || slice.fragment.length !== dealing.fragmentLength)
+function isFragmentValid(dispersal: Dispersal, slice: Slice): boolean {
+  if (!(slice.fragment instanceof Uint8Array) || slice.fragment.length !== dispersal.fragmentLength)
     return false;
-  return digestHolds(dealing, digestSlice(slice));
+  return isDigestValid(dispersal, digestSlice(slice));
 }
 
 /** Whether the fragment with this digest is the one under the root at its index. */
-function digestHolds(dealing: Dealing, { index, length, digest, proof }: SliceDigest): boolean {
-  const { header, binding, fragmentLength } = dealing;
+function isDigestValid(dispersal: Dispersal, { index, length, digest, proof }: SliceDigest): boolean {
+  const { header, binding, fragmentLength } = dispersal;
   if (length !== fragmentLength || !(digest instanceof Uint8Array) || !Array.isArray(proof)) return false;
   try {
     const leaf = digestLeaf(binding, index, digest);
@@ -194,13 +194,13 @@ function digestHolds(dealing: Dealing, { index, length, digest, proof }: SliceDi
   }
 }
 
-const indexHolds = (dealing: Dealing, index: number): boolean =>
-  Number.isSafeInteger(index) && index >= 0 && index < dealing.header.n;
+const isIndexValid = (dispersal: Dispersal, index: number): boolean =>
+  Number.isSafeInteger(index) && index >= 0 && index < dispersal.header.n;
 
 const keyShare = ({ index, share }: Pick<Slice, 'index' | 'share'>) => ({ x: index + 1, ys: [share] });
 
-const expectDealing = (dealing: Dealing): Dealing =>
-  dealing instanceof Dealing ? dealing : wrongType('dealing', 'a dealing that was accepted');
+const expectDispersal = (dispersal: Dispersal): Dispersal =>
+  dispersal instanceof Dispersal ? dispersal : wrongType('dispersal', 'a dispersal that was accepted');
 
 /**
  * Checks a slice against an accepted dispersal. A bank must get `valid` before it acknowledges a slice, and
@@ -212,10 +212,10 @@ const expectDealing = (dealing: Dealing): Dealing =>
  *
  * @throws `ArgumentError` if the dispersal did not come from {@link Dispersal.accept}.
  */
-export function checkSlice(dealing: Dealing, slice: Slice): SliceVerdict {
-  if (!indexHolds(expectDealing(dealing), slice?.index)) return 'wrong-index';
-  if (!fragmentHolds(dealing, slice)) return 'wrong-fragment';
-  return dealing.keyCommitments.verify(keyShare(slice)) ? 'valid' : 'wrong-share';
+export function checkSlice(dispersal: Dispersal, slice: Slice): SliceVerdict {
+  if (!isIndexValid(expectDispersal(dispersal), slice?.index)) return 'wrong-index';
+  if (!isFragmentValid(dispersal, slice)) return 'wrong-fragment';
+  return dispersal.keyCommitments.verify(keyShare(slice)) ? 'valid' : 'wrong-share';
 }
 
 /**
@@ -224,10 +224,10 @@ export function checkSlice(dealing: Dealing, slice: Slice): SliceVerdict {
  *
  * @throws `ArgumentError` if the dispersal did not come from {@link Dispersal.accept}.
  */
-export function checkSliceDigest(dealing: Dealing, digest: SliceDigest): SliceVerdict {
-  if (!indexHolds(expectDealing(dealing), digest?.index)) return 'wrong-index';
-  if (!digestHolds(dealing, digest)) return 'wrong-fragment';
-  return dealing.keyCommitments.verify(keyShare(digest)) ? 'valid' : 'wrong-share';
+export function checkSliceDigest(dispersal: Dispersal, digest: SliceDigest): SliceVerdict {
+  if (!isIndexValid(expectDispersal(dispersal), digest?.index)) return 'wrong-index';
+  if (!isDigestValid(dispersal, digest)) return 'wrong-fragment';
+  return dispersal.keyCommitments.verify(keyShare(digest)) ? 'valid' : 'wrong-share';
 }
 
 /**
@@ -267,11 +267,11 @@ export type Opening =
  * @throws `ArgumentError` if the dispersal did not come from {@link Dispersal.accept}, or `slices` is not an array of
  * at most 2^16 items.
  */
-export function open(dealing: Dealing, slices: readonly Slice[]): Opening {
-  const { header, binding, codedLength, keyCommitments } = expectDealing(dealing);
+export function open(dispersal: Dispersal, slices: readonly Slice[]): Opening {
+  const { header, binding, codedLength, keyCommitments } = expectDispersal(dispersal);
   const { n, k } = header;
   const held = expectList(slices, 'slices', MAX_SLICES).filter(
-    (slice) => indexHolds(dealing, slice?.index) && fragmentHolds(dealing, slice),
+    (slice) => isIndexValid(dispersal, slice?.index) && isFragmentValid(dispersal, slice),
   );
   const fragments = new Map(held.map(({ index, fragment }) => [index, fragment]));
   if (fragments.size < k) return { verdict: 'incomplete' };

@@ -14,7 +14,7 @@ import {
 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, messageOf } from '../../crypto/encoding/error.js';
 import { hashEach } from '../../crypto/hashes/hash.js';
-import { tagOf } from '../../crypto/oprf/voprf.js';
+import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import { Dataset, expectPlain } from '../records/dataset.js';
 import { KeyIndex, searchKey, sortByKey } from '../records/key-order.js';
 import {
@@ -86,7 +86,7 @@ export class OprfElementCache {
   add(digest: Uint8Array, element: Uint8Array, output?: Uint8Array): void {
     expectBytes(digest, DIGEST, 'digest');
     expectBytes(element, OPRF_ELEMENT_LENGTH, 'OPRF element');
-    this.#table.add(digest, element, expectBytes(output ?? tagOf(digest, element), DIGEST, 'OPRF output'));
+    this.#table.add(digest, element, expectBytes(output ?? oprfOutputOf(digest, element), DIGEST, 'OPRF output'));
   }
 
   /**

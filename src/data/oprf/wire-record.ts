@@ -1,7 +1,7 @@
 import { concatBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { tagOf } from '../../crypto/oprf/voprf.js';
+import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import { type Entry, entryOf } from '../records/dataset.js';
 import { MAX_RECORD_BYTES } from '../records/record.js';
 import type { Schema } from '../schema/schema.js';
@@ -19,8 +19,8 @@ export const MAX_WIRE_RECORD_BYTES: number = MAX_RECORD_BYTES + 2 * OPRF_ELEMENT
  * `tagged-record` is part of the format.
  */
 export function oprfEntry(plain: Entry, oprfElements: Uint8Array): Entry {
-  const keyDigest = tagOf(plain.keyDigest, oprfElements.subarray(0, OPRF_ELEMENT_LENGTH));
-  const recordOutput = tagOf(plain.digest, oprfElements.subarray(OPRF_ELEMENT_LENGTH));
+  const keyDigest = oprfOutputOf(plain.keyDigest, oprfElements.subarray(0, OPRF_ELEMENT_LENGTH));
+  const recordOutput = oprfOutputOf(plain.digest, oprfElements.subarray(OPRF_ELEMENT_LENGTH));
   return {
     ...plain,
     keyDigest,
@@ -72,4 +72,4 @@ export const keyElementOf = ({ oprfElements }: Entry): { oprfElement?: Uint8Arra
  * else its plain digest.
  */
 export const keyDigestOrOprfOutput = (digest: Uint8Array, oprfElement: Uint8Array | undefined): Uint8Array =>
-  oprfElement ? tagOf(digest, oprfElement) : digest;
+  oprfElement ? oprfOutputOf(digest, oprfElement) : digest;

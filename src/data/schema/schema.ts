@@ -7,7 +7,7 @@
 import {
   type Codec,
   encode,
-  extended,
+  withOptionalMember,
   list,
   oneOf,
   struct,
@@ -211,7 +211,7 @@ const plainCodec: Codec<SchemaBody> = {
   },
 };
 
-const bodyCodec = extended<SchemaBody, 'breaks'>(
+const bodyCodec = withOptionalMember<SchemaBody, 'breaks'>(
   'breaks',
   struct<BreakPolicy>({
     reasons: list(text(32, 'reason'), 64, 'reasons') as Codec<readonly string[]>,

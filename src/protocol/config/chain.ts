@@ -1,5 +1,5 @@
 import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
-import { type Codec, extended, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
+import { type Codec, withOptionalMember, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type OverrideSetId, overrideSetIdCodec } from './override-set.js';
@@ -27,7 +27,7 @@ export interface ChainState {
 }
 
 /** The strict codec of a chain state, for hosts that store it. Decoding does not verify the state. */
-export const chainCodec: Codec<ChainState> = extended<ChainState, 'overrides'>(
+export const chainCodec: Codec<ChainState> = withOptionalMember<ChainState, 'overrides'>(
   'overrides',
   overrideSetIdCodec,
   struct<Omit<ChainState, 'overrides'>>({

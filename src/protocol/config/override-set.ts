@@ -11,7 +11,7 @@ import {
   type Codec,
   decode,
   encode,
-  extended,
+  withOptionalMember,
   fixed,
   list,
   nullable,
@@ -85,7 +85,7 @@ const terms = {
 };
 const termsCodec = struct<Omit<OverrideSetVersion, 'contents' | 'signatures'>>(terms);
 const overridesCodec = listOf(
-  extended<Override, 'oprfElement'>(
+  withOptionalMember<Override, 'oprfElement'>(
     'oprfElement',
     fixed(32, 'OPRF element'),
     struct<Omit<Override, 'oprfElement'>>({

@@ -4,7 +4,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import {
   CHUNK_ROWS,
   CHUNK_SIGNALS,
-  type Column,
+  type ColumnRules,
   isValue,
   MAX_VALUE,
   MIN_VALUE,
@@ -106,7 +106,7 @@ export const developmentTerms = (): ProofTerms => ({
  * Returns the bounds that the circuit enforces for each numeric column: the schema's, or by default those of
  * 64 bits.
  */
-export const provenColumns = (schema: Schema): Column[] =>
+export const provenColumns = (schema: Schema): ColumnRules[] =>
   statisticsFields(schema).map(({ optional, min = MIN_VALUE, max = MAX_VALUE }) => ({
     mandatory: !optional,
     min,

@@ -82,7 +82,7 @@ export interface DealtSlices {
  * sharing still reveal nothing.
  *
  * @throws {@link DealerError}; `OWN_DATA_NO_RECORD` for an id that the bank does not hold;
- * `DEALING_BAD_SHAPE` with more than 256 banks.
+ * `DISPERSAL_BAD_SHAPE` with more than 256 banks.
  */
 export function dealSlices({
   manifest,

@@ -1,7 +1,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
-import type { Dealing, DealingShape, Slice } from '../../crypto/slices/dealing.js';
+import type { Dispersal, DispersalShape, Slice } from '../../crypto/slices/dealing.js';
 import { checkSliceDigest, open } from '../../crypto/slices/slices.js';
 import type { Manifest } from '../config/manifest.js';
 import { statisticsWidth } from '../config/payload-size.js';
@@ -28,7 +28,7 @@ export interface AcceptedSlices extends SlicesId {
   readonly header: SlicesHeader;
   /** The dealer's commitment for the header's epoch. */
   readonly commitment: SignedCommitment;
-  readonly dispersal: Dealing | null;
+  readonly dispersal: Dispersal | null;
   /**
    * The VSS commitments against which shares of the statistics are checked. Null unless the mode is
    * `aggregate`.
@@ -63,7 +63,7 @@ export type HeaderFault =
  * Returns the parameters of a dispersal: any k = q − f of the n slices rebuild the payload, and f + 1 shares
  * give its key.
  */
-export const dispersalShape = ({ size, quorum, faults }: Manifest): DealingShape => ({
+export const dispersalShape = ({ size, quorum, faults }: Manifest): DispersalShape => ({
   n: size,
   k: quorum - faults,
   f: faults,

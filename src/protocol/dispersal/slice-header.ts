@@ -15,7 +15,7 @@ import { scalar } from '../../crypto/groups/polynomial.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import {
-  type DealingHeader,
+  type DispersalHeader,
   digestSlice,
   headerCodec,
   type Slice,
@@ -79,7 +79,7 @@ export interface SlicesHeader {
    * The header of the dispersed payload. Null if the dealer opens no version and the statistics mode is not
    * `open`.
    */
-  readonly dispersal: DealingHeader | null;
+  readonly dispersal: DispersalHeader | null;
   /**
    * The f + 1 VSS commitments to the dealer's statistics, followed by its `namedRowsDigest` if proofs are
    * required. Null unless the statistics mode is `aggregate`.

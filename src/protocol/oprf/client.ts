@@ -3,7 +3,7 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import { PROOF_LENGTH } from '../../crypto/oprf/proof.js';
 import { ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
-import { type Batch, blindedCount, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
+import { type OprfBatch, blindedCount, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import type { OprfEffect, OprfJob, OprfJobResult } from './effects.js';
 import { oprfEvidenceCodec } from './evidence.js';
 import {
@@ -91,7 +91,7 @@ class PendingBatch {
   readonly sequences = new Map<number, number>();
 
   constructor(
-    readonly batch: Batch,
+    readonly batch: OprfBatch,
     readonly wantsTranscript: boolean,
   ) {
     this.count = batch.inputs.length / ELEMENT_LENGTH;

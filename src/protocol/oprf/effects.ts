@@ -7,8 +7,8 @@ import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { blindEvaluate, type Evaluation } from '../../crypto/oprf/proof.js';
 import { decodeScalar, type Ristretto, unpack } from '../../crypto/oprf/ristretto.js';
-import { type Batch, blind, combine, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
-import { tagOf } from '../../crypto/oprf/voprf.js';
+import { type OprfBatch, blind, combine, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
+import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import type { OprfRefusalReason } from './messages.js';
 
 /**
@@ -74,13 +74,13 @@ export type OprfEffect =
  */
 export type OprfJob =
   /** A client blinds a batch of inputs. */
-  | { readonly type: 'blind'; readonly batch: Batch }
+  | { readonly type: 'blind'; readonly batch: OprfBatch }
   /** A server evaluates blinded elements under its key share. */
   | { readonly type: 'evaluate'; readonly share: Uint8Array; readonly blinded: Uint8Array }
   /** A client combines and unblinds the answers of a quorum. */
   | {
       readonly type: 'combine';
-      readonly batch: Batch;
+      readonly batch: OprfBatch;
       readonly blinded: Uint8Array;
       readonly commitments: readonly Uint8Array[];
       readonly shares: readonly ShareEvaluation[];
@@ -116,7 +116,7 @@ export function runOprfJob(group: Ristretto, job: OprfJob): OprfJobResult {
       return { type: 'evaluate', evaluation: unlessRefused(() => blindEvaluate(group, share, job.blinded)) };
     }
     case 'combine': {
-      const { witnesses: elements, culprits } = combine(
+      const { elements: elements, culprits } = combine(
         group,
         job.commitments,
         job.batch,
@@ -127,7 +127,7 @@ export function runOprfJob(group: Ristretto, job: OprfJob): OprfJobResult {
       const outputs =
         culprits.length > 0
           ? []
-          : unpack(elements, 'elements').map((element, i) => tagOf(inputs[i]!, element));
+          : unpack(elements, 'elements').map((element, i) => oprfOutputOf(inputs[i]!, element));
       return { type: 'combine', elements, outputs: joinBytes(outputs), culprits };
     }
   }

@@ -4,7 +4,7 @@ import { identity } from '../../crypto/keys/identity.js';
 import { PROOF_LENGTH } from '../../crypto/oprf/proof.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
-import { holdsForShare } from '../../crypto/oprf/threshold.js';
+import { verifyShareEvaluation } from '../../crypto/oprf/threshold.js';
 import type { Manifest } from '../config/manifest.js';
 import { batchId, elementsCodec, MAX_OPRF_MESSAGE, openOprfMessage } from './messages.js';
 import { oprfProtocolError, oprfTermsOf } from './oprf.js';
@@ -49,7 +49,7 @@ export function verifyOprfEvidence(
   if (!equalBytes(body.batch, batchId(blinded)))
     oprfProtocolError('OPRF_NOT_PROVEN', 'the answer is for other elements');
   const { server, client, proof } = body;
-  if (holdsForShare(group, oprfTermsOf(manifest).commitments, blinded, { ...body, holder: server }))
+  if (verifyShareEvaluation(group, oprfTermsOf(manifest).commitments, blinded, { ...body, holder: server }))
     oprfProtocolError('OPRF_NOT_PROVEN', 'the answer is right');
   return { server, client, fault: proof.length < PROOF_LENGTH ? 'no-proof' : 'wrong-evaluation' };
 }

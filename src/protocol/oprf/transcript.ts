@@ -3,8 +3,8 @@ import { decode, fixed, list, struct, u16 } from '../../crypto/encoding/encoding
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { PROOF_LENGTH } from '../../crypto/oprf/proof.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
-import { type Batch, blind, combine, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
-import { tagOf } from '../../crypto/oprf/voprf.js';
+import { type OprfBatch, blind, combine, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
+import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { oprfProtocolError, oprfTermsOf } from './oprf.js';
 import { commitmentsCodec } from './terms.js';
@@ -24,7 +24,7 @@ export interface ProvenOprfOutput {
  * their proofs. It has no check element, which would prove nothing once the seed is known.
  */
 export const oprfTranscriptCodec = struct<
-  Batch & { commitments: readonly Uint8Array[]; shares: ShareEvaluation[] }
+  OprfBatch & { commitments: readonly Uint8Array[]; shares: ShareEvaluation[] }
 >({
   inputs: fixed(32, 'input'),
   seed: fixed(32, 'seed'),
@@ -56,7 +56,7 @@ export function verifyOprfTranscript(manifest: Manifest, transcript: Uint8Array)
     return oprfProtocolError('OPRF_NOT_PROVEN', 'the transcript lacks the proofs of a quorum');
   return {
     input: batch.inputs,
-    oprfElement: combined.witnesses,
-    oprfOutput: tagOf(batch.inputs, combined.witnesses),
+    oprfElement: combined.elements,
+    oprfOutput: oprfOutputOf(batch.inputs, combined.elements),
   };
 }

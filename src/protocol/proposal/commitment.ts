@@ -1,7 +1,7 @@
 import {
   type Codec,
   encode,
-  extended,
+  withOptionalMember,
   fixed,
   nullable,
   struct,
@@ -54,7 +54,7 @@ const fields = {
   records: varint,
   statistics: fixed(32, 'statistics'),
 };
-export const commitmentCodec = extended<Commitment, 'overrides'>(
+export const commitmentCodec = withOptionalMember<Commitment, 'overrides'>(
   'overrides',
   overrideSetIdCodec,
   struct<Omit<Commitment, 'overrides'>>(fields),

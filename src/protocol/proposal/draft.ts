@@ -4,7 +4,7 @@ import {
   bytes,
   type Codec,
   encode,
-  extended,
+  withOptionalMember,
   fixed,
   list,
   struct,
@@ -141,7 +141,7 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     commitments: fixed(32, 'commitments digest'),
     symbols: fixed(32, 'symbols digest'),
   });
-  return extended<DraftHeader, 'overrides'>('overrides', overrideSetVersionCodec, plain);
+  return withOptionalMember<DraftHeader, 'overrides'>('overrides', overrideSetVersionCodec, plain);
 }
 
 export function draftCodec(banks: number): Codec<DraftProposal> {

@@ -4,7 +4,7 @@ import { identity } from '../../crypto/keys/identity.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { pedersen, SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
-import { Dealing, type DealingHeader, type DealingShape } from '../../crypto/slices/dealing.js';
+import { Dispersal, type DispersalHeader, type DispersalShape } from '../../crypto/slices/dealing.js';
 
 /** Ed25519 (RFC 8032) as the protocol uses it. */
 export interface IdentityScheme {
@@ -19,8 +19,8 @@ export interface IdentityScheme {
  * each.
  */
 export interface DispersalScheme {
-  /** Validates a dispersal header like `Dealing.accept`, and throws the same typed errors. */
-  dealing(header: DealingHeader, context: Uint8Array, shape: DealingShape, maxLength: number): Dealing;
+  /** Validates a dispersal header like `Dispersal.accept`, and throws the same typed errors. */
+  dealing(header: DispersalHeader, context: Uint8Array, shape: DispersalShape, maxLength: number): Dispersal;
   /**
    * Decodes the commitments of a Pedersen sharing of `width` numbers, like `SharingCommitments.decode`.
    * @throws `SharingError`, or `PedersenError` `PEDERSEN_TOO_MANY_VALUES`.
@@ -48,7 +48,7 @@ export interface Suite {
 }
 
 const dispersal: DispersalScheme = {
-  dealing: Dealing.accept,
+  dealing: Dispersal.accept,
   statistics: (threshold, width, commitments) =>
     SharingCommitments.decode(pedersen(width), threshold, commitments),
 };

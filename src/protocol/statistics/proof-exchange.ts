@@ -7,7 +7,7 @@ import {
   claimsOf,
   prepareStatistics,
   type StatisticsProof,
-  type Subject,
+  type ProofSubject,
   statisticsProofCodec,
 } from '../../crypto/proofs/statistics-proof.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
@@ -26,7 +26,7 @@ const maxProofAttempts = (faults: number): number => 2 * (faults + 11);
 
 /** Builds the message for a well-formed proof, and signs each of its claims. */
 export function proofMessage(
-  subject: Subject,
+  subject: ProofSubject,
   { draft: { header }, digest }: DecodedDraft,
   proof: StatisticsProof,
   sign: (statement: Statement) => Uint8Array,

@@ -1,7 +1,7 @@
 import { joinBytes, toHex, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { isValue } from '../../crypto/proofs/chunk.js';
-import { type Row, rowCommitment, type Subject } from '../../crypto/proofs/statistics-proof.js';
+import { type ProofRow, rowCommitment, type ProofSubject } from '../../crypto/proofs/statistics-proof.js';
 import type { ConflictRow } from '../../data/conflict/conflict-row.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { forEachNumber } from '../../data/records/number-columns.js';
@@ -64,7 +64,7 @@ export function proofSubjectOf(
   read: DecodedDraft,
   dealer: number,
   own: OwnData,
-): Subject {
+): ProofSubject {
   const held = manifest.oprf ? [own.common(read.newView.sketchKey, new Set(read.rows.keys())).root] : [];
   return {
     binding: hash('proving', utf8('binding'), manifest.consortiumId, read.digest, uint64(dealer), ...held),
@@ -83,13 +83,13 @@ export const numbersOf = (schema: Schema, { values }: Entry): (bigint | null)[] 
  * amounts separately from the other fields. It also depends on the sketch key, which readers of a seal do not
  * have.
  */
-export const namedRow = (schema: Schema, read: DecodedDraft, entry: Entry): Row => ({
+export const namedRow = (schema: Schema, read: DecodedDraft, entry: Entry): ProofRow => ({
   salt: hash('proving', utf8('salt'), read.newView.sketchKey, read.digest, entry.digest),
   values: numbersOf(schema, entry),
 });
 
 /** Returns this bank's rows, with their secret values and salts, under a draft that it has checked. */
-export function ownRows(own: OwnData, read: DecodedDraft, self: number): (HeldRow & Row)[] {
+export function ownRows(own: OwnData, read: DecodedDraft, self: number): (HeldRow & ProofRow)[] {
   const { schema } = own.dataset;
   const keyed = own.keyed(read.newView.sketchKey);
   return rowsHeldBy(read, self).flatMap((held) => {

@@ -8,7 +8,7 @@
  */
 
 import { toHex } from '../../crypto/encoding/bytes.js';
-import type { Dealing } from '../../crypto/slices/dealing.js';
+import type { Dispersal } from '../../crypto/slices/dealing.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -209,7 +209,7 @@ export class InvariantChecker {
    * Records the public header of a dispersal that a bank has decoded, so that the checker can open the slices
    * on the wire.
    */
-  onDealing(dealing: Dealing): void {
+  onDealing(dealing: Dispersal): void {
     this.#privacy?.onDealing(dealing);
   }
 

@@ -4,7 +4,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { lagrange } from '../../crypto/oprf/interpolation.js';
 import { decodeScalar, ORDER, type Ristretto } from '../../crypto/oprf/ristretto.js';
-import { hashToGroup, tagOf, witnessOf } from '../../crypto/oprf/voprf.js';
+import { hashToGroup, oprfOutputOf, oprfElementOf } from '../../crypto/oprf/voprf.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/records/record.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
@@ -255,7 +255,7 @@ export class OprfChecker {
 
   /** Checks the OPRF outputs in an honest bank's dataset. */
   checkDataset(bank: number, dataset: Dataset): void {
-    const outputOf = (digest: Uint8Array) => tagOf(digest, this.#trueElement(digest));
+    const outputOf = (digest: Uint8Array) => oprfOutputOf(digest, this.#trueElement(digest));
     const isTrue = (entry: Entry): boolean => {
       const key = outputOf(keyDigest(dataset.schema, entry.values));
       const both = concatBytes(key, outputOf(recordDigest(dataset.schema, entry.bytes)));
@@ -312,7 +312,7 @@ export class OprfChecker {
   #trueElement(digest: Uint8Array): Uint8Array {
     const name = toHex(digest);
     if (!this.#trueElements.has(name))
-      this.#trueElements.set(name, witnessOf(this.facts.group, this.#key, digest));
+      this.#trueElements.set(name, oprfElementOf(this.facts.group, this.#key, digest));
     return this.#trueElements.get(name)!;
   }
 

@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import type { Dealing, Slice } from '../../crypto/slices/dealing.js';
+import type { Dispersal, Slice } from '../../crypto/slices/dealing.js';
 import { checkSlice, open } from '../../crypto/slices/slices.js';
 import { type Dataset, type Entry, entryOf } from '../../data/records/dataset.js';
 import { Sketch } from '../../data/sketch/sketch.js';
@@ -52,7 +52,7 @@ export class PrivacyChecker {
   readonly #threshold: number;
   readonly #epochs = new Map<number, EpochKnowledge>();
   /** The dealings whose headers banks have decoded, by fragment root (hex). A Byzantine dealer may copy the root of another. */
-  readonly #dealings = new Map<string, Set<Dealing>>();
+  readonly #dealings = new Map<string, Set<Dispersal>>();
   readonly #reported = new Set<string>();
 
   constructor(
@@ -76,7 +76,7 @@ export class PrivacyChecker {
   }
 
   /** Notes the public part of a dealing, which anybody needs to open its slices. */
-  onDealing(dealing: Dealing): void {
+  onDealing(dealing: Dispersal): void {
     const root = toHex(dealing.header.fragmentRoot);
     this.#dealings.set(root, (this.#dealings.get(root) ?? new Set()).add(dealing));
   }
@@ -147,7 +147,7 @@ export class PrivacyChecker {
     return dispersals.get(dealer);
   }
 
-  #checkDealing(epoch: number, dealer: number, { roots, slices }: DealerTraffic, dealing: Dealing): void {
+  #checkDealing(epoch: number, dealer: number, { roots, slices }: DealerTraffic, dealing: Dispersal): void {
     const distinct = new Map(slices.map(({ slice }) => [slice.share, slice]));
     const opening = open(dealing, [...distinct.values()]);
     if (opening.verdict !== 'opened') return;

@@ -8,7 +8,7 @@ import { digestOf, readBounded } from '../tools/formats.js';
 import { type Job, runJobs } from '../tools/jobs.js';
 import { withFile } from '../tools/zk-error.js';
 import { recordsOf } from './records.js';
-import { invalid, type Placed, parseTranscript, type Standing, standingOf } from './transcript.js';
+import { invalid, type NumberedStep, parseTranscript, type CeremonyState, validateTranscript } from './transcript.js';
 
 /** Returns the path of the transcript in a ceremony's folder. */
 export const transcriptIn = (folder: string): string => join(folder, 'transcript.json');
@@ -17,15 +17,15 @@ export const transcriptIn = (folder: string): string => join(folder, 'transcript
  * Returns the name of a step's file. It includes the digest, so that a concurrent step cannot overwrite the
  * file.
  */
-export const fileName = (phase: 1 | 2, { number, step }: Pick<Placed, 'number' | 'step'>): string =>
+export const fileName = (phase: 1 | 2, { number, step }: Pick<NumberedStep, 'number' | 'step'>): string =>
   `${String(number).padStart(3, '0')}-${step.file.slice(0, 8)}.${phase === 1 ? 'ptau' : 'zkey'}`;
 
 /**
  * Reads and validates the transcript in a folder.
  * @throws `ZK_FILE_UNUSABLE`, `CEREMONY_INVALID`
  */
-export const readStanding = (folder: string): Standing =>
-  standingOf(parseTranscript(readBounded(transcriptIn(folder), 1 << 20).toString(), transcriptIn(folder)));
+export const readCeremonyState = (folder: string): CeremonyState =>
+  validateTranscript(parseTranscript(readBounded(transcriptIn(folder), 1 << 20).toString(), transcriptIn(folder)));
 
 /** Writes a file atomically. */
 export function replaceFile(path: string, content: Uint8Array | string): void {
@@ -33,7 +33,7 @@ export function replaceFile(path: string, content: Uint8Array | string): void {
 }
 
 /** Compiles the practice circuit or the circuit of statistics. */
-export function circuitFor(practice: boolean, { progress }: CeremonyOptions): Promise<Circuit> {
+export function circuitFor(practice: boolean, { progress: progress }: CeremonyOptions): Promise<Circuit> {
   progress?.('compiling the circuit');
   return practice ? practiceCircuit() : statisticsCircuit();
 }
@@ -42,7 +42,7 @@ export function circuitFor(practice: boolean, { progress }: CeremonyOptions): Pr
  * Reads the last file of a phase, and checks that it records exactly the phase's steps. Internal consistency
  * is not enough: its author could have restarted the phase and made every contribution alone.
  */
-function latestFile(folder: string, phase: 1 | 2, steps: readonly Placed[], circuit: Circuit): Buffer {
+function latestFile(folder: string, phase: 1 | 2, steps: readonly NumberedStep[], circuit: Circuit): Buffer {
   const last = steps.at(-1)!;
   const name = fileName(phase, last);
   const bytes = readBounded(join(folder, name));
@@ -55,13 +55,13 @@ function latestFile(folder: string, phase: 1 | 2, steps: readonly Placed[], circ
     steps.map(({ seed }) => seed),
   );
   if (!steps.every(({ step }, i) => step.record === records?.[i]))
-    invalid(last.number, `${name}${makerOf(last)} does not hold the contributions of the transcript`);
+    invalid(last.number, `${name}${signerOf(last)} does not hold the contributions of the transcript`);
   return bytes;
 }
 
-const makerOf = ({ step }: Placed): string => ('bank' in step ? `, signed by ${step.bank},` : '');
+const signerOf = ({ step }: NumberedStep): string => ('bank' in step ? `, signed by ${step.bank},` : '');
 
-const DOING: Readonly<Record<Job['kind'], string>> = {
+const ACTIVITIES: Readonly<Record<Job['kind'], string>> = {
   'check-powers': 'checking phase 1',
   'check-key': 'checking phase 2',
   'first-powers': 'beginning phase 1',
@@ -82,10 +82,10 @@ const DOING: Readonly<Record<Job['kind'], string>> = {
  */
 export async function verifyThen(
   options: CeremonyOptions,
-  standing: Standing,
+  state: CeremonyState,
   more?: (from: string, to: string) => Job[],
 ): Promise<{ circuit: Circuit; bytes: Buffer }> {
-  const { transcript, phases, open } = standing;
+  const { transcript, phases, open } = state;
   const circuit = await circuitFor(transcript.practice, options);
   if (circuit.digest !== transcript.circuit) invalid(0, 'they name another circuit than this version has');
   if (!more && transcript.steps.length === 0) return { circuit, bytes: Buffer.alloc(0) };
@@ -112,14 +112,14 @@ export async function verifyThen(
     const latest = open === 1 ? powers : key;
     jobs.push(...(more?.(latest, made) ?? []));
 
-    const tell = (done: number) => done < jobs.length && options.progress?.(DOING[jobs[done]!.kind]);
-    tell(0);
-    const answers = await runJobs(jobs, tell, options.signal);
+    const report = (done: number) => done < jobs.length && options.progress?.(ACTIVITIES[jobs[done]!.kind]);
+    report(0);
+    const answers = await runJobs(jobs, report, options.signal);
     const failed = jobs.findIndex((_, i) => answers[i] !== true);
     if (failed >= 0) {
       const phase = jobs[failed]!.kind === 'check-key' ? 2 : 1;
       const last = phases[phase].at(-1)!;
-      invalid(last.number, `${fileName(phase, last)}${makerOf(last)} does not follow from its contributions`);
+      invalid(last.number, `${fileName(phase, last)}${signerOf(last)} does not follow from its contributions`);
     }
     return { circuit, bytes: readBounded(more ? made : latest) };
   } finally {

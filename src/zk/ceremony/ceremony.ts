@@ -13,7 +13,7 @@ import type { CeremonyOptions } from './ceremony-folder.js';
 import {
   circuitFor,
   fileName,
-  readStanding,
+  readCeremonyState,
   replaceFile,
   transcriptIn,
   verifyThen,
@@ -27,9 +27,9 @@ import {
   invalid,
   parseTranscript,
   refused,
-  type Standing,
+  type CeremonyState,
   type Step,
-  standingOf,
+  validateTranscript,
 } from './transcript.js';
 
 /** A bank that may contribute. */
@@ -102,7 +102,7 @@ export interface CeremonyStatus {
 }
 
 function statusOf(
-  { transcript, id, head, needed, open, phases }: Standing,
+  { transcript, id, head, needed, open, phases }: CeremonyState,
   key: VerificationKey | null = null,
 ): CeremonyStatus {
   const { circuit, practice, beaconSource, banks } = transcript;
@@ -128,7 +128,7 @@ const rosterOf = (banks: readonly CeremonyBank[]) =>
   banks.map(({ id, identity }) => ({ id, identity: toHex(identity) })).sort((a, b) => (a.id < b.id ? -1 : 1));
 
 /** Returns the verification key of a finished ceremony, and the names and contents of its output files. */
-function resultOf({ transcript, head }: Standing, zkey: Buffer) {
+function resultOf({ transcript, head }: CeremonyState, zkey: Buffer) {
   const key = keyOf(zkey, 'proving.zkey');
   const document = {
     format: 'concordat-verification-key',
@@ -165,10 +165,10 @@ export async function startCeremony(
     banks: rosterOf(banks),
     steps: [],
   });
-  const standing = standingOf(parseTranscript(text, file));
+  const state = validateTranscript(parseTranscript(text, file));
   withFile(options.folder, () => mkdirSync(options.folder, { recursive: true }));
   replaceFile(file, text);
-  return statusOf(standing);
+  return statusOf(state);
 }
 
 /**
@@ -177,24 +177,24 @@ export async function startCeremony(
  */
 async function takeStep(
   options: CeremonyOptions,
-  standing: Standing,
+  state: CeremonyState,
   seed: string | null,
   jobs: (from: string, to: string) => Job[],
   stepOf: (made: Pick<Step, 'file' | 'record'>) => Step,
-): Promise<{ next: Standing; bytes: Buffer }> {
+): Promise<{ next: CeremonyState; bytes: Buffer }> {
   const { folder } = options;
-  const phase = standing.open!;
-  const { circuit, bytes } = await verifyThen(options, standing, jobs);
+  const phase = state.open!;
+  const { circuit, bytes } = await verifyThen(options, state, jobs);
   const record = recordsOf(bytes, phase, circuit, [
-    ...standing.phases[phase].map((placed) => placed.seed),
+    ...state.phases[phase].map((numbered) => numbered.seed),
     seed,
   ])?.at(-1);
   if (record === undefined)
     zkError({ code: 'ZK_TOOL_FAILED', reason: 'malformed file' }, 'snarkjs made a malformed file');
   const step = stepOf({ file: digestOf(bytes), record });
-  const next = standingOf({ ...standing.transcript, steps: [...standing.transcript.steps, step] });
+  const next = validateTranscript({ ...state.transcript, steps: [...state.transcript.steps, step] });
   replaceFile(join(folder, fileName(phase, next.phases[phase].at(-1)!)), bytes);
-  if (!equalBytes(readStanding(folder).head, standing.head))
+  if (!equalBytes(readCeremonyState(folder).head, state.head))
     refused('somebody else took a step meanwhile; run this again');
   replaceFile(transcriptIn(folder), jsonOf(next.transcript));
   return { next, bytes };
@@ -210,20 +210,20 @@ export async function contribute(
   options: CeremonyOptions,
   contributor: Contributor,
 ): Promise<CeremonyStatus> {
-  const standing = readStanding(options.folder);
-  const phase = standing.open ?? refused('the ceremony is finished');
+  const state = readCeremonyState(options.folder);
+  const phase = state.open ?? refused('the ceremony is finished');
   const bank =
-    standing.transcript.banks.find((each) => each.identity === toHex(contributor.identity))?.id ??
+    state.transcript.banks.find((each) => each.identity === toHex(contributor.identity))?.id ??
     refused('this key is of none of the ceremony’s banks');
-  if (contributorsOf(standing.phases[phase]).includes(bank)) return verifyCeremony(options);
+  if (contributorsOf(state.phases[phase]).includes(bank)) return verifyCeremony(options);
   const { next } = await takeStep(
     options,
-    standing,
+    state,
     null,
     (from, to) => [{ kind: 'contribute', phase, from, to }],
     (made) => {
       const unsigned = { bank, ...made, signature: '' };
-      return { ...unsigned, signature: toHex(contributor.sign(headAfter(standing.head, unsigned))) };
+      return { ...unsigned, signature: toHex(contributor.sign(headAfter(state.head, unsigned))) };
     },
   );
   return statusOf(next);
@@ -238,26 +238,26 @@ export async function contribute(
  */
 export async function finishPhase(options: CeremonyOptions, beacon: string): Promise<CeremonyStatus> {
   if (!BEACON.test(beacon)) refused('a beacon is 16 to 128 bytes in hex');
-  const standing = readStanding(options.folder);
-  const last = standing.transcript.steps.at(-1);
+  const state = readCeremonyState(options.folder);
+  const last = state.transcript.steps.at(-1);
   const isRepeated = last !== undefined && 'beacon' in last && last.beacon === beacon;
   const { next, bytes } = isRepeated
-    ? { next: standing, ...(await verifyThen(options, standing)) }
-    : await close(options, standing, beacon);
+    ? { next: state, ...(await verifyThen(options, state)) }
+    : await close(options, state, beacon);
   if (next.open !== null) return statusOf(next);
   const { key, files } = resultOf(next, bytes);
   for (const [name, content] of files) replaceFile(join(options.folder, name), content);
   return statusOf(next, key);
 }
 
-function close(options: CeremonyOptions, standing: Standing, beacon: string) {
-  const phase = standing.open ?? refused('the ceremony is finished');
-  const { length } = standing.phases[phase];
-  if (length < standing.needed)
-    refused(`phase ${phase} needs contributions of ${standing.needed} banks, and has ${length}`);
-  if (statusOf(standing).phases[0]!.beacon === beacon)
+function close(options: CeremonyOptions, state: CeremonyState, beacon: string) {
+  const phase = state.open ?? refused('the ceremony is finished');
+  const { length } = state.phases[phase];
+  if (length < state.needed)
+    refused(`phase ${phase} needs contributions of ${state.needed} banks, and has ${length}`);
+  if (statusOf(state).phases[0]!.beacon === beacon)
     refused('this beacon closed phase 1; phase 2 needs a later one');
-  const seed = beaconSeed(standing.head, phase, beacon);
+  const seed = beaconSeed(state.head, phase, beacon);
   const job = { kind: 'beacon', phase, beacon: seed, delay: BEACON_DELAY } as const;
   const jobs = (from: string, to: string): Job[] =>
     phase === 2
@@ -266,7 +266,7 @@ function close(options: CeremonyOptions, standing: Standing, beacon: string) {
           { ...job, from, to: `${to}.raw` },
           { kind: 'prepare', from: `${to}.raw`, to },
         ];
-  return takeStep(options, standing, seed, jobs, (made) => ({ beacon, ...made }));
+  return takeStep(options, state, seed, jobs, (made) => ({ beacon, ...made }));
 }
 
 /**
@@ -281,15 +281,15 @@ export async function verifyCeremony(
   options: CeremonyOptions,
   banks?: readonly CeremonyBank[],
 ): Promise<CeremonyStatus> {
-  const standing = readStanding(options.folder);
-  const { transcript, open } = standing;
+  const state = readCeremonyState(options.folder);
+  const { transcript, open } = state;
   if (banks && jsonOf(rosterOf(banks)) !== jsonOf(transcript.banks))
     invalid(0, 'they name other banks or keys than were given');
-  const { bytes } = await verifyThen(options, standing);
-  if (open !== null) return statusOf(standing);
-  const { key, files } = resultOf(standing, bytes);
+  const { bytes } = await verifyThen(options, state);
+  if (open !== null) return statusOf(state);
+  const { key, files } = resultOf(state, bytes);
   for (const [name, content] of files)
     if (!readBounded(join(options.folder, name)).equals(content))
       invalid(transcript.steps.length, `${name} is not its result`);
-  return statusOf(standing, key);
+  return statusOf(state, key);
 }

@@ -25,7 +25,7 @@ export function refused(reason: string): never {
   throw new ConcordatError<CeremonyError>({ code: 'CEREMONY_REFUSED', reason }, reason);
 }
 
-const MOST_BANKS = 256;
+const MAX_BANKS = 256;
 /** The value of a beacon: 16 to 128 bytes. */
 export const BEACON = /^([0-9a-f]{2}){16,128}$/;
 const hex = (bytes: number) => v.pipe(v.string(), v.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`)));
@@ -46,7 +46,7 @@ const SHAPE = v.strictObject({
   banks: v.pipe(
     v.array(v.strictObject({ id: text, identity: hex(32) })),
     v.minLength(1),
-    v.maxLength(MOST_BANKS),
+    v.maxLength(MAX_BANKS),
   ),
   steps: v.pipe(
     v.array(
@@ -55,7 +55,7 @@ const SHAPE = v.strictObject({
         v.strictObject({ beacon: v.pipe(v.string(), v.regex(BEACON)), ...made }),
       ]),
     ),
-    v.maxLength(2 * MOST_BANKS + 2),
+    v.maxLength(2 * MAX_BANKS + 2),
   ),
 });
 
@@ -100,7 +100,7 @@ export const beaconSeed = (head: Uint8Array, phase: 1 | 2, beacon: string): stri
   toHex(hash('ceremony', head, Uint8Array.of(phase), fromHex(beacon)));
 
 /** A step with its position in the transcript. */
-export interface Placed {
+export interface NumberedStep {
   readonly step: Step;
   /** The step's number, from 1. */
   readonly number: number;
@@ -109,7 +109,7 @@ export interface Placed {
 }
 
 /** The state of a ceremony, as computed from a valid transcript. */
-export interface Standing {
+export interface CeremonyState {
   readonly transcript: Transcript;
   readonly id: Uint8Array;
   readonly head: Uint8Array;
@@ -118,11 +118,11 @@ export interface Standing {
    */
   readonly needed: number;
   readonly open: 1 | 2 | null;
-  readonly phases: Readonly<Record<1 | 2, readonly Placed[]>>;
+  readonly phases: Readonly<Record<1 | 2, readonly NumberedStep[]>>;
 }
 
 /** Returns the names of the banks that contributed these steps. */
-export const contributorsOf = (steps: readonly Placed[]): string[] =>
+export const contributorsOf = (steps: readonly NumberedStep[]): string[] =>
   steps.flatMap(({ step }) => ('bank' in step ? step.bank : []));
 
 /**
@@ -130,7 +130,7 @@ export const contributorsOf = (steps: readonly Placed[]): string[] =>
  * files.
  * @throws `CEREMONY_INVALID`
  */
-export function standingOf(transcript: Transcript): Standing {
+export function validateTranscript(transcript: Transcript): CeremonyState {
   const { version, practice, circuit, nonce, beaconSource, banks, steps } = transcript;
   for (const what of ['id', 'identity'] as const)
     if (new Set(banks.map((bank) => bank[what])).size < banks.length)
@@ -149,8 +149,8 @@ export function standingOf(transcript: Transcript): Standing {
     ),
   );
   const needed = Math.floor((banks.length - 1) / 3) + 1;
-  const phases: Record<1 | 2, Placed[]> = { 1: [], 2: [] };
-  let open: Standing['open'] = 1;
+  const phases: Record<1 | 2, NumberedStep[]> = { 1: [], 2: [] };
+  let open: CeremonyState['open'] = 1;
   let head = id;
   for (const [i, step] of steps.entries()) {
     const number = i + 1;

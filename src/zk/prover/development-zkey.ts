@@ -13,7 +13,7 @@ import { trapdoor } from '../../crypto/proofs/development-key.js';
 import { writeAtomically } from '../../system/output.js';
 import {
   type Circuit,
-  type Combination,
+  type WireCombination,
   cacheFolder,
   constraintsOf,
   statisticsCircuit,
@@ -87,7 +87,7 @@ function multiplesEncoder<T>(Point: WeierstrassPointCons<T>, limbsOf: (coordinat
 
 /** Evaluates each wire's polynomials A, B and C at tau, and lists the coefficients of A and B as a proving key stores them. */
 function evaluateWires(circuit: Circuit, tau: bigint) {
-  const constraints: Combination[][] = constraintsOf(circuit);
+  const constraints: WireCombination[][] = constraintsOf(circuit);
   // One more constraint per public wire makes their polynomials linearly independent.
   for (let wire = 0; wire <= circuit.signals; wire++) constraints.push([[[wire, 1n]], [], []]);
   const basis = lagrangeBasisAt(tau, 2 ** circuit.power);

@@ -134,20 +134,20 @@ export const practiceCircuit = (): Promise<Circuit> =>
   compile({ 'main.circom': sourceOf('practice.circom') });
 
 /** A linear combination of wires. */
-export type Combination = readonly (readonly [wire: number, coefficient: bigint])[];
+export type WireCombination = readonly (readonly [wire: number, coefficient: bigint])[];
 
 /**
  * Reads the constraints A · B = C of a locally compiled circuit, to generate the development key and to test
  * forged witnesses.
  */
-export function constraintsOf({ r1cs, constraints }: Circuit): [Combination, Combination, Combination][] {
+export function constraintsOf({ r1cs, constraints }: Circuit): [WireCombination, WireCombination, WireCombination][] {
   const bytes = sectionsOf(readBounded(r1cs), 'r1cs', [1, 2, 3], r1cs)[2]!;
   let at = 0;
   const take = (length: number): Buffer => {
     at += length;
     return bytes.subarray(at - length, at);
   };
-  const next = (): Combination =>
+  const next = (): WireCombination =>
     Array.from({ length: take(4).readUInt32LE() }, () => [take(4).readUInt32LE(), bytesToNumberLE(take(32))]);
   return Array.from({ length: constraints }, () => [next(), next(), next()]);
 }

@@ -90,7 +90,7 @@ const leaves = [1, 2, 3].map((i) => merkle.leafHash(Uint8Array.of(i)));
 const tree = new merkle.MerkleTree(leaves);
 const shape = { n: 4, k: 2, f: 1 };
 const dealt = slices.deal({ ...shape, payload: bytes(9), context: bytes(2), entropy: secret });
-const dealing = slices.Dealing.accept(dealt.header, bytes(2), shape, 100);
+const dealing = slices.Dispersal.accept(dealt.header, bytes(2), shape, 100);
 const sharingOptions = { threshold: 2, shares: 3, coefficients: bytes(48) };
 const shared = sharing.deal(sharing.feldman(), [5n], sharingOptions);
 const commitments = sharing.SharingCommitments.decode(sharing.feldman(), 2, shared.commitments);
@@ -220,7 +220,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     bytes: [1, 'what'],
     text: [1, 'what'],
     uint: [1, 'what'],
-    skips: [bytes(1)],
+    skipPrefix: [bytes(1)],
     finish: [],
   }),
   ...methods('encoding.Writer', new encoding.Writer(), {
@@ -330,9 +330,9 @@ const ROWS: Readonly<Record<string, Row>> = {
   ...methods('oprf', oprf, {
     loadRistretto: ['noble'],
     publicShare: [ristretto, [element], 0],
-    witnessOf: [ristretto, 5n, secret],
+    oprfElementOf: [ristretto, 5n, secret],
     finalize: [secret, element],
-    tagOf: [secret, element],
+    oprfOutputOf: [secret, element],
     blind: [ristretto, batch],
     blindEvaluate: [ristretto, 5n, blinded],
     verifyEvaluation: [ristretto, element, blinded, evaluation],
@@ -363,7 +363,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'slices.checkSlice': row(slices.checkSlice, dealing, dealt.slices[0]),
   'slices.checkSliceDigest': row(slices.checkSliceDigest, dealing, digestSlice(dealt.slices[0]!)),
   'slices.open': row(slices.open, dealing, dealt.slices),
-  'slices.Dealing.accept': row(slices.Dealing.accept, dealt.header, bytes(2), shape, 100),
+  'slices.Dealing.accept': row(slices.Dispersal.accept, dealt.header, bytes(2), shape, 100),
 
   ...Object.assign(
     {},

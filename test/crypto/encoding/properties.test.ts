@@ -32,7 +32,7 @@ import {
 import * as erasure from '../../../src/crypto/slices/erasure.js';
 import {
   checkSlice,
-  Dealing,
+  Dispersal,
   deal as dealSlices,
   headerCodec,
   open,
@@ -124,7 +124,7 @@ describe('where a field of 256 elements ends', () => {
       expect(codeOf(() => erasure.encode(new Uint8Array(9), 2, n))).toBe('ERASURE_TOO_MANY_FRAGMENTS');
       expect(codeOf(() => erasure.decode(new Map(), 2, n, 9))).toBe('ERASURE_TOO_MANY_FRAGMENTS');
       const options = { n, k: 2, f: 1, payload: new Uint8Array(9), context: new Uint8Array(0) };
-      expect(codeOf(() => dealSlices({ ...options, entropy: new Uint8Array(32) }))).toBe('DEALING_BAD_SHAPE');
+      expect(codeOf(() => dealSlices({ ...options, entropy: new Uint8Array(32) }))).toBe('DISPERSAL_BAD_SHAPE');
     }
   });
 
@@ -138,7 +138,7 @@ describe('where a field of 256 elements ends', () => {
       context: new Uint8Array(1),
       entropy: randomness(n, 32),
     });
-    const dealing = Dealing.accept(header, new Uint8Array(1), shape, 999);
+    const dealing = Dispersal.accept(header, new Uint8Array(1), shape, 999);
     expect(checkSlice(dealing, slices[n - 1]!)).toBe('valid');
     expect(open(dealing, slices.slice(-100))).toEqual({ verdict: 'opened', payload });
     expect(open(dealing, slices.slice(-99))).toEqual({ verdict: 'incomplete' });

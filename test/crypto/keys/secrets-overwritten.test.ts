@@ -262,14 +262,14 @@ describe('what is overwritten', () => {
         },
       };
     });
-    const { deal, Dealing, open } = await import('../../../src/crypto/slices/slices.js');
+    const { deal, Dispersal, open } = await import('../../../src/crypto/slices/slices.js');
     const shape = { n: 4, k: 2, f: 1 };
     const options = { ...shape, payload: marked(9), context: marked(2), entropy: marked(32) };
     const { header, slices } = deal(options);
     expect(options).toEqual({ ...shape, payload: marked(9), context: marked(2), entropy: marked(32) });
     // The seed, two halves of the secret and of the coefficient; and the key. What they are hashes of: see sha256.test.ts.
     expect([derived!.length, dealt!.length]).toEqual([5, 1]);
-    const opened = open(Dealing.accept(header, marked(2), shape, 99), slices);
+    const opened = open(Dispersal.accept(header, marked(2), shape, 99), slices);
     expect(opened).toEqual({ verdict: 'opened', payload: marked(9) });
     expect(dealt).toHaveLength(2);
     for (const bytes of [...derived!, ...dealt!]) expect(bytes).toEqual(new Uint8Array(bytes.length));

@@ -52,8 +52,8 @@ describe('the backends of ristretto255', () => {
       expectAlike((group) => group.multiply(0n, bytes));
       expectAlike((group) => group.add(bytes, bytes));
       for (const k of [0n, 1n, ORDER - 1n]) expectAlike((group) => group.sum([k], [bytes]));
-      expectAlike((group) => group.weigh([new Uint8Array(16)], [bytes]));
-      expectAlike((group) => group.shift([], [], bytes));
+      expectAlike((group) => group.weightedSum([new Uint8Array(16)], [bytes]));
+      expectAlike((group) => group.addMultiples([], [], bytes));
     }
   });
 
@@ -80,7 +80,7 @@ describe('the backends of ristretto255', () => {
       const element = sodium.multiplyBase(scalar(i));
       expectAlike((group) => group.multiply(k, element));
       expectAlike((group) => group.multiplyBase(k));
-      expectAlike((group) => group.shift([element], [k], element));
+      expectAlike((group) => group.addMultiples([element], [k], element));
       expectAlike((group) => group.sum([k, 1n], [element, element]));
     }
   });
@@ -108,10 +108,10 @@ describe('the backends of ristretto255', () => {
         i < 2 ? new Uint8Array(16).fill(i - 1) : randomness(`weight ${i}`, 16),
       );
       for (const group of BACKENDS)
-        expect(group.weigh(weights, elements)).toEqual(sodium.sum(weights.map(bytesToNumberLE), elements));
+        expect(group.weightedSum(weights, elements)).toEqual(sodium.sum(weights.map(bytesToNumberLE), elements));
     }
     for (const weights of [[], [GENERATOR], [null as never]])
-      expectAlike((group) => group.weigh(weights, [GENERATOR]));
+      expectAlike((group) => group.weightedSum(weights, [GENERATOR]));
   });
 
   it("refuse RFC 9496's invalid encodings", () => {
@@ -134,7 +134,7 @@ describe('the backends of ristretto255', () => {
     for (const base of [GENERATOR, sodium.multiplyBase(7n)])
       for (const length of [9, 129]) {
         const scalars = Array.from({ length }, (_, i) => scalar(i));
-        expectAlike((group) => group.shift(scalars.map(sodium.multiplyBase).reverse(), scalars, base));
+        expectAlike((group) => group.addMultiples(scalars.map(sodium.multiplyBase).reverse(), scalars, base));
       }
   });
 

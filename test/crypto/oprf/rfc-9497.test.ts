@@ -16,7 +16,7 @@ import {
 } from '../../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { blind, combine } from '../../../src/crypto/oprf/threshold.js';
-import { finalize, hashToGroup, witnessOf } from '../../../src/crypto/oprf/voprf.js';
+import { finalize, hashToGroup, oprfElementOf } from '../../../src/crypto/oprf/voprf.js';
 import { codeOf } from '../../code-of.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
@@ -53,7 +53,7 @@ describe('a single server', () => {
       );
       expect(evaluation).toEqual({ evaluated: joinBytes(of('EvaluationElement')), proof: of('Proof')[0] });
       expect(verifyEvaluation(on, publicKey, joinBytes(elements), evaluation)).toBe(true);
-      expect(of('Input').map((input) => finalize(input, witnessOf(on, key, input)))).toEqual(of('Output'));
+      expect(of('Input').map((input) => finalize(input, oprfElementOf(on, key, input)))).toEqual(of('Output'));
     }
   });
 
@@ -64,7 +64,7 @@ describe('a single server', () => {
     const served = voprf.blindEvaluateBatch(encodeScalar(key), publicKey, unpack(blinded, 'blinded'));
     const share = { holder: 0, evaluated: joinBytes(served.evaluated), proof: served.proof };
     expect(verifyEvaluation(group, publicKey, blinded, share)).toBe(true);
-    const { witnesses } = combine(group, [publicKey], batch, blinded, [share]);
+    const { elements: witnesses } = combine(group, [publicKey], batch, blinded, [share]);
     expect(finalize(inputs[0]!, witnesses.subarray(0, 32))).toEqual(output);
   });
 
@@ -106,7 +106,7 @@ describe('a shared key', () => {
     holder,
     ...blindEvaluate(group, shareOf(holder), blinded),
   }));
-  const right = { witnesses: joinBytes(inputs.map((input) => witnessOf(group, key, input))), culprits: [] };
+  const right = { witnesses: joinBytes(inputs.map((input) => oprfElementOf(group, key, input))), culprits: [] };
   const combined = (shares: typeof all) => combine(group, commitments, batch, blinded, shares);
   const five = all.slice(2);
 
@@ -140,6 +140,6 @@ describe('a shared key', () => {
 
   it('gives as many witnesses as the shortest evaluation has', () => {
     const short = { holder: 0, ...blindEvaluate(group, shareOf(0), blinded.subarray(0, 64)) };
-    expect(combined(five.with(0, short)).witnesses).toEqual(right.witnesses.slice(0, 64));
+    expect(combined(five.with(0, short)).elements).toEqual(right.witnesses.slice(0, 64));
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type GroupPoint, ZERO } from '../../../src/crypto/groups/babyjubjub.js';
-import { secretSum } from '../../../src/crypto/groups/polynomial.js';
+import { linearCombination } from '../../../src/crypto/groups/polynomial.js';
 import { blindEvaluate, verifyEvaluation } from '../../../src/crypto/oprf/proof.js';
 import { GENERATOR, type Ristretto, scalarFromUniform } from '../../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
@@ -55,7 +55,7 @@ describe('secret scalars', () => {
         return ZERO;
       },
     } as unknown as GroupPoint;
-    secretSum([counting, counting, counting], [0n, 7n, 0n]);
+    linearCombination([counting, counting, counting], [0n, 7n, 0n]);
     expect(multiplications).toBe(3);
   });
 });

@@ -2,7 +2,7 @@ import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { proveEqual } from '../../../src/crypto/proofs/equal-openings.js';
+import { proveEqualOpenings } from '../../../src/crypto/proofs/equal-openings.js';
 import {
   chunkCount,
   claimsOf,
@@ -12,10 +12,10 @@ import {
   MAX_VALUE,
   poseidon,
   prepareStatistics,
-  type Row,
+  type ProofRow,
   rowCommitment,
   type StatisticsProof,
-  type Subject,
+  type ProofSubject,
   simulateProofs,
   statisticsProofCodec,
 } from '../../../src/crypto/proofs/proofs-exports.js';
@@ -24,7 +24,7 @@ import { codeOf } from '../../code-of.js';
 import { ANY, BLINDING, drawn, mod, rowsOf, seeded, upTo } from '../../zk/fixture.js';
 
 const SECRET = seeded('secret');
-const subjectOf = (columns: number): Subject => ({
+const subjectOf = (columns: number): ProofSubject => ({
   binding: seeded('binding'),
   columns: upTo(columns).map(() => ANY),
 });
@@ -43,7 +43,7 @@ function proven(count: number, columns: number) {
   return { subject, rows, common, figures, commitment: commit(figures, BLINDING), witnesses, proof };
 }
 
-function holds(subject: Subject, proof: StatisticsProof): boolean {
+function holds(subject: ProofSubject, proof: StatisticsProof): boolean {
   const claims = claimsOf(subject, proof);
   return claims !== null && developmentKey().verifyBatch(claims, SECRET);
 }
@@ -108,7 +108,7 @@ describe('a proof of statistics', () => {
     const columns = [{ mandatory: true }, { min: 0n }, { max: 0n }].map((rule) => ({
       columns: [ANY, ANY, { ...ANY, ...rule }],
     }));
-    const cases: [Partial<Subject>, Partial<StatisticsProof>][] = [
+    const cases: [Partial<ProofSubject>, Partial<StatisticsProof>][] = [
       [{ binding: seeded('another') }, {}],
       ...columns.map((changed): [object, object] => [changed, {}]),
       [{}, { rows: proof.rows.toReversed() }],
@@ -159,20 +159,20 @@ describe('a proof of statistics', () => {
       [0, 1, 0],
       [0, 0, 1],
     ].flatMap(([context, blinding, secret]) =>
-      proveEqual(seeded(context), 3, [0n, 0n, 0n, BigInt(blinding!), 1n], seeded(secret)).slice(1, 4),
+      proveEqualOpenings(seeded(context), 3, [0n, 0n, 0n, BigInt(blinding!), 1n], seeded(secret)).slice(1, 4),
     );
     expect(new Set(nonces).size).toBe(12);
   });
 
   it('tells absence from zero and column from column, and does not show that two pairs are equal', () => {
-    const of = (...values: Row['values']) => toHex(rowCommitment({ salt: SECRET, values }));
+    const of = (...values: ProofRow['values']) => toHex(rowCommitment({ salt: SECRET, values }));
     expect(
       new Set([of(0n, null), of(null, 0n), of(0n, 0n), of(null, null), of(0n, 0n, 0n, 0n).slice(64)]).size,
     ).toBe(5);
   });
 
   it('is not made of what the circuit refuses', () => {
-    const prepare = (values: Row['values'], max = 9n) =>
+    const prepare = (values: ProofRow['values'], max = 9n) =>
       codeOf(() =>
         prepareStatistics(
           { ...subject, columns: [{ mandatory: true, min: 1n, max }] },

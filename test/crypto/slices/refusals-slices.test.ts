@@ -5,9 +5,9 @@ import { encodePoint, ORDER, ZERO } from '../../../src/crypto/groups/babyjubjub.
 import * as erasure from '../../../src/crypto/slices/erasure.js';
 import {
   checkSlice,
-  Dealing,
-  type DealingHeader,
-  type DealingShape,
+  Dispersal,
+  type DispersalHeader,
+  type DispersalShape,
   deal,
   open,
   type Slice,
@@ -26,11 +26,11 @@ import {
 import { randomness } from '../fixtures/sharing-fixture.js';
 
 const NO_NUMBERS = [-1, 0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53, '3', 3n];
-const shape: DealingShape = { n: 7, k: 3, f: 2 };
+const shape: DispersalShape = { n: 7, k: 3, f: 2 };
 const context = utf8('consortium, epoch 7, slot 0');
 const payload = randomness('payload', 100);
 const { header, slices } = deal({ ...shape, payload, context, entropy: randomness('entropy', 32) });
-const dealing = Dealing.accept(header, context, shape, 1000);
+const dispersal = Dispersal.accept(header, context, shape, 1000);
 
 const fragments = erasure.encode(payload, 3, 7);
 const some = (...entries: readonly (readonly [unknown, unknown])[]) =>
@@ -100,11 +100,11 @@ describeVerifier('erasure.decode', {
 });
 
 const accepts = (
-  over: Partial<Record<keyof DealingHeader, unknown>>,
+  over: Partial<Record<keyof DispersalHeader, unknown>>,
   about = context,
   expected = shape,
   most = 1000,
-) => holds(() => Dealing.accept({ ...header, ...over } as DealingHeader, about, expected, most));
+) => holds(() => Dispersal.accept({ ...header, ...over } as DispersalHeader, about, expected, most));
 const points = header.keyCommitments;
 const atEach = (encodings: Readonly<Record<string, Uint8Array>>): Claims =>
   Object.assign(
@@ -119,7 +119,7 @@ const atEach = (encodings: Readonly<Record<string, Uint8Array>>): Claims =>
 describeVerifier('Dealing.accept', {
   accepts: {
     'a header': () => accepts({}),
-    // It is then another dealing, of which no slice is.
+    // It is then another dispersal, of which no slice is.
     'in another context': () => accepts({}, utf8('consortium, epoch 8, slot 0')),
     'another root': () => accepts({ fragmentRoot: flip(header.fragmentRoot, 0) }),
   },
@@ -171,14 +171,14 @@ describeVerifier('Dealing.accept', {
   },
   without: {
     binding: 'a header is anybody’s: that the dealer signed it is the protocol’s to check',
-    domain: 'the context makes it another dealing, see checkSlice',
+    domain: 'the context makes it another dispersal, see checkSlice',
     order: 'another order of commitments is another polynomial',
   },
 });
 
 const good = slices[2]!;
 type Changed = Partial<Record<keyof Slice, unknown>>;
-const wrongSlices = (check: (slice: Slice) => boolean, checkIn: (other: Dealing) => boolean) => {
+const wrongSlices = (check: (slice: Slice) => boolean, checkIn: (other: Dispersal) => boolean) => {
   const bad = (over: Changed) => check({ ...good, ...over } as Slice);
   const dealtIn = (over: object) =>
     deal({ ...shape, payload, context, entropy: randomness('entropy', 32), ...over }).slices[2]!;
@@ -231,8 +231,8 @@ const wrongSlices = (check: (slice: Slice) => boolean, checkIn: (other: Dealing)
     },
     domain: {
       'another context': () =>
-        checkIn(Dealing.accept(header, utf8('consortium, epoch 8, slot 0'), shape, 1000)),
-      'another length': () => checkIn(Dealing.accept({ ...header, length: 101 }, context, shape, 1000)),
+        checkIn(Dispersal.accept(header, utf8('consortium, epoch 8, slot 0'), shape, 1000)),
+      'another length': () => checkIn(Dispersal.accept({ ...header, length: 101 }, context, shape, 1000)),
       'a slice of another context': () => check(dealtIn({ context: utf8('another consortium') })),
     },
     order: { 'siblings reversed': () => bad({ proof: good.proof.toReversed() }) },
@@ -249,34 +249,34 @@ const wrongSlices = (check: (slice: Slice) => boolean, checkIn: (other: Dealing)
 };
 const notPoints = { curve: 'its header has the points', subgroup: 'its header has the points' } as const;
 describeVerifier('checkSlice', {
-  accepts: { 'a slice': () => checkSlice(dealing, good) === 'valid' },
+  accepts: { 'a slice': () => checkSlice(dispersal, good) === 'valid' },
   refuses: wrongSlices(
-    (slice) => checkSlice(dealing, slice) === 'valid',
+    (slice) => checkSlice(dispersal, slice) === 'valid',
     (other) => checkSlice(other, good) === 'valid',
   ),
   without: notPoints,
 });
 
-const opened = (within: Dealing, given: readonly Slice[]) => open(within, given).verdict === 'opened';
+const opened = (within: Dispersal, given: readonly Slice[]) => open(within, given).verdict === 'opened';
 const others = [slices[0]!, slices[6]!];
 describeVerifier('open', {
   accepts: {
-    'three slices': () => opened(dealing, [...others, good]),
-    'three and a lie': () => opened(dealing, [{ ...good, share: 1n }, ...others, good]),
+    'three slices': () => opened(dispersal, [...others, good]),
+    'three and a lie': () => opened(dispersal, [{ ...good, share: 1n }, ...others, good]),
   },
   refuses: {
     ...wrongSlices(
-      (slice) => opened(dealing, [...others, slice]),
+      (slice) => opened(dispersal, [...others, slice]),
       (other) => opened(other, slices),
     ),
     place: {
       ...wrongSlices(
-        (slice) => opened(dealing, [...others, slice]),
+        (slice) => opened(dispersal, [...others, slice]),
         (other) => opened(other, slices),
       ).place,
-      none: () => opened(dealing, []),
-      two: () => opened(dealing, others),
-      'two, one of them twice': () => opened(dealing, [...others, others[0]!]),
+      none: () => opened(dispersal, []),
+      two: () => opened(dispersal, others),
+      'two, one of them twice': () => opened(dispersal, [...others, others[0]!]),
     },
   },
   without: notPoints,

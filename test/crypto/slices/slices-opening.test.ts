@@ -3,9 +3,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
-import { dealingBinding, fragmentLeaf } from '../../../src/crypto/slices/dealing.js';
+import { dispersalBinding, fragmentLeaf } from '../../../src/crypto/slices/dealing.js';
 import * as erasure from '../../../src/crypto/slices/erasure.js';
-import { checkSlice, Dealing, open, type Slice } from '../../../src/crypto/slices/slices.js';
+import { checkSlice, Dispersal, open, type Slice } from '../../../src/crypto/slices/slices.js';
 import { NONSENSE, randomness, subsets } from '../fixtures/sharing-fixture.js';
 import {
   choose,
@@ -22,15 +22,15 @@ import {
 } from '../fixtures/slices-fixture.js';
 
 describe('checkSlice', () => {
-  const { dealing, slices, header } = dealt();
+  const { dispersal, slices, header } = dealt();
   const good = slices[2]!;
   const check = (over: Partial<Record<keyof Slice, unknown>>) =>
-    checkSlice(dealing, { ...good, ...over } as Slice);
+    checkSlice(dispersal, { ...good, ...over } as Slice);
 
   it('refuses an index that is none', () => {
     for (const index of [-1, 7, 8, 0.5, 2 ** 53, '2', 2n, ...NONSENSE])
       expect(check({ index })).toBe('wrong-index');
-    for (const bad of NONSENSE) expect(checkSlice(dealing, bad as Slice)).toBe('wrong-index');
+    for (const bad of NONSENSE) expect(checkSlice(dispersal, bad as Slice)).toBe('wrong-index');
   });
 
   it('refuses a fragment at another index, with its own proof and with that of the index', () => {
@@ -81,15 +81,15 @@ describe('checkSlice', () => {
   });
 
   it('refuses slices of another context, payload or entropy', () => {
-    const otherContext = Dealing.accept(header, utf8('epoch 8'), shape, LIMIT);
+    const otherContext = Dispersal.accept(header, utf8('epoch 8'), shape, LIMIT);
     for (const slice of slices) expect(checkSlice(otherContext, slice)).toBe('wrong-fragment');
     for (const over of [{ context: utf8('x') }, { payload: flip(payload) }, { entropy: flip(entropy) }])
-      expect(checkSlice(dealing, dealt(over).slices[2]!)).toBe('wrong-fragment');
+      expect(checkSlice(dispersal, dealt(over).slices[2]!)).toBe('wrong-fragment');
   });
 
   it('refuses the slices of the same fragments in a header of another length', () => {
-    const longer = Dealing.accept({ ...header, length: 1001 }, context, shape, LIMIT);
-    expect(longer.fragmentLength).toBe(dealing.fragmentLength);
+    const longer = Dispersal.accept({ ...header, length: 1001 }, context, shape, LIMIT);
+    expect(longer.fragmentLength).toBe(dispersal.fragmentLength);
     expect(checkSlice(longer, good)).toBe('wrong-fragment');
   });
 
@@ -97,16 +97,16 @@ describe('checkSlice', () => {
     const cheat = dealer({
       shares: (shares) => shares.map(({ x, ys }) => ({ x, ys: [(ys[0]! + BigInt(x) + 1n) % ORDER] })),
     });
-    expect(cheat.slices.map((slice) => checkSlice(cheat.dealing, slice))).toEqual(
+    expect(cheat.slices.map((slice) => checkSlice(cheat.dispersal, slice))).toEqual(
       cheat.slices.map(() => 'wrong-share'),
     );
-    expect(open(cheat.dealing, cheat.slices)).toEqual({ verdict: 'incomplete' });
+    expect(open(cheat.dispersal, cheat.slices)).toEqual({ verdict: 'incomplete' });
   });
 
   it('is told apart by the leaf: binding, index and fragment are all in it', () => {
     const leaf = (binding: Uint8Array, index: number, fragment: Uint8Array) =>
       toHex(fragmentLeaf(binding, index, fragment));
-    const { binding } = dealing;
+    const { binding } = dispersal;
     const { fragment } = good;
     const leaves = [
       leaf(binding, 2, fragment),
@@ -116,34 +116,34 @@ describe('checkSlice', () => {
     ];
     expect(new Set(leaves).size).toBe(4);
     const bindings = [
-      dealingBinding(context, shape, 1000),
-      dealingBinding(flip(context), shape, 1000),
-      dealingBinding(context, { ...shape, n: 8 }, 1000),
-      dealingBinding(context, { ...shape, k: 4 }, 1000),
-      dealingBinding(context, { ...shape, f: 1 }, 1000),
-      dealingBinding(context, shape, 1001),
+      dispersalBinding(context, shape, 1000),
+      dispersalBinding(flip(context), shape, 1000),
+      dispersalBinding(context, { ...shape, n: 8 }, 1000),
+      dispersalBinding(context, { ...shape, k: 4 }, 1000),
+      dispersalBinding(context, { ...shape, f: 1 }, 1000),
+      dispersalBinding(context, shape, 1001),
     ];
     expect(new Set(bindings.map(toHex)).size).toBe(6);
   });
 });
 
 describe('open', () => {
-  const { dealing, slices, header } = dealt();
+  const { dispersal, slices, header } = dealt();
 
   it('waits, and accuses nobody, while there are less than k slices, whatever else comes with them', () => {
     const bad = slices.slice(2).map((slice) => ({ ...slice, fragment: flip(slice.fragment) }));
     const noise = [...bad, ...(NONSENSE as Slice[])];
-    expect(open(dealing, [])).toEqual({ verdict: 'incomplete' });
+    expect(open(dispersal, [])).toEqual({ verdict: 'incomplete' });
     for (const set of subsets(2, 7))
-      expect(open(dealing, [...noise, ...choose(slices, set), ...choose(slices, set)])).toEqual({
+      expect(open(dispersal, [...noise, ...choose(slices, set), ...choose(slices, set)])).toEqual({
         verdict: 'incomplete',
       });
   });
 
   it('waits while there are k fragments and less than f + 1 shares', () => {
     const unshared = slices.map((slice, i) => (i < 5 ? { ...slice, share: 1n } : slice));
-    expect(open(dealing, unshared)).toEqual({ verdict: 'incomplete' });
-    expect(open(dealing, [...unshared, slices[0]!])).toEqual({ verdict: 'opened', payload });
+    expect(open(dispersal, unshared)).toEqual({ verdict: 'incomplete' });
+    expect(open(dispersal, [...unshared, slices[0]!])).toEqual({ verdict: 'opened', payload });
   });
 
   it('passes over what liars send, at any places and together with the true slices', () => {
@@ -156,9 +156,9 @@ describe('open', () => {
     for (const lie of lies) {
       for (const liars of subsets(4, 7)) {
         const mixed = slices.map((slice, i) => (liars.includes(i) ? lie(slice) : slice));
-        expect(verdictOf(dealing, mixed)).toBe(toHex(payload));
+        expect(verdictOf(dispersal, mixed)).toBe(toHex(payload));
       }
-      expect(verdictOf(dealing, [...slices.map(lie), ...slices])).toBe(toHex(payload));
+      expect(verdictOf(dispersal, [...slices.map(lie), ...slices])).toBe(toHex(payload));
     }
   });
 
@@ -167,13 +167,13 @@ describe('open', () => {
     const cheat = dealer({
       shares: (shares) => shares.map(({ x, ys }) => ({ x, ys: [(ys[0]! + BigInt(x)) % ORDER] })),
     });
-    for (const slice of cheat.slices) expect(checkSlice(cheat.dealing, slice)).toBe('wrong-share');
+    for (const slice of cheat.slices) expect(checkSlice(cheat.dispersal, slice)).toBe('wrong-share');
     for (const set of subsets(3, 7))
-      expect(verdictOf(cheat.dealing, choose(cheat.slices, set))).toBe(toHex(payload));
+      expect(verdictOf(cheat.dispersal, choose(cheat.slices, set))).toBe(toHex(payload));
   });
 
   it('opens nothing in another context', () => {
-    const other = Dealing.accept(header, utf8('epoch 8'), shape, LIMIT);
+    const other = Dispersal.accept(header, utf8('epoch 8'), shape, LIMIT);
     expect(open(other, slices)).toEqual({ verdict: 'incomplete' });
   });
 
@@ -207,12 +207,12 @@ describe('open', () => {
 
   it('finds fragments that are no codeword, alike from every k of them and from all', () => {
     // With 1000 + 16 bytes in 3 fragments there is padding: 1 byte.
-    expect(3 * dealing.fragmentLength - dealing.codedLength).toBeGreaterThan(0);
+    expect(3 * dispersal.fragmentLength - dispersal.codedLength).toBeGreaterThan(0);
     for (const [name, code] of Object.entries(notCodewords)) {
       const cheat = dealer({ code });
-      for (const slice of cheat.slices) expect(checkSlice(cheat.dealing, slice), name).toBe('valid');
-      const verdicts = subsets(3, 7).map((set) => verdictOf(cheat.dealing, choose(cheat.slices, set)));
-      verdicts.push(verdictOf(cheat.dealing, cheat.slices), verdictOf(cheat.dealing, cheat.slices.slice(1)));
+      for (const slice of cheat.slices) expect(checkSlice(cheat.dispersal, slice), name).toBe('valid');
+      const verdicts = subsets(3, 7).map((set) => verdictOf(cheat.dispersal, choose(cheat.slices, set)));
+      verdicts.push(verdictOf(cheat.dispersal, cheat.slices), verdictOf(cheat.dispersal, cheat.slices.slice(1)));
       expect(new Set(verdicts), name).toEqual(new Set(['not-codeword']));
     }
   });
@@ -220,14 +220,14 @@ describe('open', () => {
   it('finds no codeword whichever shares came along', () => {
     const cheat = dealer({ code: notCodewords['random bytes']! });
     const wrong = cheat.slices.map((slice) => ({ ...slice, share: 1n }));
-    expect(open(cheat.dealing, wrong)).toEqual({ verdict: 'not-codeword' });
+    expect(open(cheat.dispersal, wrong)).toEqual({ verdict: 'not-codeword' });
   });
 
   it('would else be led to different payloads by different slices', () => {
     const cheat = dealer({ code: notCodewords['one fragment changed']! });
     const decoded = subsets(3, 7).map((set) => {
       const fragments = new Map(set.map((i) => [i, cheat.slices[i]!.fragment]));
-      return toHex(erasure.decode(fragments, 3, 7, cheat.dealing.codedLength));
+      return toHex(erasure.decode(fragments, 3, 7, cheat.dispersal.codedLength));
     });
     expect(new Set(decoded).size).toBeGreaterThan(1);
   });
@@ -237,7 +237,7 @@ describe('open', () => {
       chacha20poly1305(flip(key), new Uint8Array(12), binding).encrypt(bytes),
     'another nonce': (bytes, { key, binding }) =>
       chacha20poly1305(key, new Uint8Array(12).fill(1), binding).encrypt(bytes),
-    'another dealing, which a copied ciphertext would be of': (bytes, { key, binding }) =>
+    'another dispersal, which a copied ciphertext would be of': (bytes, { key, binding }) =>
       chacha20poly1305(key, new Uint8Array(12), flip(binding)).encrypt(bytes),
     'no associated data': (bytes, { key }) => chacha20poly1305(key, new Uint8Array(12)).encrypt(bytes),
     'no encryption': (bytes) => Uint8Array.of(...bytes, ...new Uint8Array(16)),
@@ -248,8 +248,8 @@ describe('open', () => {
   it('finds what does not decrypt under the committed key, alike from every k slices', () => {
     for (const [name, encrypt] of Object.entries(undecryptable)) {
       const cheat = dealer({ encrypt: encrypt! });
-      for (const slice of cheat.slices) expect(checkSlice(cheat.dealing, slice), name).toBe('valid');
-      const verdicts = subsets(3, 7).map((set) => verdictOf(cheat.dealing, choose(cheat.slices, set)));
+      for (const slice of cheat.slices) expect(checkSlice(cheat.dispersal, slice), name).toBe('valid');
+      const verdicts = subsets(3, 7).map((set) => verdictOf(cheat.dispersal, choose(cheat.slices, set)));
       expect(new Set(verdicts), name).toEqual(new Set(['not-decryptable']));
     }
   });
@@ -257,8 +257,8 @@ describe('open', () => {
   it('waits for shares before it says that something does not decrypt', () => {
     const cheat = dealer({ encrypt: undecryptable['another key']! });
     const unshared = cheat.slices.map((slice, i) => (i < 5 ? { ...slice, share: 1n } : slice));
-    expect(open(cheat.dealing, unshared)).toEqual({ verdict: 'incomplete' });
-    expect(open(cheat.dealing, [...unshared, cheat.slices[0]!])).toEqual({ verdict: 'not-decryptable' });
+    expect(open(cheat.dispersal, unshared)).toEqual({ verdict: 'incomplete' });
+    expect(open(cheat.dispersal, [...unshared, cheat.slices[0]!])).toEqual({ verdict: 'not-decryptable' });
   });
 
   it('gives all honest banks one verdict, whatever the dealer did to the fragments', () => {
@@ -276,7 +276,7 @@ describe('open', () => {
             },
           });
           const sets = [...subsets(3, 7).filter((_, i) => i % 4 === 0), [0, 1, 2, 3, 4, 5, 6]];
-          const verdicts = new Set(sets.map((set) => verdictOf(cheat.dealing, choose(cheat.slices, set))));
+          const verdicts = new Set(sets.map((set) => verdictOf(cheat.dispersal, choose(cheat.slices, set))));
           expect(verdicts.size).toBe(1);
         },
       ),

@@ -5,9 +5,9 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { encodePoint, ORDER, ZERO } from '../../../src/crypto/groups/babyjubjub.js';
 import {
   checkSlice,
-  Dealing,
-  type DealingHeader,
-  type DealingShape,
+  Dispersal,
+  type DispersalHeader,
+  type DispersalShape,
   deal,
   headerCodec,
   open,
@@ -28,23 +28,23 @@ import {
   verdictOf,
 } from '../fixtures/slices-fixture.js';
 
-describe('a dealing', () => {
+describe('a dispersal', () => {
   it('opens to its payload from every k slices, each of which checks', () => {
-    const { dealing, slices } = dealt();
-    for (const slice of slices) expect(checkSlice(dealing, slice)).toBe('valid');
+    const { dispersal, slices } = dealt();
+    for (const slice of slices) expect(checkSlice(dispersal, slice)).toBe('valid');
     for (const set of subsets(3, 7))
-      expect(open(dealing, choose(slices, set))).toEqual({ verdict: 'opened', payload });
-    expect(open(dealing, slices.toReversed())).toEqual({ verdict: 'opened', payload });
+      expect(open(dispersal, choose(slices, set))).toEqual({ verdict: 'opened', payload });
+    expect(open(dispersal, slices.toReversed())).toEqual({ verdict: 'opened', payload });
   });
 
   it('opens from any k of n, n from 1 to 100 and f as large as it may be', () => {
     for (const n of [1, 2, 4, 6, 10, 13, 31, 64, 100]) {
       const f = Math.floor((n - 1) / 3);
       const k = fragmentsFor(n, f);
-      const { dealing, slices } = dealt({ n, k, f, payload: randomness(n, 5 * n) });
-      expect(checkSlice(dealing, slices[n - 1]!)).toBe('valid');
+      const { dispersal, slices } = dealt({ n, k, f, payload: randomness(n, 5 * n) });
+      expect(checkSlice(dispersal, slices[n - 1]!)).toBe('valid');
       for (const seed of [1, 2])
-        expect(verdictOf(dealing, choose(slices, pick(`${n} ${seed}`, k, n)))).toBe(
+        expect(verdictOf(dispersal, choose(slices, pick(`${n} ${seed}`, k, n)))).toBe(
           toHex(randomness(n, 5 * n)),
         );
     }
@@ -62,8 +62,8 @@ describe('a dealing', () => {
         (n, a, b, seed, bytes, about) => {
           const k = 1 + (a % n);
           const f = Math.min(b % k, 4);
-          const { dealing, slices } = dealt({ n, k, f, payload: bytes, context: about });
-          expect(verdictOf(dealing, choose(slices, pick(seed, k, n)))).toBe(toHex(bytes));
+          const { dispersal, slices } = dealt({ n, k, f, payload: bytes, context: about });
+          expect(verdictOf(dispersal, choose(slices, pick(seed, k, n)))).toBe(toHex(bytes));
         },
       ),
       { numRuns: 25 },
@@ -71,14 +71,14 @@ describe('a dealing', () => {
   });
 
   it('takes no payload at all', () => {
-    const { dealing, slices } = dealt({ payload: new Uint8Array() });
-    expect(open(dealing, slices)).toEqual({ verdict: 'opened', payload: new Uint8Array() });
+    const { dispersal, slices } = dealt({ payload: new Uint8Array() });
+    expect(open(dispersal, slices)).toEqual({ verdict: 'opened', payload: new Uint8Array() });
   });
 
   it('is what the description says: a dealer written apart is opened, and opens it', () => {
-    const { dealing, slices } = dealer();
-    for (const slice of slices) expect(checkSlice(dealing, slice)).toBe('valid');
-    expect(open(dealing, slices)).toEqual({ verdict: 'opened', payload });
+    const { dispersal, slices } = dealer();
+    for (const slice of slices) expect(checkSlice(dispersal, slice)).toBe('valid');
+    expect(open(dispersal, slices)).toEqual({ verdict: 'opened', payload });
   });
 
   it('is the same again from the same entropy, and shares nothing with one of other entropy, context or payload', () => {
@@ -96,7 +96,7 @@ describe('a dealing', () => {
     // Not the key: a second payload under one key and nonce would give both away.
     const keys = variants.map(({ header }) => toHex(header.keyCommitments[0]!));
     expect(new Set(keys).size).toBe(variants.length);
-    expect(new Set(variants.map(({ dealing }) => toHex(dealing.root))).size).toBe(variants.length);
+    expect(new Set(variants.map(({ dispersal }) => toHex(dispersal.root))).size).toBe(variants.length);
     const start = (bytes: Uint8Array) => toHex(bytes.subarray(0, 100));
     expect(new Set(variants.map(({ slices }) => start(slices[0]!.fragment))).size).toBe(variants.length);
   });
@@ -111,11 +111,11 @@ describe('a dealing', () => {
   });
 
   it('has f shares that fit every key, and f + 1 that give it', () => {
-    const { dealing, slices } = dealt();
+    const { dispersal, slices } = dealt();
     const shares = slices.map(({ index, share }) => ({ x: index + 1, ys: [share] }));
-    expect(dealing.keyCommitments.recover(shares.slice(0, 2))).toBeUndefined();
-    const [secret] = dealing.keyCommitments.recover(shares.slice(4))!;
-    expect(dealing.keyCommitments.opens([secret!])).toBe(true);
+    expect(dispersal.keyCommitments.recover(shares.slice(0, 2))).toBeUndefined();
+    const [secret] = dispersal.keyCommitments.recover(shares.slice(4))!;
+    expect(dispersal.keyCommitments.opens([secret!])).toBe(true);
     // Any third value at all completes two shares to a polynomial of degree 2, with another secret each.
     const complete = (y: bigint) => {
       const [a, b] = [shares[0]!.ys[0]!, shares[1]!.ys[0]!];
@@ -141,8 +141,8 @@ describe('a dealing', () => {
       { n: Number.NaN, k: 2, f: 1 },
       { n: 4, k: '2' as unknown as number, f: 1 },
     ]) {
-      expect(codeOf(() => deal({ ...bad, payload, context, entropy }))).toBe('DEALING_BAD_SHAPE');
-      expect(codeOf(() => Dealing.accept(dealt().header, context, bad, LIMIT))).toBe('DEALING_BAD_SHAPE');
+      expect(codeOf(() => deal({ ...bad, payload, context, entropy }))).toBe('DISPERSAL_BAD_SHAPE');
+      expect(codeOf(() => Dispersal.accept(dealt().header, context, bad, LIMIT))).toBe('DISPERSAL_BAD_SHAPE');
     }
   });
 
@@ -201,21 +201,21 @@ describe('what a receiver is sent', () => {
   });
 
   it('is refused, or the same, when its bytes were changed', () => {
-    const { header, slices, dealing } = dealt({ payload: randomness('small', 30) });
+    const { header, slices, dispersal } = dealt({ payload: randomness('small', 30) });
     const bytes = encode(sliceCodec, slices[3]!);
     for (let at = 0; at < bytes.length; at++) {
-      const act = () => checkSlice(dealing, decode(sliceCodec, flip(bytes, at)));
+      const act = () => checkSlice(dispersal, decode(sliceCodec, flip(bytes, at)));
       const code = codeOf(act);
       if (code === 'accepted') expect(act()).not.toBe('valid');
       else expect(code).toMatch(/^ENCODING_/);
     }
     const signed = encode(headerCodec, header);
     for (let at = 0; at < signed.length; at++) {
-      const act = () => Dealing.accept(decode(headerCodec, flip(signed, at)), context, shape, LIMIT);
+      const act = () => Dispersal.accept(decode(headerCodec, flip(signed, at)), context, shape, LIMIT);
       const code = codeOf(act);
       if (code === 'accepted') {
         const other = act();
-        expect(toHex(other.root)).not.toBe(toHex(dealing.root));
+        expect(toHex(other.root)).not.toBe(toHex(dispersal.root));
         expect(checkSlice(other, slices[3]!)).not.toBe('valid');
       } else expect(code).toMatch(/^(ENCODING|DEALING|SHARING)_/);
     }
@@ -233,26 +233,26 @@ describe('what a receiver is sent', () => {
 
 describe('a header', () => {
   const { header } = dealt();
-  const accept = (over: Partial<DealingHeader>, expected: DealingShape = shape, limit = LIMIT) =>
-    codeOf(() => Dealing.accept({ ...header, ...over }, context, expected, limit));
+  const accept = (over: Partial<DispersalHeader>, expected: DispersalShape = shape, limit = LIMIT) =>
+    codeOf(() => Dispersal.accept({ ...header, ...over }, context, expected, limit));
 
   it('of another shape than the banks agreed on is refused', () => {
     expect(accept({})).toBe('accepted');
     for (const over of [{ n: 6 }, { n: 8 }, { k: 2 }, { k: 4 }, { k: 0 }, { n: Number.NaN }, { k: '3' }])
-      expect(accept(over as Partial<DealingHeader>)).toBe('DEALING_OTHER_SHAPE');
+      expect(accept(over as Partial<DispersalHeader>)).toBe('DISPERSAL_OTHER_SHAPE');
     for (const expected of [
       { n: 8, k: 3, f: 2 },
       { n: 7, k: 4, f: 2 },
       { n: 7, k: 3, f: 1 },
     ])
-      expect(accept({}, expected)).toBe('DEALING_OTHER_SHAPE');
+      expect(accept({}, expected)).toBe('DISPERSAL_OTHER_SHAPE');
   });
 
   it('with commitments to a polynomial of another degree is refused', () => {
     const commitments = header.keyCommitments;
     const neutral = encodePoint(ZERO);
     for (const keyCommitments of [[], commitments.slice(0, 2), [...commitments, commitments[0]!]])
-      expect(accept({ keyCommitments })).toBe('DEALING_OTHER_SHAPE');
+      expect(accept({ keyCommitments })).toBe('DISPERSAL_OTHER_SHAPE');
     expect(accept({ keyCommitments: [...commitments.slice(0, 2), neutral] })).toBe('SHARING_DEGREE_TOO_LOW');
   });
 
@@ -268,30 +268,30 @@ describe('a header', () => {
 
   it('that would make its receivers allocate more than agreed is refused', () => {
     expect(accept({}, shape, 1000)).toBe('accepted');
-    expect(accept({}, shape, 999)).toBe('DEALING_TOO_LONG');
-    expect(accept({ length: 2 ** 40 })).toBe('DEALING_TOO_LONG');
+    expect(accept({}, shape, 999)).toBe('DISPERSAL_TOO_LONG');
+    expect(accept({ length: 2 ** 40 })).toBe('DISPERSAL_TOO_LONG');
     expect(accept({ length: 2 ** 40 }, shape, 2 ** 41)).toBe('ERASURE_TOO_LONG');
     for (const length of [-1, 0.5, Number.NaN, Number.POSITIVE_INFINITY, '9'])
-      expect(accept({ length: length as number })).toBe('DEALING_MALFORMED');
+      expect(accept({ length: length as number })).toBe('DISPERSAL_MALFORMED');
   });
 
   it('with a root that is none is refused', () => {
     for (const fragmentRoot of [new Uint8Array(0), new Uint8Array(31), new Uint8Array(33)])
-      expect(accept({ fragmentRoot })).toBe('DEALING_MALFORMED');
+      expect(accept({ fragmentRoot })).toBe('DISPERSAL_MALFORMED');
   });
 
   it('has a root of its own for every field and context', () => {
-    const base = toHex(dealt().dealing.root);
+    const base = toHex(dealt().dispersal.root);
     const roots = [
-      Dealing.accept({ ...header, length: 999 }, context, shape, LIMIT),
-      Dealing.accept({ ...header, fragmentRoot: flip(header.fragmentRoot) }, context, shape, LIMIT),
-      Dealing.accept(
+      Dispersal.accept({ ...header, length: 999 }, context, shape, LIMIT),
+      Dispersal.accept({ ...header, fragmentRoot: flip(header.fragmentRoot) }, context, shape, LIMIT),
+      Dispersal.accept(
         { ...header, keyCommitments: header.keyCommitments.toReversed() },
         context,
         shape,
         LIMIT,
       ),
-      Dealing.accept(header, flip(context), shape, LIMIT),
+      Dispersal.accept(header, flip(context), shape, LIMIT),
     ].map(({ root }) => toHex(root));
     expect(new Set([base, ...roots]).size).toBe(5);
   });

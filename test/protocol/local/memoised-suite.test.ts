@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ProvenKey } from '../../../src/crypto/bls/bls.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { DealingHeader } from '../../../src/crypto/slices/dealing.js';
+import type { DispersalHeader } from '../../../src/crypto/slices/dealing.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { countingSuite } from '../../../src/protocol/signing/counting-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
@@ -72,7 +72,7 @@ describe('a memoised suite', () => {
 });
 
 describe('dispersal in a memoised suite', () => {
-  const header = (n: number): DealingHeader => ({
+  const header = (n: number): DispersalHeader => ({
     n,
     k: 2,
     length: 5,
@@ -90,7 +90,7 @@ describe('dispersal in a memoised suite', () => {
       return { asked };
     };
     const dispersal = {
-      dealing: ({ n }: DealingHeader) => answer(n === 4),
+      dealing: ({ n }: DispersalHeader) => answer(n === 4),
       statistics: (threshold: number) => answer(threshold === 2),
     };
     const { suite } = askedSuite();

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { developmentKey, simulateProofs } from '../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
-import { claimsOf, prepareStatistics, type Row } from '../../../src/crypto/proofs/statistics-proof.js';
+import { claimsOf, prepareStatistics, type ProofRow } from '../../../src/crypto/proofs/statistics-proof.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { NodeOptions } from '../../../src/node/host/node-options.js';
 import type { EpochContext } from '../../../src/protocol/context.js';
@@ -47,7 +47,7 @@ beforeAll(async () => {
 
 /** Bank 1 proves other rows than it has, as well as they can be proven. */
 function proofOf(
-  alter = (rows: Row[]) => rows,
+  alter = (rows: ProofRow[]) => rows,
   subject = proofSubjectOf(fixture.manifest, read, 1, ownOf(1)),
 ) {
   const own = ownOf(1);
@@ -107,7 +107,7 @@ describe('slices are held', () => {
     expect(judged([message, message])).toEqual(['held']);
   });
 
-  it.each<[string, (rows: Row[]) => Row[], string]>([
+  it.each<[string, (rows: ProofRow[]) => ProofRow[], string]>([
     ['a row fewer', (rows) => rows.slice(1), 'a proof of too few rows'],
     ['a row more', (rows) => [...rows, { salt: SECRET, values: [0n] }], 'a malformed proof'],
     ['rows in another order', (rows) => rows.toReversed(), 'a false row commitment'],

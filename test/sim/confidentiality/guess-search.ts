@@ -1,7 +1,7 @@
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import type { Ristretto } from '../../../src/crypto/oprf/ristretto.js';
-import { witnessOf } from '../../../src/crypto/oprf/voprf.js';
+import { oprfElementOf } from '../../../src/crypto/oprf/voprf.js';
 import { isAbridged } from '../../../src/data/conflict/abridged.js';
 import type { ConflictTable } from '../../../src/data/conflict/conflict-row.js';
 import { OPRF_ELEMENT_LENGTH, oprfEntry } from '../../../src/data/oprf/wire-record.js';
@@ -117,7 +117,7 @@ export class GuessSearch {
     if (!this.#namings.has(key)) {
       const made = new Map<string, Uint8Array>();
       const element = (digest: Uint8Array, name = toHex(digest)) =>
-        made.get(name) ?? made.set(name, witnessOf(this.group, key, digest)).get(name);
+        made.get(name) ?? made.set(name, oprfElementOf(this.group, key, digest)).get(name);
       this.#namings.set(key, namingBy(element));
     }
     return [plain, this.#namings.get(key)!];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { Dealing, deal } from '../../../src/crypto/slices/slices.js';
+import { Dispersal, deal } from '../../../src/crypto/slices/slices.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
@@ -50,7 +50,7 @@ describe('the checker of what banks can know', () => {
     const { header, slices } = deal({ ...shape, payload, context, entropy: new Uint8Array(32) });
     const { watch: subChecker, alarms } = checker();
     subChecker.beginEpoch(0, heldBy(1));
-    subChecker.onDealing(Dealing.accept(header, context, shape, payload.length));
+    subChecker.onDealing(Dispersal.accept(header, context, shape, payload.length));
     for (const [to, slice] of slices.entries())
       subChecker.onMessage(0, to, {
         type: 'slices',

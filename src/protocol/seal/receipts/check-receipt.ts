@@ -1,7 +1,7 @@
 import { loadBls } from '../../../crypto/bls/bls-load.js';
 import { compareBytes, equalBytes, equalOrAbsent, fromHex, toHex } from '../../../crypto/encoding/bytes.js';
 import { leafHash, verifyInclusion } from '../../../crypto/merkle/merkle.js';
-import { tagOf } from '../../../crypto/oprf/voprf.js';
+import { oprfOutputOf } from '../../../crypto/oprf/voprf.js';
 import {
   classContent,
   LEAF,
@@ -137,7 +137,7 @@ function leafNameOf(manifest: Manifest, { key, claim, witness, transcript }: Rec
   const isRow = claim.state === 'present';
   if (!manifest.oprf) {
     if (!witness && !transcript) return digest;
-  } else if (isRow && witness && !transcript) return tagOf(digest, fromHex(witness));
+  } else if (isRow && witness && !transcript) return oprfOutputOf(digest, fromHex(witness));
   else if (!isRow && transcript && !witness) return provenOprfOutput(manifest, digest, fromHex(transcript));
   return receiptError(
     'RECEIPT_NOT_PROVEN',

@@ -3,7 +3,7 @@
  */
 
 import { MerkleTree } from '../../../crypto/merkle/merkle.js';
-import { dealingBinding, fragmentLeaf, type Slice } from '../../../crypto/slices/dealing.js';
+import { dispersalBinding, fragmentLeaf, type Slice } from '../../../crypto/slices/dealing.js';
 import type { Manifest } from '../../../protocol/config/manifest.js';
 import type { DealtSlices } from '../../../protocol/dispersal/avid-dealer.js';
 import { OwnData } from '../../../protocol/dispersal/own-data.js';
@@ -48,7 +48,7 @@ function corruptFragment(
   const { dispersal: dealing } = dealt.header;
   if (!dealing) return dealt;
   const context = dispersalContext(manifest, dealt.header, dataRoot);
-  const binding = dealingBinding(context, dispersalShape(manifest), dealing.length);
+  const binding = dispersalBinding(context, dispersalShape(manifest), dealing.length);
   const fragments = dealt.fragments.map(({ slice }, i) =>
     i === 0 ? flipBit(slice!.fragment) : slice!.fragment,
   );

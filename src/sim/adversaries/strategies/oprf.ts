@@ -7,7 +7,7 @@ import { equalBytes, joinBytes, toHex } from '../../../crypto/encoding/bytes.js'
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
 import { blindEvaluate } from '../../../crypto/oprf/proof.js';
 import { decodeScalar, ELEMENT_LENGTH, ORDER, unpack } from '../../../crypto/oprf/ristretto.js';
-import { witnessOf } from '../../../crypto/oprf/voprf.js';
+import { oprfElementOf } from '../../../crypto/oprf/voprf.js';
 import { OPRF_ELEMENT_LENGTH } from '../../../data/oprf/wire-record.js';
 import {
   batchId,
@@ -184,7 +184,7 @@ export const oldKey = defineAdversary({
     const { dataset, former, group, manifest, random, forgeElement } = context;
     for (const entry of dataset.entries.filter(() => random.chance(0.5)))
       for (const digest of [entry.keyDigest, entry.digest]) {
-        const element = former ? former.cache.get(digest) : witnessOf(group, FOREIGN_KEY, digest);
+        const element = former ? former.cache.get(digest) : oprfElementOf(group, FOREIGN_KEY, digest);
         if (element) forgeElement(digest, element);
       }
     const version = manifest.oprf!.version - 1;

@@ -6,7 +6,7 @@ import { toHex } from '../../../crypto/encoding/bytes.js';
 import { decode } from '../../../crypto/encoding/encoding.js';
 import { ORDER } from '../../../crypto/groups/babyjubjub.js';
 import { figuresOf } from '../../../crypto/proofs/chunk.js';
-import { proveEqual } from '../../../crypto/proofs/equal-openings.js';
+import { proveEqualOpenings } from '../../../crypto/proofs/equal-openings.js';
 import { chunkCount, contextOf, statisticsProofCodec } from '../../../crypto/proofs/statistics-proof.js';
 import * as pedersen from '../../../crypto/sharing/pedersen.js';
 import { commit } from '../../../crypto/sharing/pedersen.js';
@@ -90,7 +90,7 @@ function forgeProofMessage(message: MessageOf<'proof'>, read: DecodedDraft, cont
   );
   const blindings = new Array<bigint>(chunkCount(1, width)).fill(BigInt(each));
   const opening = [...figures, own.statistics('aggregate').blinding, ...blindings];
-  const link = proveEqual(contextOf(subject, proof.rows), 3 * width, opening, subject.binding);
+  const link = proveEqualOpenings(contextOf(subject, proof.rows), 3 * width, opening, subject.binding);
   return proofMessage(subject, read, { ...proof, commitments, link }, sign);
 }
 
