@@ -1,6 +1,6 @@
 import { expect, vi } from 'vitest';
 import { ProvenKey } from '../src/crypto/bls/bls.js';
-import type * as core from '../src/crypto/bls/bls-core.js';
+import type * as core from '../src/crypto/bls/core.js';
 import type * as keys from '../src/crypto/keys/keys.js';
 
 // Every command that opens a keystore derives its keys and proves their possession, and every one that reads a manifest checks
@@ -24,7 +24,7 @@ function once<A extends (Uint8Array | string | undefined)[], T>(
   };
 }
 
-vi.mock('../src/crypto/bls/bls-core.js', async (original) => {
+vi.mock('../src/crypto/bls/core.js', async (original) => {
   const actual = await original<typeof core>();
   return { ...actual, provePossession: once(actual.provePossession, (proof) => proof.slice()) };
 });

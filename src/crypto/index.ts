@@ -25,9 +25,10 @@
  * console.log(certificate && bls.verifyCertificate(backend, [proven], 1, message, certificate)); // true
  * ```
  */
-export * as bls from './bls/bls-exports.js';
+export * as bls from './bls/index.js';
 export type { ArgumentError } from './encoding/argument.js';
 export type { BytesError } from './encoding/bytes.js';
+export { ConcordatError, isConcordatError } from './encoding/error.js';
 /**
  * Canonical binary encoding: each value has one byte form, and decoding rejects every other.
  *
@@ -44,8 +45,7 @@ export type { BytesError } from './encoding/bytes.js';
  * console.log(encoding.decode(account, bytes).owner); // Ada
  * ```
  */
-export * as encoding from './encoding/encoding-exports.js';
-export { ConcordatError, isConcordatError } from './encoding/error.js';
+export * as encoding from './encoding/index.js';
 /**
  * The prime-order subgroup of Baby Jubjub: points, scalars and hashing to the group.
  *
@@ -91,7 +91,7 @@ export { identity } from './keys/identity.js';
  * console.log(mnemonic.split(' ').length, identity.length, possession.length); // 24 32 96
  * ```
  */
-export * as keys from './keys/keys-exports.js';
+export * as keys from './keys/index.js';
 /**
  * Merkle trees of RFC 6962, with inclusion proofs, multiproofs and consistency proofs.
  *
@@ -123,7 +123,7 @@ export * as merkle from './merkle/merkle.js';
  * console.log(elements.join() === oprf.oprfElementOf(group, 5n, batch.inputs).join()); // true
  * ```
  */
-export * as oprf from './oprf/oprf-exports.js';
+export * as oprf from './oprf/index.js';
 /**
  * Zero-knowledge proofs that a commitment hides the statistics of committed rows. The prover is in `concordat/zk`.
  *
@@ -143,7 +143,7 @@ export * as oprf from './oprf/oprf-exports.js';
  * console.log(proofs.linksTo(subject, proof, commitment, [1n, 3n, 9n])); // true
  * ```
  */
-export * as proofs from './proofs/proofs-exports.js';
+export * as proofs from './proofs/index.js';
 /**
  * Pedersen vector commitments. They are additively homomorphic.
  *

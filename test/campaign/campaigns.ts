@@ -1,4 +1,4 @@
-import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import type { Campaign } from './campaign.js';

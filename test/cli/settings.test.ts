@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } 
 import { openKeystore } from '../../src/cli/keystore.js';
 import { run } from '../../src/cli/program.js';
 import { asOption, SETTINGS } from '../../src/cli/settings.js';
-import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
 import { fromHex } from '../../src/crypto/encoding/bytes.js';
 import { CIRCUIT_DIGEST } from '../../src/crypto/proofs/circuit-constants.js';
 import { readShare } from '../../src/node/oprf/share-file.js';

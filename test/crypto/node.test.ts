@@ -2,7 +2,7 @@
 import { createDecipheriv, generateKeyPairSync, sign as nodeSign, verify as nodeVerify } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { bytes, decode, encode, list, u16, u32 } from '../../src/crypto/encoding/encoding.js';
-import { scalar } from '../../src/crypto/groups/polynomial.js';
+import { scalar } from '../../src/crypto/groups/scalars.js';
 import { hash } from '../../src/crypto/hashes/hash.js';
 import { identity } from '../../src/crypto/keys/identity.js';
 import { leafHash, MerkleTree } from '../../src/crypto/merkle/merkle.js';

@@ -1,5 +1,5 @@
 // Builds the simulator scenarios of a mutation from its settings and a seed.
-import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { maxFaults } from '../../src/protocol/config/quorum.js';
 import { Random } from '../../src/protocol/local/random.js';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { nobleBls } from '../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../src/crypto/bls/noble.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { createBankKeystore, openBankKeystoreWith } from '../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../src/crypto/keys/keys.js';

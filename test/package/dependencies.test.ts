@@ -91,7 +91,7 @@ describe('what runs where', () => {
     expect(compiling.sort()).toEqual([
       'src/crypto/hashes/siphash-module.ts',
       'src/crypto/hashes/wasm-code.ts',
-      'src/crypto/slices/reed-solomon-engine.ts',
+      'src/crypto/slices/reed-solomon.ts',
     ]);
   });
 

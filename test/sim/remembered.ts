@@ -2,7 +2,7 @@ import { pbkdf2Sync } from 'node:crypto';
 import type * as bip39 from '@scure/bip39';
 import { vi } from 'vitest';
 import type { Bls } from '../../src/crypto/bls/bls.js';
-import type { loadBls } from '../../src/crypto/bls/bls-load.js';
+import type { loadBls } from '../../src/crypto/bls/load.js';
 import type * as rehearsal from '../../src/protocol/local/dry-run-secrets.js';
 import type * as suites from '../../src/protocol/local/memoised-suite.js';
 import type { Suite } from '../../src/protocol/signing/suite.js';
@@ -39,7 +39,7 @@ vi.mock('../../src/protocol/local/dry-run-secrets.js', async (original) => {
   };
 });
 
-vi.mock('../../src/crypto/bls/bls-load.js', async (original) => {
+vi.mock('../../src/crypto/bls/load.js', async (original) => {
   const actual = await original<{ loadBls: typeof loadBls }>();
   const known = new Map<string, unknown>();
   const loaded = actual.loadBls().then(
@@ -95,4 +95,4 @@ export const { reconcile } = await import('../../src/reconcile.js');
 export const { simulateDatasets } = await import('../../src/sim/run/simulate-datasets.js');
 export const { runConsortium } = await import('../../src/sim/run/run.js');
 export const { Simulation } = await import('../../src/sim/hosts/simulation.js');
-export const { loadBls: loadRememberingBls } = await import('../../src/crypto/bls/bls-load.js');
+export const { loadBls: loadRememberingBls } = await import('../../src/crypto/bls/load.js');

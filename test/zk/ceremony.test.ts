@@ -1,13 +1,18 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { openKeystore } from '../../src/cli/keystore.js';
-import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
 import { fromHex, toHex } from '../../src/crypto/encoding/bytes.js';
 import { identity } from '../../src/crypto/keys/identity.js';
-import { isDevelopmentKey, VerificationKey } from '../../src/crypto/proofs/proofs-exports.js';
-import { fileName, readCeremonyState } from '../../src/zk/ceremony/ceremony-folder.js';
+import { isDevelopmentKey, VerificationKey } from '../../src/crypto/proofs/index.js';
+import { fileName, readCeremonyState } from '../../src/zk/ceremony/folder.js';
 import { recordsOf } from '../../src/zk/ceremony/records.js';
-import { headAfter, type Step, validateTranscript, type Transcript } from '../../src/zk/ceremony/transcript.js';
+import {
+  headAfter,
+  type Step,
+  type Transcript,
+  validateTranscript,
+} from '../../src/zk/ceremony/transcript.js';
 import { type Contributor, contribute, openProver } from '../../src/zk/index.js';
 import { practiceCircuit } from '../../src/zk/tools/compile.js';
 import {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { encodePoint, ORDER } from '../../src/crypto/groups/babyjubjub.js';
-import { linearCombination } from '../../src/crypto/groups/polynomial.js';
+import { linearCombination } from '../../src/crypto/groups/scalars.js';
 import {
   type ChunkWitness,
   type ColumnRules,
@@ -14,7 +14,7 @@ import {
 } from '../../src/crypto/proofs/chunk.js';
 import { CIRCUIT_DIGEST } from '../../src/crypto/proofs/circuit-constants.js';
 import { FIELD, poseidon } from '../../src/crypto/proofs/poseidon.js';
-import { pedersen } from '../../src/crypto/sharing/sharing-basis.js';
+import { pedersen } from '../../src/crypto/sharing/basis.js';
 import { circuitInput } from '../../src/zk/prover/circuit-input.js';
 import { type Circuit, compile } from '../../src/zk/tools/compile.js';
 import { type System, systemOf } from './constraint-system.js';

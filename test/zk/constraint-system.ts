@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { FIELD } from '../../src/crypto/proofs/poseidon.js';
-import { type WireCombination, compile, constraintsOf, sourceOf } from '../../src/zk/tools/compile.js';
+import { compile, constraintsOf, sourceOf, type WireCombination } from '../../src/zk/tools/compile.js';
 import { sectionsOf } from '../../src/zk/tools/formats.js';
 import { inPackage } from '../../src/zk/tools/peers.js';
 

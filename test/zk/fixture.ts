@@ -5,7 +5,7 @@ import { ORDER } from '../../src/crypto/groups/babyjubjub.js';
 import { hash } from '../../src/crypto/hashes/hash.js';
 import { type ColumnRules, MAX_VALUE, MIN_VALUE } from '../../src/crypto/proofs/chunk.js';
 import { FIELD } from '../../src/crypto/proofs/poseidon.js';
-import { prepareStatistics, type ProofRow } from '../../src/crypto/proofs/statistics-proof.js';
+import { type ProofRow, prepareStatistics } from '../../src/crypto/proofs/statistics-proof.js';
 
 export const seeded = (label: unknown): Uint8Array => hash('simulation', utf8(String(label)));
 export const drawn = (label: unknown, below = FIELD): bigint => bytesToNumberBE(seeded(label)) % below;

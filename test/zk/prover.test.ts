@@ -2,7 +2,7 @@ import { type ChildProcess, spawnSync } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { developmentKey, publicSignals } from '../../src/crypto/proofs/proofs-exports.js';
+import { developmentKey, publicSignals } from '../../src/crypto/proofs/index.js';
 import { openProver, type SnarkProver } from '../../src/zk/index.js';
 import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { zkeySections } from '../../src/zk/tools/formats.js';

@@ -3,7 +3,7 @@ import { poseidon2 } from 'poseidon-lite/poseidon2';
 import { describe, expect, it } from 'vitest';
 import { ORDER, ZERO } from '../../src/crypto/groups/babyjubjub.js';
 import { FIELD, poseidon } from '../../src/crypto/proofs/poseidon.js';
-import { pedersen } from '../../src/crypto/sharing/sharing-basis.js';
+import { pedersen } from '../../src/crypto/sharing/basis.js';
 import { sourceOf } from '../../src/zk/tools/compile.js';
 import { sweep } from '../sweep.js';
 import { systemOf } from './constraint-system.js';

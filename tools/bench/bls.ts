@@ -1,4 +1,4 @@
-import { findInvalid, loadBls, nobleBls } from '../../src/crypto/bls/bls-exports.js';
+import { findInvalid, loadBls, nobleBls } from '../../src/crypto/bls/index.js';
 import { randomBytes, secretKey } from './random-bytes.js';
 import { type Table, timedRows } from './table.js';
 

@@ -1,6 +1,6 @@
 import { ristretto255_oprf } from '@noble/curves/ed25519.js';
 import { joinBytes } from '../../src/crypto/encoding/bytes.js';
-import { blindEvaluate, verifyEvaluation } from '../../src/crypto/oprf/proof.js';
+import { blindEvaluate, verifyEvaluation } from '../../src/crypto/oprf/dleq.js';
 import { ORDER, type Ristretto, scalarFromUniform, unpack } from '../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';

@@ -10,7 +10,7 @@ import {
   prepareStatistics,
   simulateProofs,
   statisticsProofCodec,
-} from '../../src/crypto/proofs/proofs-exports.js';
+} from '../../src/crypto/proofs/index.js';
 import { blinding, commit } from '../../src/crypto/sharing/pedersen.js';
 import { circuitInput } from '../../src/zk/prover/circuit-input.js';
 import { developmentZkey } from '../../src/zk/prover/development-zkey.js';

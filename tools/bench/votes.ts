@@ -1,4 +1,4 @@
-import { type Bls, loadBls, nobleBls, SignatureCollector } from '../../src/crypto/bls/bls-exports.js';
+import { type Bls, loadBls, nobleBls, SignatureCollector } from '../../src/crypto/bls/index.js';
 import { type Ballot, ballotStatement, verifyCertificate } from '../../src/protocol/consensus/certificate.js';
 import { statementDigest } from '../../src/protocol/signing/statement.js';
 import type { Suite } from '../../src/protocol/signing/suite.js';

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { loadBls } from '../../dist/crypto/bls/bls-load.js';
+import { loadBls } from '../../dist/crypto/bls/load.js';
 import { equalBytes } from '../../dist/crypto/encoding/bytes.js';
 import { createBankKeystore } from '../../dist/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../dist/crypto/keys/keys.js';

@@ -7,7 +7,7 @@
 // The script exits with 1 if honest banks send more than five times as many bytes per view, unless the strategy is
 // an exception, or if they buffer too many unverified bytes from the Byzantine bank.
 import { parseArgs } from 'node:util';
-import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
 import type { Dataset } from '../../src/data/index.js';
 import { defaultSuite } from '../../src/protocol/index.js';
 import {

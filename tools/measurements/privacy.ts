@@ -7,10 +7,10 @@
 // attacks on what the attacker was sent. It exits 1 if the invariant checker reports a violation, or if under `private` an
 // attacker learns a record that the profile protects without having paid for the guess.
 import { parseArgs } from 'node:util';
-import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
 import { equalBytes, toHex } from '../../src/crypto/encoding/bytes.js';
 import { encode } from '../../src/crypto/encoding/encoding.js';
-import { blindEvaluate } from '../../src/crypto/oprf/proof.js';
+import { blindEvaluate } from '../../src/crypto/oprf/dleq.js';
 import { decodeScalar } from '../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { blind } from '../../src/crypto/oprf/threshold.js';

@@ -8,7 +8,7 @@
 // The stand-in refuses what the circuit's relation refuses, and proves the rest by the trapdoor of the development keys.
 
 import { parseArgs } from 'node:util';
-import { loadBls } from '../../dist/crypto/bls/bls-load.js';
+import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../dist/protocol/index.js';
 import { adversaries, simulate } from '../../dist/sim/index.js';

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import type { Command } from 'commander';
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { normaliseText } from '../../data/schema/normalise.js';
 import { ownIndex } from '../../node/host/own-keys.js';
 import type { UnlockOptions } from '../../node/keys/keystore.js';

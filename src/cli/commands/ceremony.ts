@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import type { Command } from 'commander';
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
@@ -13,7 +13,7 @@ import {
   startCeremony,
   verifyCeremony,
 } from '../../zk/ceremony/ceremony.js';
-import type { CeremonyOptions } from '../../zk/ceremony/ceremony-folder.js';
+import type { CeremonyOptions } from '../../zk/ceremony/folder.js';
 import { cacheDevelopmentZkey } from '../../zk/prover/development-zkey.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
 import { type JsonFlag, printLines, printPage, warn, withJsonFailure } from '../output.js';

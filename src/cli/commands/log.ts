@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { BankStore } from '../../node/storage/store.js';
 import { type StoreReport, verifyStore } from '../../node/storage/verify-store.js';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { type Command, Option } from 'commander';
 import type { Bls } from '../../crypto/bls/bls.js';
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { readManifestFile } from '../../node/service/reconfiguration.js';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Command } from 'commander';
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { requestOprfTranscript } from '../../node/operator/client.js';

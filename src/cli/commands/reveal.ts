@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';

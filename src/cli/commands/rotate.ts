@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { UnlockOptions } from '../../node/keys/keystore.js';

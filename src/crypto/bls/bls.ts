@@ -1,7 +1,7 @@
 import { ConcordatError } from '../encoding/error.js';
-import { type BlsError, coreVerify, decodePublicKey, POSSESSION_DST, publicKeyOf } from './bls-core.js';
+import { type BlsError, coreVerify, decodePublicKey, POSSESSION_DST, publicKeyOf } from './core.js';
 
-export type { BlsError } from './bls-core.js';
+export type { BlsError } from './core.js';
 
 /** The constructor's token. It is private to this module, so no other can construct a {@link ProvenKey}. */
 const proven = Symbol('proven');

@@ -1,8 +1,8 @@
 import { expectList, expectObject } from './argument.js';
 import { expectAnyBytes } from './bytes.js';
-import { encodingError, Reader, Writer } from './encoding-io.js';
+import { encodingError, Reader, Writer } from './io.js';
 
-export { type EncodingError, encodingError, Reader, Writer } from './encoding-io.js';
+export { type EncodingError, encodingError, Reader, Writer } from './io.js';
 
 /**
  * A canonical encoding of `T`. Every value has one byte form, and decoding rejects any input that would not
@@ -293,6 +293,8 @@ export function withOptionalMember<T, K extends keyof T>(
       base.write(writer, value);
     },
     read: (reader) =>
-      (reader.skipPrefix(MARKER) ? { [name]: member.read(reader), ...base.read(reader) } : base.read(reader)) as T,
+      (reader.skipPrefix(MARKER)
+        ? { [name]: member.read(reader), ...base.read(reader) }
+        : base.read(reader)) as T,
   };
 }

@@ -6,21 +6,21 @@ import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes, joinBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
 import { sha256 } from '../hashes/sha256.js';
-import { type Consistency, consistencyPath, consistencyRoots } from './merkle-consistency.js';
-import { type Inclusion, inclusionLength, inclusionRoot } from './merkle-inclusion.js';
-import { HASH_LENGTH, layerAbove, nodeHash, rootOfLeaves } from './merkle-layers.js';
+import { type Consistency, consistencyPath, consistencyRoots } from './consistency.js';
+import { type Inclusion, inclusionLength, inclusionRoot } from './inclusion.js';
+import { HASH_LENGTH, layerAbove, nodeHash, rootOfLeaves } from './layers.js';
 import {
   type MultiInclusion,
   multiproofLength,
   multiproofNodes,
   multiproofRoot,
   type NodePosition,
-} from './merkle-multiproof.js';
+} from './multiproof.js';
 
-export type { Consistency } from './merkle-consistency.js';
-export type { Inclusion } from './merkle-inclusion.js';
-export { HASH_LENGTH, leafHash } from './merkle-layers.js';
-export type { MultiInclusion } from './merkle-multiproof.js';
+export type { Consistency } from './consistency.js';
+export type { Inclusion } from './inclusion.js';
+export { HASH_LENGTH, leafHash } from './layers.js';
+export type { MultiInclusion } from './multiproof.js';
 
 /**
  * The errors of building a tree or verifying a proof. `which` is a position in a list; for roots, 0 is the

@@ -5,8 +5,8 @@ import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes, eraseBytes, expectAnyBytes, expectBytes, joinBytes } from '../encoding/bytes.js';
 import { unlessRefused } from '../encoding/error.js';
 import { keyedHash } from '../hashes/hash.js';
+import { type Evaluation, verifyEvaluation } from './dleq.js';
 import { lagrange, MAX_HOLDERS, publicShare } from './interpolation.js';
-import { type Evaluation, verifyEvaluation } from './proof.js';
 import {
   ELEMENT_LENGTH,
   GENERATOR,
@@ -84,7 +84,8 @@ export function blind(group: Ristretto, batch: OprfBatch): Uint8Array {
   const { blinds, weights, mask } = secretsOf(batch);
   const hashed = unpack(batch.inputs, 'inputs').map((input) => hashToGroup(group, input));
   const elements = group.addMultiples(hashed, blinds, GENERATOR);
-  if (elements.length > 1) elements.push(group.add(group.multiplyBase(mask), group.weightedSum(weights, elements)));
+  if (elements.length > 1)
+    elements.push(group.add(group.multiplyBase(mask), group.weightedSum(weights, elements)));
   return joinBytes(elements);
 }
 

@@ -3,7 +3,7 @@ import type { WeierstrassPoint } from '@noble/curves/abstract/weierstrass.js';
 import { bn254 } from '@noble/curves/bn254.js';
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { joinBytes } from '../encoding/bytes.js';
-import { type ProofError, proofError } from './proof-error.js';
+import { type ProofError, proofError } from './error.js';
 
 // bn254 has no standard point encoding. Ours is x big-endian, in G2 with the imaginary part first as in
 // EIP-197, and `sgn0` of y (RFC 9380 §4.1) in the highest bit. Infinity cannot be encoded.

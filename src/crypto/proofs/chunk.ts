@@ -2,10 +2,10 @@
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes } from '../encoding/bytes.js';
 import { decodePoint, encodePoint, type GroupPoint, ORDER } from '../groups/babyjubjub.js';
-import { linearCombination } from '../groups/polynomial.js';
-import { pedersen } from '../sharing/sharing-basis.js';
+import { linearCombination } from '../groups/scalars.js';
+import { pedersen } from '../sharing/basis.js';
+import { proofError } from './error.js';
 import { FIELD, isElement, poseidon } from './poseidon.js';
-import { proofError } from './proof-error.js';
 
 /** The maximum number of rows in one Groth16 proof. */
 export const CHUNK_ROWS = 32;

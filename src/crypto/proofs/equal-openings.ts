@@ -1,9 +1,9 @@
 import { numberToBytesBE } from '@noble/curves/utils.js';
 import { joinBytes, uint64 } from '../encoding/bytes.js';
 import { encodePoint, type GroupPoint, ORDER, scalarFromBytes } from '../groups/babyjubjub.js';
-import { linearCombination } from '../groups/polynomial.js';
+import { linearCombination } from '../groups/scalars.js';
 import { hash, keyedHash } from '../hashes/hash.js';
-import { pedersen } from '../sharing/sharing-basis.js';
+import { pedersen } from '../sharing/basis.js';
 
 // A proof that one commitment to `width` figures hides the same figures as a list of commitments to six
 // figures each, which use the first six generators. It is Schnorr's proof of a preimage under a homomorphism

@@ -1,6 +1,6 @@
 import { grainGenConstants, poseidon as permutationOf } from '@noble/curves/abstract/poseidon.js';
 import { bn254_Fr } from '@noble/curves/bn254.js';
-import { proofError } from './proof-error.js';
+import { proofError } from './error.js';
 
 /** The order r of the groups of bn254, a 254-bit prime. Circuits compute modulo r. */
 export const FIELD: bigint = bn254_Fr.ORDER;

@@ -4,9 +4,9 @@ import { expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';
 import { bytes, type Codec, fixed, list, struct } from '../encoding/encoding.js';
 import { unlessRefused } from '../encoding/error.js';
 import { decodePoint, encodePoint, ORDER, POINT_LENGTH, ZERO } from '../groups/babyjubjub.js';
-import { isScalar, scalar, linearCombination } from '../groups/polynomial.js';
+import { isScalar, linearCombination, scalar } from '../groups/scalars.js';
 import { hash, keyedHash } from '../hashes/hash.js';
-import { feldman } from '../sharing/sharing-basis.js';
+import { feldman } from '../sharing/basis.js';
 import {
   admits,
   CHUNK_ROWS,
@@ -21,10 +21,10 @@ import {
   isValue,
   publicSignals,
 } from './chunk.js';
-import { verifyEqualOpenings, proveEqualOpenings, scalarAt } from './equal-openings.js';
+import { proveEqualOpenings, scalarAt, verifyEqualOpenings } from './equal-openings.js';
+import { proofError } from './error.js';
 import { type Claim, PROOF_LENGTH } from './groth16.js';
 import { isElement } from './poseidon.js';
-import { proofError } from './proof-error.js';
 
 /** The maximum number of columns. Each takes three of a Pedersen commitment's 4,096 values. */
 const MAX_COLUMNS = 1365;
@@ -225,7 +225,10 @@ function isWellFormed({ columns: { length } }: ProofSubject, committed: Committe
  */
 export function claimsOf(subject: ProofSubject, proof: StatisticsProof): Claim[] | null {
   expectSubject(subject);
-  if (!isWellFormed(subject, proof) || !isListOf(proof.proofs, proof.commitments.length, hasLength(PROOF_LENGTH)))
+  if (
+    !isWellFormed(subject, proof) ||
+    !isListOf(proof.proofs, proof.commitments.length, hasLength(PROOF_LENGTH))
+  )
     return null;
   const chunks = chunksOf(subject, proof.rows, contextOf(subject, proof.rows));
   if (chunks.some(({ statement }) => statement.rowCommitments.some((v) => v === 0n || !isElement(v))))
@@ -256,12 +259,16 @@ export function linksTo(
   expectSubject(subject);
   const { length } = subject.columns;
   if (!isListOf(common, 3 * length, isScalar)) wrongType('common', 'three scalars for each column');
-  if (!isWellFormed(subject, committed) || !isListOf(committed.link, linkLength(length), isScalar)) return false;
+  if (!isWellFormed(subject, committed) || !isListOf(committed.link, linkLength(length), isScalar))
+    return false;
   const points = unlessRefused(() => [
     decodePoint(commitment).subtract(linearCombination(feldman(3 * length), common)),
     ...byPair(committed.commitments, length).map((some) =>
       some.reduce((sum, q) => sum.add(decodePoint(q)), ZERO),
     ),
   ]);
-  return points !== null && verifyEqualOpenings(contextOf(subject, committed.rows), 3 * length, points, committed.link);
+  return (
+    points !== null &&
+    verifyEqualOpenings(contextOf(subject, committed.rows), 3 * length, points, committed.link)
+  );
 }

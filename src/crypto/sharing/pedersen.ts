@@ -9,7 +9,7 @@ import {
   ORDER,
   scalarFromBytes,
 } from '../groups/babyjubjub.js';
-import { isScalar, linearCombination } from '../groups/polynomial.js';
+import { isScalar, linearCombination } from '../groups/scalars.js';
 
 export { ORDER };
 

@@ -2,7 +2,7 @@ import { expectObject } from '../encoding/argument.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
 import { scalarFromBytes, WIDE_LENGTH } from '../groups/babyjubjub.js';
-import { evaluate, isScalar, lagrangeAtZero, weightedSum } from '../groups/polynomial.js';
+import { evaluate, isScalar, lagrangeAtZero, weightedSum } from '../groups/scalars.js';
 
 /** The errors of splitting or combining. They never contain a secret or a share. */
 export type ShamirError =

@@ -12,7 +12,8 @@ import {
   isScalar,
   linearCombination,
   weightedSum,
-} from '../groups/polynomial.js';
+} from '../groups/scalars.js';
+import type { Basis } from './basis.js';
 import { MAX_VALUES } from './pedersen.js';
 import {
   expectThreshold,
@@ -22,9 +23,8 @@ import {
   type SharingOptions,
   weightsAt,
 } from './shamir.js';
-import type { Basis } from './sharing-basis.js';
 
-export { type Basis, feldman, pedersen } from './sharing-basis.js';
+export { type Basis, feldman, pedersen } from './basis.js';
 
 /** The errors of dealing, decoding or adding sharings. */
 export type SharingError =
@@ -283,7 +283,8 @@ export class SharingCommitments {
   #selectShares(shares: readonly VectorShare[], fits = (_: VectorShare) => true): VectorShare[] {
     const byCoordinate = new Map<number, VectorShare>();
     for (const share of shares)
-      if (byCoordinate.size < this.threshold && !byCoordinate.has(share.x) && fits(share)) byCoordinate.set(share.x, share);
+      if (byCoordinate.size < this.threshold && !byCoordinate.has(share.x) && fits(share))
+        byCoordinate.set(share.x, share);
     return [...byCoordinate.values()];
   }
 

@@ -1,7 +1,7 @@
 import { wrongType } from '../encoding/argument.js';
 import { expectAnyBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import { fillData, fillParity } from './reed-solomon-engine.js';
+import { fillData, fillParity } from './reed-solomon.js';
 
 /** The errors of erasure coding and decoding. */
 export type ErasureError =
@@ -105,7 +105,12 @@ export function encode(payload: Uint8Array, k: number, n: number): Uint8Array[] 
 }
 
 /** Validates all fragments and returns the k lowest indices, ascending. */
-function lowestIndices(fragments: ReadonlyMap<number, Uint8Array>, k: number, n: number, length: number): number[] {
+function lowestIndices(
+  fragments: ReadonlyMap<number, Uint8Array>,
+  k: number,
+  n: number,
+  length: number,
+): number[] {
   if (!(fragments instanceof Map)) return wrongType('fragments', 'a map');
   for (const [index, fragment] of fragments as ReadonlyMap<number, Uint8Array>) {
     if (!Number.isSafeInteger(index) || index < 0 || index >= n)

@@ -14,7 +14,7 @@ import {
 } from '../encoding/bytes.js';
 import { isConcordatError } from '../encoding/error.js';
 import { scalarFromBytes, WIDE_LENGTH } from '../groups/babyjubjub.js';
-import { SCALAR_LENGTH } from '../groups/polynomial.js';
+import { SCALAR_LENGTH } from '../groups/scalars.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { MerkleTree, root, verifyInclusion } from '../merkle/merkle.js';
 import { deal as dealShares, feldman } from '../sharing/verifiable-sharing.js';
@@ -22,15 +22,15 @@ import {
   Dispersal,
   type DispersalHeader,
   type DispersalShape,
-  dispersalBinding,
   digestLeaf,
   digestSlice,
+  dispersalBinding,
   expectShape,
   fragmentLeaf,
   type Slice,
   type SliceDigest,
   TAG_LENGTH,
-} from './dealing.js';
+} from './dispersal.js';
 import * as erasure from './erasure.js';
 
 export {
@@ -42,7 +42,7 @@ export {
   type Slice,
   type SliceDigest,
   sliceCodec,
-} from './dealing.js';
+} from './dispersal.js';
 
 /** The nonce can be constant because each key encrypts only one payload: see {@link deal}. */
 const NONCE = new Uint8Array(12);

@@ -4,7 +4,7 @@
  */
 
 import { concatBytes } from '../../crypto/encoding/bytes.js';
-import { encodingError, Reader, Writer } from '../../crypto/encoding/encoding-io.js';
+import { encodingError, Reader, Writer } from '../../crypto/encoding/io.js';
 import { BitReader, BitWriter, bitsFor } from './bits.js';
 import {
   type ConflictRow,

@@ -1,4 +1,4 @@
-import { encodingError, type Reader, type Writer } from '../../crypto/encoding/encoding-io.js';
+import { encodingError, type Reader, type Writer } from '../../crypto/encoding/io.js';
 
 /** Returns the number of bits needed to distinguish `values` values. `values` must be at least 1. */
 export const bitsFor = (values: number): number => 32 - Math.clz32(values - 1);

@@ -86,7 +86,11 @@ export class OprfElementCache {
   add(digest: Uint8Array, element: Uint8Array, output?: Uint8Array): void {
     expectBytes(digest, DIGEST, 'digest');
     expectBytes(element, OPRF_ELEMENT_LENGTH, 'OPRF element');
-    this.#table.add(digest, element, expectBytes(output ?? oprfOutputOf(digest, element), DIGEST, 'OPRF output'));
+    this.#table.add(
+      digest,
+      element,
+      expectBytes(output ?? oprfOutputOf(digest, element), DIGEST, 'OPRF output'),
+    );
   }
 
   /**

@@ -8,7 +8,7 @@
 import { compareBytes, equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { rootOfLeaves } from '../../crypto/merkle/merkle-layers.js';
+import { rootOfLeaves } from '../../crypto/merkle/layers.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { isOpened, type KeyClass, settledBound } from '../conflict/key-class.js';
 import { keyElementOf, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';

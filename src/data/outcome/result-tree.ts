@@ -1,7 +1,7 @@
 import { concatBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash, hashEach } from '../../crypto/hashes/hash.js';
-import { leafHashes } from '../../crypto/merkle/merkle-layers.js';
+import { leafHashes } from '../../crypto/merkle/layers.js';
 import { encodePartialRecord, recordDigest, writeRecord } from '../records/record.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';

@@ -1,6 +1,6 @@
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { MAX_WRITTEN } from '../../crypto/hashes/sha256.js';
-import { layerAbove, leafHash, leafHashes } from '../../crypto/merkle/merkle-layers.js';
+import { layerAbove, leafHash, leafHashes } from '../../crypto/merkle/layers.js';
 import { DIGEST, type Entry, type RecordStorage } from './record-store.js';
 
 /** Read access to digests by row. The digests of a row never change. */

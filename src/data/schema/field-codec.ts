@@ -10,7 +10,7 @@ import {
   u16,
   union,
 } from '../../crypto/encoding/encoding.js';
-import type { Reader } from '../../crypto/encoding/encoding-io.js';
+import type { Reader } from '../../crypto/encoding/io.js';
 import {
   type Field,
   type FieldCommon,

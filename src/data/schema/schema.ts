@@ -7,12 +7,12 @@
 import {
   type Codec,
   encode,
-  withOptionalMember,
   list,
   oneOf,
   struct,
   text,
   u32,
+  withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';

@@ -1,5 +1,5 @@
-import { utf8Length } from '../../crypto/encoding/encoding-io.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { utf8Length } from '../../crypto/encoding/io.js';
 import { DAY_MS, formatDay, formatTimestamp, MAX_DAY, MIN_DAY, parseDay, parseTimestamp } from './date.js';
 import { compileDateFormat, type DateReader } from './date-format.js';
 import { type Field, MAX_INTEGER } from './field.js';

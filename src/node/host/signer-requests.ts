@@ -17,7 +17,7 @@ import {
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import type { Reader, Writer } from '../../crypto/encoding/encoding-io.js';
+import type { Reader, Writer } from '../../crypto/encoding/io.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { decodeRecord } from '../../data/records/record.js';
 import type { Schema } from '../../data/schema/schema.js';

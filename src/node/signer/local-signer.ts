@@ -6,7 +6,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';

@@ -1,5 +1,13 @@
 import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
-import { type Codec, withOptionalMember, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
+import {
+  type Codec,
+  fixed,
+  list,
+  struct,
+  u16,
+  u53,
+  withOptionalMember,
+} from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type OverrideSetId, overrideSetIdCodec } from './override-set.js';

@@ -11,7 +11,6 @@ import {
   type Codec,
   decode,
   encode,
-  withOptionalMember,
   fixed,
   list,
   nullable,
@@ -19,6 +18,7 @@ import {
   text,
   u16,
   varint,
+  withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';

@@ -1,4 +1,4 @@
-import { verifyCertificate as verifySigners } from '../../crypto/bls/bls-certificate.js';
+import { verifyCertificate as verifySigners } from '../../crypto/bls/certificate.js';
 import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import {
   bool,

@@ -1,4 +1,4 @@
-import { SignatureCollector } from '../../crypto/bls/bls-certificate.js';
+import { SignatureCollector } from '../../crypto/bls/certificate.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { Manifest } from '../config/manifest.js';
 import { compareSlots, type Slot } from '../signing/slot.js';

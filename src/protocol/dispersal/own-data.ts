@@ -10,8 +10,8 @@ import {
 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type HashDomain, keyedHash } from '../../crypto/hashes/hash.js';
+import { leafHashes } from '../../crypto/merkle/layers.js';
 import * as merkle from '../../crypto/merkle/merkle.js';
-import { leafHashes } from '../../crypto/merkle/merkle-layers.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
 import { encodeWireRecord } from '../../data/oprf/wire-record.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';

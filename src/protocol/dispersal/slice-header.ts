@@ -11,7 +11,7 @@ import {
   u16,
   u53,
 } from '../../crypto/encoding/encoding.js';
-import { scalar } from '../../crypto/groups/polynomial.js';
+import { scalar } from '../../crypto/groups/scalars.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import {
@@ -23,7 +23,7 @@ import {
   sliceCodecOf,
   sliceDigestCodec,
   TAG_LENGTH,
-} from '../../crypto/slices/dealing.js';
+} from '../../crypto/slices/dispersal.js';
 import { fragmentLength } from '../../crypto/slices/erasure.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';

@@ -14,7 +14,7 @@ import {
   varint,
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { scalar } from '../../crypto/groups/polynomial.js';
+import { scalar } from '../../crypto/groups/scalars.js';
 import { HASH_LENGTH, leafHash, verifyMultiproof } from '../../crypto/merkle/merkle.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
 import {

@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import type { Slice } from '../../crypto/slices/dealing.js';
+import type { Slice } from '../../crypto/slices/dispersal.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import { verifySignedStatement } from '../evidence/signed-statement.js';
 import { badShares } from '../evidence/slice-evidence.js';

@@ -2,7 +2,7 @@
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, fixed, list, nullable, struct, u16 } from '../../crypto/encoding/encoding.js';
-import type { Slice } from '../../crypto/slices/dealing.js';
+import type { Slice } from '../../crypto/slices/dispersal.js';
 import { MAX_FRAGMENTS } from '../../crypto/slices/erasure.js';
 import { checkSlice } from '../../crypto/slices/slices.js';
 import type { Manifest } from '../config/manifest.js';

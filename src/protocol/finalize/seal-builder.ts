@@ -1,4 +1,4 @@
-import { SignatureCollector } from '../../crypto/bls/bls-certificate.js';
+import { SignatureCollector } from '../../crypto/bls/certificate.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { totalsCodec } from '../../data/outcome/outcome.js';

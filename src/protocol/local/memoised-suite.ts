@@ -4,7 +4,7 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
-import { headerCodec } from '../../crypto/slices/dealing.js';
+import { headerCodec } from '../../crypto/slices/dispersal.js';
 import { methodsOf } from '../signing/counting-suite.js';
 import type { DispersalScheme, Suite } from '../signing/suite.js';
 

@@ -1,5 +1,5 @@
 // The options that `reconcile` and the simulator share, and their validation.
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { Dataset } from '../../data/records/dataset.js';

@@ -1,9 +1,9 @@
 import { copyBytes, expectAnyBytes, expectBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
-import { PROOF_LENGTH } from '../../crypto/oprf/proof.js';
+import { PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import { ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
-import { type OprfBatch, blindedCount, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
+import { blindedCount, type OprfBatch, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import type { OprfEffect, OprfJob, OprfJobResult } from './effects.js';
 import { oprfEvidenceCodec } from './evidence.js';
 import {

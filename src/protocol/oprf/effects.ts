@@ -5,9 +5,9 @@
 
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { blindEvaluate, type Evaluation } from '../../crypto/oprf/proof.js';
+import { blindEvaluate, type Evaluation } from '../../crypto/oprf/dleq.js';
 import { decodeScalar, type Ristretto, unpack } from '../../crypto/oprf/ristretto.js';
-import { type OprfBatch, blind, combine, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
+import { blind, combine, type OprfBatch, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import type { OprfRefusalReason } from './messages.js';
 
@@ -116,13 +116,7 @@ export function runOprfJob(group: Ristretto, job: OprfJob): OprfJobResult {
       return { type: 'evaluate', evaluation: unlessRefused(() => blindEvaluate(group, share, job.blinded)) };
     }
     case 'combine': {
-      const { elements: elements, culprits } = combine(
-        group,
-        job.commitments,
-        job.batch,
-        job.blinded,
-        job.shares,
-      );
+      const { elements, culprits } = combine(group, job.commitments, job.batch, job.blinded, job.shares);
       const inputs = unpack(job.batch.inputs, 'inputs');
       const outputs =
         culprits.length > 0

@@ -1,7 +1,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, struct } from '../../crypto/encoding/encoding.js';
 import { identity } from '../../crypto/keys/identity.js';
-import { PROOF_LENGTH } from '../../crypto/oprf/proof.js';
+import { PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { verifyShareEvaluation } from '../../crypto/oprf/threshold.js';

@@ -15,7 +15,7 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { type Evaluation, PROOF_LENGTH } from '../../crypto/oprf/proof.js';
+import { type Evaluation, PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import { ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
 import { blindedCount } from '../../crypto/oprf/threshold.js';
 import type { Manifest } from '../config/manifest.js';

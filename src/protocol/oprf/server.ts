@@ -1,6 +1,6 @@
 import { copyBytes, equalBytes, eraseBytes } from '../../crypto/encoding/bytes.js';
+import type { Evaluation } from '../../crypto/oprf/dleq.js';
 import { publicShare } from '../../crypto/oprf/interpolation.js';
-import type { Evaluation } from '../../crypto/oprf/proof.js';
 import { decodeScalar, ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { BudgetCounts, type ChargedBatch, type OprfCountsSource } from './budget-counts.js';

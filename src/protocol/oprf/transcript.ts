@@ -1,9 +1,9 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, fixed, list, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { PROOF_LENGTH } from '../../crypto/oprf/proof.js';
+import { PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
-import { type OprfBatch, blind, combine, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
+import { blind, combine, type OprfBatch, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { oprfProtocolError, oprfTermsOf } from './oprf.js';

@@ -1,4 +1,4 @@
-import { SignatureCollector } from '../../crypto/bls/bls-certificate.js';
+import { SignatureCollector } from '../../crypto/bls/certificate.js';
 import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import {

@@ -1,12 +1,12 @@
 import {
   type Codec,
   encode,
-  withOptionalMember,
   fixed,
   nullable,
   struct,
   u16,
   varint,
+  withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import type { Manifest } from '../config/manifest.js';
 import {

@@ -4,14 +4,14 @@ import {
   bytes,
   type Codec,
   encode,
-  withOptionalMember,
   fixed,
   list,
   struct,
   u16,
   varint,
+  withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
-import { scalar } from '../../crypto/groups/polynomial.js';
+import { scalar } from '../../crypto/groups/scalars.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import type { TableRule } from '../../data/conflict/conflict.js';

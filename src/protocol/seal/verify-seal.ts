@@ -4,7 +4,7 @@ import type { VerifiedSeal } from './seal.js';
 /** Loads the checks and their cryptography on first use, which keeps `import 'concordat'` fast. */
 async function loadVerifier() {
   const [{ loadBls }, { defaultSuite }, documents, seals, partitions] = await Promise.all([
-    import('../../crypto/bls/bls-load.js'),
+    import('../../crypto/bls/load.js'),
     import('../signing/suite.js'),
     import('./documents.js'),
     import('./seal.js'),

@@ -1,5 +1,5 @@
 import { type Codec, struct, u16, u32, varint } from '../../crypto/encoding/encoding.js';
-import { encodingError } from '../../crypto/encoding/encoding-io.js';
+import { encodingError } from '../../crypto/encoding/io.js';
 
 /** The position of one proposal in an epoch. Slots are totally ordered: by view, then by index. */
 export interface Slot {

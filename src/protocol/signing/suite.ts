@@ -4,7 +4,7 @@ import { identity } from '../../crypto/keys/identity.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { pedersen, SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
-import { Dispersal, type DispersalHeader, type DispersalShape } from '../../crypto/slices/dealing.js';
+import { Dispersal, type DispersalHeader, type DispersalShape } from '../../crypto/slices/dispersal.js';
 
 /** Ed25519 (RFC 8032) as the protocol uses it. */
 export interface IdentityScheme {

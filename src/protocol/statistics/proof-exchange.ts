@@ -5,9 +5,9 @@ import { hash } from '../../crypto/hashes/hash.js';
 import type { Claim } from '../../crypto/proofs/groth16.js';
 import {
   claimsOf,
+  type ProofSubject,
   prepareStatistics,
   type StatisticsProof,
-  type ProofSubject,
   statisticsProofCodec,
 } from '../../crypto/proofs/statistics-proof.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';

@@ -3,7 +3,7 @@ import {
   SignatureCollector,
   certificateCodec as signersCodec,
   verifyCertificate as verifySigners,
-} from '../../crypto/bls/bls-certificate.js';
+} from '../../crypto/bls/certificate.js';
 import { equalBytes, equalOrAbsent, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';

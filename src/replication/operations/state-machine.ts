@@ -1,5 +1,5 @@
-import { utf8Length } from '../../crypto/encoding/encoding-io.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { utf8Length } from '../../crypto/encoding/io.js';
 import { MAX_KEY, MAX_VALUE } from '../state/node.js';
 import type { Operation } from './operation.js';
 

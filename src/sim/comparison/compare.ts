@@ -4,7 +4,7 @@
  * formulas.
  */
 
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { MAX_BANKS_VOTING_TO_ALL } from '../../protocol/config/parameters.js';
 import { maxFaults, quorum } from '../../protocol/config/quorum.js';
 import { memoisedSuite } from '../../protocol/local/memoised-suite.js';

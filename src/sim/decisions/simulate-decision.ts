@@ -3,7 +3,7 @@
  * an invariant checker on a simulated network.
  */
 
-import { loadBls } from '../../crypto/bls/bls-load.js';
+import { loadBls } from '../../crypto/bls/load.js';
 import { defineSchema } from '../../data/schema/schema-json.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';

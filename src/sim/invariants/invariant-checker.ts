@@ -8,7 +8,7 @@
  */
 
 import { toHex } from '../../crypto/encoding/bytes.js';
-import type { Dispersal } from '../../crypto/slices/dealing.js';
+import type { Dispersal } from '../../crypto/slices/dispersal.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';

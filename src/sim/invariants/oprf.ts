@@ -4,7 +4,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { lagrange } from '../../crypto/oprf/interpolation.js';
 import { decodeScalar, ORDER, type Ristretto } from '../../crypto/oprf/ristretto.js';
-import { hashToGroup, oprfOutputOf, oprfElementOf } from '../../crypto/oprf/voprf.js';
+import { hashToGroup, oprfElementOf, oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/records/record.js';
 import type { Manifest } from '../../protocol/config/manifest.js';

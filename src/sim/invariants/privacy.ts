@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import type { Dispersal, Slice } from '../../crypto/slices/dealing.js';
+import type { Dispersal, Slice } from '../../crypto/slices/dispersal.js';
 import { checkSlice, open } from '../../crypto/slices/slices.js';
 import { type Dataset, type Entry, entryOf } from '../../data/records/dataset.js';
 import { Sketch } from '../../data/sketch/sketch.js';

@@ -13,10 +13,10 @@ import { trapdoor } from '../../crypto/proofs/development-key.js';
 import { writeAtomically } from '../../system/output.js';
 import {
   type Circuit,
-  type WireCombination,
   cacheFolder,
   constraintsOf,
   statisticsCircuit,
+  type WireCombination,
 } from '../tools/compile.js';
 import { headerOf, readBounded } from '../tools/formats.js';
 import { inPackage } from '../tools/peers.js';

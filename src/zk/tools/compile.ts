@@ -140,7 +140,10 @@ export type WireCombination = readonly (readonly [wire: number, coefficient: big
  * Reads the constraints A · B = C of a locally compiled circuit, to generate the development key and to test
  * forged witnesses.
  */
-export function constraintsOf({ r1cs, constraints }: Circuit): [WireCombination, WireCombination, WireCombination][] {
+export function constraintsOf({
+  r1cs,
+  constraints,
+}: Circuit): [WireCombination, WireCombination, WireCombination][] {
   const bytes = sectionsOf(readBounded(r1cs), 'r1cs', [1, 2, 3], r1cs)[2]!;
   let at = 0;
   const take = (length: number): Buffer => {

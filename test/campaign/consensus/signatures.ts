@@ -1,6 +1,6 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { ProvenKey } from '../../../src/crypto/bls/bls.js';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { concatBytes, equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { identity as ed25519 } from '../../../src/crypto/keys/identity.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { readConfig } from '../../../src/node/service/config.js';
 import { genesisConfiguration, readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import { ledgerOf } from '../../../src/node/service/result-writer.js';

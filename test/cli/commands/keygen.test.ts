@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { askHidden, type HiddenInput } from '../../../src/cli/secret-input.js';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../../src/crypto/keys/keys.js';
 import { decryptKeystore } from '../../../src/crypto/keys/keystore.js';

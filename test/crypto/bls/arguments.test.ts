@@ -2,10 +2,10 @@
 // table is one, and long, since it has a row for every function: one that is exported and has none fails a test below.
 import * as blst from '@chainsafe/blst';
 import { describe, expect, it } from 'vitest';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import * as library from '../../../src/crypto/index.js';
-import { digestSlice } from '../../../src/crypto/slices/dealing.js';
+import { digestSlice } from '../../../src/crypto/slices/dispersal.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
 const {

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import * as blst from '@chainsafe/blst';
 import { describe, expect, test } from 'vitest';
 import type { Bls, ProvenKey } from '../../../src/crypto/bls/bls.js';
-import { blstBls } from '../../../src/crypto/bls/bls-blst.js';
-import { coreVerify, decodePublicKey, SIGNATURE_DST } from '../../../src/crypto/bls/bls-core.js';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { blstBls } from '../../../src/crypto/bls/blst.js';
+import { coreVerify, decodePublicKey, SIGNATURE_DST } from '../../../src/crypto/bls/core.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 
 const vector = (path: string): string =>

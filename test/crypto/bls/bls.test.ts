@@ -2,7 +2,7 @@ import { bls12_381 } from '@noble/curves/bls12-381.js';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ProvenKey } from '../../../src/crypto/bls/bls.js';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import {
   backends,

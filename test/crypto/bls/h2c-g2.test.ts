@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { describe, expect, test } from 'vitest';
-import { POSSESSION_DST, SIGNATURE_DST } from '../../../src/crypto/bls/bls-core.js';
+import { POSSESSION_DST, SIGNATURE_DST } from '../../../src/crypto/bls/core.js';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { bls } from '../../../src/crypto/index.js';
 import { codeOf } from '../../code-of.js';

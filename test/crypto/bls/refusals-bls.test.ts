@@ -2,8 +2,8 @@
 import * as blst from '@chainsafe/blst';
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { numberToBytesBE } from '@noble/curves/utils.js';
-import { blstBls } from '../../../src/crypto/bls/bls-blst.js';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { blstBls } from '../../../src/crypto/bls/blst.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { concatBytes, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import {
   encodeG1,

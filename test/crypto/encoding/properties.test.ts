@@ -20,7 +20,7 @@ import {
 } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError, messageOf } from '../../../src/crypto/encoding/error.js';
 import { ORDER, WIDE_LENGTH } from '../../../src/crypto/groups/babyjubjub.js';
-import { scalar } from '../../../src/crypto/groups/polynomial.js';
+import { scalar } from '../../../src/crypto/groups/scalars.js';
 import * as commitment from '../../../src/crypto/sharing/pedersen.js';
 import { combine, MAX_SHARES, type Share, split } from '../../../src/crypto/sharing/shamir.js';
 import {
@@ -124,7 +124,9 @@ describe('where a field of 256 elements ends', () => {
       expect(codeOf(() => erasure.encode(new Uint8Array(9), 2, n))).toBe('ERASURE_TOO_MANY_FRAGMENTS');
       expect(codeOf(() => erasure.decode(new Map(), 2, n, 9))).toBe('ERASURE_TOO_MANY_FRAGMENTS');
       const options = { n, k: 2, f: 1, payload: new Uint8Array(9), context: new Uint8Array(0) };
-      expect(codeOf(() => dealSlices({ ...options, entropy: new Uint8Array(32) }))).toBe('DISPERSAL_BAD_SHAPE');
+      expect(codeOf(() => dealSlices({ ...options, entropy: new Uint8Array(32) }))).toBe(
+        'DISPERSAL_BAD_SHAPE',
+      );
     }
   });
 

@@ -1,6 +1,6 @@
 // Every combinator of the strict encoding, and keystores, against bytes and documents that are wrong in each way.
 
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import {
   bool,
@@ -22,7 +22,7 @@ import {
   varint,
 } from '../../../src/crypto/encoding/encoding.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
-import { scalar } from '../../../src/crypto/groups/polynomial.js';
+import { scalar } from '../../../src/crypto/groups/scalars.js';
 import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { decryptKeystore } from '../../../src/crypto/keys/keystore.js';

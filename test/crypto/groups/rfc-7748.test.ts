@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { x25519 } from '@noble/curves/ed25519.js';
 import { expect, test } from 'vitest';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { publicKeys } from '../../../src/crypto/keys/keys.js';
 

@@ -1,8 +1,8 @@
 import { inspect } from 'node:util';
 import * as blst from '@chainsafe/blst';
 import { describe, expect, test } from 'vitest';
-import { blstBls } from '../../../src/crypto/bls/bls-blst.js';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { blstBls } from '../../../src/crypto/bls/blst.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
 import {

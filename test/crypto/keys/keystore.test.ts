@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';

@@ -1,7 +1,7 @@
 // Buffers with secrets in them are overwritten when they are done with, whether what they served succeeded or not.
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { randomness } from '../fixtures/sharing-fixture.js';

@@ -108,7 +108,9 @@ describe('the backends of ristretto255', () => {
         i < 2 ? new Uint8Array(16).fill(i - 1) : randomness(`weight ${i}`, 16),
       );
       for (const group of BACKENDS)
-        expect(group.weightedSum(weights, elements)).toEqual(sodium.sum(weights.map(bytesToNumberLE), elements));
+        expect(group.weightedSum(weights, elements)).toEqual(
+          sodium.sum(weights.map(bytesToNumberLE), elements),
+        );
     }
     for (const weights of [[], [GENERATOR], [null as never]])
       expectAlike((group) => group.weightedSum(weights, [GENERATOR]));

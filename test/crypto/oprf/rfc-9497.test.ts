@@ -3,8 +3,8 @@ import { ristretto255_oprf } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { describe, expect, it } from 'vitest';
 import { fromHex, joinBytes } from '../../../src/crypto/encoding/bytes.js';
+import { blindEvaluate, evaluateWithNonce, verifyEvaluation } from '../../../src/crypto/oprf/dleq.js';
 import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
-import { blindEvaluate, evaluateWithNonce, verifyEvaluation } from '../../../src/crypto/oprf/proof.js';
 import {
   decodeScalar,
   encodeScalar,
@@ -53,7 +53,9 @@ describe('a single server', () => {
       );
       expect(evaluation).toEqual({ evaluated: joinBytes(of('EvaluationElement')), proof: of('Proof')[0] });
       expect(verifyEvaluation(on, publicKey, joinBytes(elements), evaluation)).toBe(true);
-      expect(of('Input').map((input) => finalize(input, oprfElementOf(on, key, input)))).toEqual(of('Output'));
+      expect(of('Input').map((input) => finalize(input, oprfElementOf(on, key, input)))).toEqual(
+        of('Output'),
+      );
     }
   });
 
@@ -106,7 +108,10 @@ describe('a shared key', () => {
     holder,
     ...blindEvaluate(group, shareOf(holder), blinded),
   }));
-  const right = { witnesses: joinBytes(inputs.map((input) => oprfElementOf(group, key, input))), culprits: [] };
+  const right = {
+    witnesses: joinBytes(inputs.map((input) => oprfElementOf(group, key, input))),
+    culprits: [],
+  };
   const combined = (shares: typeof all) => combine(group, commitments, batch, blinded, shares);
   const five = all.slice(2);
 

@@ -10,7 +10,7 @@ import {
   MAX_KEY_LENGTH,
   trapdoorProof,
   VerificationKey,
-} from '../../../src/crypto/proofs/proofs-exports.js';
+} from '../../../src/crypto/proofs/index.js';
 import { codeOf } from '../../code-of.js';
 import { drawn, outsideSubgroup, seeded, upTo } from '../../zk/fixture.js';
 

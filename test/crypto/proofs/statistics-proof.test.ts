@@ -10,15 +10,15 @@ import {
   FIELD,
   linksTo,
   MAX_VALUE,
+  type ProofRow,
+  type ProofSubject,
   poseidon,
   prepareStatistics,
-  type ProofRow,
   rowCommitment,
   type StatisticsProof,
-  type ProofSubject,
   simulateProofs,
   statisticsProofCodec,
-} from '../../../src/crypto/proofs/proofs-exports.js';
+} from '../../../src/crypto/proofs/index.js';
 import { add, commit, ORDER } from '../../../src/crypto/sharing/pedersen.js';
 import { codeOf } from '../../code-of.js';
 import { ANY, BLINDING, drawn, mod, rowsOf, seeded, upTo } from '../../zk/fixture.js';

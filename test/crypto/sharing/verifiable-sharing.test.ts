@@ -11,7 +11,7 @@ import {
   WIDE_LENGTH,
   ZERO,
 } from '../../../src/crypto/groups/babyjubjub.js';
-import { scalar as scalarCodec } from '../../../src/crypto/groups/polynomial.js';
+import { scalar as scalarCodec } from '../../../src/crypto/groups/scalars.js';
 import * as commitment from '../../../src/crypto/sharing/pedersen.js';
 import { combine, MAX_SHARES } from '../../../src/crypto/sharing/shamir.js';
 import {

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
-import { dispersalBinding, fragmentLeaf } from '../../../src/crypto/slices/dealing.js';
+import { dispersalBinding, fragmentLeaf } from '../../../src/crypto/slices/dispersal.js';
 import * as erasure from '../../../src/crypto/slices/erasure.js';
 import { checkSlice, Dispersal, open, type Slice } from '../../../src/crypto/slices/slices.js';
 import { NONSENSE, randomness, subsets } from '../fixtures/sharing-fixture.js';
@@ -212,7 +212,10 @@ describe('open', () => {
       const cheat = dealer({ code });
       for (const slice of cheat.slices) expect(checkSlice(cheat.dispersal, slice), name).toBe('valid');
       const verdicts = subsets(3, 7).map((set) => verdictOf(cheat.dispersal, choose(cheat.slices, set)));
-      verdicts.push(verdictOf(cheat.dispersal, cheat.slices), verdictOf(cheat.dispersal, cheat.slices.slice(1)));
+      verdicts.push(
+        verdictOf(cheat.dispersal, cheat.slices),
+        verdictOf(cheat.dispersal, cheat.slices.slice(1)),
+      );
       expect(new Set(verdicts), name).toEqual(new Set(['not-codeword']));
     }
   });

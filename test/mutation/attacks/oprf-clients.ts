@@ -1,9 +1,9 @@
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { blindEvaluate } from '../../../src/crypto/oprf/proof.js';
+import { blindEvaluate } from '../../../src/crypto/oprf/dleq.js';
 import { GENERATOR, ORDER } from '../../../src/crypto/oprf/ristretto.js';
 import { blind } from '../../../src/crypto/oprf/threshold.js';
-import { hashToGroup, tagOf } from '../../../src/crypto/oprf/voprf.js';
+import { hashToGroup, oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import type { OprfJobResult } from '../../../src/protocol/oprf/effects.js';
@@ -213,7 +213,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     for (const { manifest } of [net, network({ sharing: 1 })])
       check(
         verifyOprfTranscript(manifest, transcript),
-        { input, oprfElement: element, oprfOutput: tagOf(input, element) },
+        { input, oprfElement: element, oprfOutput: oprfOutputOf(input, element) },
         'proven',
       );
     const real = decode(oprfTranscriptCodec, transcript);

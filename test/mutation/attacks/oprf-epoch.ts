@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { concatBytes } from '@noble/hashes/utils.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { tagOf as oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
+import { oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import { decodeWireRecord, encodeWireRecord, oprfEntry } from '../../../src/data/oprf/wire-record.js';
 import type { Outcome } from '../../../src/data/outcome/outcome.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';

@@ -1,12 +1,12 @@
 // OPRF servers and one client on a network that reorders messages. The test knows the whole key, and checks every output against it.
 
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { encodeScalar, ORDER, scalarFromUniform, unpack } from '../../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { tagOf, witnessOf } from '../../../src/crypto/oprf/voprf.js';
+import { oprfElementOf, oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Manifest, manifestDigest } from '../../../src/protocol/config/manifest.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
@@ -257,8 +257,9 @@ export class OprfNetwork {
 
   #checkOutputs({ inputs, elements, outputs }: EffectOf<'outputs'>) {
     for (const [i, input] of split(inputs).entries()) {
-      const element = witnessOf(group, this.#key, input);
-      const isRight = `${split(elements)[i]} ${split(outputs)[i]}` === `${element} ${tagOf(input, element)}`;
+      const element = oprfElementOf(group, this.#key, input);
+      const isRight =
+        `${split(elements)[i]} ${split(outputs)[i]}` === `${element} ${oprfOutputOf(input, element)}`;
       this.#check(isRight, true, "a tag is the key's");
       this.#check(this.elementsByInput.has(toHex(input)), false, 'a tag comes twice');
       this.elementsByInput.set(toHex(input), element);

@@ -1,7 +1,7 @@
 // Attacks on overrides. Four real banks, one of them Byzantine, start an epoch. Earlier epochs have sealed an override (version 1 of
 // the override set) and its reversal (version 2).
 
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';

@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ristretto255 } from '@noble/curves/ed25519.js';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { encodeScalar } from '../../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { witnessOf } from '../../../src/crypto/oprf/voprf.js';
+import { oprfElementOf } from '../../../src/crypto/oprf/voprf.js';
 import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
@@ -145,7 +145,7 @@ export async function createPrivateConsortium(changes: Partial<Parameters<typeof
       secrets.map((_, bank) => signerOf(bank)(manifestDigest(body))),
       suite,
     );
-    const elementOf = (digest: Uint8Array) => witnessOf(group, key, digest);
+    const elementOf = (digest: Uint8Array) => oprfElementOf(group, key, digest);
 
     function withOutputs(dataset: Dataset, instead: FalseElements = []) {
       const cache = new OprfElementCache(commitments[0]!);

@@ -2,7 +2,7 @@ import { foundBy } from './asking.mjs';
 
 const CLIENT = 'protocol/oprf/client.ts';
 const THRESHOLD = 'crypto/oprf/threshold.ts';
-const PROOF = 'crypto/oprf/proof.ts';
+const PROOF = 'crypto/oprf/dleq.ts';
 
 /** Mistakes of the clients of tags, and of what checks their documents. */
 export const askingClients = [

@@ -1,6 +1,6 @@
 const SERVER = 'protocol/oprf/server.ts';
 const COUNTS = 'protocol/oprf/budget-counts.ts';
-const PROOF = 'crypto/oprf/proof.ts';
+const PROOF = 'crypto/oprf/dleq.ts';
 
 /** Mistakes that the attack of test/mutation/asking finds whose name begins so. */
 export const foundBy = (attack, breaks, rows) =>

@@ -37,7 +37,7 @@ export const certificates = [
         replace: ' || member <= last) return false;',
       },
       {
-        file: 'crypto/bls/bls-certificate.ts',
+        file: 'crypto/bls/certificate.ts',
         find: '  const signing = signers.map((signer) => keys[signer] as ProvenKey);\n',
         replace: '  const signing = signers.flatMap((signer) => keys[signer] ?? []);\n',
       },

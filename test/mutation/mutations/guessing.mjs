@@ -136,7 +136,7 @@ export const guessing = [
     'tag-of-witness',
     'makes a tag without its input',
     {},
-    ['protocol/oprf/effects.ts', "oprfOutputOf(inputs[i]!, element)", 'element'],
+    ['protocol/oprf/effects.ts', 'oprfOutputOf(inputs[i]!, element)', 'element'],
     /^oprf: .*false OPRF output/,
   ),
   mistake(

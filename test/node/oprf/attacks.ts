@@ -1,7 +1,7 @@
 // What disks, operators and peers do to the tags of a host. Tests run these, and so do planted mistakes.
 
 import { isDeepStrictEqual } from 'node:util';
-import { blindEvaluate } from '../../../src/crypto/oprf/proof.js';
+import { blindEvaluate } from '../../../src/crypto/oprf/dleq.js';
 import { decodeScalar } from '../../../src/crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { Dataset } from '../../../src/data/records/dataset.js';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { localTransports, ReplicaHost } from '../../../src/node/index.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';

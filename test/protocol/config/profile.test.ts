@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { partition } from '../../../src/data/schema/partition.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { readSetupDocument } from '../../../src/protocol/config/setup-documents.js';

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type Codec, decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { HASH_LENGTH } from '../../../src/crypto/merkle/merkle.js';
 import { ORDER } from '../../../src/crypto/sharing/pedersen.js';
-import { TAG_LENGTH } from '../../../src/crypto/slices/dealing.js';
+import { TAG_LENGTH } from '../../../src/crypto/slices/dispersal.js';
 import { fragmentLength } from '../../../src/crypto/slices/erasure.js';
 import { statisticsFields } from '../../../src/data/records/statistics.js';
 import { MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';

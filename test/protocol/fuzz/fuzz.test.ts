@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';

@@ -8,7 +8,7 @@
 // Prints the options that reproduce each failure, and exits with 1 if there was any.
 
 import { parseArgs } from 'node:util';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';

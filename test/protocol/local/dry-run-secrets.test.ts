@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ProvenKey } from '../../../src/crypto/bls/bls.js';
-import { provePossession } from '../../../src/crypto/bls/bls-core.js';
+import { provePossession } from '../../../src/crypto/bls/core.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ProvenKey } from '../../../src/crypto/bls/bls.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { DispersalHeader } from '../../../src/crypto/slices/dealing.js';
+import type { DispersalHeader } from '../../../src/crypto/slices/dispersal.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { countingSuite } from '../../../src/protocol/signing/counting-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';

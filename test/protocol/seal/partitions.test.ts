@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { encodeRecord, entryOf, partitionOf, type Schema, schemaCodec } from '../../../src/data/index.js';
 import { Dataset, defineSchema, partition, sealOverSeals, verifyPartitions } from '../../../src/index.js';

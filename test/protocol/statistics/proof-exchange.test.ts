@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { developmentKey, simulateProofs } from '../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
-import { claimsOf, prepareStatistics, type ProofRow } from '../../../src/crypto/proofs/statistics-proof.js';
+import { claimsOf, type ProofRow, prepareStatistics } from '../../../src/crypto/proofs/statistics-proof.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { NodeOptions } from '../../../src/node/host/node-options.js';
 import type { EpochContext } from '../../../src/protocol/context.js';

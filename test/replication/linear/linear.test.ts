@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ProvenKey } from '../../../src/crypto/bls/bls.js';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { type Block, digestOf, MAX_BLOCK } from '../../../src/replication/linear/block.js';
 import { SYNC_ALLOWANCE } from '../../../src/replication/linear/block-sync.js';
 import { MAX_UNSTABLE } from '../../../src/replication/linear/checkpoints.js';

@@ -1,6 +1,6 @@
 // Why the fast backend does not run reaches whoever reads a report.
 import { describe, expect, it, vi } from 'vitest';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { countingSuite } from '../../../src/protocol/signing/counting-suite.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';

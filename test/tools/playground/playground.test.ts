@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { servePage } from '../../../src/cli/commands/playground.js';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { OFFERED } from '../../../tools/playground/page/markup.js';
 import { GALLERY } from '../../../tools/playground/play/gallery.js';
 import { play } from '../../../tools/playground/play/play.js';

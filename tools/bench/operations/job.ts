@@ -3,7 +3,7 @@ import { Session } from 'node:inspector/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { type Clock, nodeClock } from '../../../src/node/host/transport.js';
 import { localTransports, ReplicaHost } from '../../../src/node/index.js';
 import { SqliteStore } from '../../../src/node/sqlite/index.js';

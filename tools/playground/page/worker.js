@@ -1,6 +1,6 @@
 // The simulator's worker. It receives a scenario, and posts progress and four recorded traces. The page stops
 // it by terminating it.
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { play } from '../play/play.js';
 
 const PROGRESS_MS = 200;

@@ -1,4 +1,4 @@
-import { loadBls } from '../../../crypto/bls/bls-load.js';
+import { loadBls } from '../../../crypto/bls/load.js';
 import { BankSecrets, publicKeys } from '../../../crypto/keys/keys.js';
 import { defineSchema } from '../../../data/schema/schema-json.js';
 import { genesisCommitment, Manifest, manifestDigest } from '../../../protocol/config/manifest.js';

@@ -1,4 +1,4 @@
-import { loadBls } from '../../../crypto/bls/bls-load.js';
+import { loadBls } from '../../../crypto/bls/load.js';
 import { compareBytes, equalBytes, equalOrAbsent, fromHex, toHex } from '../../../crypto/encoding/bytes.js';
 import { leafHash, verifyInclusion } from '../../../crypto/merkle/merkle.js';
 import { oprfOutputOf } from '../../../crypto/oprf/voprf.js';

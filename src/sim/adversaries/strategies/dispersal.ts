@@ -3,7 +3,7 @@
  */
 
 import { MerkleTree } from '../../../crypto/merkle/merkle.js';
-import { dispersalBinding, fragmentLeaf, type Slice } from '../../../crypto/slices/dealing.js';
+import { dispersalBinding, fragmentLeaf, type Slice } from '../../../crypto/slices/dispersal.js';
 import type { Manifest } from '../../../protocol/config/manifest.js';
 import type { DealtSlices } from '../../../protocol/dispersal/avid-dealer.js';
 import { OwnData } from '../../../protocol/dispersal/own-data.js';

@@ -5,7 +5,7 @@
 
 import { equalBytes, joinBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
-import { blindEvaluate } from '../../../crypto/oprf/proof.js';
+import { blindEvaluate } from '../../../crypto/oprf/dleq.js';
 import { decodeScalar, ELEMENT_LENGTH, ORDER, unpack } from '../../../crypto/oprf/ristretto.js';
 import { oprfElementOf } from '../../../crypto/oprf/voprf.js';
 import { OPRF_ELEMENT_LENGTH } from '../../../data/oprf/wire-record.js';

@@ -1,4 +1,4 @@
-import { certificateCodec as signersCodec } from '../../../../src/crypto/bls/bls-certificate.js';
+import { certificateCodec as signersCodec } from '../../../../src/crypto/bls/certificate.js';
 import { encode } from '../../../../src/crypto/encoding/encoding.js';
 import { type QuorumCertificate, VOTE_PHASES } from '../../../../src/protocol/consensus/certificate.js';
 import { digestOf } from '../../../../src/replication/linear/block.js';

@@ -2,15 +2,15 @@ import * as blst from '@chainsafe/blst';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Bls, ProvenKey } from '../../../src/crypto/bls/bls.js';
-import { blstBls } from '../../../src/crypto/bls/bls-blst.js';
+import { blstBls } from '../../../src/crypto/bls/blst.js';
 import {
   type Certificate,
   certificateCodec,
   MAX_MEMBERS,
   SignatureCollector,
   verifyCertificate,
-} from '../../../src/crypto/bls/bls-certificate.js';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+} from '../../../src/crypto/bls/certificate.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { codeOf, NONSENSE, pick } from '../fixtures/sharing-fixture.js';

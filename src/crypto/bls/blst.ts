@@ -1,7 +1,7 @@
 import { expectAnyBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
-import { haveSameLength, distinctMessages, expectSecretKey, provePossession } from './bls-core.js';
+import { distinctMessages, expectSecretKey, haveSameLength, provePossession } from './core.js';
 
 /** A curve point of blst that can be serialized. */
 export interface SerializablePoint {
@@ -10,7 +10,10 @@ export interface SerializablePoint {
 }
 
 /** The part of `@chainsafe/blst` that is used, so that the types do not need the optional package. */
-export interface BlstModule<P extends SerializablePoint = SerializablePoint, S extends SerializablePoint = SerializablePoint> {
+export interface BlstModule<
+  P extends SerializablePoint = SerializablePoint,
+  S extends SerializablePoint = SerializablePoint,
+> {
   /** Secret keys: big-endian scalars, above zero and below the group order. */
   readonly SecretKey: {
     /** Decodes a secret key from 32 bytes. */
@@ -61,7 +64,9 @@ export interface BlstModule<P extends SerializablePoint = SerializablePoint, S e
  * each point once, when it decodes it.
  * @param blst the module `@chainsafe/blst`
  */
-export function blstBls<P extends SerializablePoint, S extends SerializablePoint>(blst: BlstModule<P, S>): Bls {
+export function blstBls<P extends SerializablePoint, S extends SerializablePoint>(
+  blst: BlstModule<P, S>,
+): Bls {
   const points = new WeakMap<ProvenKey, P>();
 
   const pointOf = (key: ProvenKey): P => {

@@ -18,19 +18,19 @@ export {
 } from './chunk.js';
 export { CIRCUIT_DIGEST } from './circuit-constants.js';
 export { developmentKey, isDevelopmentKey, simulateProofs, trapdoorProof } from './development-key.js';
+export type { ProofError } from './error.js';
 export { type Claim, MAX_KEY_LENGTH, PROOF_LENGTH, VerificationKey, type Verifier } from './groth16.js';
 export { FIELD, poseidon } from './poseidon.js';
-export type { ProofError } from './proof-error.js';
 export {
   type CommittedRows,
   chunkCount,
   claimsOf,
   linksTo,
   type PreparedProof,
-  prepareStatistics,
   type ProofRow,
+  type ProofSubject,
+  prepareStatistics,
   rowCommitment,
   type StatisticsProof,
-  type ProofSubject,
   statisticsProofCodec,
 } from './statistics-proof.js';

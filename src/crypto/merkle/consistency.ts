@@ -1,4 +1,4 @@
-import type { NodePosition } from './merkle-multiproof.js';
+import type { NodePosition } from './multiproof.js';
 
 /** The claim that the tree under `newRoot` begins with the leaves of the tree under `oldRoot`. */
 export interface Consistency {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { findInvalid } from '../../../src/crypto/bls/bls-batch.js';
-import { SignatureCollector, verifyCertificate } from '../../../src/crypto/bls/bls-certificate.js';
-import { inNamespace } from '../../../src/crypto/bls/bls-namespace.js';
+import { findInvalid } from '../../../src/crypto/bls/batch.js';
+import { SignatureCollector, verifyCertificate } from '../../../src/crypto/bls/certificate.js';
+import { inNamespace } from '../../../src/crypto/bls/namespace.js';
 import { concatBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { codeOf } from '../../code-of.js';
 import { backends, keys, message, native, scalar, secrets } from '../fixtures/bls-fixture.js';

@@ -1,10 +1,10 @@
 import * as blst from '@chainsafe/blst';
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { describe, expect, it } from 'vitest';
+import { findInvalid, type SignedMessage } from '../../../src/crypto/bls/batch.js';
 import type { Bls, ProvenKey } from '../../../src/crypto/bls/bls.js';
-import { findInvalid, type SignedMessage } from '../../../src/crypto/bls/bls-batch.js';
-import { blstBls } from '../../../src/crypto/bls/bls-blst.js';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
+import { blstBls } from '../../../src/crypto/bls/blst.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { encodeG2, infinity, offG2, strayG2, torsionG2 } from '../fixtures/bls-points.js';
 import { codeOf, NONSENSE, pick } from '../fixtures/sharing-fixture.js';

@@ -4,8 +4,8 @@ import { areAscending, bitmapCodec } from '../encoding/bitmap.js';
 import { toHex } from '../encoding/bytes.js';
 import { type Codec, encodingError, fixed, u16 } from '../encoding/encoding.js';
 import { ConcordatError } from '../encoding/error.js';
+import { bisect } from './batch.js';
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
-import { bisect } from './bls-batch.js';
 
 /** A compact proof that several parties signed one message: their aggregate signature and their indices. */
 export interface Certificate {

@@ -2,9 +2,16 @@
 // evaluated under a Shamir-shared key. voprf.ts and dleq.ts follow the RFC, except that proof nonces are
 // derived. threshold.ts departs from it: blinding is additive, and a check element of our own construction
 // verifies a whole batch at once.
+
+export { blindEvaluate, type Evaluation, verifyEvaluation } from './dleq.js';
 export { publicShare } from './interpolation.js';
-export { blindEvaluate, type Evaluation, verifyEvaluation } from './proof.js';
 export { type OprfError, ORDER, type Ristretto } from './ristretto.js';
 export { loadRistretto } from './ristretto-load.js';
-export { type OprfBatch, blind, type CombinedEvaluations, combine, type ShareEvaluation } from './threshold.js';
-export { finalize, oprfOutputOf, oprfElementOf } from './voprf.js';
+export {
+  blind,
+  type CombinedEvaluations,
+  combine,
+  type OprfBatch,
+  type ShareEvaluation,
+} from './threshold.js';
+export { finalize, oprfElementOf, oprfOutputOf } from './voprf.js';

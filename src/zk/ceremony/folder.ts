@@ -8,7 +8,13 @@ import { digestOf, readBounded } from '../tools/formats.js';
 import { type Job, runJobs } from '../tools/jobs.js';
 import { withFile } from '../tools/zk-error.js';
 import { recordsOf } from './records.js';
-import { invalid, type NumberedStep, parseTranscript, type CeremonyState, validateTranscript } from './transcript.js';
+import {
+  type CeremonyState,
+  invalid,
+  type NumberedStep,
+  parseTranscript,
+  validateTranscript,
+} from './transcript.js';
 
 /** Returns the path of the transcript in a ceremony's folder. */
 export const transcriptIn = (folder: string): string => join(folder, 'transcript.json');
@@ -25,7 +31,9 @@ export const fileName = (phase: 1 | 2, { number, step }: Pick<NumberedStep, 'num
  * @throws `ZK_FILE_UNUSABLE`, `CEREMONY_INVALID`
  */
 export const readCeremonyState = (folder: string): CeremonyState =>
-  validateTranscript(parseTranscript(readBounded(transcriptIn(folder), 1 << 20).toString(), transcriptIn(folder)));
+  validateTranscript(
+    parseTranscript(readBounded(transcriptIn(folder), 1 << 20).toString(), transcriptIn(folder)),
+  );
 
 /** Writes a file atomically. */
 export function replaceFile(path: string, content: Uint8Array | string): void {
@@ -33,7 +41,7 @@ export function replaceFile(path: string, content: Uint8Array | string): void {
 }
 
 /** Compiles the practice circuit or the circuit of statistics. */
-export function circuitFor(practice: boolean, { progress: progress }: CeremonyOptions): Promise<Circuit> {
+export function circuitFor(practice: boolean, { progress }: CeremonyOptions): Promise<Circuit> {
   progress?.('compiling the circuit');
   return practice ? practiceCircuit() : statisticsCircuit();
 }
@@ -119,7 +127,10 @@ export async function verifyThen(
     if (failed >= 0) {
       const phase = jobs[failed]!.kind === 'check-key' ? 2 : 1;
       const last = phases[phase].at(-1)!;
-      invalid(last.number, `${fileName(phase, last)}${signerOf(last)} does not follow from its contributions`);
+      invalid(
+        last.number,
+        `${fileName(phase, last)}${signerOf(last)} does not follow from its contributions`,
+      );
     }
     return { circuit, bytes: readBounded(more ? made : latest) };
   } finally {

@@ -1,5 +1,5 @@
 import { equalBytes, fromHex } from '../encoding/bytes.js';
-import type { BlstModule, SerializablePoint } from './bls-blst.js';
+import type { BlstModule, SerializablePoint } from './blst.js';
 
 /** A signing case from Ethereum's consensus specification, which uses the same ciphersuite. */
 export const KNOWN_ANSWER = {
@@ -50,7 +50,9 @@ function selfTestChecks<P extends SerializablePoint, S extends SerializablePoint
     signing: () => equalBytes(blst.SecretKey.fromBytes(SECRET).sign(MESSAGE).toBytes(true), SIGNATURE),
     'decoding keys': () =>
       equalBytes(key().toBytes(true), KEY) &&
-      [INFINITE_KEY, KEY_OUTSIDE_SUBGROUP].every((bytes) => throws(() => blst.PublicKey.fromBytes(bytes, true))),
+      [INFINITE_KEY, KEY_OUTSIDE_SUBGROUP].every((bytes) =>
+        throws(() => blst.PublicKey.fromBytes(bytes, true)),
+      ),
     'decoding signatures': () =>
       equalBytes(signature().toBytes(true), SIGNATURE) &&
       [INFINITE_SIGNATURE, SIGNATURE_OUTSIDE_SUBGROUP].every((bytes) =>

@@ -3,7 +3,7 @@ import { expectList, expectObject } from '../encoding/argument.js';
 import { expectAnyBytes, uint64 } from '../encoding/bytes.js';
 import { bytes, type Codec, encode, fixed, list, struct, varint } from '../encoding/encoding.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import { scalar } from '../groups/polynomial.js';
+import { scalar } from '../groups/scalars.js';
 import { hash } from '../hashes/hash.js';
 import { HASH_LENGTH, leafHash } from '../merkle/merkle.js';
 import { feldman, SharingCommitments } from '../sharing/verifiable-sharing.js';
@@ -140,8 +140,11 @@ export const sliceCodec: Codec<Slice> = sliceCodecOf(MAX_CODED);
  * use the same
  * @returns 32 bytes
  */
-export const dispersalBinding = (context: Uint8Array, { n, k, f }: DispersalShape, length: number): Uint8Array =>
-  hash('dealing', context, uint64(n), uint64(k), uint64(f), uint64(length));
+export const dispersalBinding = (
+  context: Uint8Array,
+  { n, k, f }: DispersalShape,
+  length: number,
+): Uint8Array => hash('dealing', context, uint64(n), uint64(k), uint64(f), uint64(length));
 
 /** Hashes a fragment. Evidence against a dealer carries this digest instead of the fragment. */
 export const fragmentDigest = (fragment: Uint8Array): Uint8Array => hash('fragment', fragment);

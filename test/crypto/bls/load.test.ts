@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import * as blst from '@chainsafe/blst';
 import { describe, expect, test, vi } from 'vitest';
 import type { Bls } from '../../../src/crypto/bls/bls.js';
-import type { BlstModule } from '../../../src/crypto/bls/bls-blst.js';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
-import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
-import { failedSelfTest, KNOWN_ANSWER } from '../../../src/crypto/bls/bls-self-test.js';
+import type { BlstModule } from '../../../src/crypto/bls/blst.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
+import { nobleBls } from '../../../src/crypto/bls/noble.js';
+import { failedSelfTest, KNOWN_ANSWER } from '../../../src/crypto/bls/self-test.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { keys, message, scalar, signatures } from '../fixtures/bls-fixture.js';
 

@@ -1,7 +1,7 @@
 import type { Bls } from './bls.js';
-import { type BlstModule, blstBls } from './bls-blst.js';
-import { nobleBls } from './bls-noble.js';
-import { failedSelfTest } from './bls-self-test.js';
+import { type BlstModule, blstBls } from './blst.js';
+import { nobleBls } from './noble.js';
+import { failedSelfTest } from './self-test.js';
 
 /** Computed at run time, so that a browser bundler neither resolves nor includes the native package. */
 const nativePackage: string = ['@chainsafe', 'blst'].join('/');

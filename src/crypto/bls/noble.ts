@@ -5,7 +5,6 @@ import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
 import {
-  haveSameLength,
   coreSign,
   coreVerify,
   type DistinctMessage,
@@ -13,12 +12,13 @@ import {
   decodeSignature,
   distinctMessages,
   hashToPoint,
+  haveSameLength,
   type PublicPoint,
   provePossession,
   publicKeyOf,
   SIGNATURE_DST,
   type SignaturePoint,
-} from './bls-core.js';
+} from './core.js';
 
 const G1 = bls12_381.G1.Point;
 const G2 = bls12_381.G2.Point;

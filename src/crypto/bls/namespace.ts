@@ -2,7 +2,7 @@ import { expectObject } from '../encoding/argument.js';
 import { concatBytes, expectAnyBytes, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import type { Bls } from './bls.js';
-import { hashToPoint } from './bls-core.js';
+import { hashToPoint } from './core.js';
 
 /**
  * The error for a namespace or domain separation tag that is not well-formed text of 1 to 255 bytes in UTF-8.
@@ -42,7 +42,8 @@ export function inNamespace(bls: Bls, namespace: string): Bls {
     verify: (key, message, signature) => bls.verify(key, prefixed(message), signature),
     fastAggregateVerify: (keys, message, signature) =>
       bls.fastAggregateVerify(keys, prefixed(message), signature),
-    aggregateVerify: (keys, messages, signature) => bls.aggregateVerify(keys, allPrefixed(messages), signature),
+    aggregateVerify: (keys, messages, signature) =>
+      bls.aggregateVerify(keys, allPrefixed(messages), signature),
     verifyBatch: (keys, messages, signatures) => bls.verifyBatch(keys, allPrefixed(messages), signatures),
   };
 }
