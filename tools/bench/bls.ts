@@ -4,7 +4,7 @@ import { type Table, timedRows } from './table.js';
 
 const SIGNERS = 67;
 
-/** The two backends of BLS beside each other. */
+/** Compares the two BLS backends. */
 export async function measureBls(): Promise<Table[]> {
   const blst = await loadBls();
   if (blst.name !== 'blst')
@@ -45,7 +45,7 @@ export async function measureBls(): Promise<Table[]> {
     {
       title: 'BLS signatures',
       about:
-        'blst is native code and optional, noble is JavaScript; both give the same bytes. Keys are decoded before.',
+        'blst is native code and optional, and noble is JavaScript. Both give the same bytes. Keys are decoded beforehand.',
       rows,
     },
   ];

@@ -14,7 +14,7 @@ export interface Consortium {
   readonly secrets: readonly BankSecrets[];
 }
 
-/** A consortium of `banks` banks, of which `faults` may be Byzantine, with a verified manifest. */
+/** Creates a consortium of `banks` banks that tolerates `faults` Byzantine ones, with a verified manifest. */
 export function createConsortium(bls: Bls, banks: number, faults: number): Consortium {
   const suite = defaultSuite(bls);
   const secrets = Array.from(
@@ -40,7 +40,8 @@ export function createConsortium(bls: Bls, banks: number, faults: number): Conso
     }),
     parameters: DEFAULT_PARAMETERS,
     banks: secrets.map((secret, i) => {
-      const [id, genesisShare] = [`bank-${i}`, randomBytes('share', i, 32)];
+      const id = `bank-${i}`;
+      const genesisShare = randomBytes('share', i, 32);
       return {
         id,
         ...publicKeys(bls, secret),

@@ -1,7 +1,7 @@
-// Measures the cryptography beside its peers and writes its section of tools/bench/results.md.
+// Compares the cryptography with other packages and writes its section of tools/bench/results.md.
 //
-//   npm run bench                    everything, seven minutes
-//   npm run bench -- sketch merkle   these subjects only, to the terminal
+// `npm run bench` measures everything, in about seven minutes. `npm run bench -- sketch merkle` measures only
+// these subjects, and only prints the result.
 import { fork } from 'node:child_process';
 import { describeMachine } from './machine.js';
 import { RESULTS, writeSection } from './sections.js';
@@ -14,15 +14,15 @@ const INTRODUCTION = `# What the cryptography costs
 
 ${describeMachine()}
 
-Compare ratios, not times: the machine was shared, and yours is another. Times are of the processor, in all threads of
-the process, so that waiting for others is not in them. Where several do the same thing they take turns in one process,
-A B C A B C …, after a warm-up. The median is over samples of at least 10 ms; n counts the calls in them. A ratio is the
-median over the rounds of a contestant's time over that of the first line of its group. The middle half runs from the
-lower to the upper quartile: where it is wide, something else was running.
+Compare ratios, not times: the machine was shared, and yours is different. Times are processor time over all threads, so
+they exclude waiting for other processes. Implementations of the same operation alternate in one process, A B C A B C …,
+after a warm-up. The median is over samples of at least 10 ms, and n is the number of calls in them. A ratio is the median,
+over the rounds, of a row's time divided by that of the first row of its group. The middle half is the interquartile
+range. If it is wide, something else was running.
 `;
 
-/** Runs one subject in a process of its own and takes its tables. */
-function runApart(subject: string): Promise<Table[]> {
+/** Runs one subject in its own process and returns its tables. */
+function runInProcess(subject: string): Promise<Table[]> {
   return new Promise((resolve, reject) => {
     const child = fork(new URL('./run-subject.js', import.meta.url), [subject]);
     let tables: Table[] | undefined;
@@ -48,7 +48,7 @@ if (unknown.length > 0) {
 
 const texts: string[] = [];
 for (const subject of asked.length > 0 ? asked : Object.keys(SUBJECTS)) {
-  for (const table of await runApart(subject)) {
+  for (const table of await runInProcess(subject)) {
     texts.push(formatTable(table));
     console.log(texts.at(-1));
   }

@@ -7,7 +7,7 @@ import { littleEndian32, sipHash128, sipHashKey, sipHashLanes } from '../../src/
 import { randomBytes } from './random-bytes.js';
 import { type Table, timedRows } from './table.js';
 
-/** `hash('key', ...fields)` as anyone else would write it, piece by piece. */
+/** Computes `hash('key', ...fields)` in the straightforward way, with incremental updates. */
 function nativeHash(fields: readonly Uint8Array[]): Uint8Array {
   const tag = Buffer.from('concordat/1/key');
   const state = createHash('sha256').update(Uint8Array.of(tag.length)).update(tag);
@@ -19,7 +19,7 @@ function nativeHash(fields: readonly Uint8Array[]): Uint8Array {
   return new Uint8Array(state.digest());
 }
 
-/** Hashing short inputs. */
+/** Measures hashes of short inputs. */
 export async function measureHashes(): Promise<Table[]> {
   const fields = [0, 1, 2, 3].map((i) => randomBytes('field', i, 32));
   const [field] = fields as [Uint8Array];
@@ -27,7 +27,8 @@ export async function measureHashes(): Promise<Table[]> {
   const key = randomBytes('key', 0, 16);
   const lanesKey = sipHashKey(key);
   const lanes = Uint32Array.from({ length: 8 }, (_, i) => littleEndian32(field, 4 * i));
-  const [out, peerOut] = [new Uint32Array(4), new Uint8Array(8)];
+  const out = new Uint32Array(4);
+  const peerOut = new Uint8Array(8);
   const rows = [
     ...(await timedRows('SHA-256 over a domain and one field of 32 bytes', [
       { by: 'ours, on crypto.hash', run: () => hash('key', field) },
@@ -47,5 +48,5 @@ export async function measureHashes(): Promise<Table[]> {
       { by: 'SHA-256, noble, without a key', run: () => sha256(field) },
     ])),
   ];
-  return [{ title: 'Hashes', about: 'Inputs as short as the data has them.', rows }];
+  return [{ title: 'Hashes', about: 'The inputs are as short as those in real datasets.', rows }];
 }

@@ -17,7 +17,7 @@ type Manifest = Partial<
   Record<'dependencies' | 'optionalDependencies' | 'devDependencies', Record<string, string>>
 >;
 
-/** The versions that package.json pins. */
+/** Returns the versions of the compared packages, as package.json pins them. */
 function versions(): string[] {
   const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as Manifest;
   const pinned: Record<string, string> = {
@@ -28,7 +28,7 @@ function versions(): string[] {
   return PEERS.map((name) => `${name} ${pinned[name] ?? '(not pinned)'}`);
 }
 
-/** What the numbers were measured on, as Markdown; nothing that says whose machine it is. */
+/** Describes the hardware and the runtime in Markdown, without anything that identifies the machine. */
 export function describeHost(): string {
   const processors = cpus();
   const memory = Math.round(totalmem() / 2 ** 30);
@@ -39,5 +39,5 @@ export function describeHost(): string {
   ].join('\n');
 }
 
-/** The same with the versions of the peers. */
+/** Describes the host and the versions of the compared packages. */
 export const describeMachine = (): string => `${describeHost()}\n- Packages: ${versions().join(', ')}`;

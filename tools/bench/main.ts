@@ -1,9 +1,9 @@
 // Four benchmarks, each with its own sections of tools/bench/results.md.
 //
-//   npm run bench [-- SUBJECT…]         the cryptography beside its peers
-//   npm run bench -- --against COMMIT   whole epochs beside those of another build; --help says more
-//   npm run bench -- operations [PART…] the engines of replication: traffic, throughput, heap
-//   npm run bench -- scale [PART…] [--records N] [--folder F]   large books: csv, parquet, epoch, simulate
+//   npm run bench [-- SUBJECT…]         the cryptography, compared with other packages
+//   npm run bench -- --against COMMIT   whole epochs, compared with another build; see --help
+//   npm run bench -- operations [PART…] the replication engines: traffic, throughput, heap
+//   npm run bench -- scale [PART…] [--records N] [--folder F]   large datasets: csv, parquet, epoch, simulate
 //
 // `npm run bench -- truth` prints the table of docs/truth.md.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));

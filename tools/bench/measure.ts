@@ -1,44 +1,44 @@
-/** One of the things that are timed beside each other. */
+/** One of several implementations that are timed against each other. */
 export interface Contestant {
-  /** Who does it, as the table says it. */
+  /** The implementation's name in the table. */
   readonly by: string;
-  /** Does it once. A promise is awaited. */
+  /** Performs the operation once. A returned promise is awaited. */
   run(): unknown;
 }
 
-/** What was measured of one contestant; processor times in milliseconds a call. */
+/** The measurements of one contestant, in milliseconds of processor time per call. */
 export interface Timing {
   readonly by: string;
-  /** Calls timed. */
+  /** The number of timed calls. */
   readonly calls: number;
   readonly median: number;
   readonly lowerQuartile: number;
   readonly upperQuartile: number;
-  /** Median over the rounds of this contestant's time over the first one's in the same round. */
+  /** The median, over the rounds, of this contestant's time divided by the first contestant's. */
   readonly ratio: number;
 }
 
-/** How long to measure. */
+/** The duration of a measurement. */
 export interface Effort {
-  /** Seconds for all contestants together, warm-up apart. */
+  /** The total time for all contestants, excluding warm-up. */
   readonly seconds?: number;
-  /** Fewest rounds, whatever they take. */
+  /** The minimum number of rounds, however long they take. */
   readonly rounds?: number;
 }
 
-/** A sample shorter than this is mostly the clock. */
+/** The minimum length of a sample. Shorter ones are dominated by the clock's resolution. */
 const SAMPLE_MS = 10;
-/** Warm-up of each contestant, by the end of which it is compiled. */
+/** The warm-up time of each contestant, which lets the JIT compiler finish. */
 const WARM_UP_MS = 200;
-const MOST_ROUNDS = 201;
+const MAX_ROUNDS = 201;
 
-/** Milliseconds of processor time this process has used, in all its threads. */
+/** Returns the milliseconds of processor time that this process has used in all threads. */
 export function processorTime(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 }
 
-/** Milliseconds of so many calls. */
+/** Returns the processor time of this many calls, in milliseconds. */
 async function time({ run }: Contestant, calls: number): Promise<number> {
   const start = processorTime();
   for (let i = 0; i < calls; i++) {
@@ -48,7 +48,7 @@ async function time({ run }: Contestant, calls: number): Promise<number> {
   return processorTime() - start;
 }
 
-/** Warms a contestant up, and finds how many calls make a sample and what they take. */
+/** Warms a contestant up. Returns the number of calls in a sample, and their time. */
 async function warmUp(contestant: Contestant): Promise<{ calls: number; ms: number }> {
   let spent = 0;
   for (let calls = 1; ; ) {
@@ -59,7 +59,7 @@ async function warmUp(contestant: Contestant): Promise<{ calls: number; ms: numb
   }
 }
 
-/** The value below which the share `at` of the values lies; of an even number's middle the upper one. */
+/** Returns the quantile `at`, from 0 to 1. Between two values it takes the upper one. */
 export function quantile(values: readonly number[], at: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(at * sorted.length))]!;
@@ -68,15 +68,16 @@ export function quantile(values: readonly number[], at: number): number {
 export const median = (values: readonly number[]): number => quantile(values, 0.5);
 
 /**
- * Times the contestants in turn, A B C A B C …, so that whatever else the machine does falls on all of them alike, and in
- * processor time, which it does not count to. Ratios are taken within a round and then their median: a slow second spoils one ratio, not the result.
+ * Times the contestants in alternation (A B C A B C …) and in processor time, so that other load on the
+ * machine affects all of them alike. Ratios are computed within each round and their median is reported, so a
+ * slow second spoils only one of them.
  */
 export async function compare(contestants: readonly Contestant[], effort: Effort = {}): Promise<Timing[]> {
   const { seconds = 1, rounds: least = 7 } = effort;
   const samples: { calls: number; ms: number }[] = [];
   for (const contestant of contestants) samples.push(await warmUp(contestant));
   const roundMs = samples.reduce((sum, { ms }) => sum + ms, 0);
-  const rounds = Math.min(MOST_ROUNDS, Math.max(least, Math.floor((1000 * seconds) / roundMs)));
+  const rounds = Math.min(MAX_ROUNDS, Math.max(least, Math.floor((1000 * seconds) / roundMs)));
   const times: number[][] = contestants.map(() => []);
   for (let round = 0; round < rounds; round++)
     for (const [i, contestant] of contestants.entries())

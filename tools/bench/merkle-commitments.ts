@@ -3,16 +3,16 @@ import { MerkleTree as PeerTree } from 'merkletreejs/MerkleTree';
 import { concatBytes } from '../../src/crypto/encoding/bytes.js';
 import { leafHash, MerkleTree } from '../../src/crypto/merkle/merkle.js';
 
-/** Bytes of a record. */
+/** The length of a record in bytes. */
 export const RECORD_LENGTH = 100;
 
-/** Gives record `index` of a table. */
+/** Returns the record at `index`. */
 export type RecordAt = (index: number) => Uint8Array;
 
 const ours = (count: number, record: RecordAt): Uint8Array =>
   new MerkleTree(Array.from({ length: count }, (_, i) => leafHash(record(i)))).root;
 
-/** Every leaf and every node hashed once, into one buffer that each layer overwrites: nothing of it is kept. */
+/** Hashes every leaf and node once, into one buffer that each layer overwrites. Keeps nothing for proofs. */
 function plainLoop(count: number, record: RecordAt): Uint8Array {
   const layer = new Uint8Array(32 * count);
   const leaf = new Uint8Array(1 + RECORD_LENGTH);
@@ -32,7 +32,7 @@ function plainLoop(count: number, record: RecordAt): Uint8Array {
   return layer.slice(0, 32);
 }
 
-/** merkletreejs over all leaves at once, with the prefixes of RFC 6962. */
+/** Builds one merkletreejs tree over all leaves, with the prefixes of RFC 6962. */
 function peerInOnePiece(count: number, record: RecordAt): Uint8Array {
   const leaves = Array.from({ length: count }, (_, i) => sha256(concatBytes(Uint8Array.of(0), record(i))));
   const pairHash = ([left, right]: [Uint8Array, Uint8Array]): Uint8Array =>
@@ -41,5 +41,5 @@ function peerInOnePiece(count: number, record: RecordAt): Uint8Array {
   return Uint8Array.from(layers.at(-1)![0]!);
 }
 
-/** Ways to the same root over 100-byte records. */
+/** The methods that compute the same root over 100-byte records. */
 export const COMMITMENTS = { ours, plainLoop, peerInOnePiece } as const;

@@ -3,19 +3,19 @@ import { median, quantile } from './measure.js';
 import type { COMMITMENTS } from './merkle-commitments.js';
 import { duration, type Row, type Table, type Target, times } from './table.js';
 
-type Way = keyof typeof COMMITMENTS;
+type Method = keyof typeof COMMITMENTS;
 
 interface Run {
   readonly ms: number;
   readonly bytes: number;
-  /** The highest resident size, with the table and the runtime. */
+  /** The peak resident memory, including the table and the runtime. */
   readonly resident: number;
   readonly root: string;
 }
 
-function runApart(way: Way, records: number): Promise<Run> {
+function runInProcess(method: Method, records: number): Promise<Run> {
   return new Promise((resolve, reject) => {
-    const child = fork(new URL('./run-merkle.js', import.meta.url), [way, String(records)], {
+    const child = fork(new URL('./run-merkle.js', import.meta.url), [method, String(records)], {
       execArgv: ['--expose-gc'],
     });
     let run: Run | undefined;
@@ -24,16 +24,20 @@ function runApart(way: Way, records: number): Promise<Run> {
     });
     child.on('error', reject);
     child.on('exit', (code) =>
-      run ? resolve(run) : reject(new Error(`${way} of ${records} ended with ${code}`)),
+      run ? resolve(run) : reject(new Error(`${method} of ${records} ended with ${code}`)),
     );
   });
 }
 
-/** The ways in turn, each in a fresh process. */
-async function inTurn(ways: readonly Way[], records: number, rounds: number): Promise<Map<Way, Run[]>> {
-  const runs = new Map<Way, Run[]>(ways.map((way) => [way, []]));
+/** Runs the methods in alternation, each time in a fresh process. */
+async function inTurn(
+  methods: readonly Method[],
+  records: number,
+  rounds: number,
+): Promise<Map<Method, Run[]>> {
+  const runs = new Map<Method, Run[]>(methods.map((method) => [method, []]));
   for (let round = 0; round < rounds; round++)
-    for (const way of ways) runs.get(way)!.push(await runApart(way, records));
+    for (const method of methods) runs.get(method)!.push(await runInProcess(method, records));
   if (new Set([...runs.values()].flat().map(({ root }) => root)).size !== 1)
     throw new Error('the roots differ');
   return runs;
@@ -60,21 +64,24 @@ function row(
 const ratios = (runs: readonly Run[], beside: readonly Run[], of: (run: Run) => number): number =>
   median(runs.map((run, i) => of(run) / of(beside[i]!)));
 
-/** Committing to a table: beside the hashes it takes, and beside merkletreejs over the whole of it. */
+/** Compares our Merkle commitment with a plain loop over the same hashes, and with merkletreejs. */
 export async function measureMerkle(): Promise<Table[]> {
-  const [ms, bytes] = [(run: Run) => run.ms, (run: Run) => run.bytes];
+  const ms = (run: Run) => run.ms;
+  const bytes = (run: Run) => run.bytes;
   const million = await inTurn(['plainLoop', 'ours'], 1_000_000, 5);
-  const [plain, ours] = [million.get('plainLoop')!, million.get('ours')!];
+  const plain = million.get('plainLoop')!;
+  const ours = million.get('ours')!;
   const overhead = ratios(ours, plain, ms);
   const peak = median(ours.map(bytes));
   const smaller = await inTurn(['ours', 'peerInOnePiece'], 100_000, 5);
-  const [oursOf100k, peer] = [smaller.get('ours')!, smaller.get('peerInOnePiece')!];
+  const oursOf100k = smaller.get('ours')!;
+  const peer = smaller.get('peerInOnePiece')!;
   return [
     {
       title: 'Merkle commitment',
       about:
-        'Records of 100 bytes, the tree of RFC 6962, every run in a fresh process. Memory is the highest resident size ' +
-        'above that before the first hash, so the table itself is not in it. All ways give one root.',
+        'Records of 100 bytes in the tree of RFC 6962, with every run in a fresh process. Memory is the peak resident size ' +
+        'minus the size before the first hash, so it excludes the table. All methods give the same root.',
       rows: [
         row(
           'time of 1,000,000 records: each leaf and node hashed once in a plain loop',

@@ -10,7 +10,7 @@ import { OPRF_BATCH_SIZE } from '../../src/protocol/oprf/messages.js';
 import { randomBytes } from './random-bytes.js';
 import { type Table, timedRows } from './table.js';
 
-/** The steps of a full batch of tags among four banks, and a single server beside noble's. */
+/** Measures the steps of a full OPRF batch among four banks, and compares a single server with noble's. */
 export async function measureOprf(): Promise<Table[]> {
   const group = await loadRistretto();
   const backends = group.name === 'sodium' ? [group, nobleRistretto] : [group];
@@ -31,7 +31,8 @@ export async function measureOprf(): Promise<Table[]> {
       commitments,
       shares: answers.toSpliced(absent, 1),
     });
-    if (result.type !== 'combine' || result.outputs.length !== inputs.length) throw new Error('no tags');
+    if (result.type !== 'combine' || result.outputs.length !== inputs.length)
+      throw new Error('no OPRF outputs');
   };
   const { voprf } = ristretto255_oprf;
   const { secretKey, publicKey } = voprf.generateKeyPair();

@@ -1,6 +1,9 @@
 import { encode } from '../../src/crypto/slices/erasure.js';
 
-/** Multiplication in GF(2^8) modulo x^8 + x^4 + x^3 + x^2 + 1: product of a and b at 256·a + b. */
+/**
+ * The multiplication table of GF(2^8) modulo x^8 + x^4 + x^3 + x^2 + 1. The product of a and b is at 256·a +
+ * b.
+ */
 const PRODUCTS = new Uint8Array(65536);
 for (let a = 1; a < 256; a++)
   for (let b = 1; b < 256; b++) {
@@ -14,14 +17,20 @@ for (let a = 1; a < 256; a++)
 
 const inverse = (a: number): number => PRODUCTS.subarray(256 * a, 256 * a + 256).indexOf(1);
 
-/** The matrix of the code: row i gives fragment i. It is read off the engine, whose code the plain one must be. */
+/**
+ * Returns the generator matrix, whose row i gives fragment i. It is derived from our encoder, so both use the
+ * same code.
+ */
 export function codeMatrix(k: number, n: number): Uint8Array[] {
   const unit = new Uint8Array(k * k);
   for (let i = 0; i < k; i++) unit[i * k + i] = 1;
   return encode(unit, k, n);
 }
 
-/** matrix · rows, byte by byte with a table: what a Reed-Solomon coder is without vector instructions. */
+/**
+ * Computes matrix · rows byte by byte with a lookup table, like a Reed-Solomon coder without vector
+ * instructions.
+ */
 export function multiply(matrix: readonly Uint8Array[], rows: readonly Uint8Array[]): Uint8Array[] {
   return matrix.map((coefficients) => {
     const out = new Uint8Array(rows[0]!.length);
@@ -33,7 +42,7 @@ export function multiply(matrix: readonly Uint8Array[], rows: readonly Uint8Arra
   });
 }
 
-/** The inverse of a square matrix that has one, by Gauss and Jordan. */
+/** Inverts a nonsingular square matrix by Gauss-Jordan elimination. */
 export function invert(matrix: readonly Uint8Array[]): Uint8Array[] {
   const size = matrix.length;
   const rows = matrix.map((row, i) => {

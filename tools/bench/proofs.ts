@@ -20,10 +20,17 @@ import type { SnarkjsProof } from '../../src/zk/tools/formats.js';
 import { loadSnarkjs, type Snarkjs } from '../../src/zk/tools/snarkjs.js';
 import { atMost, duration, type Row, type Table, timedRow, timedRows, times } from './table.js';
 
-const [PROVEN, BANKS, VERIFIED] = [250, 4, 1000];
+/** The number of rows for which proving is timed. */
+const PROVEN = 250;
+const BANKS = 4;
+/** The number of rows per bank for which verification is timed. */
+const VERIFIED = 1000;
 const COLUMN = { mandatory: true, min: -(2n ** 47n), max: 2n ** 47n };
 
-/** A bank with so many rows in the table, and no common records: these would change one subtraction. */
+/**
+ * Prepares the statistics of a bank with this many rows in the conflict table. It has no common records,
+ * which would only add a subtraction.
+ */
 function bankOf(count: number) {
   const subject = { binding: randomBytes(32), columns: [COLUMN, COLUMN] };
   const rows = Array.from({ length: count }, () => ({
@@ -39,23 +46,23 @@ function bankOf(count: number) {
 }
 
 function must(holds: boolean): void {
-  if (!holds) throw new Error('a true proof was refused');
+  if (!holds) throw new Error('a valid proof was refused');
 }
 
-async function onTheClock<T>(run: () => Promise<T>): Promise<[number, T]> {
+async function wallTime<T>(run: () => Promise<T>): Promise<[number, T]> {
   const start = performance.now();
   const result = await run();
   return [performance.now() - start, result];
 }
 
-async function proving(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]> {
+async function provingRows(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]> {
   const prover = await openProver({ keys: 'development' });
   const { wasm } = await statisticsCircuit();
-  const [ours, { witnesses, proof }] = await onTheClock(async () => {
+  const [ours, { witnesses, proof }] = await wallTime(async () => {
     const { committed, witnesses } = bankOf(PROVEN);
     return { witnesses, proof: { ...committed, proofs: await prover.prove(witnesses) } };
   });
-  const [theirs] = await onTheClock(async () => {
+  const [theirs] = await wallTime(async () => {
     for (const witness of witnesses) await snarkjs.groth16.fullProve(circuitInput(witness), wasm, zkey);
   });
   const { length } = encode(statisticsProofCodec(PROVEN, 2), proof);
@@ -92,12 +99,10 @@ function asJson(proof: Uint8Array): SnarkjsProof {
   };
 }
 
-async function verifying(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]> {
-  const [key, secret, theirKey] = [
-    developmentKey(),
-    randomBytes(32),
-    await snarkjs.zKey.exportVerificationKey(zkey),
-  ] as const;
+async function verifyingRows(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]> {
+  const key = developmentKey();
+  const secret = randomBytes(32);
+  const theirKey = await snarkjs.zKey.exportVerificationKey(zkey);
   const banks = Array.from({ length: BANKS }, () => bankOf(VERIFIED)).map((bank) => ({
     ...bank,
     proof: { ...bank.committed, proofs: simulateProofs(bank.witnesses) },
@@ -147,9 +152,9 @@ export async function measureProofs(): Promise<Table[]> {
     return [
       {
         title: 'Proofs of statistics',
-        about: `Two columns. Proving is timed once and on the clock, on ${availableParallelism()} cores, so it needs an idle machine. The proofs that are verified
-are made by the trapdoor of the development key; no verifier does less for them. Ours reads compressed points, snarkjs is given coordinates.`,
-        rows: [...(await proving(snarkjs, zkey)), ...(await verifying(snarkjs, zkey))],
+        about: `Two columns. Proving is timed once in wall-clock time, on ${availableParallelism()} cores, so it needs an idle machine. The verified proofs
+are made with the trapdoor of the development key, which saves a verifier no work. Ours reads compressed points, while snarkjs is given coordinates.`,
+        rows: [...(await provingRows(snarkjs, zkey)), ...(await verifyingRows(snarkjs, zkey))],
       },
     ];
   } finally {

@@ -7,7 +7,7 @@ import { randomBytes } from './random-bytes.js';
 import { type Row, type Table, timedRows } from './table.js';
 
 const LENGTH = 1_000_000;
-/** The package's own loader fails in an ES module. */
+/** The package's WebAssembly module. Its own loader fails in an ES module. */
 const ENGINE = new URL(
   'reed_solomon_erasure_bg.wasm',
   import.meta.resolve('@digitaldefiance/reed-solomon-erasure.wasm'),
@@ -16,7 +16,7 @@ const ENGINE = new URL(
 const same = (a: readonly Uint8Array[], b: readonly Uint8Array[]): boolean =>
   a.length === b.length && a.every((fragment, i) => equalBytes(fragment, b[i]!));
 
-/** The payload in k rows, the last one padded. */
+/** Splits the payload into k rows and pads the last one. */
 function rowsOf(payload: Uint8Array, k: number): Uint8Array[] {
   const each = Math.ceil(payload.length / k);
   const padded = new Uint8Array(k * each);
@@ -72,7 +72,7 @@ async function shapeRows(
   ];
 }
 
-/** Erasure coding in the shapes of 10, 31 and 100 banks, k = f + 1. */
+/** Measures erasure coding for 10, 31 and 100 banks, with k = f + 1. */
 export async function measureReedSolomon(): Promise<Table[]> {
   const peer = ReedSolomonErasure.fromBytes(readFileSync(ENGINE));
   const payload = randomBytes('payload', 0, LENGTH);
@@ -87,10 +87,10 @@ export async function measureReedSolomon(): Promise<Table[]> {
     {
       title: 'Reed-Solomon',
       about:
-        'The engine is a WebAssembly module that is inlined, passed its bytes in stripes, and replaced when it has leaked; its ' +
-        'package is the peer, for coding only: rebuilding through it frees memory twice. The registry has no other that ' +
-        'would do: @bnb-chain/reed-solomon is under the GPL, @ronomon/reed-solomon compiles on installation, and ' +
-        '@shelby-protocol/reed-solomon has no licence. So the third is what one would write by hand. All three give ' +
+        'Ours inlines a WebAssembly module, passes it the bytes in stripes, and replaces the instance when it has leaked memory. The ' +
+        "module's own package is compared for encoding only, since decoding through it frees memory twice. No other npm package " +
+        'is suitable: @bnb-chain/reed-solomon is under the GPL, @ronomon/reed-solomon compiles on installation, and ' +
+        '@shelby-protocol/reed-solomon has no licence. So the third contestant is a plain JavaScript implementation. All three give ' +
         'the same bytes.',
       rows,
     },

@@ -1,10 +1,10 @@
-// Commits to a table in a process of its own, and sends what that took: time, and memory above what stood before.
+// Computes one Merkle root in its own process, and sends the time and the additional memory to the parent.
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { processorTime } from './measure.js';
 import { COMMITMENTS, RECORD_LENGTH } from './merkle-commitments.js';
 import { randomBytes } from './random-bytes.js';
 
-const [way, size] = process.argv.slice(2) as [keyof typeof COMMITMENTS, string];
+const [method, size] = process.argv.slice(2) as [keyof typeof COMMITMENTS, string];
 const count = Number(size);
 const table = randomBytes('table', 0, RECORD_LENGTH * count);
 const record = (index: number): Uint8Array =>
@@ -13,9 +13,9 @@ const record = (index: number): Uint8Array =>
 globalThis.gc?.();
 const before = process.memoryUsage().rss;
 const start = processorTime();
-const root = COMMITMENTS[way](count, record);
+const root = COMMITMENTS[method](count, record);
 const ms = processorTime() - start;
-// Kilobytes on every system that Node runs on.
+// `maxRSS` is in kilobytes on every platform.
 const peak = 1024 * process.resourceUsage().maxRSS;
 process.send!({ ms, bytes: peak - before, resident: peak, root: toHex(root) });
 process.disconnect();

@@ -1,4 +1,4 @@
-// Runs the subject it is given and sends its tables to the process that started it.
+// Runs the named subject and sends its tables to the parent process.
 import { isSubject, SUBJECTS } from './subjects.js';
 
 const [name] = process.argv.slice(2);

@@ -1,11 +1,14 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 
-/** Where measurements are written. */
+/** The file that results are written to. */
 export const RESULTS = 'tools/bench/results.md';
 
 const headingOf = (section: string): string => section.split('\n', 1)[0]!;
 
-/** A section goes from one heading of the first level to the next. This one takes the place of its namesake, or comes last. */
+/**
+ * Replaces the section with the same heading, or appends the section. A section extends to the next top-level
+ * heading.
+ */
 export function withSection(document: string, section: string): string {
   const sections = document.split(/^(?=# )/m).filter((each) => each.trim() !== '');
   const place = sections.findIndex((each) => headingOf(each) === headingOf(section));

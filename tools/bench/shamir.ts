@@ -4,22 +4,23 @@ import { combine, split } from '../../src/crypto/sharing/shamir.js';
 import { randomBytes } from './random-bytes.js';
 import { type Table, timedRows } from './table.js';
 
-const [THRESHOLD, SHARES] = [34, 100];
+const THRESHOLD = 34;
+const SHARES = 100;
 
-/** Sharing a secret of 32 bytes without verification. */
+/** Measures sharing a 32-byte secret without verification. */
 export async function measureShamir(): Promise<Table[]> {
   const secretBytes = randomBytes('secret', 0, 32);
   const secret = scalarFromBytes(randomBytes('secret', 0, WIDE_LENGTH));
-  // Drawn in each call, as the peer draws its own.
-  const splitAnew = () => {
+  // Coefficients are drawn in each call, since the other package does so too.
+  const splitFresh = () => {
     const coefficients = crypto.getRandomValues(new Uint8Array((THRESHOLD - 1) * WIDE_LENGTH));
     return split(secret, { threshold: THRESHOLD, shares: SHARES, coefficients });
   };
-  const shares = splitAnew().slice(-THRESHOLD);
+  const shares = splitFresh().slice(-THRESHOLD);
   const peerShares = (await peerSplit(secretBytes, SHARES, THRESHOLD)).slice(-THRESHOLD);
   const rows = [
     ...(await timedRows(`split, ${THRESHOLD} of ${SHARES}`, [
-      { by: 'ours, modulo a prime of 251 bits', run: splitAnew },
+      { by: 'ours, modulo a prime of 251 bits', run: splitFresh },
       { by: 'shamir-secret-sharing, in GF(2^8)', run: () => peerSplit(secretBytes, SHARES, THRESHOLD) },
     ])),
     ...(await timedRows(`combine ${THRESHOLD}`, [

@@ -9,7 +9,8 @@ import {
 import { randomBytes } from './random-bytes.js';
 import { atMost, type Row, type Table, timedRow } from './table.js';
 
-const [BANKS, THRESHOLD] = [100, 34];
+const BANKS = 100;
+const THRESHOLD = 34;
 const STATISTICS = 30;
 
 async function basisRows(name: string, basis: Basis): Promise<Row[]> {
@@ -18,7 +19,7 @@ async function basisRows(name: string, basis: Basis): Promise<Row[]> {
   const options = { threshold: THRESHOLD, shares: BANKS, coefficients };
   const { commitments, shares } = deal(basis, secrets, options);
   const decoded = SharingCommitments.decode(basis, THRESHOLD, commitments);
-  // Places of seven bits, as two thirds of the banks have: a place of fewer bits is checked faster.
+  // Use the upper half of the share indices, since a share with a small index is checked faster.
   let next = BANKS / 2;
   return [
     await timedRow(
@@ -43,7 +44,7 @@ async function basisRows(name: string, basis: Basis): Promise<Row[]> {
   ];
 }
 
-/** Verifiable sharing among 100 banks, of which 33 may lie. */
+/** Measures verifiable secret sharing among 100 banks, of which 33 may be Byzantine. */
 export async function measureSharing(): Promise<Table[]> {
   return [
     {
@@ -51,8 +52,8 @@ export async function measureSharing(): Promise<Table[]> {
       about:
         `n = ${BANKS}, f = ${THRESHOLD - 1}, on Baby Jubjub in JavaScript. A key is one scalar without a blinding (Feldman), statistics ` +
         `are ${STATISTICS} with one (Pedersen). Decoding checks every commitment to be in the prime-order subgroup. Shares are ` +
-        `those at x = ${BANKS / 2 + 1} … ${BANKS}. The target is for a check once the commitments are decoded, which is done once a dealer; ` +
-        `the first check with the decoding does not keep to it. Of the time to check statistics four fifths go into ${STATISTICS + 1} generators times the share. No package of the registry does this.`,
+        `those at x = ${BANKS / 2 + 1} … ${BANKS}. The target applies after the commitments are decoded, which happens once per dealer; ` +
+        `the first check, which includes decoding, misses it. Four fifths of the time to check statistics go into multiplying ${STATISTICS + 1} generators by the share. No npm package offers this.`,
       rows: [
         ...(await basisRows('a key', feldman())),
         ...(await basisRows(`${STATISTICS} statistics`, pedersen(STATISTICS))),

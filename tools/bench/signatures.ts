@@ -41,7 +41,7 @@ async function ed25519Rows(): Promise<Row[]> {
 async function vrfRows(): Promise<Row[]> {
   const secret = randomBytes('vrf', 0, 32);
   const publicKey = ell2.publicKey(secret);
-  // Inputs change from call to call: the tries of try-and-increment depend on them.
+  // The input changes from call to call, because the number of attempts of try-and-increment depends on it.
   const inputs = Array.from({ length: 64 }, (_, i) => randomBytes('alpha', i, 32));
   const suites = [
     { by: 'ELL2, which the protocol uses', vrf: ell2 },
@@ -70,7 +70,7 @@ async function vrfRows(): Promise<Row[]> {
   ];
 }
 
-/** Ed25519, the VRF and Pedersen commitments. */
+/** Measures Ed25519, the VRF and Pedersen commitments. */
 export async function measureSignatures(): Promise<Table[]> {
   const secret = blinding(randomBytes('blinding', 0, 48));
   const commitments: Row[] = [];
@@ -86,8 +86,8 @@ export async function measureSignatures(): Promise<Table[]> {
     {
       title: 'Identities, VRF and commitments',
       about:
-        'All in JavaScript but the second line of Ed25519. The registry has no VRF of RFC 9381 to compare with, only ' +
-        'drafts of it. Values of a commitment are full-sized scalars.',
+        'Ed25519 uses node:crypto, and the rest is JavaScript. npm has no VRF of RFC 9381 to compare with, only ' +
+        'implementations of its drafts. The committed values are full-sized scalars.',
       rows: [...(await ed25519Rows()), ...(await vrfRows()), ...commitments],
     },
   ];

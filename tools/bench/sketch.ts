@@ -9,12 +9,12 @@ import { randomBytes } from './random-bytes.js';
 import { atMost, type Row, type Table, timedRow, timedRows, times } from './table.js';
 
 const RECORDS = 100_000;
-/** Keys that the bytes are counted under, for each number of differences. */
+/** The number of sketch keys that are tried for each number of differences. */
 const KEYS = 25;
-/** Most bytes on the wire, in times of the differing items' own. */
-const MOST_OVER_MINIMUM = 3.5;
+/** The target for bytes on the wire, as a multiple of the size of the differing items. */
+const MAX_OVER_MINIMUM = 3.5;
 
-/** Digests of records, 64 random bytes for each. */
+/** Returns the digests of `count` pseudorandom records. */
 function digests(name: string, count: number): DigestPair[] {
   const bytes = randomBytes(name, 0, 64 * count);
   return Array.from({ length: count }, (_, i) => ({
@@ -26,7 +26,10 @@ function digests(name: string, count: number): DigestPair[] {
 const table = digests('table', RECORDS);
 const replacements = digests('replacements', RECORDS);
 
-/** The table with `differences` / 2 of its records replaced: as many items each side holds alone. */
+/**
+ * Returns the table with `differences` / 2 records replaced. Each replacement gives both sides one item that
+ * the other lacks.
+ */
 const changed = (differences: number): DigestPair[] => [
   ...replacements.slice(0, differences / 2),
   ...table.slice(differences / 2),
@@ -42,7 +45,10 @@ interface Exchange {
   readonly decoded: boolean;
 }
 
-/** What a leader asks of a bank: the first symbols, then once as many more as their estimate says. */
+/**
+ * Runs a leader's exchange with one bank: the first symbols, then one request for as many more as the
+ * estimate calls for.
+ */
 function exchange(local: Sketch, remote: Sketch): Exchange {
   const first = FIRST_SYMBOLS;
   const decoder = new SketchDecoder(local);
@@ -58,7 +64,9 @@ function exchange(local: Sketch, remote: Sketch): Exchange {
   return { bytes, decoded: decoder.complete };
 }
 
-/** Bytes over the minimum, for each number of differences, under several keys. */
+/**
+ * Measures the bytes relative to the minimum, for each number of differences and under several sketch keys.
+ */
 function sizeRows(sizes: readonly number[], keys: number): Row[] {
   const runs = new Map<number, Exchange[]>(sizes.map((differences) => [differences, []]));
   for (let number = 0; number < keys; number++) {
@@ -79,14 +87,14 @@ function sizeRows(sizes: readonly number[], keys: number): Row[] {
       middle: `${times(quantile(over, 0.25))} – ${times(quantile(over, 0.75))}`,
       ratio: times(median(over)),
       target: {
-        text: `≤ ${times(MOST_OVER_MINIMUM)}, all decoded`,
-        met: worst <= MOST_OVER_MINIMUM && failed === 0,
+        text: `≤ ${times(MAX_OVER_MINIMUM)}, all decoded`,
+        met: worst <= MAX_OVER_MINIMUM && failed === 0,
       },
     };
   });
 }
 
-/** The peer's whole exchange over 64-bit items: it takes symbols one at a time and tries after each. */
+/** Runs the whole exchange with @peerbit/riblt over 64-bit items. It tries to decode after every symbol. */
 function peerExchange(local: readonly bigint[], remote: readonly bigint[]): number {
   const encoder = new EncoderWrapper();
   for (const item of remote) encoder.add_symbol(item);
@@ -108,7 +116,8 @@ const firstWord = ({ digest }: DigestPair): bigint =>
 async function timeRows(differences: number): Promise<Row[]> {
   await ready;
   const remoteTable = changed(differences);
-  const [localIds, remoteIds] = [table.map(firstWord), remoteTable.map(firstWord)];
+  const localIds = table.map(firstWord);
+  const remoteIds = remoteTable.map(firstWord);
   const key = keyOf(0);
   const local = sketchOf(key, table);
   const remote = sketchOf(key, remoteTable);
@@ -142,23 +151,23 @@ async function timeRows(differences: number): Promise<Row[]> {
   ];
 }
 
-/** What sketches cost on the wire and in time. */
+/** Measures the bytes and the time of sketches. */
 export async function measureSketch(): Promise<Table[]> {
   return [
     {
       title: 'Sketches: bytes',
       about:
-        'Two tables of 100,000 records. A difference is an item that one side holds alone, so a record that was changed ' +
-        `makes two. The minimum is ${SKETCH_ITEM_LENGTH} bytes for each; the ratio is over that. Counted is all that the protocol asks for: ` +
-        `the first ${FIRST_SYMBOLS} symbols, and one request for as many more as their estimate calls for. n is keys, the worst of which is in the row. The estimate errs by 9%, ` +
-        'and the request is made so that an estimate that is far too low does not fail: the target is for every run.',
+        'Two tables of 100,000 records. A difference is an item that only one side holds, so a changed record ' +
+        `makes two. The minimum is ${SKETCH_ITEM_LENGTH} bytes for each, and the ratio is relative to that. All symbols that the protocol requests are counted: ` +
+        `the first ${FIRST_SYMBOLS}, and one request for as many more as their estimate calls for. n is the number of sketch keys, and each row names the worst. The estimate errs by 9%, ` +
+        'and the request leaves enough margin for an estimate that is far too low. The target applies to every run.',
       rows: sizeRows([100, 200, 500, 1000, 2000, 5000, 10_000], KEYS),
     },
     {
       title: 'Sketches: time',
       about:
-        'The peer sends symbols until decoding ends, so it needs no estimate; it has no key, so that whoever chooses ' +
-        'records can choose such as make it fail.',
+        '@peerbit/riblt sends symbols until decoding succeeds, so it needs no estimate. It has no key, so an attacker who chooses ' +
+        'records can make it fail.',
       rows: await timeRows(1000),
     },
   ];

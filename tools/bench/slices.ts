@@ -27,7 +27,10 @@ async function sizeRows(n: number): Promise<Row[]> {
   ];
 }
 
-/** Sealed slices: encryption, erasure coding, Merkle tree and sharing of the key together. */
+/**
+ * Measures sealed slices, which combine encryption, erasure coding, a Merkle tree and sharing of the
+ * encryption key.
+ */
 export async function measureSlices(): Promise<Table[]> {
   const rows: Row[] = [];
   for (const n of [10, 31, 100]) rows.push(...(await sizeRows(n)));

@@ -1,6 +1,9 @@
 import type { Subject } from './table.js';
 
-/** Every subject, loaded when it is run: a process holds no other one's tables and compiled code. */
+/**
+ * The subjects of the cryptography benchmark. Each is imported on demand, so its process holds no other
+ * subject's tables or code.
+ */
 export const SUBJECTS = {
   bls: async () => (await import('./bls.js')).measureBls(),
   votes: async () => (await import('./votes.js')).measureVotes(),

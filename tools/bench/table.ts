@@ -1,6 +1,6 @@
 import { type Contestant, compare, type Effort, type Timing } from './measure.js';
 
-/** What a row must keep to. */
+/** A row's performance target, and whether it was met. */
 export interface Target {
   readonly text: string;
   readonly met: boolean;
@@ -8,12 +8,12 @@ export interface Target {
 
 /** One line of a table, as text. */
 export interface Row {
-  /** What is measured, in words. */
+  /** The description of the measurement. */
   readonly what: string;
-  /** How many calls or cases the median is of. */
+  /** The number of calls or cases behind the median. */
   readonly n: number;
   readonly median: string;
-  /** The middle half of what was measured, from lower to upper quartile. */
+  /** The range from the lower to the upper quartile. */
   readonly middle: string;
   readonly ratio: string;
   readonly target: Target | null;
@@ -22,19 +22,19 @@ export interface Row {
 /** The rows of one subject. */
 export interface Table {
   readonly title: string;
-  /** What one has to know to read it. */
+  /** The paragraph that explains the table. */
   readonly about: string;
   readonly rows: readonly Row[];
 }
 
-/** A part of the benchmark that runs in a process of its own: what others left on the heap does not touch it. */
+/** A part of the benchmark. Each runs in its own process, so that it starts with a clean heap. */
 export type Subject = () => Promise<Table[]>;
 
-/** Three significant digits. */
+/** Formats a number with three significant digits. */
 const digits = (value: number): string =>
   value >= 100 ? value.toFixed(0) : value.toPrecision(3).replace(/^(\d+)\.0*$/, '$1');
 
-/** Milliseconds in the unit that reads best. */
+/** Formats milliseconds in a suitable unit. */
 export function duration(ms: number): string {
   if (ms >= 1000) return `${digits(ms / 1000)} s`;
   return ms >= 0.1 ? `${digits(ms)} ms` : `${digits(1000 * ms)} µs`;
@@ -42,25 +42,20 @@ export function duration(ms: number): string {
 
 const span = (from: string, to: string): string => (from === to ? from : `${from} – ${to}`);
 
-/** "× 2.5". */
+/** Formats a ratio, for example as "× 2.5". */
 export const times = (ratio: number): string => `× ${digits(ratio)}`;
 
-/** At most so many milliseconds. */
+/** Returns a target of at most `limit` milliseconds. */
 export const atMost =
   (limit: number) =>
   ({ median }: Timing): Target => ({ text: `≤ ${duration(limit)}`, met: median <= limit });
 
-/** At most so many times what the first contestant takes. */
-export const atMostTimes =
-  (limit: number) =>
-  ({ ratio }: Timing): Target => ({ text: `≤ ${times(limit)}`, met: ratio <= limit });
-
-/** A contestant and what its time must keep to. */
+/** A contestant with an optional target. */
 export interface Entry extends Contestant {
   readonly target?: (timing: Timing) => Target;
 }
 
-/** Times the entries beside each other: a row for each, the ratios to the first. */
+/** Times the entries against each other. Returns a row for each, with its ratio to the first. */
 export async function timedRows(what: string, entries: readonly Entry[], effort?: Effort): Promise<Row[]> {
   const timings = await compare(entries, effort);
   return timings.map((timing, i) => ({
@@ -73,7 +68,7 @@ export async function timedRows(what: string, entries: readonly Entry[], effort?
   }));
 }
 
-/** One thing timed by itself. */
+/** Times a single operation. */
 export async function timedRow(
   what: string,
   run: () => unknown,
@@ -93,7 +88,7 @@ export async function timedRow(
 
 const verdict = ({ text, met }: Target): string => `${text}: ${met ? 'met' : '**not met**'}`;
 
-/** The table in Markdown. */
+/** Formats a table as Markdown. */
 export function formatTable({ title, about, rows }: Table): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
   return [

@@ -7,9 +7,11 @@ import { quantile } from './measure.js';
 import { randomBytes } from './random-bytes.js';
 import { atMost, type Row, type Table, timedRows } from './table.js';
 
-const [BANKS, FAULTS, QUORUM] = [100, 33, 67];
-/** Most checks of an aggregate that one bad vote may cost. */
-const MOST_CHECKS = 15;
+const BANKS = 100;
+const FAULTS = 33;
+const QUORUM = 67;
+/** The target for the number of aggregate checks that one bad vote costs. */
+const MAX_CHECKS = 15;
 
 const ballot: Ballot = {
   phase: 'commit',
@@ -19,12 +21,14 @@ const ballot: Ballot = {
   electorate: null,
 };
 
-/** Whose votes are bad, counted by hand: this answers true to a sum without a bad vote, and checks no signature. */
+/**
+ * Returns a fake BLS backend that counts aggregate checks. It accepts any aggregate without a bank in `bad`.
+ */
 function countingBls({ suite }: Consortium, bad: ReadonlySet<number>): { bls: Bls; checks: () => number } {
   let checks = 0;
   const bls: Bls = {
     ...suite.bls,
-    // The "signature" of bank i is one byte, i; the sum of several is all of them.
+    // The "signature" of bank i is the byte i, and an aggregate is their concatenation.
     aggregate: (signatures) => Uint8Array.from(signatures, (signature) => signature[0]!),
     fastAggregateVerify: (_keys, _message, signature) => {
       checks++;
@@ -34,7 +38,7 @@ function countingBls({ suite }: Consortium, bad: ReadonlySet<number>): { bls: Bl
   return { bls, checks: () => checks };
 }
 
-/** Checks until a certificate without the bad votes stands; all of them must have been named. */
+/** Counts the checks needed to identify all bad votes and certify the rest. */
 function checksToName(consortium: Consortium, bad: ReadonlySet<number>): number {
   const { bls, checks } = countingBls(consortium, bad);
   const collector = new SignatureCollector(bls, consortium.manifest.keys, randomBytes('digest', 0, 32));
@@ -46,7 +50,7 @@ function checksToName(consortium: Consortium, bad: ReadonlySet<number>): number 
   return checks();
 }
 
-/** k different banks of the quorum; for one bad vote every bank has its turn. */
+/** Picks k different banks of the quorum. For k = 1, `turn` is the bank itself. */
 function badVotes(k: number, turn: number): Set<number> {
   const bad = new Set(k === 1 ? [turn] : []);
   for (const byte of randomBytes(`bad ${k}`, turn, 256)) if (bad.size < k && byte < QUORUM) bad.add(byte);
@@ -63,11 +67,11 @@ function checksRow(consortium: Consortium, k: number): Row {
     median: String(quantile(counts, 0.5)),
     middle: `${quantile(counts, 0.25)} – ${quantile(counts, 0.75)}`,
     ratio: '',
-    target: k === 1 ? { text: `at most ${MOST_CHECKS}`, met: most <= MOST_CHECKS } : null,
+    target: k === 1 ? { text: `at most ${MAX_CHECKS}`, met: most <= MAX_CHECKS } : null,
   };
 }
 
-/** What a quorum of votes costs to certify and to check, and what bad ones among them cost. */
+/** Measures creating and verifying a quorum certificate, and the extra cost of bad votes. */
 export async function measureVotes(): Promise<Table[]> {
   const blst = await loadBls();
   const consortium = createConsortium(blst, BANKS, FAULTS);
@@ -120,9 +124,9 @@ export async function measureVotes(): Promise<Table[]> {
     {
       title: 'Votes and certificates',
       about:
-        `n = ${BANKS}, f = ${FAULTS}, a quorum of ${QUORUM}. Votes are checked as one sum; only when that fails are the bad ones ` +
-        'searched for by halving. Checks are counted over every place of one bad vote, over random places of several. ' +
-        'What is known to be bad is not checked again: the second half of a bad group whose first half is good.',
+        `n = ${BANKS}, f = ${FAULTS}, a quorum of ${QUORUM}. Votes are checked as one aggregate, and only if that fails are the bad ones ` +
+        'found by bisection. Checks are counted over every position of one bad vote, and over random positions of several. ' +
+        'If the first half of a bad group is good, the second half is known to be bad and is not checked again.',
       rows,
     },
   ];

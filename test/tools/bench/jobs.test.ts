@@ -16,11 +16,11 @@ const folder = mkdtempSync(join(tmpdir(), 'concordat-jobs-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 afterEach(() => vi.restoreAllMocks());
 
-describe('what the benchmark has a build do', () => {
+describe('the jobs of the benchmark', () => {
   const calm = { banks: 4, records: 100, parameters: { statistics: 'none' } } as const;
 
-  it('counts delays to the seal from the trace as the simulator does, where a build does not tell them', async () => {
-    const told = await JOBS.course(build, calm);
+  it('counts delays to the seal from the trace as the simulator does, where a build does not report them', async () => {
+    const reported = await JOBS.latency(build, calm);
     const { runEpoch } = sim.Simulation.prototype;
     vi.spyOn(sim.Simulation.prototype, 'runEpoch').mockImplementation(function (
       this: sim.Simulation,
@@ -28,21 +28,21 @@ describe('what the benchmark has a build do', () => {
     ) {
       return { ...runEpoch.call(this, datasets), sealDelays: undefined as never };
     });
-    expect(await JOBS.course(build, calm)).toEqual(told);
+    expect(await JOBS.latency(build, calm)).toEqual(reported);
   });
 
-  it('silences the leaders of the second epoch, and refuses to take others for them', async () => {
-    const { schedule, deltas } = await JOBS.course(build, calm);
+  it('silences the leaders of the second epoch, and fails if the silent banks are not the first leaders', async () => {
+    const { schedule, deltas } = await JOBS.latency(build, calm);
     const silent = (view: number) =>
-      JOBS.course(build, { ...calm, fault: { kind: 'silent', banks: [schedule[view]!] } });
+      JOBS.latency(build, { ...calm, fault: { kind: 'silent', banks: [schedule[view]!] } });
     expect((await silent(0)).deltas).toBeGreaterThan(deltas);
     await expect(silent(1)).rejects.toThrow('not the first leaders');
   });
 
-  it('times one bank until it has both roots, of two books that differ in a hundredth', async () => {
+  it('times one bank until it has both roots, for two datasets that differ in 1%', async () => {
     const spies = [vi.spyOn(OwnData.prototype, 'dataRoot'), vi.spyOn(OwnData.prototype, 'common')];
-    const book = { records: 300, file: join(folder, 'book.csv') };
-    await JOBS.oneBank(build, book);
+    const table = { records: 300, file: join(folder, 'payments.csv') };
+    await JOBS.oneBank(build, table);
     for (const { mock } of spies) {
       const [first, next] = new Set(mock.contexts.map((own) => (own as OwnData).dataset));
       const changed = next!.entries.filter(
@@ -50,7 +50,7 @@ describe('what the benchmark has a build do', () => {
       );
       expect([next!.size, changed.length]).toEqual([300, 3]);
     }
-    expect((await JOBS.yardstick(build, book)).peakBytes).toBeGreaterThan(1e6);
+    expect((await JOBS.yardstick(build, table)).peakBytes).toBeGreaterThan(1e6);
   });
 
   it('times the check of a seal only if it holds', async () => {
@@ -59,7 +59,7 @@ describe('what the benchmark has a build do', () => {
     await expect(JOBS.verify(build, { ...documents, seal: null })).rejects.toThrow();
   });
 
-  it('makes a bank of every source of flights, with its first word on each', async () => {
+  it('makes a bank of every source of flights, using its first row for each flight', async () => {
     const claims = [...'abcd'].map((source) => `${source}\tXX-1\t9:00\t\t${source}\n${source}\tXX-1\t9:00\n`);
     writeFileSync(join(folder, '20111201-claims.tsv.gz'), gzipSync(claims.join('')));
     expect((await JOBS.flights(build, { folder })).epochs).toMatchObject([{ disputed: 1 }]);

@@ -3,7 +3,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-/** The entry points of a build. The types are today's: what an earlier build may lack is asked for before it is used. */
+/**
+ * The entry points of a build, under their current names and types. Jobs check for features that older builds
+ * lack.
+ */
 export interface Build {
   readonly crypto: typeof import('../../../src/crypto/index.js');
   readonly data: typeof import('../../../src/data/index.js');
@@ -12,7 +15,7 @@ export interface Build {
   readonly sources: Pick<typeof import('../../../src/sources/index.js'), 'readCsv'>;
 }
 
-/** What the package in this folder exports, and nothing else of it. */
+/** Imports the public entry points of the package in this folder. */
 export async function loadBuild(folder: string): Promise<Build> {
   const { exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const load = (name: keyof Build) => import(pathToFileURL(join(folder, exports[`./${name}`].default)).href);
@@ -21,16 +24,27 @@ export async function loadBuild(folder: string): Promise<Build> {
     crypto: await load('crypto'),
     data,
     protocol: await load('protocol'),
-    sim: await load('sim'),
-    // Earlier builds export `readCsv` from `concordat/data`.
+    sim: withCurrentNames(await load('sim')),
+    // Older builds export `readCsv` from `concordat/data`.
     sources: 'readCsv' in data ? data : await load('sources'),
   };
+}
+
+/** Adapts `concordat/sim` of older builds, in which `simulateDatasets` is `reconcile` and a simulation's `checker` is `oracle`. */
+function withCurrentNames(sim: Build['sim'] & { readonly reconcile?: never }): Build['sim'] {
+  if (!('reconcile' in sim)) return sim;
+  Object.defineProperty(sim.Simulation.prototype, 'checker', {
+    get() {
+      return this.oracle;
+    },
+  });
+  return { ...sim, simulateDatasets: sim.reconcile! };
 }
 
 /** A build on disk. */
 export interface Built {
   readonly folder: string;
-  /** What results call it: its commit, never where it lay. */
+  /** The name of the build in the results: its commit, and never its path. */
   readonly name: string;
 }
 
@@ -44,7 +58,7 @@ function npm(cwd: string, ...args: string[]): void {
 function builtIn(folder: string): Built {
   if (!existsSync(join(folder, 'dist')))
     throw new Error(`${folder} is not built: run npm ci and npm run build there`);
-  if (!existsSync(join(folder, '.git'))) return { folder, name: 'a build of no known commit' };
+  if (!existsSync(join(folder, '.git'))) return { folder, name: 'a build of an unknown commit' };
   const isChanged = git(folder, 'status', '--porcelain', '--', 'src', 'package.json') !== '';
   return {
     folder,
@@ -58,7 +72,7 @@ export function buildHere(): Built {
   return builtIn(resolve('.'));
 }
 
-/** A folder that is built already, as it is; or a commit, installed and built in a worktree that goes when the process does. */
+/** Returns the build in a folder, or builds a commit in a worktree that is removed when the process exits. */
 export function buildOf(source: string, worktree: string): Built {
   if (existsSync(join(source, 'package.json'))) return builtIn(resolve(source));
   git('.', 'worktree', 'add', '--detach', worktree, commitOf(source));

@@ -1,14 +1,14 @@
 import { times } from '../table.js';
 import type { Run } from './jobs.js';
 
-/** What one build came to in one row. */
+/** One build's result in one row. */
 export interface Figure {
   readonly value: number;
-  /** Shown beside it. */
+  /** A remark that is shown in parentheses after the value. */
   readonly note?: string;
 }
 
-/** What the build of now must keep to: a figure, or a ratio to the build before. */
+/** An upper limit for the current build's value, or for its ratio to the earlier build's. */
 export interface Goal {
   readonly of: 'now' | 'ratio';
   readonly atMost: number;
@@ -16,34 +16,34 @@ export interface Goal {
 
 /** One line of a comparison. */
 export interface Row {
-  /** What it is left out by; rows that stand on one run share it. */
+  /** The name for `--skip`. Rows that come from the same run share it. */
   readonly id: string;
   readonly what: string;
   readonly format: (value: number) => string;
   readonly goal?: Goal;
-  /** Of figures such as exponents, whose ratio means nothing. */
+  /** Set for values such as exponents, whose ratio is meaningless. */
   readonly hasNoRatio?: true;
-  /** Null when what it takes is not there. */
+  /** Measures the row. Resolves to null if its input data is not available. */
   readonly measure: (run: Run, context: Context) => Promise<Figure | null>;
 }
 
 /** A section of the results. */
 export interface Section {
   readonly title: string;
-  /** What one has to know to read it. */
+  /** The paragraph that explains the table. */
   readonly about: string;
   readonly rows: readonly Row[];
 }
 
-/** What rows are measured with. */
+/** The builds and resources that measurements use. */
 export interface Context {
   readonly before: Run;
   readonly now: Run;
-  /** Ids of what is left out. */
+  /** The ids of the rows to skip. */
   readonly skipped: ReadonlySet<string>;
-  /** A folder for files that nobody keeps. */
+  /** A temporary folder. */
   readonly scratch: string;
-  /** The folder of the flights, if there is one. */
+  /** The folder of the flights dataset, if there is one. */
   readonly flights: string | undefined;
   readonly onFailure: (row: Row, error: unknown) => void;
 }
@@ -52,7 +52,7 @@ const NOT_MEASURED = 'not measured';
 const FAILED = '**failed**';
 type Cell = Figure | typeof NOT_MEASURED | typeof FAILED;
 
-/** Measures each row with one build, then with the other, and gives the table in Markdown. */
+/** Measures each row with both builds in turn, and returns the table as Markdown. */
 export async function compareRows(rows: readonly Row[], context: Context): Promise<string> {
   const lines = [
     ['row', 'what', 'before', 'now', 'ratio', 'goal', 'met'],
@@ -80,7 +80,8 @@ async function measure(row: Row, run: Run, context: Context): Promise<Cell> {
 function cellsOf({ id, what, format, goal, hasNoRatio }: Row, before: Cell, now: Cell): string[] {
   const shown = (cell: Cell): string =>
     typeof cell === 'string' ? cell : `${format(cell.value)}${cell.note ? ` (${cell.note})` : ''}`;
-  const [was = null, is = null] = [before, now].map((cell) => (typeof cell === 'string' ? null : cell.value));
+  const was = typeof before === 'string' ? null : before.value;
+  const is = typeof now === 'string' ? null : now.value;
   const ratio = was && is !== null && !hasNoRatio ? is / was : null;
   const cells = [`\`${id}\``, what, shown(before), shown(now), ratio === null ? '' : times(ratio)];
   if (!goal) return [...cells, '', ''];
@@ -89,7 +90,7 @@ function cellsOf({ id, what, format, goal, hasNoRatio }: Row, before: Cell, now:
   return [...cells, limit, judged === null ? NOT_MEASURED : judged <= goal.atMost ? 'met' : '**not met**'];
 }
 
-/** The k of y = c · x^k that fits best: least squares on the logarithms. It takes two different x. */
+/** Fits y = c · x^k by least squares on the logarithms, and returns k. Needs at least two different x. */
 export function exponent(points: readonly (readonly [x: number, y: number])[]): number {
   const mean = points.reduce((sum, [x]) => sum + Math.log(x), 0) / points.length;
   const covariance = points.reduce((sum, [x, y]) => sum + (Math.log(x) - mean) * Math.log(y), 0);

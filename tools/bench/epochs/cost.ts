@@ -1,12 +1,12 @@
-/** What some work took. */
+/** The resources that some work used. */
 export interface Cost {
-  /** Milliseconds of the processor, in all threads. */
+  /** The processor time in milliseconds, over all threads. */
   readonly ms: number;
-  /** The most memory that the process had resident until then. */
+  /** The process's peak resident memory so far. */
   readonly peakBytes: number;
 }
 
-/** Begins to measure; what it returns tells the cost so far. */
+/** Starts measuring, and returns a function that reports the cost so far. */
 export function meter(): () => Cost {
   const began = process.cpuUsage();
   return () => {

@@ -1,23 +1,23 @@
-// What is run with one build, in a process of its own. Arguments and results are JSON.
+// The measurement jobs. Each runs with one build in its own process, so arguments and results are JSON.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import type { Report, SimulateOptions } from '../../../src/sim/index.js';
 import type { Build } from './build.js';
 import { type Cost, meter } from './cost.js';
-import { changesBooks, course, SHARE } from './delays.js';
+import { canChangeDatasets, latency, SHARE } from './latency.js';
 import { oneBank, yardstick } from './one-bank.js';
 
-/** What a run of a consortium came to. */
+/** The measurements of one simulation. */
 export interface Figures extends Cost {
   /** Bytes and disputed keys of each epoch. */
   readonly epochs: readonly { readonly bytes: number; readonly disputed: number }[];
-  /** Of the last epoch, as is `naiveBytes`. */
+  /** The number of messages in the last epoch. `naiveBytes` also refers to that epoch. */
   readonly messages: number;
   readonly naiveBytes: number;
 }
 
-/** A run that went wrong has none: it may well have been cheap. */
+/** Extracts the measurements. Throws if the run failed, since a failed run could look cheap. */
 function figuresOf(report: Report, cost: Cost): Figures {
   if (!report.agreement || report.violations.length > 0)
     throw new Error(report.violations[0] ?? 'no agreement');
@@ -31,7 +31,7 @@ async function simulate(build: Build, options: SimulateOptions): Promise<Figures
     seed: 1,
     divergence: SHARE,
     statistics: 'aggregate',
-    ...(changesBooks(build) && { change: SHARE, compress: false }),
+    ...(canChangeDatasets(build) && { change: SHARE, compress: false }),
     ...options,
   });
   return figuresOf(report, cost());
@@ -39,7 +39,10 @@ async function simulate(build: Build, options: SimulateOptions): Promise<Figures
 
 const CLAIMS = ['departs', 'departed', 'departureGate', 'arrives', 'arrived', 'arrivalGate'];
 
-/** Every source is a bank, and its claims are the text that it gave; of two rows on a flight the first counts. */
+/**
+ * Reconciles the flights dataset. Each source is a bank, and its claims are kept as text. If a source has two
+ * rows for a flight, the first counts.
+ */
 async function flights({ data, sim }: Build, { folder }: { readonly folder: string }): Promise<Figures> {
   const claims = Object.fromEntries(CLAIMS.map((name) => [name, { type: 'string', optional: true }]));
   const schema = data.defineSchema({
@@ -73,7 +76,7 @@ interface Documents {
   readonly seal: unknown;
 }
 
-/** Of the cheapest epoch among so many banks. */
+/** Returns the manifest and seal of a minimal epoch among this many banks. */
 async function seal({ sim }: Build, { banks }: { readonly banks: number }): Promise<Documents> {
   const { schema, datasets } = sim.generate({
     banks,
@@ -87,7 +90,7 @@ async function seal({ sim }: Build, { banks }: { readonly banks: number }): Prom
   return { manifest: outcome.manifest, seal: outcome.seal };
 }
 
-/** Once, by a process that has not seen the seal before. */
+/** Times one verification of the manifest and the seal, in a process that has nothing cached. */
 async function verify(
   { crypto, protocol }: Build,
   documents: Documents,
@@ -101,13 +104,13 @@ async function verify(
   return { keys, seal: sealCost() };
 }
 
-/** By name. */
-export const JOBS = { course, simulate, flights, oneBank, yardstick, seal, verify };
+/** The jobs, by name. */
+export const JOBS = { latency, simulate, flights, oneBank, yardstick, seal, verify };
 
 /** The name of a job. */
 export type Job = keyof typeof JOBS;
 
-/** Has one build do a job. */
+/** Runs a job with one build. */
 export type Run = <J extends Job>(
   job: J,
   options: Parameters<(typeof JOBS)[J]>[1],

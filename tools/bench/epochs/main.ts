@@ -8,7 +8,7 @@ import { RESULTS, writeSection } from '../sections.js';
 import { type Built, buildHere, buildOf } from './build.js';
 import { type Context, compareRows } from './comparison.js';
 import type { Run } from './jobs.js';
-import { once, runApart } from './runner.js';
+import { once, runInProcess } from './runner.js';
 import { SECTIONS, SKIPPABLE } from './tables.js';
 
 interface Flags {
@@ -24,7 +24,7 @@ const someOf =
   (text: string, earlier: string[] = []): string[] => {
     const names = text.split(',');
     if (!names.every((name) => known.includes(name)))
-      throw new InvalidArgumentError(`There are ${known.join(', ')}.`);
+      throw new InvalidArgumentError(`Choose from ${known.join(', ')}.`);
     return [...earlier, ...names];
   };
 
@@ -33,7 +33,7 @@ const reasonOf = (error: unknown): string => (error instanceof Error ? error.mes
 const runnerOf = ({ folder, name }: Built): Run =>
   once((job, options) => {
     console.error(`${name}: ${job} ${JSON.stringify(options).slice(0, 120)}`);
-    return runApart(folder, job, options);
+    return runInProcess(folder, job, options);
   });
 
 async function compare(flags: Flags): Promise<void> {
@@ -67,23 +67,23 @@ async function compare(flags: Flags): Promise<void> {
 }
 
 const command = new Command('npm run bench --')
-  .description('Compare the epochs of two builds. Without options: the cryptography beside its peers.')
+  .description('Compare the epochs of two builds. Without options, benchmark the cryptography instead.')
   .requiredOption(
     '--against <commit|folder>',
-    'the build before: a commit, or a folder that is built already',
+    'the earlier build: a commit, or a folder that is already built',
   )
   .option('--now <commit|folder>', 'the other build (default: the working tree, built first)')
   .option(
     '--only <section,…>',
-    `sections to replace, of ${Object.keys(SECTIONS).join(', ')}`,
+    `sections to measure and replace: ${Object.keys(SECTIONS).join(', ')}`,
     someOf(Object.keys(SECTIONS)),
   )
   .option(
     '--skip <row,…>',
-    `rows, and points of fits, to leave out, of ${SKIPPABLE.join(', ')}`,
+    `rows, and points of the scaling fits, to skip: ${SKIPPABLE.join(', ')}`,
     someOf(SKIPPABLE),
   )
-  .option('--out <file>', 'where the sections are written', RESULTS)
+  .option('--out <file>', 'the file to write the sections to', RESULTS)
   .addHelpText(
     'after',
     '\nThe flights are measured if CONCORDAT_TEST_DATA names a folder with data/flights/20111201-claims.tsv.gz.',

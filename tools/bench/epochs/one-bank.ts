@@ -16,17 +16,17 @@ export const FIELDS = {
   bookedAt: { type: 'timestamp' },
   cleared: { type: 'boolean' },
 } as const;
-/** One record of so many has another amount in the next epoch. */
+/** One in this many records has a different amount in the next epoch. */
 const CHANGE_EVERY = 100;
 const ROWS_AT_ONCE = 10_000;
 
-function row(place: number, isChanged: boolean): string {
-  const mixed = Math.imul(place + 1, 0x9e3779b1) >>> 0;
+function row(index: number, isChanged: boolean): string {
+  const mixed = Math.imul(index + 1, 0x9e3779b1) >>> 0;
   const booked = new Date(Date.UTC(2026, 0, 5) + mixed).toISOString();
   return [
-    740_000_000_000 + 97 * place,
+    740_000_000_000 + 97 * index,
     `Bergström & Kowalski Shipping ${mixed.toString(36)} AG`,
-    `XX00CNCD${String(mixed).padStart(26, String(place))}`,
+    `XX00CNCD${String(mixed).padStart(26, String(index))}`,
     `${(mixed % 1_000_000) + Number(isChanged)}.${10 + (mixed % 90)}`,
     FIELDS.currency.values[mixed % 3],
     booked.slice(0, 10),
@@ -35,14 +35,14 @@ function row(place: number, isChanged: boolean): string {
   ].join(',');
 }
 
-/** A book of so many records, and a file that may be written to hold it. */
-export interface Book {
+/** The size of a generated dataset, and the file to write it to. */
+export interface DatasetFile {
   readonly records: number;
   readonly file: string;
 }
 
-/** In pieces, so that writing does not raise the peak of memory. */
-function writeTable({ file, records }: Book, rowAt: (place: number) => string): void {
+/** Writes the CSV file in batches, so that writing does not raise the peak memory. */
+function writeTable({ file, records }: DatasetFile, rowAt: (index: number) => string): void {
   writeFileSync(file, `${Object.keys(FIELDS).join(',')}\n`);
   for (let from = 0; from < records; from += ROWS_AT_ONCE) {
     const rows = Array.from({ length: Math.min(ROWS_AT_ONCE, records - from) }, (_, i) => rowAt(from + i));
@@ -50,23 +50,28 @@ function writeTable({ file, records }: Book, rowAt: (place: number) => string): 
   }
 }
 
-/** The least that anybody does with the file: lines split at commas, and one SHA-256 of each. */
-export async function yardstick(_: Build, book: Book): Promise<Cost> {
-  writeTable(book, (place) => row(place, false));
+/**
+ * Measures the least that any reader must do: split the lines at commas, and compute one SHA-256 for each.
+ */
+export async function yardstick(_: Build, table: DatasetFile): Promise<Cost> {
+  writeTable(table, (index) => row(index, false));
   const cost = meter();
-  const lines = readFileSync(book.file, 'utf8').split('\n').slice(1, -1);
+  const lines = readFileSync(table.file, 'utf8').split('\n').slice(1, -1);
   const digests = new Uint8Array(32 * lines.length);
   let cells = 0;
-  for (const [place, line] of lines.entries()) {
+  for (const [index, line] of lines.entries()) {
     cells += line.split(',').length;
-    digests.set(createHash('sha256').update(line).digest(), 32 * place);
+    digests.set(createHash('sha256').update(line).digest(), 32 * index);
   }
-  if (cells !== Object.keys(FIELDS).length * book.records) throw new Error('the table was not read whole');
+  if (cells !== Object.keys(FIELDS).length * table.records)
+    throw new Error('the table was not read completely');
   return cost();
 }
 
-/** One bank from its file to its first vote, and the same again after a hundredth of its records has changed. */
-export async function oneBank(build: Build, book: Book): Promise<{ first: Cost; next: Cost }> {
+/**
+ * Measures one bank from reading its file to its first vote, and again after 1% of its records have changed.
+ */
+export async function oneBank(build: Build, table: DatasetFile): Promise<{ first: Cost; next: Cost }> {
   const { data } = build;
   const schema = data.defineSchema({
     name: 'payments',
@@ -75,32 +80,33 @@ export async function oneBank(build: Build, book: Book): Promise<{ first: Cost; 
     key: ['payment'],
     fields: FIELDS,
   });
-  const attest = await attesting(build, schema);
+  const attest = await firstVoteRunner(build, schema);
   const read = (): Dataset =>
-    build.sources.readCsv(schema, readFileSync(book.file), { file: 'book.csv' }).dataset;
-  writeTable(book, (place) => row(place, false));
+    build.sources.readCsv(schema, readFileSync(table.file), { file: 'payments.csv' }).dataset;
+  writeTable(table, (index) => row(index, false));
   const firstCost = meter();
   const dataset = read();
   attest(dataset, 0);
   const first = firstCost();
 
-  // A build that cannot update a data set reads all of the next file, another one the changes.
+  // A build that can update a dataset reads only the changes. An older one reads the whole next file.
   const updates = 'update' in data.Dataset.prototype;
   if (updates)
-    writeTable({ ...book, records: Math.ceil(book.records / CHANGE_EVERY) }, (i) =>
+    writeTable({ ...table, records: Math.ceil(table.records / CHANGE_EVERY) }, (i) =>
       row(i * CHANGE_EVERY, true),
     );
-  else writeTable(book, (place) => row(place, place % CHANGE_EVERY === 0));
+  else writeTable(table, (index) => row(index, index % CHANGE_EVERY === 0));
   const nextCost = meter();
   attest(updates ? dataset.update({ records: read().entries.map(({ values }) => values) }) : read(), 1);
   return { first, next: nextCost() };
 }
 
 /**
- * Roots are not exported, a bank is. Alone in its consortium it needs no message to come to its first vote, which signs for its
- * data root and the common root; it is stopped there, by the first BLS signature that it asks for.
+ * Returns a function that runs a bank up to its first vote, which needs both its data root and the common
+ * root. This measures the roots through the public API, which does not export them. The bank is alone in its
+ * consortium, so it needs no messages, and it is stopped when it asks for its first BLS signature.
  */
-async function attesting(
+async function firstVoteRunner(
   { crypto, protocol, sim }: Build,
   schema: Schema,
 ): Promise<(dataset: Dataset, epoch: number) => void> {
@@ -139,14 +145,14 @@ async function attesting(
       if (error === voted) return;
       throw error;
     }
-    throw new Error('a bank alone did not vote');
+    throw new Error('the bank did not vote');
   };
 }
 
-/** Far more than a bank alone takes to its first vote. */
+/** A limit well above the number of steps that a single bank needs for its first vote. */
 const MAX_STEPS = 20;
 
-/** Starts a bank, and lets its timers run out in their order. */
+/** Starts a bank and fires its timers in order. */
 function runAlone(bank: Bank, dataset: Dataset): void {
   const due = new Map<string, number>();
   let input: Input = { type: 'start', dataset };

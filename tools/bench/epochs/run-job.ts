@@ -1,4 +1,5 @@
-// The process of one job: is told what to do with which build, and answers with the result.
+// The process of one job. It receives the job and the build's folder from its parent, and sends back the
+// result.
 import { loadBuild } from './build.js';
 import { JOBS, type Job } from './jobs.js';
 

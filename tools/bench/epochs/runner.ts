@@ -2,10 +2,13 @@ import { fork } from 'node:child_process';
 import { totalmem } from 'node:os';
 import type { Job, Run } from './jobs.js';
 
-/** Runs a job with the build in this folder, in a process of its own: its time and its peak of memory are that job's. */
-export function runApart(folder: string, job: Job, options: object): Promise<unknown> {
+/**
+ * Runs a job with the build in this folder. It gets its own process, so that time and peak memory are only
+ * the job's.
+ */
+export function runInProcess(folder: string, job: Job, options: object): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    // A million records as objects need more than the heap that Node allows by itself.
+    // A million records as objects exceed the default heap limit of Node.js.
     const execArgv = [`--max-old-space-size=${Math.floor(totalmem() / 2 ** 21)}`];
     const child = fork(new URL('./run-job.js', import.meta.url), { execArgv });
     const stop = () => child.kill();
@@ -24,7 +27,7 @@ export function runApart(folder: string, job: Job, options: object): Promise<unk
   });
 }
 
-/** Runs nothing twice, whether it went well or not. */
+/** Memoises a job runner, including its failures. */
 export function once(run: (job: Job, options: object) => Promise<unknown>): Run {
   const known = new Map<string, Promise<unknown>>();
   return ((job: Job, options: object) => {

@@ -1,17 +1,17 @@
-// What is compared, and the goals, which were set against commit 7a9596e.
+// The rows of the comparison and their goals. The goals were set relative to commit 7a9596e.
 import { join } from 'node:path';
 import { byteSize, grouped } from '../../../src/report/text/numbers.js';
 import type { SimulateOptions } from '../../../src/sim/index.js';
 import { duration, times } from '../table.js';
 import { type Context, exponent, type Figure, type Goal, type Row, type Section } from './comparison.js';
-import type { Course, CourseOptions } from './delays.js';
 import type { Figures, Run } from './jobs.js';
+import type { Latency, LatencyOptions } from './latency.js';
 
 const atMost = (limit: number): Goal => ({ of: 'now', atMost: limit });
 const ratioAtMost = (limit: number): Goal => ({ of: 'ratio', atMost: limit });
 const size = (bytes: number): string => byteSize(Math.round(bytes));
 
-const CALM: CourseOptions = {
+const CALM: LatencyOptions = {
   banks: 10,
   records: 1000,
   parameters: { statistics: 'aggregate' },
@@ -21,14 +21,14 @@ function delayRows(
   id: string,
   what: string,
   [toCommit, toSeal]: readonly [number, number],
-  course: (run: Run) => Promise<Course>,
+  latency: (run: Run) => Promise<Latency>,
 ): Row[] {
   const row = (end: string, figure: 'toCommit' | 'toSeal', limit: number): Row => ({
     id,
     what: `${what}: to the ${end}`,
     format: String,
     goal: atMost(limit),
-    measure: async (run) => ({ value: (await course(run))[figure] }),
+    measure: async (run) => ({ value: (await latency(run))[figure] }),
   });
   return [row('commit certificate', 'toCommit', toCommit), row('seal', 'toSeal', toSeal)];
 }
@@ -39,8 +39,8 @@ const silentRow = (count: number, what: string, limit: number): Row => ({
   format: (deltas) => `${deltas.toFixed(1)}Δ`,
   goal: atMost(limit),
   measure: async (run) => {
-    const calm = await run('course', CALM);
-    const { deltas } = await run('course', {
+    const calm = await run('latency', CALM);
+    const { deltas } = await run('latency', {
       ...CALM,
       fault: { kind: 'silent', banks: calm.schedule.slice(0, count) },
     });
@@ -50,18 +50,18 @@ const silentRow = (count: number, what: string, limit: number): Row => ({
 
 const delays: Section = {
   title: 'Epochs: delays',
-  about: `Ten banks with 1,000 records, divergence 1%, on the synchronous network, in the epoch after a sealed one. Delays are the
-longest chain of messages from the first of the epoch to the last honest bank. Slices are those of the statistics. Lists differ where the bank that would lead
-last deals its slices to every other bank only. Silent leaders cost simulated time to the commit certificate, beyond that of
-the same epoch without them.`,
+  about: `Ten banks with 1,000 records and 1% divergence, on the synchronous network, in the second epoch. Delays are the length of
+the longest message chain from the start of the epoch to the slowest honest bank. The slices carry statistics. In "lists differ", the last
+bank in the leader schedule sends its slices only to every second bank. The cost of silent leaders is the extra simulated time to the
+commit certificate.`,
   rows: [
     ...delayRows('nothing-dealt', 'nothing is dealt', [4, 8], (run) =>
-      run('course', { ...CALM, parameters: { statistics: 'none' } }),
+      run('latency', { ...CALM, parameters: { statistics: 'none' } }),
     ),
-    ...delayRows('slices', 'with slices', [5, 8], (run) => run('course', CALM)),
+    ...delayRows('slices', 'with slices', [5, 8], (run) => run('latency', CALM)),
     ...delayRows('lists-differ', 'lists differ', [6, 9], async (run) => {
-      const { schedule } = await run('course', CALM);
-      return run('course', { ...CALM, fault: { kind: 'partial', banks: schedule.slice(-1) } });
+      const { schedule } = await run('latency', CALM);
+      return run('latency', { ...CALM, fault: { kind: 'partial', banks: schedule.slice(-1) } });
     }),
     silentRow(1, 'the first leader is silent', 6),
     silentRow(3, 'the first three leaders are silent', 20),
@@ -120,10 +120,10 @@ const flightsRow: Row = {
 
 const bytes: Section = {
   title: 'Epochs: bytes',
-  about: `Banks × records: bytes on the wire in the second epoch of two, with the first beside it. Seed 1, divergence 1%, statistics in
-aggregate and no liar, unless said. Between the epochs 1% of the records change; a build without \`--change\` draws all anew.
-A disputed key costs what the run takes beyond the one without disputes, over their number. The flights
-(Li, Dong, Lyons, Meng and Srivastava, PVLDB 2013) are one epoch among their sources, every claim as the text that was given.`,
+  about: `Banks × records: bytes on the wire in the second of two epochs, with the first in parentheses. Unless stated otherwise, runs use
+seed 1, 1% divergence, aggregate statistics and no Byzantine bank. Between epochs 1% of the records change; a build without \`--change\`
+generates all of them again. The cost of a disputed key is the extra bytes over the run without disputes, divided by their number. The flights
+(Li, Dong, Lyons, Meng and Srivastava, PVLDB 2013) are one epoch among their sources, with every claim kept as text.`,
   rows: [
     {
       id: '4x24',
@@ -146,9 +146,9 @@ A disputed key costs what the run takes beyond the one without disputes, over th
   ],
 };
 
-const million = ({ scratch }: Context) => ({ records: 1_000_000, file: join(scratch, 'book.csv') });
+const million = ({ scratch }: Context) => ({ records: 1_000_000, file: join(scratch, 'payments.csv') });
 
-/** The two figures of a cost: what they are called, and shown as. */
+/** The label and the format of each member of a cost. */
 const COSTS = { ms: { name: 'processor', format: duration }, peakBytes: { name: 'memory', format: size } };
 
 const bankRow = (figure: keyof typeof COSTS, goal: Goal): Row => ({
@@ -175,11 +175,11 @@ const simulateRow = (shape: Shape, figure: keyof typeof COSTS, goal?: Goal): Row
 
 const work: Section = {
   title: 'Epochs: work',
-  about: `Time of the processor in all threads, and the peak of resident memory, of one run in a process of its own. Goals for long
-times are ratios, as machines differ. One bank is timed from its CSV file to its first vote, alone in a consortium without
-statistics: data set, data root, sketch and common root. For its next epoch a new core is given the data set updated from a
-file of the changes, or, by a build that cannot update one, read anew. The yardstick splits the same file into cells and takes
-one SHA-256 a record. A simulation is one epoch, with its oracle and naive broadcast, uncompressed.`,
+  about: `Processor time over all threads, and peak resident memory, of one run in its own process. Goals for long runs are ratios,
+since machines differ. One bank is timed from its CSV file to its first vote, alone in a consortium without statistics. That covers the
+dataset, data root, sketch and common root. For the next epoch, a new bank gets the dataset updated from a file of changes, or read again
+if the build cannot update one. The yardstick splits the same file into cells and computes one SHA-256 per record. A simulation is one
+epoch, including the invariant checker and uncompressed naive broadcast.`,
   rows: [
     bankRow('ms', ratioAtMost(12 / 97)),
     bankRow('peakBytes', atMost(600e6)),
@@ -212,15 +212,15 @@ one SHA-256 a record. A simulation is one epoch, with its oracle and naive broad
 
 const BY_BANKS = [4, 10, 31, 100].map((banks): Shape => [banks, 1000]);
 const BY_RECORDS = [1000, 3000, 10_000].map((records): Shape => [10, records]);
-const GROWING: Readonly<Record<string, (figures: Figures) => number>> = {
+const SCALED_FIGURES: Readonly<Record<string, (figures: Figures) => number>> = {
   bytes: ({ epochs }) => epochs.at(-1)!.bytes,
   messages: ({ messages }) => messages,
   processor: ({ ms }) => ms,
 };
 
-/** @param axis which of the two numbers of a shape varies */
+/** Returns the rows with the growth exponents along one axis of the shapes: 0 for banks, 1 for records. */
 const scalingRows = (of: string, shapes: readonly Shape[], axis: 0 | 1): Row[] =>
-  Object.entries(GROWING).map(([name, figure]) => ({
+  Object.entries(SCALED_FIGURES).map(([name, figure]) => ({
     id: `in-${of}`,
     what: `${name}, in ${of}`,
     format: (power) => power.toFixed(2).replace('-0.00', '0.00'),
@@ -236,16 +236,16 @@ const scalingRows = (of: string, shapes: readonly Shape[], axis: 0 | 1): Row[] =
 
 const scaling: Section = {
   title: 'Epochs: scaling',
-  about: `The k of c · x^k, by least squares on logarithms: in banks with 1,000 records each, and in records among ten banks. Runs are
-as in the table of bytes; bytes and messages are of the second epoch, time is of the whole simulation. An exponent describes
-its range and no more: fixed costs lower it, and so does a default that changes with the size.`,
+  about: `The exponent k of c · x^k, fitted by least squares on logarithms: over banks with 1,000 records each, and over records with ten
+banks. The runs are those of the table of bytes. Bytes and messages are those of the second epoch, and time is that of the whole simulation.
+An exponent describes only its range: fixed costs lower it, and so does a default that changes with the size.`,
   rows: [...scalingRows('banks', BY_BANKS, 0), ...scalingRows('records', BY_RECORDS, 1)],
 };
 
-/** By the names that `--only` takes. */
+/** The sections, by their names for `--only`. */
 export const SECTIONS = { delays, bytes, work, scaling };
 
-/** What `--skip` takes: rows, and points of the fits. */
+/** The values that `--skip` accepts: row ids, and points of the scaling fits. */
 export const SKIPPABLE: readonly string[] = [
   ...new Set([
     ...Object.values(SECTIONS).flatMap(({ rows }) => rows.map(({ id }) => id)),

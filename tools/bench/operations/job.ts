@@ -12,18 +12,22 @@ import { BATCH_SIZE, type EngineName, MemoryStore, replicaSetup } from '../../..
 import { dryRunConsortium, paymentsOf } from '../../../src/sim/comparison/workload.js';
 import { PAYMENT_MACHINE } from '../../../src/sim/replication/payments.js';
 
-// One measurement in a process of its own, printed as JSON: node --expose-gc job.js memory|sqlite|heap ENGINE
+// Runs one measurement in its own process and prints it as JSON: node --expose-gc job.js memory|sqlite|heap
+// ENGINE
 const [job, engine] = process.argv.slice(2) as [string, EngineName];
-const UNDER_WAY = 16;
+const BATCHES_IN_FLIGHT = 16;
 
 const suite = defaultSuite(await loadBls());
 const { manifest, secrets } = dryRunConsortium(job === 'heap' ? 7 : 4, suite);
 const folder = mkdtempSync(join(tmpdir(), 'concordat-bench-'));
 process.on('exit', () => rmSync(folder, { recursive: true }));
 const transports = localTransports(manifest.size);
-/** Once there is a leader no timeout runs out: on a busy machine one would measure retries and view changes. */
+/**
+ * The factor by which timers are stretched. It is raised once there is a leader, so that a busy machine
+ * causes no retries or view changes.
+ */
 let slowness = 1;
-const clock: Clock = { after: (ms, ring) => nodeClock.after(ms * slowness, ring) };
+const clock: Clock = { after: (ms, callback) => nodeClock.after(ms * slowness, callback) };
 const hosts = await Promise.all(
   secrets.map(async (own, index) =>
     ReplicaHost.open({
@@ -40,19 +44,19 @@ const hosts = await Promise.all(
 );
 
 let batches = 0;
-/** All banks submit, until every one of them has executed so many operations more. */
+/** Submits this many operations from all banks, and waits until every bank has executed them. */
 async function flow(operations: number): Promise<void> {
   const end = batches + operations / BATCH_SIZE;
   const submit = async (host: ReplicaHost): Promise<void> => {
     while (batches < end) await host.submit(paymentsOf(batches++, BATCH_SIZE), false);
   };
-  await Promise.all(hosts.flatMap((host) => Array.from({ length: UNDER_WAY }, () => submit(host))));
+  await Promise.all(hosts.flatMap((host) => Array.from({ length: BATCHES_IN_FLIGHT }, () => submit(host))));
   while (hosts.some(({ status }) => status.applied !== hosts[0]!.status.applied)) await setTimeout(5);
 }
 
 async function memoryAfter(operations: number): Promise<NodeJS.MemoryUsage> {
   await flow(operations);
-  // Buffers are freed some time after the collection that finds them dead.
+  // Buffers are freed only some time after the garbage collection that finds them unreachable.
   for (let i = 0; i < 3; i++) {
     await setTimeout(200);
     globalThis.gc!();
@@ -60,7 +64,10 @@ async function memoryAfter(operations: number): Promise<NodeJS.MemoryUsage> {
   return process.memoryUsage();
 }
 
-/** Shares of the samples by the room of the innermost function that is ours: what it calls of others counts for it. */
+/**
+ * Profiles a run. Returns the share of samples by the folder of the innermost function in `src/`, which
+ * includes its calls to other packages.
+ */
 async function profile(): Promise<Record<string, number>> {
   const session = new Session();
   session.connect();
@@ -74,9 +81,9 @@ async function profile(): Promise<Record<string, number>> {
   const shares: Record<string, number> = {};
   for (const { id, callFrame, children = [], hitCount = 0 } of busy) {
     const own = /(?<!node_modules.*)\/src\/(\w+\/\w+)\//.exec(callFrame.url)?.[1];
-    const room = own ?? callers.get(id) ?? 'runtime and collection';
-    for (const child of children) callers.set(child, room);
-    shares[room] = (shares[room] ?? 0) + hitCount / all;
+    const source = own ?? callers.get(id) ?? 'runtime and collection';
+    for (const child of children) callers.set(child, source);
+    shares[source] = (shares[source] ?? 0) + hitCount / all;
   }
   return shares;
 }
@@ -84,7 +91,8 @@ async function profile(): Promise<Record<string, number>> {
 async function speed(): Promise<object> {
   const operations = 20_000;
   await flow(10_000);
-  const [usage, start] = [process.cpuUsage(), performance.now()];
+  const usage = process.cpuUsage();
+  const start = performance.now();
   await flow(operations);
   const { user, system } = process.cpuUsage(usage);
   return {

@@ -23,7 +23,9 @@ const goal = (isMet: boolean): string => (isMet ? 'met' : '**missed**');
 async function traffic(): Promise<string[]> {
   const { operations } = await compare({ banks: [31], records: 0 });
   const of = (name: string) => operations.find(({ protocol }) => protocol === name)!;
-  const [linear, pbft, raft] = [of('linear'), of('pbft'), of('raft')];
+  const linear = of('linear');
+  const pbft = of('pbft');
+  const raft = of('raft');
   const ratio = (what: string, value: number, most: number): string[] => [
     what,
     value.toFixed(3),
@@ -61,12 +63,12 @@ function throughput(): string[] {
     ...job<Speed>('memory', name),
     files: job<Speed>('sqlite', name),
   }));
-  const share = (room: string): number => Math.max(...runs.map(({ profile }) => profile[room] ?? 0));
-  const rooms = [...new Set(runs.flatMap(({ profile }) => Object.keys(profile)))].filter(
-    (room) => share(room) >= 0.01,
+  const share = (folder: string): number => Math.max(...runs.map(({ profile }) => profile[folder] ?? 0));
+  const folders = [...new Set(runs.flatMap(({ profile }) => Object.keys(profile)))].filter(
+    (folder) => share(folder) >= 0.01,
   );
   return [
-    'Operations a second through four banks in one process: 20,000 payments among 100 accounts in batches of 100, of which each bank has 16 under way, after 10,000 to warm up.\nEvery bank executes everything, and makes and checks its own signatures. Processor time is that of all four, and of all threads.\nTimers run 30 times as long as usual, so that other work on the machine causes no retries. The collector has no threads of its own, as on one core.',
+    'Operations per second through four banks in one process: 20,000 payments among 100 accounts in batches of 100, after 10,000 to warm up. Each bank has 16 batches in flight.\nEvery bank executes everything, and makes and checks its own signatures. Processor time is summed over all four banks and all threads.\nTimers are 30 times as long as usual, so that other load on the machine causes no retries. The garbage collector is single-threaded, as on one core.',
     table(
       [
         'engine',
@@ -83,12 +85,12 @@ function throughput(): string[] {
         ...[perSecond, files.perCore, files.perSecond].map(whole),
       ]),
     ),
-    'The profile in memory, by folder of `src/`. Ed25519 is in `crypto/keys`, the ledger in `sim/replication`.',
+    'The profile of the in-memory run, by folder of `src/`. Ed25519 is in `crypto/keys`, and the state machine in `sim/replication`.',
     table(
       ['where', ...ENGINE_NAMES],
-      rooms
+      folders
         .sort((a, b) => share(b) - share(a))
-        .map((room) => [room, ...runs.map(({ profile }) => percent(profile[room] ?? 0))]),
+        .map((folder) => [folder, ...runs.map(({ profile }) => percent(profile[folder] ?? 0))]),
     ),
   ];
 }
@@ -105,7 +107,7 @@ function heap(): string[] {
     ];
   });
   return [
-    'Seven banks in one process on SQLite files, after collection. Buffers lie outside the heap.',
+    'Seven banks in one process on SQLite files, after garbage collection. Buffers are outside the heap.',
     table(
       [
         'engine',

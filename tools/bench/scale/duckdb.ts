@@ -8,8 +8,11 @@ async function query(sql: string): Promise<unknown[][]> {
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
-/** Payments, unless the file is there. In the next epoch every hundredth has another amount. */
-export async function writeBook(file: string, records: number, isNext: boolean): Promise<void> {
+/**
+ * Writes a file of payments unless it exists. In the next epoch, every hundredth payment has a different
+ * amount.
+ */
+export async function writePayments(file: string, records: number, isNext: boolean): Promise<void> {
   if (existsSync(file)) return;
   if (file.endsWith('.csv')) writeCsv(`${file}.part`, records, isNext);
   else
@@ -27,7 +30,10 @@ export async function writeBook(file: string, records: number, isNext: boolean):
   renameSync(`${file}.part`, file);
 }
 
-/** The same payments, digits written over a pattern: DuckDB takes longer to write them than to read them. */
+/**
+ * Writes the same payments as CSV by filling digits into row templates. DuckDB would take longer to write
+ * them than to read them.
+ */
 function writeCsv(file: string, records: number, isNext: boolean): void {
   writeFileSync(file, 'payment,beneficiary,account,amount,currency,valueDate,bookedAt,cleared\n');
   const pattern = (day: string, currency: string, cleared: boolean): Buffer =>
@@ -68,12 +74,15 @@ function writeCsv(file: string, records: number, isNext: boolean): void {
   }
 }
 
-/** DuckDB reads the file, and takes one SHA-256 of each row. It keeps none, checks no cell of a CSV, and writes no time as text. */
+/**
+ * Has DuckDB read the file and compute one SHA-256 per row. It stores nothing, validates no CSV cell and
+ * formats no timestamp.
+ */
 export async function yardstick(file: string, records: number): Promise<void> {
   const [table, time] = file.endsWith('.csv')
     ? [`read_csv(${quoted(file)}, header = true, all_varchar = true)`, 'bookedAt']
     : [`read_parquet(${quoted(file)})`, 'epoch_ms(bookedAt)'];
   const row = `concat_ws(',', payment, beneficiary, account, amount, currency, valueDate, ${time}, cleared)`;
   const [answer] = await query(`SELECT count(*), max(sha256(${row})) FROM ${table}`);
-  if (Number(answer![0]) !== records) throw new Error('the table was not read whole');
+  if (Number(answer![0]) !== records) throw new Error('the table was not read completely');
 }

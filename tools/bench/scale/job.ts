@@ -1,4 +1,5 @@
-// One measurement in a process of its own: job.js KIND RECORDS FILE [STATE]. Prints its stages as JSON. Needs Linux.
+// Runs one measurement in its own process and prints its stages as JSON: job.js KIND RECORDS FILE [STATE].
+// Needs Linux.
 import { readFileSync } from 'node:fs';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -7,9 +8,9 @@ import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { openSource } from '../../../src/sources/open.js';
 import { type Cost, meter } from '../epochs/cost.js';
 import { FIELDS } from '../epochs/one-bank.js';
-import { writeBook, yardstick } from './duckdb.js';
+import { writePayments, yardstick } from './duckdb.js';
 
-/** The time of one stage, the peak of memory up to its end, and what came of it. */
+/** One stage's time, the peak memory up to its end, and its result. */
 export interface Stage extends Cost {
   readonly name: string;
   readonly result: string;
@@ -20,28 +21,28 @@ const records = Number(count);
 const cost = meter();
 const stages: Stage[] = [];
 
-// Some sources decode in a process of their own, whose time and memory count.
+// Some readers decode in a child process, whose time and memory must be counted too.
 const proc = (path: string): string => readFileSync(`/proc/${path}`, 'utf8');
 const children = (): string[] => proc(`self/task/${process.pid}/children`).split(' ').filter(Boolean);
 const peakOf = (pid: string): number => 1024 * Number(/VmHWM:\s*(\d+)/.exec(proc(`${pid}/status`))?.[1] ?? 0);
 let peakBytes = 0;
-const look = (): void => {
+const updatePeak = (): void => {
   peakBytes = Math.max(
     peakBytes,
     children().reduce((sum, pid) => sum + peakOf(pid), cost().peakBytes),
   );
 };
-setInterval(look, 250).unref();
+setInterval(updatePeak, 250).unref();
 
 function childrenMs(): number {
   const [user, system] = proc('self/stat').split(') ')[1]!.split(' ').slice(13, 15).map(Number);
   return 10 * (user! + system!);
 }
-/** Of a shell whose place this process has taken. */
+/** The children's processor time at the start. It is not zero if this process replaced a shell by `exec`. */
 const inherited = childrenMs();
 
 async function done(name: string, result: unknown = ''): Promise<void> {
-  look();
+  updatePeak();
   while (children().length > 0) await new Promise((resolve) => setTimeout(resolve, 20));
   const ms = stages.reduce((rest, stage) => rest - stage.ms, cost().ms + childrenMs() - inherited);
   stages.push({
@@ -62,7 +63,7 @@ async function bank(): Promise<void> {
     fields: FIELDS,
   });
   const { dataset, unchanged } = await readDataset(schema, () => openSource(file), { state });
-  if (dataset.size !== records) throw new Error('the table was not read whole');
+  if (dataset.size !== records) throw new Error('the table was not read completely');
   await done('read, digested, sorted, on disk', `${unchanged} unchanged`);
   const key = new Uint8Array(32).fill(1);
   const own = new OwnData(dataset, key, { consortiumId: key, bank: 0, epoch: 0 });
@@ -79,7 +80,7 @@ async function bank(): Promise<void> {
   await done('common records as objects, for the result', common.entries.length);
 }
 
-if (kind === 'write') await writeBook(file, records, state === 'next');
+if (kind === 'write') await writePayments(file, records, state === 'next');
 else if (kind === 'yardstick') await done('read, one SHA-256 a row', await yardstick(file, records));
 else if (kind === 'simulate') {
   const { simulate } = await import('../../../src/sim/index.js');
@@ -93,6 +94,6 @@ else if (kind === 'simulate') {
     compress: false,
   });
   if (!isSound(report)) throw new Error('the epoch was not sealed as guaranteed');
-  await done('one epoch, with oracle and naive broadcast');
+  await done('one epoch, with invariant checker and naive broadcast');
 } else await bank();
 console.log(JSON.stringify(stages));

@@ -18,14 +18,15 @@ const { values, positionals } = parseArgs({
 });
 if (positionals.some((name) => !RECORDS[name])) {
   console.error(
-    `usage: npm run bench -- scale [${Object.keys(RECORDS).join('] [')}] [--records N] [--folder KEEPS-THE-BOOKS]`,
+    `usage: npm run bench -- scale [${Object.keys(RECORDS).join('] [')}] [--records N] [--folder FOLDER_FOR_DATA_FILES]`,
   );
   process.exit(2);
 }
-// Sources look for their decoder in `dist`, beside the sources that were compiled with this file.
+// Readers look for their sandboxed decoder in `dist`, so link it to the sources that were compiled with this
+// file.
 const dist = new URL('../../../dist', import.meta.url);
 if (!existsSync(dist)) symlinkSync('src', dist);
-const own = mkdtempSync(join(tmpdir(), 'concordat-scale-'));
+const scratch = mkdtempSync(join(tmpdir(), 'concordat-scale-'));
 
 function job(kind: string, records: number, ...rest: string[]): Stage[] {
   const flags = kind === 'simulate' ? ['--max-old-space-size=6144'] : [];
@@ -56,16 +57,17 @@ function measure(part: string, records: number): string[] {
     const stages = job(part, records);
     return rows('four banks', [{ ...stages[0]!, result: within(stages, 8e9) }]);
   }
-  const book = (which: string): string => {
-    const file = join(values.folder ?? own, `${which}-${records}.${part === 'parquet' ? part : 'csv'}`);
+  const dataFile = (which: string): string => {
+    const file = join(values.folder ?? scratch, `${which}-${records}.${part === 'parquet' ? part : 'csv'}`);
     job('write', records, file, which);
     return file;
   };
-  const [file, state] = [book('first'), join(own, `${part}.book`)];
+  const file = dataFile('first');
+  const state = join(scratch, `${part}.state`);
   if (part === 'epoch') return rows('one bank', job(part, records, file, state));
   const duck = job('yardstick', records, file);
   const first = job('roots', records, file, state);
-  const next = job('roots', records, book('next'), state);
+  const next = job('roots', records, dataFile('next'), state);
   return [
     ...rows('DuckDB', duck),
     ...summed('first epoch', first, duck, 4),
@@ -91,5 +93,5 @@ try {
     if (values.records === undefined) writeSection(RESULTS, section);
   }
 } finally {
-  rmSync(own, { recursive: true });
+  rmSync(scratch, { recursive: true });
 }

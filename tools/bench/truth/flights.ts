@@ -1,10 +1,13 @@
-// The flights of Li, Dong, Lyons, Meng and Srivastava, "Truth Finding on the Deep Web", PVLDB 2013, as records.
+// Converts the flights dataset of Li, Dong, Lyons, Meng and Srivastava, "Truth Finding on the Deep Web",
+// PVLDB 2013, to records.
 import { defineSchema, type Schema, type Value } from '../../../src/data/index.js';
 
 const time = { type: 'integer', optional: true, empty: 'abstain', tolerance: '10' };
 const gate = { type: 'string', optional: true, empty: 'abstain' };
 
-/** Times are minutes of the local day; as in the paper, ten of them make no difference. */
+/**
+ * The schema of flights. Times are minutes of the local day, with a tolerance of ten minutes as in the paper.
+ */
 export const FLIGHTS: Schema = defineSchema({
   name: 'flights',
   version: 1,
@@ -21,23 +24,29 @@ export const FLIGHTS: Schema = defineSchema({
   },
 });
 
-/** The first time of day in a text; null for "Cancelled" and the like. Dates and zones are not read. */
+/**
+ * Returns the first time of day in a text, in minutes, or null for texts such as "Cancelled". Ignores dates
+ * and time zones.
+ */
 export function minuteOf(text: string): bigint | null {
   const found = /(\d{1,2}):(\d\d)\s*(a|p|noon|midnight)?/.exec(text.toLowerCase());
   if (!found) return null;
-  const [hour, half] = [BigInt(found[1]!), found[3]];
+  const hour = BigInt(found[1]!);
+  const half = found[3];
   return (
     60n * (half ? (hour % 12n) + (half === 'p' || half === 'noon' ? 12n : 0n) : hour) + BigInt(found[2]!)
   );
 }
 
-/** A gate without its terminal; null where the text names none. */
+/** Returns the gate without its terminal, or null if the text names none. */
 export function gateOf(text: string): string | null {
   const last = text.toUpperCase().split(' - ').at(-1)!.split('/')[0]!;
   return /^[A-Z]{0,2}\d+[A-Z]?$/.exec(last.replace(/[^A-Z\d]/g, ''))?.[0] ?? null;
 }
 
-/** Records by flight, of lines that begin with it; of two on one flight the first counts. */
+/**
+ * Returns the records by flight. Each line starts with its flight, and the first line for a flight counts.
+ */
 export function recordsOf(lines: readonly (readonly string[])[]): Map<Value, Value[]> {
   const records = new Map<Value, Value[]>();
   for (const [flight, ...cells] of lines) {

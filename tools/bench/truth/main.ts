@@ -1,9 +1,9 @@
-// How often the result is true. Prints the table of docs/truth.md.
+// Measures how often the reconciled result matches the gold standard, and prints the table of docs/truth.md.
 //
 //   CONCORDAT_TEST_DATA=folder npm run bench -- truth [--rules-only] [--scored-only] [DAY…]
 //
-// --rules-only gives the rules what an epoch of honest banks would give them, without running one.
-// --scored-only takes the flights with a gold answer alone: the rules decide the same, and advice has less to learn from.
+// --rules-only applies the rules to the input that an epoch of honest banks would produce, without running one.
+// --scored-only uses only the flights with a gold answer. The rules decide the same, but advice has less to learn from.
 import { deepStrictEqual } from 'node:assert';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -40,7 +40,7 @@ const linesOf = (file: Buffer): string[][] =>
 async function resultOf(tables: readonly Value[][][]): Promise<ReturnType<typeof nameOutcome>> {
   const faults = maxFaults(tables.length);
   const request = requestOf(schema, faults, tables, {
-    opened: ({ classification: standing }) => isOpened(standing),
+    opened: ({ classification }) => isOpened(classification),
   });
   const direct = nameOutcome(request, reconcileOutcome(request));
   if (flags['rules-only']) return direct;
@@ -59,23 +59,25 @@ async function resultOf(tables: readonly Value[][][]): Promise<ReturnType<typeof
   return result;
 }
 
-/** Of a cell with a gold answer, whether each way is right; undefined where it has no answer. */
+/**
+ * Whether each method is right about a cell that has a gold answer. Undefined if the method gives no answer.
+ */
 type Cell = Record<'voted' | 'decided' | 'advised', boolean | undefined>;
 
 async function cellsOf(day: string): Promise<Cell[]> {
   const lines = linesOf(gunzipSync(readFileSync(join(folder, `${day}-claims.tsv.gz`))));
-  const books = [...new Set(lines.map(([source]) => source))]
+  const sources = [...new Set(lines.map(([source]) => source))]
     .sort()
     .map((source) => recordsOf(lines.filter((line) => line[0] === source).map((line) => line.slice(1))));
   const gold = recordsOf(linesOf(readFileSync(join(folder, `${day}-truth.tsv`))));
   const isTaken = ([flight]: Value[]): boolean => !flags['scored-only'] || gold.has(flight!);
-  const { rows, breaks } = await resultOf(books.map((book) => [...book.values()].filter(isTaken)));
+  const { rows, breaks } = await resultOf(sources.map((records) => [...records.values()].filter(isTaken)));
   return [...gold].flatMap(([flight, truth]) =>
     schema.fields.flatMap((field, f) => {
       if (f === 0 || truth[f] === null) return [];
       const same = (a: Value, b: Value): boolean => agree(a, b, field.tolerance);
       const scored = (value: Value = null) => (value === null ? undefined : same(value, truth[f]!));
-      const claims = books.flatMap((book) => book.get(flight)?.[f] ?? []);
+      const claims = sources.flatMap((records) => records.get(flight)?.[f] ?? []);
       const near = (value: Value): number => claims.filter((each) => same(each, value)).length;
       const exact = (value: Value): number => claims.filter((each) => each === value).length;
       const [voted] = [...new Set(claims)].sort(
