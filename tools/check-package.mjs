@@ -1,5 +1,5 @@
-// Checks the package as it would be published, with the tools that others check it with: publint (exports, files) and
-// attw (types that fit the code, for modules and bundlers; CommonJS is not offered). Needs the built `dist`.
+// Checks the packed package with publint (exports and files) and attw (types, for ES modules and bundlers; the
+// package has no CommonJS entry). Run after `npm run build`.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ try {
   tool('publint/src/cli.js', join(folder, filename), '--strict');
   tool('@arethetypeswrong/cli/dist/index.js', join(folder, filename), '--profile', 'esm-only');
 } catch (error) {
-  // A tool has said what is wrong.
+  // publint and attw print their own findings. Only the output of npm is captured.
   if (error.stderr) console.error(error.stderr);
   process.exitCode = 1;
 } finally {

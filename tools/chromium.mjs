@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { chromium } from 'playwright-core';
 
-/** The browser to use: the one named, else one of the system, else one that playwright installed; null for none. */
+/** Returns the path of Chromium: `CHROMIUM` if set, otherwise the system's or Playwright's. Returns null if there is none. */
 export function findBrowser() {
   const system = ['chromium', 'chromium-browser', 'google-chrome'].map((name) => `/usr/bin/${name}`);
   const candidates = process.env.CHROMIUM ? [process.env.CHROMIUM] : [...system, chromium.executablePath()];

@@ -1,5 +1,5 @@
-// Writes src/crypto/slices/reed-solomon-wasm.ts: the engine's WebAssembly module and its licence, as the installed package has
-// them. To be run after an upgrade of the package; a test says when it was forgotten.
+// Writes src/crypto/slices/reed-solomon-wasm.ts with the WebAssembly module and the licence of the installed
+// Reed-Solomon package. Run it after upgrading that package. A test fails if the file is out of date.
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const name = '@digitaldefiance/reed-solomon-erasure.wasm';

@@ -1,6 +1,6 @@
-// What `npm run test:browser` runs: bundles the core for a browser, which fails where anything of Node's leaks in, runs
-// one epoch in headless Chromium and the same one here, and compares; then the tests of the pages. Needs the
-// built `dist`.
+// `npm run test:browser`. Bundles the core for a browser, which fails if it imports any module of Node.js.
+// Then runs the same epoch in headless Chromium and in this process and compares the results, and finally
+// runs the tests of the pages. Run after `npm run build`.
 import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
 import { build } from 'esbuild';
@@ -10,11 +10,11 @@ import { findBrowser } from './chromium.mjs';
 
 const root = resolve(import.meta.dirname, '..');
 const entry = join(root, 'test', 'browser', 'epoch.js');
-/** Milliseconds for the epoch in the browser. */
-const PATIENCE = 120_000;
+/** The time limit for the epoch in the browser, and for each test of a page. */
+const TIMEOUT_MS = 120_000;
 
 const { code, bytes, modules } = await bundle();
-console.log(`bundled ${modules} modules into ${Math.round(bytes / 1000)} kB, nothing of Node's among them`);
+console.log(`bundled ${modules} modules into ${Math.round(bytes / 1000)} kB, none of them from Node.js`);
 const executablePath = findBrowser();
 if (executablePath === null) {
   console.error(
@@ -25,47 +25,54 @@ if (executablePath === null) {
 }
 
 const { runEpoch } = await import(entry);
-const here = await runEpoch();
-const { result: there, errors, requests, version, ms } = await runInBrowser();
+const inNode = await runEpoch();
+const { result: inBrowser, errors, requests, version, ms } = await runInBrowser();
 
-/** Named, so that a failure tells what does not hold. */
+/** The checks, by the name that is printed for each. */
 const properties = {
   'nothing failed on the page': () => assert.deepEqual(errors, []),
   'nothing was fetched from any host': () => assert.deepEqual(requests, []),
-  'every entry point is there': () => assert.equal(there.layers, true),
+  'every entry point is present': () => assert.equal(inBrowser.layers, true),
   'all honest banks agree, and no guarantee is violated': () => {
-    assert.equal(there.agreement, true);
-    assert.deepEqual(there.violations, []);
+    assert.equal(inBrowser.agreement, true);
+    assert.deepEqual(inBrowser.violations, []);
   },
   'the disputed key is opened and decided': () => {
-    assert.equal(there.disputed, 1);
-    assert.match(there.balance, /^10[0-3]\.00$/);
+    assert.equal(inBrowser.disputed, 1);
+    assert.match(inBrowser.balance, /^10[0-3]\.00$/);
   },
-  'the seal verifies, signed by a quorum': () => assert.equal(there.signers, 3),
-  'an altered seal is refused with a code': () => assert.match(String(there.forged), /^[A-Z][A-Z_]+$/),
-  'the equivocator is proven faulty': () => assert.match(there.proven.join(), /^west: two-[a-z]+$/),
-  'the JavaScript backend is in use': () => assert.equal(there.bls, 'noble'),
+  'the seal verifies, signed by a quorum': () => assert.equal(inBrowser.signers, 3),
+  'an altered seal is refused with a code': () => assert.match(String(inBrowser.forged), /^[A-Z][A-Z_]+$/),
+  'the equivocator is proven faulty': () => assert.match(inBrowser.proven.join(), /^west: two-[a-z]+$/),
+  'the JavaScript backend is in use': () => assert.equal(inBrowser.bls, 'noble'),
   'browser and Node seal the same result': () =>
-    assert.deepEqual({ ...there, bls: null }, { ...here, bls: null }),
+    assert.deepEqual({ ...inBrowser, bls: null }, { ...inNode, bls: null }),
 };
 for (const [name, check] of Object.entries(properties)) {
   check();
   console.log(`ok ${name}`);
 }
-console.log(`${Object.keys(properties).length} passed in Chromium ${version}; the epoch took ${ms} ms there`);
+console.log(`${Object.keys(properties).length} passed in Chromium ${version}; the epoch took ${ms} ms`);
 await testPages();
 
-/** The tests that need a browser lie beside its epoch: `npm test` asks for none. */
+/** Runs the tests in test/browser. They are separate because `npm test` must not need a browser. */
 async function testPages() {
   process.env.CHROMIUM = executablePath;
-  // Not as vitest.config.ts has it: that is for the tests of `npm test`, and finds those.
+  // vitest.config.ts is not used, since it selects the tests of `npm test`.
   const include = ['test/browser/*.browser.ts'];
-  const times = { testTimeout: PATIENCE, hookTimeout: PATIENCE, expect: { poll: { timeout: PATIENCE / 2 } } };
+  const times = {
+    testTimeout: TIMEOUT_MS,
+    hookTimeout: TIMEOUT_MS,
+    expect: { poll: { timeout: TIMEOUT_MS / 2 } },
+  };
   const tests = await startVitest('test', [], { root, watch: false, config: false, include, ...times });
   await tests.close();
 }
 
-/** Fails on any import that a browser cannot resolve: esbuild knows no module of Node's on this platform. */
+/**
+ * Bundles the epoch for a browser. Fails on any import that a browser cannot resolve, including the modules
+ * of Node.js.
+ */
 async function bundle() {
   const { outputFiles, metafile } = await build({
     entryPoints: [entry],
@@ -83,14 +90,14 @@ async function bundle() {
       .filter(({ path, external }) => (external && path !== '<runtime>') || path.startsWith('node:'))
       .map(({ path }) => `${input} imports ${path}`),
   );
-  assert.deepEqual(foreign, [], 'the bundle has modules from outside');
+  assert.deepEqual(foreign, [], 'the bundle imports external modules');
   const [{ text, contents }] = outputFiles;
   return { code: text, bytes: contents.length, modules: Object.keys(metafile.inputs).length };
 }
 
 async function runInBrowser() {
   const args = ['--disable-gpu', '--disable-background-networking', '--disable-component-update'];
-  // Chromium refuses to run as root with its sandbox, as containers have it.
+  // Chromium's sandbox does not work as root, which is the usual user in containers.
   const chromiumSandbox = process.getuid?.() !== 0;
   const browser = await chromium.launch({ executablePath, chromiumSandbox, args });
   try {
@@ -99,10 +106,10 @@ async function runInBrowser() {
     const requests = [];
     page.on('pageerror', (error) => errors.push(String(error)));
     page.on('request', (request) => requests.push(request.url()));
-    page.setDefaultTimeout(PATIENCE);
+    page.setDefaultTimeout(TIMEOUT_MS);
     await page.addScriptTag({ content: code });
     const started = performance.now();
-    const result = await withinPatience(page.evaluate('concordatTest.runEpoch()'));
+    const result = await withTimeout(page.evaluate('concordatTest.runEpoch()'));
     const ms = Math.round(performance.now() - started);
     return { result, errors, requests, version: browser.version(), ms };
   } finally {
@@ -110,10 +117,10 @@ async function runInBrowser() {
   }
 }
 
-function withinPatience(running) {
+function withTimeout(running) {
   let timeout;
   const expired = new Promise((_, reject) => {
-    timeout = setTimeout(() => reject(new Error(`no end of the epoch in ${PATIENCE} ms`)), PATIENCE);
+    timeout = setTimeout(() => reject(new Error(`the epoch did not finish in ${TIMEOUT_MS} ms`)), TIMEOUT_MS);
   });
   return Promise.race([running, expired]).finally(() => clearTimeout(timeout));
 }

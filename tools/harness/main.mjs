@@ -1,4 +1,5 @@
-// Real node processes under faults: see docs/harness.md. Exits 1 when a check fails, and then keeps the logs.
+// Runs real node processes under faults: see docs/harness.md. If a check fails, it keeps the logs and exits
+// with 1.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readlinkSync, rmSync } from 'node:fs';
@@ -7,7 +8,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { system } from './network.mjs';
 
-const RUNS = ['faults', 'soak', 'wire', 'intruders', 'replay', 'tags'];
+const RUNS = ['faults', 'soak', 'wire', 'intruders', 'replay', 'oprf'];
 const NUMBERS = ['seed', 'rows', 'divergence', 'epochs', 'delta', 'patience'];
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 
@@ -24,10 +25,10 @@ function readOptions() {
         ...named('boolean', ['namespaces', 'keep']),
       ]),
     });
-    if (!RUNS.includes(run) || more.length > 0) throw new Error('name one run');
+    if (!RUNS.includes(run) || more.length > 0) throw new Error('name exactly one run');
     for (const name of NUMBERS.filter((each) => each in values)) {
       values[name] = Number(values[name]);
-      if (!(values[name] >= 0)) throw new Error(`--${name} is no number from 0`);
+      if (!(values[name] >= 0)) throw new Error(`--${name} must be a non-negative number`);
     }
     return { run, transport: 'tls', seed: 1, delta: 1000, patience: 300, ...values };
   } catch (error) {
@@ -40,10 +41,12 @@ usage: node tools/harness/main.mjs ${RUNS.join('|')} [--transport tls|libp2p] [-
 
 const options = readOptions();
 if (options.namespaces) {
-  // It runs itself again in namespaces of its own: links, rules, mounts and processes go with them, however it ends.
-  const [outside, here] = [process.env.HARNESS_OUTSIDE, readlinkSync('/proc/self/ns/net')];
+  // The harness restarts itself in its own namespaces, so that its links, firewall rules, mounts and
+  // processes disappear however it ends.
+  const outside = process.env.HARNESS_OUTSIDE;
+  const here = readlinkSync('/proc/self/ns/net');
   if (!outside || outside === here) {
-    const words = [
+    const argv = [
       '--net',
       '--mount',
       '--pid',
@@ -52,7 +55,7 @@ if (options.namespaces) {
       process.execPath,
       ...process.argv.slice(1),
     ];
-    const child = spawn('unshare', words, {
+    const child = spawn('unshare', argv, {
       stdio: 'inherit',
       env: { ...process.env, HARNESS_OUTSIDE: here },
     });
@@ -67,17 +70,18 @@ if (options.namespaces) {
   system('ip link set lo up');
 }
 
-const [{ Stage }, runs] = [await import('./stage.mjs'), await import('./runs.mjs')];
-const stage = new Stage(mkdtempSync(join(tmpdir(), 'concordat-harness-')), options);
+const { Testbed } = await import('./testbed.mjs');
+const runs = await import('./runs.mjs');
+const testbed = new Testbed(mkdtempSync(join(tmpdir(), 'concordat-harness-')), options);
 const interrupted = new Promise((_, reject) => {
   for (const event of [...SIGNALS, 'uncaughtException']) process.on(event, reject);
 });
-stage.note(`logs and files are in ${stage.root}`);
-await Promise.race([runs[options.run](stage, options), interrupted]).catch((error) =>
-  stage.faults.add(error.stack ?? error),
+testbed.log(`logs and files are in ${testbed.root}`);
+await Promise.race([runs[options.run](testbed, options), interrupted]).catch((error) =>
+  testbed.failures.add(error.stack ?? error),
 );
-await stage.close();
-for (const fault of stage.faults) console.error(`FAILED: ${fault}`);
-if (stage.faults.size === 0 && !options.keep) rmSync(stage.root, { recursive: true });
-stage.note(`${options.run} ${stage.faults.size === 0 ? 'passed' : 'failed'}`);
-process.exit(stage.faults.size === 0 ? 0 : 1);
+await testbed.close();
+for (const failure of testbed.failures) console.error(`FAILED: ${failure}`);
+if (testbed.failures.size === 0 && !options.keep) rmSync(testbed.root, { recursive: true });
+testbed.log(`${options.run} ${testbed.failures.size === 0 ? 'passed' : 'failed'}`);
+process.exit(testbed.failures.size === 0 ? 0 : 1);

@@ -1,37 +1,42 @@
-// What lies between the nodes. Every connection passes a relay of this process, which delays and counts its bytes. With
-// namespaces the kernel drops packets for loss and cuts, and TCP does about it what it does; on loopback the relay holds bytes back.
+// The network between the nodes. Every connection goes through a relay in this process, which delays and
+// counts its bytes. With namespaces, loss and partitions are packets that the kernel drops, so real TCP
+// reacts to them. On loopback the relay imitates both by holding bytes back.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Runs a command whose words have no spaces. */
+/** Runs a command line whose arguments contain no spaces. */
 export function system(line, input) {
   const [command, ...args] = line.split(' ');
   return execFileSync(command, args, { input });
 }
 
-/** The shortest time after which Linux sends a segment again. */
+/** Linux's minimum retransmission timeout. */
 const RETRANSMIT_MS = 200;
-/** Bytes under way in one direction, beyond which the relay reads no more. */
+/** The number of bytes in flight in one direction above which the relay stops reading. */
 const WINDOW = 1 << 22;
 
 export class Network {
-  /** Of TCP's payload, in all directions. */
+  /** The TCP payload so far, summed over all connections and both directions. */
   bytes = 0;
-  #weather = {};
+  #conditions = {};
   #closers = new Set();
   #ports = new Set();
 
   constructor(banks, namespaces, random) {
-    Object.assign(this, { banks: [...Array(banks).keys()], namespaces, random });
+    this.banks = [...Array(banks).keys()];
+    this.namespaces = namespaces;
+    this.random = random;
   }
 
-  /** @returns for each bank where it listens, and where it finds each other */
+  /**
+   * Starts the relays. Returns each bank's host and ports, and the addresses at which it reaches its peers.
+   */
   async open() {
     const places = [];
     for (const bank of this.banks) {
-      if (this.namespaces) this.#wire(bank);
+      if (this.namespaces) this.#createNamespace(bank);
       places.push({
         host: this.#address(bank, 2),
         port: await this.#freePort(),
@@ -45,21 +50,24 @@ export class Network {
     return places;
   }
 
-  /** The words before a command that is to run at a bank. */
+  /** Returns the prefix that runs a command in a bank's namespace. */
   at(bank) {
     return this.namespaces ? ['ip', 'netns', 'exec', `bank-${bank}`] : [];
   }
 
-  /** Changes some of `latencyMs`, `loss`, `partitions` and `unstable`, which mean what they do in a scenario. */
+  /**
+   * Changes some of `latencyMs`, `loss`, `partitions` and `unstable`. They mean the same as in a campaign
+   * scenario.
+   */
   set(change) {
     const before = this.banks.map((bank) => this.#rules(bank));
-    Object.assign(this.#weather, change);
+    Object.assign(this.#conditions, change);
     for (const bank of this.namespaces ? this.banks : [])
       if (this.#rules(bank) !== before[bank])
         system(`${this.at(bank).join(' ')} nft -f -`, this.#rules(bank));
   }
 
-  /** Cuts one bank off from all others; null joins them again. */
+  /** Cuts one bank off from all others. Null heals the partition. */
   isolate(bank) {
     this.set({
       partitions: bank === null ? [] : [{ groups: [[bank], this.banks.filter((each) => each !== bank)] }],
@@ -67,16 +75,19 @@ export class Network {
   }
 
   close() {
-    this.#weather = {};
+    this.#conditions = {};
     for (const close of this.#closers) close();
   }
 
-  /** A bank is host 2 of its subnet; the others know it as host 1, which is its relay. */
+  /**
+   * Returns an address in a bank's subnet. Host 2 is the bank, and host 1 is the relay through which others
+   * reach it.
+   */
   #address(bank, host) {
     return this.namespaces ? `10.77.${bank}.${host}` : '127.0.0.1';
   }
 
-  #wire(bank) {
+  #createNamespace(bank) {
     const [name, relay] = [`bank-${bank}`, this.#address(bank, 1)];
     system(
       'ip -batch -',
@@ -95,7 +106,7 @@ export class Network {
   }
 
   #isCut(a, b) {
-    return (this.#weather.partitions ?? []).some(({ groups }) => {
+    return (this.#conditions.partitions ?? []).some(({ groups }) => {
       const [first, second] = [a, b].map((bank) => groups.findIndex((group) => group.includes(bank)));
       return first >= 0 && second >= 0 && first !== second;
     });
@@ -104,15 +115,15 @@ export class Network {
   #rules(bank) {
     const cut = this.banks.filter((other) => this.#isCut(bank, other));
     const drop = (side) => cut.map((other) => `ip ${side} ${this.#address(other, 1)} drop;`).join(' ');
-    const loss = Math.round(1000 * (this.#weather.loss ?? 0));
+    const loss = Math.round(1000 * (this.#conditions.loss ?? 0));
     return `flush ruleset
-      table ip weather {
+      table ip conditions {
         chain arriving { type filter hook input priority 0; ${drop('saddr')} iifname eth0 numgen random mod 1000 < ${loss} drop; }
         chain leaving { type filter hook output priority 0; ${drop('daddr')} }
       }\n`;
   }
 
-  /** Below the ports that systems give to outgoing connections, so that it is still free when a node restarts. */
+  /** Finds a free port below the ephemeral range, so that it is still free when a node restarts. */
   async #freePort() {
     for (;;) {
       const port = 10_000 + Math.floor(20_000 * Math.random());
@@ -132,16 +143,17 @@ export class Network {
   async #relay(from, to, { host, port }) {
     const server = createServer({ noDelay: true }, (near) => {
       const far = connect({ host, port, localAddress: this.#address(from, 1), noDelay: true });
-      this.#carry(near, far, from, to);
-      this.#carry(far, near, from, to);
+      this.#forward(near, far, from, to);
+      this.#forward(far, near, from, to);
     });
     this.#closers.add(() => server.close());
     await once(server.listen(0, this.#address(to, 1)), 'listening');
     return `${server.address().address}:${server.address().port}`;
   }
 
-  #carry(source, sink, a, b) {
-    let [queue, held] = [Promise.resolve(), 0];
+  #forward(source, sink, a, b) {
+    let queue = Promise.resolve();
+    let held = 0;
     const later = (delay, action) => {
       const due = performance.now() + delay;
       queue = queue.then(async () => {
@@ -157,7 +169,7 @@ export class Network {
       later(0, () => sink.destroySoon());
     });
     source.on('data', (chunk) => {
-      const { latencyMs = 0, loss = 0, unstable } = this.#weather;
+      const { latencyMs = 0, loss = 0, unstable } = this.#conditions;
       this.bytes += chunk.length;
       if (unstable && this.random.chance(unstable.drop)) return close();
       let delay =

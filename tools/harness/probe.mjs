@@ -1,5 +1,6 @@
-// Loaded into each honest node before its own code. Shows the harness every message before it leaves, kills the process at a
-// chosen input, moves its wall clock, and reaches its page from inside its namespace. It decides nothing in the node's place.
+// Preloaded into each honest node. The probe copies every outgoing message to the harness, kills the process
+// at a chosen step, shifts its wall clock, and calls its HTTP server from inside its namespace. It makes no
+// protocol decisions.
 
 import { readFileSync, writeSync } from 'node:fs';
 import { request } from 'node:http';
@@ -12,10 +13,15 @@ import { Link } from '../../dist/node/transport/link.js';
 import { Peer } from '../../dist/node/transport/peer.js';
 import { Bank } from '../../dist/protocol/bank.js';
 
-/** A pipe that is written synchronously, so that a kill loses nothing of it. */
+/** The descriptor of the pipe to the harness. Writes are synchronous, so a kill loses none. */
 const TAP = 4;
 const tap = (line) => writeSync(TAP, `${line}\n`);
-let [steps, crash, offset, sendable] = [0, null, 0, Infinity];
+/** The bank's steps since the crash point was set. */
+let steps = 0;
+let crash = null;
+let clockOffsetMs = 0;
+/** The number of messages that may still leave before a crash during sending. */
+let sendable = Infinity;
 
 function die() {
   tap('crash');
@@ -50,9 +56,12 @@ Peer.prototype.send = function (bytes) {
   send.call(this, bytes);
 };
 
-/** What links were given to write, by what it was for: how many, their bytes, those of their frames, and writes. */
+/**
+ * The traffic on links by purpose: the number of items, their bytes, the bytes of their framing, and the
+ * number of writes.
+ */
 const written = {};
-const PURPOSES = { 'start-barrier': 'roll call', cosignatures: 'receipts', receipts: 'receipts' };
+const PURPOSES = { 'start-barrier': 'start barrier', cosignatures: 'receipts', receipts: 'receipts' };
 const readers = new WeakMap();
 const { write } = Link.prototype;
 Link.prototype.write = function (chunk) {
@@ -61,45 +70,50 @@ Link.prototype.write = function (chunk) {
   const frames = [...state.reader.read(chunk)].map(({ kind, value, body }) => {
     let what = 'other';
     if (kind === 'message') what = PURPOSES[decodeFrame(body).channel] ?? 'messages';
-    if (kind === 'ack')
-      [what, state.acknowledged] = [value === state.acknowledged ? 'heartbeats' : 'acknowledgements', value];
+    if (kind === 'ack') {
+      what = value === state.acknowledged ? 'heartbeats' : 'acknowledgements';
+      state.acknowledged = value;
+    }
     // The channel byte counts as framing, so that the messages' bytes equal the simulator's.
     const bytes = kind === 'message' ? decodeFrame(body).message.length : body.length;
-    book(what, { count: 1, bytes, frames: frameHeader(kind, value).length + body.length - bytes });
+    addTraffic(what, { count: 1, bytes, frames: frameHeader(kind, value).length + body.length - bytes });
     return what;
   });
   // A write is charged to a message if it has one, and to an acknowledgement only if that travels alone.
-  book(frames.includes('messages') ? 'messages' : (frames.at(-1) ?? 'messages'), { writes: 1 });
+  addTraffic(frames.includes('messages') ? 'messages' : (frames.at(-1) ?? 'messages'), { writes: 1 });
   write.call(this, chunk);
 };
 
-function book(what, amounts) {
+function addTraffic(what, amounts) {
   written[what] ??= { count: 0, bytes: 0, frames: 0, writes: 0 };
   for (const [name, amount] of Object.entries(amounts)) written[what][name] += amount;
 }
 
 const now = Date.now;
-Date.now = () => now() + offset;
+Date.now = () => now() + clockOffsetMs;
 globalThis.Date = new Proxy(Date, {
   construct: (target, args, kind) => Reflect.construct(target, args.length > 0 ? args : [Date.now()], kind),
 });
 
-const orders = {
+const commands = {
   crash(point) {
-    [steps, crash] = [0, point];
+    steps = 0;
+    crash = point;
   },
-  /** When it is about to keep the tags of so many batches. */
-  dieWithTags(batches) {
+  /**
+   * Kills the process just before it stores the OPRF elements of the batch with this number, counted from 1.
+   */
+  crashAtOprfBatch(batches) {
     const { add } = OprfElementFile.prototype;
     let left = batches;
-    OprfElementFile.prototype.add = function (tags) {
-      return --left === 0 ? die() : add.call(this, tags);
+    OprfElementFile.prototype.add = function (elements) {
+      return --left === 0 ? die() : add.call(this, elements);
     };
   },
   jump(milliseconds) {
-    offset += milliseconds;
+    clockOffsetMs += milliseconds;
   },
-  spent: () => ({ cpu: process.cpuUsage(), written }),
+  usage: () => ({ cpu: process.cpuUsage(), written }),
   memory() {
     globalThis.gc();
     const { heapUsed, arrayBuffers, rss } = process.memoryUsage();
@@ -113,8 +127,8 @@ const orders = {
         .end();
     }).catch(() => null),
 };
-process.on('message', async ({ id, order, argument }) =>
-  process.send({ id, answer: await orders[order](argument) }),
+process.on('message', async ({ id, command, argument }) =>
+  process.send({ id, answer: await commands[command](argument) }),
 );
 process.on('disconnect', () => process.exit(1));
 process.channel?.unref();

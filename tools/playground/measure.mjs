@@ -83,7 +83,7 @@ async function tasksDuring(page, action) {
   await page.evaluate(() => void performance.mark('end'));
   const { traceEvents } = JSON.parse(await browser.stopTracing());
   const [begin, end] = ['begin', 'end'].map((mark) => traceEvents.find(({ name }) => name === mark));
-  assert(begin && end, 'the trace is not whole');
+  assert(begin && end, 'the trace is incomplete');
   return traceEvents.filter(
     ({ name, pid, tid, tdur }) => name === 'RunTask' && pid === begin.pid && tid === begin.tid && tdur,
   );

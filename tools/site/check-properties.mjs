@@ -1,54 +1,55 @@
-// A plugin of TypeDoc: every property that the reference shows must be explained. `requiredToBeDocumented` with
-// `Property` would ask for a comment on every member of every inline literal: here a literal's members count as
-// explained where the variant of the union, the property or the type that the literal is written in has a comment.
+// A TypeDoc plugin that requires documentation for every property in the API reference. Adding `Property` to
+// `requiredToBeDocumented` would demand a comment on every member of every inline object type. This plugin instead
+// accepts a comment on the enclosing union variant, property or type.
 import { Application, ReflectionKind } from 'typedoc';
 
-const SPOKEN_FOR = ReflectionKind.Parameter | ReflectionKind.SomeSignature | ReflectionKind.TypeParameter;
+const PARTS_OF_SIGNATURE =
+  ReflectionKind.Parameter | ReflectionKind.SomeSignature | ReflectionKind.TypeParameter;
 
-/** Hooks the check into TypeDoc's validation, whose warnings fail the run. */
+/** Adds the check to TypeDoc's validation. Any warning fails the run. */
 export function load(app) {
   app.on(Application.EVENT_VALIDATE_PROJECT, (project) => {
     for (const property of project.getReflectionsByKind(ReflectionKind.Property))
-      if (isOfProject(property, project) && !isExplained(property))
+      if (isOfProject(property, project) && !isDocumented(property))
         app.logger.validationWarning(
           `${property.getFriendlyFullName()}${variantOf(property)} has no documentation`,
         );
   });
 }
 
-/** Whether a property is declared in this package: what is inherited from elsewhere is explained there. */
+/** Returns whether a property is declared in this package, as opposed to inherited from a dependency. */
 function isOfProject(property, project) {
   const symbol = project.getSymbolIdFromReflection(property);
   return symbol === undefined || symbol.packageName === project.packageName;
 }
 
-function isExplained(reflection) {
+function isDocumented(reflection) {
   if (reflection.hasComment()) return true;
   const { parent } = reflection;
-  if (parent.kindOf(ReflectionKind.TypeAlias)) return ensureOutputs(parent) && parent.hasComment();
+  if (parent.kindOf(ReflectionKind.TypeAlias)) return isVariant(parent) && parent.hasComment();
   if (!parent.kindOf(ReflectionKind.TypeLiteral)) return false;
   const owner = parent.parent;
-  // An argument is explained by @param, what a function returns or demands of a type by what is said of the function.
-  if (owner.kindOf(SPOKEN_FOR)) return true;
-  if (!owner.kindOf(ReflectionKind.TypeAlias)) return isExplained(owner);
+  // The function's own comment covers its parameters, its result and its type parameters.
+  if (owner.kindOf(PARTS_OF_SIGNATURE)) return true;
+  if (!owner.kindOf(ReflectionKind.TypeAlias)) return isDocumented(owner);
   return owner.type.type !== 'union' || hasSummary(owner.type, parent);
 }
 
-/** Whether a type is what could be one variant of a union: a literal with a constant `code`, `type` or `kind`. */
-const ensureOutputs = ({ children }) => children.some(({ type }) => type?.type === 'literal');
+/** Returns whether a type looks like a union variant: it has a constant member such as `code`, `type` or `kind`. */
+const isVariant = ({ children }) => children.some(({ type }) => type?.type === 'literal');
 
-/** Whether the variant of a union that is this literal, or holds it, has a comment. */
+/** Returns whether the union variant that contains this object type has a comment. */
 const hasSummary = (union, literal) =>
-  (union.elementSummaries?.[ownDataScope(union, literal)] ?? []).some(({ text }) => text.trim() !== '');
+  (union.elementSummaries?.[variantIndex(union, literal)] ?? []).some(({ text }) => text.trim() !== '');
 
-const ownDataScope = (union, literal) =>
+const variantIndex = (union, literal) =>
   union.types.findIndex((type) =>
-    // A variant may add to its literal what another type has.
+    // A variant may be the intersection of an object type with another type.
     (type.type === 'intersection' ? type.types : [type]).some(({ declaration }) => declaration === literal),
   );
 
-/** The `code`, `type` or `kind` of the variant that a property is of, to find it by. */
+/** Describes the discriminant of a property's variant, so that a warning identifies the variant. */
 function variantOf({ parent }) {
-  const tag = parent.children?.find(({ type }) => type?.type === 'literal');
-  return tag ? ` (${tag.name} ${tag.type.value})` : '';
+  const discriminant = parent.children?.find(({ type }) => type?.type === 'literal');
+  return discriminant ? ` (${discriminant.name} ${discriminant.type.value})` : '';
 }

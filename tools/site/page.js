@@ -1,4 +1,5 @@
-// Draws the diagrams of a page. Their source stays where scripts are off, and other pages do not load the library.
+// Renders the page's Mermaid diagrams. Without scripts their source stays visible. Pages without diagrams do
+// not load the library.
 {
   const blocks = [...document.querySelectorAll('pre > code.mermaid')];
   const script = document.createElement('script');
@@ -14,7 +15,7 @@
         tabIndex: 0,
         innerHTML: svg,
       });
-      // A wide one scrolls before its words get too small to read.
+      // A wide diagram scrolls instead of shrinking until its text is unreadable.
       const drawing = figure.querySelector('svg');
       drawing.style.minWidth = `${0.7 * drawing.viewBox.baseVal.width}px`;
       block.parentElement.replaceWith(figure);
@@ -23,7 +24,8 @@
   if (blocks.length > 0) document.head.append(script);
 }
 
-// What the theme leaves to a mouse: the menu of a narrow page, and whatever scrolls sideways.
+// Adds keyboard access where the theme needs a mouse: the menu on narrow screens, and blocks that scroll
+// sideways.
 {
   const [content, sidebar, trigger] = ['.col-content', '.col-sidebar', '#tsd-toolbar-menu-trigger'].map(
     (selector) => document.querySelector(selector),
@@ -45,7 +47,8 @@
   });
 }
 
-// The search would take these signs for operators, as in "test:browser", and show nothing. Here they part words.
+// The search treats these characters as operators, so "test:browser" would find nothing. Replace them with
+// spaces.
 document.querySelector('#tsd-search-input').addEventListener('input', ({ target }) => {
   const { value, selectionStart, selectionEnd } = target;
   const words = value.replaceAll(/[:^~]/g, ' ');

@@ -1,4 +1,5 @@
-// A plugin of TypeDoc that makes one site of guides, reference and playground. Names and order are those of docs/contents.md.
+// A TypeDoc plugin that combines the guides, the API reference and the playground into one site. The titles and the
+// order of the documents come from docs/contents.md.
 import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, posix, resolve } from 'node:path';
@@ -8,7 +9,7 @@ const ROOT = resolve(import.meta.dirname, '../..');
 const PLAYGROUND = 'playground/index.html';
 const element = JSX.createElement;
 
-/** Sections with their documents, each by the name that TypeDoc gives it: its path without `.md`. */
+/** Reads the sections and their documents. A document's `name` is the one that TypeDoc gives it: its path without `.md`. */
 const readContents = () =>
   readFileSync(join(ROOT, 'docs/contents.md'), 'utf8')
     .split(/^## /m)
@@ -35,7 +36,7 @@ export function load(app) {
         else logger.warn(`${document.name}.md is not in docs/contents.md`);
       }
       for (const { name, document } of order)
-        if (!document) logger.warn(`${name}.md is no document of typedoc.json`);
+        if (!document) logger.warn(`${name}.md is not among the projectDocuments of typedoc.json`);
       cpSync(join(ROOT, 'dist', PLAYGROUND), join(outputDirectory, PLAYGROUND));
       cpSync(
         createRequire(import.meta.url).resolve('@mermaid-js/tiny/dist/mermaid.tiny.js'),

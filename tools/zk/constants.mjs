@@ -1,4 +1,4 @@
-// Prints circuits/constants.circom, from the library as it is built.
+// Prints circuits/constants.circom. Run after `npm run build`.
 import { poseidonConstants } from '../../dist/crypto/proofs/poseidon.js';
 import { generators } from '../../dist/crypto/sharing/pedersen.js';
 

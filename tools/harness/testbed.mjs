@@ -1,5 +1,3 @@
-// A scenario's consortium as processes: founds it, asks it for epochs, and judges what its banks sent, logged and stored.
-
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -24,70 +22,81 @@ import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { csvLine } from '../../dist/report/files/formats.js';
 import { EquivocationChecker, signaturesIn } from '../../dist/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../dist/sim/network/message-reader.js';
-import { datasetsOf, idsOf, parametersOf } from '../../test/campaign/epochs/inputs.js';
-import { DISK, Member } from './member.mjs';
+import { importTestModule } from '../import-test-module.mjs';
 import { Network } from './network.mjs';
+import { DISK_BYTES, NodeProcess } from './node-process.mjs';
+
+const { datasetsOf, idsOf, parametersOf } = await importTestModule('campaign/epochs/inputs.ts');
 
 const suite = defaultSuite(await loadBls(), await loadRistretto());
 const json = (file) => JSON.parse(readFileSync(file, 'utf8'));
 
-export class Stage {
-  faults = new Set();
+/** Runs a scenario's consortium as processes: sets it up, requests epochs, and checks what the banks sent, logged and stored. */
+export class Testbed {
+  /** The failed checks. */
+  failures = new Set();
   members = [];
   suite = suite;
-  /** Messages of the protocol that honest banks sent, and their bytes. */
+  /** The protocol messages that honest banks sent, and their bytes. */
   sent = { messages: 0, bytes: 0 };
   epochs = 0;
   /** Banks that have sent a signature. */
   signers = new Set();
-  #watch;
+  #equivocations;
   #read;
 
   constructor(root, options) {
-    Object.assign(this, { root, options });
+    this.root = root;
+    this.options = options;
   }
 
-  note(text) {
+  log(text) {
     console.log(`${(performance.now() / 1000).toFixed(1).padStart(7)} s  ${text}`);
   }
 
   expect(holds, otherwise) {
-    if (!holds) this.faults.add(otherwise);
+    if (!holds) this.failures.add(otherwise);
   }
 
-  /** Starts all, and waits for every link. @param fillable the bank whose disk may be filled */
+  /**
+   * Starts all banks and waits until every link is up.
+   *
+   * @param settings the `epochs` section of node.json, and `fillable`, the bank whose disk may be filled
+   */
   async open(scenario, { fillable, ...epochs } = {}) {
     const { banks, seed, byzantine, keepEpochs } = scenario;
     const { transport, namespaces } = this.options;
     const ids = idsOf(banks);
     this.scenario = scenario;
-    this.#watch = new EquivocationChecker({ ids }, (guarantee, text) =>
-      this.faults.add(`${guarantee}: ${text}`),
+    this.#equivocations = new EquivocationChecker({ ids }, (guarantee, text) =>
+      this.failures.add(`${guarantee}: ${text}`),
     );
     this.#read = createMessageReader(banks);
     this.network = new Network(banks, namespaces, new Random(seed).fork('network'));
-    const keys = this.#found(ids);
+    const keys = this.#createConsortium(ids);
     const manifest = manifestDocument(this.consortium.manifest);
     for (const [index, place] of (await this.network.open()).entries()) {
-      const liar = byzantine.find(({ bank }) => bank === index);
-      const member = new Member(
+      const attacker = byzantine.find(({ bank }) => bank === index);
+      const member = new NodeProcess(
         this,
         index,
         place,
-        liar && [
-          ...liar.strategies,
+        attacker && [
+          ...attacker.strategies,
           `--staging=${manifest.consortiumId}`,
           `--seed=${seed}`,
-          `--trigger=${JSON.stringify(liar.trigger)}`,
+          `--trigger=${JSON.stringify(attacker.trigger)}`,
           '--accomplices',
           ...byzantine.map(({ bank }) => ids[bank]),
         ],
       );
       const write = (name, text) => writeFileSync(join(member.folder, name), text, { mode: 0o600 });
-      const [disk, password] = [join(member.folder, 'disk'), randomBytes(16).toString('hex')];
+      const disk = join(member.folder, 'disk');
+      const password = randomBytes(16).toString('hex');
       mkdirSync(disk, { recursive: true, mode: 0o700 });
       member.hasDisk = namespaces && index === fillable;
-      if (member.hasDisk) execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK},mode=700`, 'disk', disk]);
+      if (member.hasDisk)
+        execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_BYTES},mode=700`, 'disk', disk]);
       write('password', password);
       write(
         'keystore.json',
@@ -113,7 +122,7 @@ export class Stage {
           keepEpochs,
           listen: `${place.host}:${place.port}`,
           peers: Object.fromEntries(ids.map((id, to) => [id, place.peers[to]])),
-          data: { source: liar ? 'books.csv' : 'books-{epoch}.csv' },
+          data: { source: attacker ? 'records.csv' : 'records-{epoch}.csv' },
           epochs,
           http: { listen: `127.0.0.1:${place.http}`, tokenFile: 'token' },
         }),
@@ -121,19 +130,20 @@ export class Stage {
       this.members.push(member);
       member.start();
     }
-    this.honest = this.members.filter(({ liar }) => !liar);
+    this.honest = this.members.filter(({ attackArgs }) => !attackArgs);
     await this.until('all links', () =>
       this.honest.every(
         (member) =>
-          member.serves && new Set(member.said('link up').map(({ peer }) => peer)).size === banks - 1,
+          member.isInService && new Set(member.logged('link up').map(({ peer }) => peer)).size === banks - 1,
       ),
     );
-    this.note(
+    this.log(
       `${banks} processes are linked over ${transport}, ${namespaces ? 'in namespaces' : 'on loopback'}`,
     );
   }
 
-  #found(ids) {
+  /** Creates the consortium, and returns each bank's keys. */
+  #createConsortium(ids) {
     const { seed, faults, firstLeader } = this.scenario;
     const { schema } = datasetsOf({ ...this.scenario, records: 1 }, 0);
     const parameters = { ...parametersOf(this.scenario), delta: this.options.delta };
@@ -142,7 +152,7 @@ export class Stage {
       const secrets = deriveSecrets(mnemonic);
       return { mnemonic, secrets, publicKeys: publicKeys(suite.bls, secrets) };
     });
-    const found = () =>
+    const create = () =>
       createConsortium({
         name: 'staging',
         ids,
@@ -155,46 +165,54 @@ export class Stage {
         keys,
       });
     if (firstLeader !== undefined) {
-      const [leader] = genesisChain(found().manifest).schedule;
+      const [leader] = genesisChain(create().manifest).schedule;
       [keys[leader], keys[firstLeader]] = [keys[firstLeader], keys[leader]];
     }
-    this.consortium = found();
+    this.consortium = create();
     return keys;
   }
 
+  /** Checks a frame that an honest bank sent, in particular for equivocation. */
   onSent(bank, frame) {
     const { channel, message: bytes } = decodeFrame(frame);
-    if (channel !== 'epochs') return this.expect(channel, `bank-${bank} sent a frame of no channel`);
+    if (channel !== 'epochs')
+      return this.expect(channel, `bank-${bank} sent a frame with an unknown channel`);
     const message = this.#read(bytes);
-    if (!message) return this.expect(false, `bank-${bank} sent what is no message`);
+    if (!message) return this.expect(false, `bank-${bank} sent a malformed message`);
     this.sent = { messages: this.sent.messages + 1, bytes: this.sent.bytes + bytes.length };
     if (signaturesIn(message).length > 0) this.signers.add(bank);
-    this.#watch.onMessage(bank, message);
+    this.#equivocations.onMessage(bank, message);
   }
 
-  /** Throws at the first fault, and when patience is over. */
+  /**
+   * Waits until the condition holds. Throws as soon as any check has failed, or after `--patience` seconds.
+   */
   async until(what, holds) {
     for (const end = performance.now() + 1000 * this.options.patience; !(await holds()); await sleep(20)) {
-      this.expect(performance.now() < end, `termination: waited in vain for ${what}`);
-      if (this.faults.size > 0) throw new Error('the run was given up');
+      this.expect(performance.now() < end, `termination: timed out waiting for ${what}`);
+      if (this.failures.size > 0) throw new Error('the run was aborted');
     }
   }
 
-  /** Exports the next epoch's books, asks for it as an operator would, and waits until all but those `away` have written it. */
-  async epoch(away = [], onExported, books = datasetsOf(this.scenario, this.epochs)) {
+  /**
+   * Exports the datasets of the next epoch and requests it over HTTP, as an operator would. Waits until all
+   * honest banks except those in `away` have written its results.
+   */
+  async runEpoch(away = [], onExported, generated = datasetsOf(this.scenario, this.epochs)) {
     const epoch = this.epochs++;
     const {
       schema: { fields },
       datasets,
-    } = books;
-    for (const { folder, index, liar } of this.members) {
+    } = generated;
+    for (const { folder, index, attackArgs } of this.members) {
       const rows = datasets[index].entries.map(({ values }) =>
         fields.map((field, i) => formatValue(field, values[i])),
       );
       const lines = [fields.map(({ name }) => name), ...rows].map((cells) => `${csvLine(cells).trimEnd()}\n`);
-      // A bank may be reading already, and half a file is a valid table.
+      // The file is renamed into place, because a bank may already be reading and half a file is a valid
+      // table.
       writeFileSync(join(folder, 'export'), lines.join(''));
-      renameSync(join(folder, 'export'), join(folder, liar ? 'books.csv' : `books-${epoch}.csv`));
+      renameSync(join(folder, 'export'), join(folder, attackArgs ? 'records.csv' : `records-${epoch}.csv`));
     }
     await onExported?.();
     let again = 0;
@@ -202,7 +220,7 @@ export class Stage {
       if (performance.now() > again && this.honest.every(({ next }) => next <= epoch)) {
         again = performance.now() + 1000;
         for (const member of this.honest)
-          if (member.serves && member.said('epoch begun').at(-1)?.epoch !== epoch)
+          if (member.isInService && member.logged('epoch begun').at(-1)?.epoch !== epoch)
             member.http('POST', '/epochs');
       }
       return this.honest.every(({ index, next }) => next > epoch || away.includes(index));
@@ -210,25 +228,29 @@ export class Stage {
     return datasets;
   }
 
-  /** Waits until every honest bank runs and has all epochs so far. */
-  gathered() {
+  /** Waits until every honest bank is in service and has all epochs so far. */
+  waitForCatchUp() {
     return this.until('all to catch up', () =>
-      this.honest.every(({ serves, next }) => serves && next >= this.epochs),
+      this.honest.every(({ isInService, next }) => isInService && next >= this.epochs),
     );
   }
 
-  /** Stops all as an operator would, and checks what they leave. @param maySkip whether the run keeps banks away for so long */
-  async judge(maySkip = false) {
-    await this.gathered();
+  /**
+   * Stops all banks with SIGTERM, and checks their seals, stores and logs.
+   *
+   * @param maySkip whether a bank may have skipped epochs by resuming from a checkpoint
+   */
+  async stopAndVerify(maySkip = false) {
+    await this.waitForCatchUp();
     const { manifest } = this.consortium;
-    const liars = this.members.filter(({ liar }) => liar);
-    if (liars.length > 0) await sleep(2 * this.options.delta);
-    for (const group of [liars, this.honest])
+    const attackers = this.members.filter(({ attackArgs }) => attackArgs);
+    if (attackers.length > 0) await sleep(2 * this.options.delta);
+    for (const group of [attackers, this.honest])
       await Promise.all(
         group.map(async (member) =>
           this.expect(
             (await member.stop('SIGTERM')) === 0,
-            `${member.id} did not stop well: ${member.lines.at(-1).msg}`,
+            `${member.id} did not stop cleanly: ${member.lines.at(-1).msg}`,
           ),
         ),
       );
@@ -241,7 +263,7 @@ export class Stage {
         else
           this.expect(
             maySkip &&
-              member.said('epochs skipped').some(({ since, next }) => since <= epoch && epoch < next),
+              member.logged('epochs skipped').some(({ since, next }) => since <= epoch && epoch < next),
             `${member.id} has no seal of epoch ${epoch}`,
           );
       }
@@ -256,30 +278,30 @@ export class Stage {
     }
     for (const member of this.honest) {
       const { id, store } = member;
-      for (const fault of (await verifyStore({ directory: store, manifest, bank: id }, suite)).faults)
-        this.faults.add(`${id}: ${fault}`);
-      for (const { peer, msg } of [...member.said('evidence'), ...member.said('suspected')])
+      for (const problem of (await verifyStore({ directory: store, manifest, bank: id }, suite)).faults)
+        this.failures.add(`${id}: ${problem}`);
+      for (const { peer, msg } of [...member.logged('evidence'), ...member.logged('suspected')])
         this.expect(
-          liars.some((liar) => liar.id === peer),
+          attackers.some((attacker) => attacker.id === peer),
           `integrity: ${id} logs "${msg}" of honest ${peer}`,
         );
-      const sealed = member.said('epoch sealed');
+      const sealed = member.logged('epoch sealed');
       this.expect(
         sealed.every(({ state }) => state !== 'differs'),
         `agreement: ${id} computed another result`,
       );
       const rows = new Set(sealed.filter(({ state }) => state === 'complete').map(({ epoch }) => epoch)).size;
       member.rows = rows;
-      this.note(
-        `${id}: rows of ${rows} of ${this.epochs} epochs; lives: ${member.lives}; checkpoints taken: ${member.said('epochs skipped').length}`,
+      this.log(
+        `${id}: rows of ${rows} of ${this.epochs} epochs; starts: ${member.starts}; checkpoints used: ${member.logged('epochs skipped').length}`,
       );
     }
-    for (const liar of liars) {
-      liar.report = json(join(liar.folder, 'attack.json'));
-      const { epochs, acted, proven } = liar.report;
-      this.note(`${liar.id} sparred: ${JSON.stringify({ epochs: epochs.length, acted, proven })}`);
+    for (const attacker of attackers) {
+      attacker.report = json(join(attacker.folder, 'attack.json'));
+      const { epochs, acted, proven } = attacker.report;
+      this.log(`${attacker.id} attacked: ${JSON.stringify({ epochs: epochs.length, acted, proven })}`);
     }
-    this.note(`${this.sent.messages} messages were searched for a second word in one place`);
+    this.log(`${this.sent.messages} messages were checked for equivocation`);
   }
 
   async close() {
