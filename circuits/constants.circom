@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Printed by scripts/zk/constants.mjs.
+// Printed by tools/zk/constants.mjs.
 pragma circom 2.2.3;
 
 // G0 to G5 and H of `pedersen.generators`, hashed to the group.

@@ -12,7 +12,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { loadBls } from '../../dist/crypto/bls/bls-load.js';
+import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { nodeClock } from '../../dist/node/host/transport.js';
 import { OprfHost } from '../../dist/node/oprf/host.js';
