@@ -38,7 +38,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/data/conflict/conflict.test.ts',
   'test/sources/readers/csv/read-csv.test.ts',
   'test/data/sketch/sketch-decoder.test.ts',
-  'test/model/engine.test.ts',
+  'test/model/consensus.test.ts',
   'test/model/removals.test.ts',
   'test/node/key-derivation.test.ts',
   'test/node/killed.test.ts',

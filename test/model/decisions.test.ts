@@ -4,7 +4,7 @@ import { IS_LONG } from '../sweep.js';
 import { type LockRules, searchDecisions } from './decisions/search.js';
 
 const FOUR = { honest: 3, byzantine: 1, threshold: 3, attempts: 2, rounds: 3 };
-/** Two rounds are the fewest that lock; an older lock takes three attempts to do harm. */
+/** Locking needs at least two rounds, and an older lock needs three attempts to do harm. */
 const LONGER = { ...FOUR, attempts: 3, rounds: 2 };
 
 describe('the locking rule of decisions, in every state', () => {
@@ -37,7 +37,7 @@ describe('the locking rule of decisions, in every state', () => {
     ],
     ['there is one Byzantine bank too many', { ...FOUR, honest: 2, byzantine: 2 }, {}],
     ['a majority of three includes a Byzantine bank', { ...FOUR, honest: 2, threshold: 2 }, {}],
-  ])('fails where %s', (_, bounds, spoiled) => {
-    expect(searchDecisions(bounds, spoiled).certified).toBe(2);
+  ])('fails where %s', (_, bounds, weakened) => {
+    expect(searchDecisions(bounds, weakened).certified).toBe(2);
   });
 });

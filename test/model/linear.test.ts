@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { exploreForgetting } from './linear/forgetting.js';
+import { explorePruning } from './linear/pruning.js';
 import { exploreWishes } from './linear/wishes.js';
 
 describe('wishes for views', () => {
-  it('bring all honest replicas into one view, and none that only a liar wants', () => {
+  it('bring all honest replicas into one view, and never one that only a Byzantine replica wants', () => {
     expect(exploreWishes(2)).toEqual({ states: 25_367, broken: null });
   });
 
@@ -16,12 +16,12 @@ describe('wishes for views', () => {
   });
 });
 
-describe('what a height forgets at a timeout', () => {
-  it('changes no answer of the rules', () => {
-    expect(exploreForgetting(2)).toEqual({ logs: 1512, same: true });
+describe('pruning the log of a height at a timeout', () => {
+  it('changes no answer of the safety rules', () => {
+    expect(explorePruning(2)).toEqual({ logs: 1512, same: true });
   });
 
-  it.each(['locked', 'signed'])('would, with what was %s', (lost) => {
-    expect(exploreForgetting(2, (kept) => kept.filter(({ type }) => type !== lost)).same).toBe(false);
+  it.each(['locked', 'signed'])('would change an answer if it dropped the %s records', (lost) => {
+    expect(explorePruning(2, (kept) => kept.filter(({ type }) => type !== lost)).same).toBe(false);
   });
 });

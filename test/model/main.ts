@@ -1,23 +1,23 @@
-// Explores the models further than the tests do, and prints what it counted.
+// Explores the models within larger bounds than the tests do, and prints the counts. See docs/model.md.
 //
-//   npm run model                 everything
-//   npm run model -- engine       these parts only: engine, orders, removals, inclusion, slices, shares
-//   npm run model -- golden       writes the runs that each removed rule allows to test/golden
+//   npm run model               runs all parts
+//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, oprf-key, holder-threshold, slices
+//   npm run model -- golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
-import { type Bounds, Space } from './engine/bounds.js';
-import { explore } from './engine/explore.js';
-import { stuck } from './engine/finish.js';
-import { Locals } from './engine/locals.js';
-import { exploreRanked } from './engine/ranked.js';
-import { REMOVALS } from './engine/removals.js';
-import { World } from './engine/world.js';
+import { BankMachine } from './consensus/bank-machine.js';
+import { type Bounds, Space } from './consensus/bounds.js';
+import { explore } from './consensus/explore.js';
+import { livenessViolation } from './consensus/liveness.js';
+import { exploreRanked } from './consensus/ranked.js';
+import { REMOVALS } from './consensus/removals.js';
+import { World } from './consensus/world.js';
 import { PairWorld } from './inclusion/pair.js';
 import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
+import { searchShares, WEAKENINGS } from './oprf-key/shares.js';
 import { checkClaims } from './slices/claims.js';
-import { checkFinal, checkLists } from './slices/lists.js';
-import { searchShares, WEAKENINGS } from './tag-key/shares.js';
+import { checkAttestationsToAll, checkLists } from './slices/lists.js';
 import { withChange, withoutRule } from './traces.js';
 
 const BOUNDS: readonly (readonly [banks: number, faults: number, views: number, slots: number])[] = [
@@ -33,46 +33,46 @@ const BOUNDS: readonly (readonly [banks: number, faults: number, views: number, 
   [7, 2, 3, 1],
 ];
 
-let bad = 0;
+let failures = 0;
 
-/** Prints one line, with the time it took; counts what should not have been found. */
-function report(what: string, run: () => { counts: string; wrong: string | null }): void {
+/** Runs one check, prints its result and duration on one line, and counts it if it fails. */
+function report(what: string, run: () => { counts: string; failure: string | null }): void {
   const start = performance.now();
-  const { counts, wrong } = run();
-  if (wrong) bad++;
+  const { counts, failure } = run();
+  if (failure) failures++;
   const seconds = ((performance.now() - start) / 1000).toFixed(1);
-  console.log(`${what.padEnd(58)} ${counts.padEnd(34)} ${seconds.padStart(7)} s   ${wrong ?? 'holds'}`);
+  console.log(`${what.padEnd(58)} ${counts.padEnd(34)} ${seconds.padStart(7)} s   ${failure ?? 'holds'}`);
 }
 
 function worldOf(bounds: Bounds, property: 'agreement' | 'contents' = 'agreement'): World {
   const space = new Space(bounds);
-  return new World(space, new Locals(space), property);
+  return new World(space, new BankMachine(space), property);
 }
 
 const parts: Record<string, () => void> = {
-  engine() {
+  consensus() {
     for (const [banks, faults, views, slots] of BOUNDS)
-      report(`agreement, finishing: n = ${banks}, ${views} views of ${slots} slots`, () => {
+      report(`agreement and liveness: n = ${banks}, ${views} views of ${slots} slots`, () => {
         const world = worldOf({ banks, faults, views, slots });
         let stopped: string | null = null;
-        const { states, why } = exploreRanked(world, ({ state, past }, view) => {
-          stopped ??= stuck(world, state, view, past);
+        const { states, reason } = exploreRanked(world, ({ state, past }, view) => {
+          stopped ??= livenessViolation(world, state, view, past);
         });
-        return { counts: `${states} states, ${world.locals.size} of a bank`, wrong: why ?? stopped };
+        return { counts: `${states} states, ${world.machine.size} of a bank`, failure: reason ?? stopped };
       });
     report('contents: n = 4, 2 views of 1 slot, any order', () => {
       const { states, found } = explore(worldOf({ banks: 4, faults: 1, views: 2, slots: 1 }, 'contents'));
-      return { counts: `${states} states`, wrong: found?.why ?? null };
+      return { counts: `${states} states`, failure: found?.reason ?? null };
     });
   },
 
-  orders() {
+  reduction() {
     for (const [views, slots] of [
       [1, 1],
       [1, 2],
       [2, 1],
     ] as const)
-      report(`any order and by rank alike: n = 4, ${views} views of ${slots} slots`, () => {
+      report(`same outcomes by rank: n = 4, ${views} views of ${slots} slots`, () => {
         const bounds = { banks: 4, faults: 1, views, slots };
         const [one, other] = [worldOf(bounds), worldOf(bounds)];
         const certified = new Set<string>();
@@ -83,7 +83,10 @@ const parts: Record<string, () => void> = {
         const { last } = exploreRanked(other);
         const ranked = new Set(last.map(({ past }) => `${past.prepared}/${past.decided}`));
         const same = certified.size === ranked.size && [...certified].every((each) => ranked.has(each));
-        return { counts: `${states} states, ${certified.size} outcomes`, wrong: same ? null : 'they differ' };
+        return {
+          counts: `${states} states, ${certified.size} outcomes`,
+          failure: same ? null : 'they differ',
+        };
       });
   },
 
@@ -93,7 +96,7 @@ const parts: Record<string, () => void> = {
         const { states, text } = withoutRule(removal);
         const expected = (text === null) === (removal.redundant === true);
         const found = text === null ? 'nothing found' : 'a run found';
-        return { counts: `${states} states, ${found}`, wrong: expected ? null : 'not as expected' };
+        return { counts: `${states} states, ${found}`, failure: expected ? null : 'not as expected' };
       });
   },
 
@@ -106,36 +109,36 @@ const parts: Record<string, () => void> = {
       for (const beginning of ['by itself', 'brought in'] as const)
         report(`inclusion: ${slots} slots, Δ of ${delta} ticks, ${beginning}`, () => {
           const { states, found } = search(new PairWorld(RULES, beginning, { slots, delta }));
-          return { counts: `${states} states`, wrong: found?.bad ?? null };
+          return { counts: `${states} states`, failure: found?.violation ?? null };
         });
     for (const change of CHANGES)
       report(`inclusion without: ${change.name}`, () => {
         const { states, text } = withChange(change);
-        return { counts: `${states} states`, wrong: text ? null : 'nothing found' };
+        return { counts: `${states} states`, failure: text ? null : 'nothing found' };
       });
   },
 
-  shares() {
+  'oprf-key'() {
     for (const most of [7, 10])
-      report(`the life of a key of tags: n ≤ ${most}`, () => {
+      report(`the life of an OPRF key: n ≤ ${most}`, () => {
         const { states, found } = searchShares(most);
-        return { counts: `${states} states`, wrong: found };
+        return { counts: `${states} states`, failure: found };
       });
     for (const [name, rules, expected] of WEAKENINGS)
       report(`if ${name}`, () => {
         const { found, run } = searchShares(7, rules);
         return {
           counts: [...run, found ?? 'nothing found'].join('; '),
-          wrong: found === expected ? null : 'not as expected',
+          failure: found === expected ? null : 'not as expected',
         };
       });
   },
 
-  claims() {
+  'holder-threshold'() {
     for (const faults of [1, 2, 3, 4])
       report(`the holder threshold: n = ${3 * faults + 1}`, () => {
         const { cases, found } = checkClaims(3 * faults + 1, faults, 'private');
-        return { counts: `${cases} cases`, wrong: found };
+        return { counts: `${cases} cases`, failure: found };
       });
   },
 
@@ -147,15 +150,18 @@ const parts: Record<string, () => void> = {
       [6, 6],
     ] as const)
       report(`attestations to all: n = ${banks}, ${attesters} attesters`, () => {
-        const { cases, found } = checkFinal(banks, 1, attesters);
-        return { counts: `${cases} cases`, wrong: found };
+        const { cases, found } = checkAttestationsToAll(banks, 1, attesters);
+        return { counts: `${cases} cases`, failure: found };
       });
     for (const attesters of [3, 4])
-      for (const liarsFirst of [true, false])
-        report(`W: n = 4, ${attesters} attesters, liar ${liarsFirst ? 'first' : 'last'}`, () => {
-          const { cases, found } = checkLists(4, 1, attesters, liarsFirst);
-          return { counts: `${cases} cases`, wrong: found };
-        });
+      for (const byzantineFirst of [true, false])
+        report(
+          `agreed slices: n = 4, ${attesters} attesters, Byzantine ${byzantineFirst ? 'first' : 'last'}`,
+          () => {
+            const { cases, found } = checkLists(4, 1, attesters, byzantineFirst);
+            return { counts: `${cases} cases`, failure: found };
+          },
+        );
   },
 };
 
@@ -170,4 +176,4 @@ function golden(): void {
 const asked = process.argv.slice(2);
 if (asked.includes('golden')) golden();
 else for (const name of asked.length > 0 ? asked : Object.keys(parts)) parts[name]!();
-process.exitCode = bad > 0 ? 1 : 0;
+process.exitCode = failures > 0 ? 1 : 0;

@@ -1,21 +1,24 @@
 import { describe, expect, it } from 'vitest';
 import { quorum } from '../../src/protocol/config/quorum.js';
 import { checkClaims } from './slices/claims.js';
-import { checkFinal, checkLists } from './slices/lists.js';
+import { checkAttestationsToAll, checkLists } from './slices/lists.js';
 
-describe('whatever lists a liar shows', () => {
-  it.each([true, false])('W and the sum are held by f + 1 honest banks (liar first: %s)', (liarsFirst) => {
-    expect(checkLists(4, 1, 3, liarsFirst)).toEqual({ cases: 2106, found: null });
-  });
+describe('whatever lists a Byzantine bank shows', () => {
+  it.each([true, false])(
+    'f + 1 honest banks hold the agreed slices and the sum (Byzantine first: %s)',
+    (byzantineFirst) => {
+      expect(checkLists(4, 1, 3, byzantineFirst)).toEqual({ cases: 2106, found: null });
+    },
+  );
 
-  it('W is what a bank may be locked on by attestations to all, unless the draft is thin', () => {
-    expect(checkFinal(4, 1, 4)).toEqual({ cases: 1312, found: null });
-    expect(checkFinal(4, 1, 3).found).toBe('locked on - - 0, W of - - -; - - 0; - - 0');
+  it('the leader proposes what attestations to all may lock a bank on, unless the draft is partial', () => {
+    expect(checkAttestationsToAll(4, 1, 4)).toEqual({ cases: 1312, found: null });
+    expect(checkAttestationsToAll(4, 1, 3).found).toBe('locked on - - 0, proposed from - - -; - - 0; - - 0');
   });
 
   it('fewer listings than a quorum would not be enough', () => {
     const fewer = (banks: number, faults: number): number => quorum(banks, faults) - 1;
-    expect(checkLists(4, 1, 3, true, fewer).found).toMatch(/^dealer \d is in W/);
+    expect(checkLists(4, 1, 3, true, fewer).found).toMatch(/^dealer \d is agreed/);
   });
 });
 

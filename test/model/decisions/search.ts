@@ -1,10 +1,10 @@
 import * as real from '../../../src/replication/decisions/lock.js';
 
-/** The rules of a voter: the real ones, or with one of them spoiled. */
+/** A voter's locking rules, which a test may replace by weaker ones. */
 export type LockRules = Pick<typeof real, 'enterAttempt' | 'updateLock' | 'nextRound'>;
 
-/** How small the world is; 2 · attempts · rounds is at most 30. */
-export interface Bounds {
+/** The size of the model. Votes are bits of a mask, so 2 · attempts · rounds must be at most 30. */
+export interface DecisionBounds {
   readonly honest: number;
   readonly byzantine: number;
   readonly threshold: number;
@@ -12,40 +12,46 @@ export interface Bounds {
   readonly rounds: number;
 }
 
-/** An honest bank: its state, a bit for each vote that it ever signed, and where it can go if there is the quorum that it `needs`. */
-interface Local {
+/**
+ * An honest bank: its state, a bit for each vote that it has signed, and its moves, each with the vote of
+ * which it `needs` a quorum.
+ */
+interface BankState {
   readonly id: number;
   readonly voterState: real.VoterState;
   readonly signed: number;
-  moves?: { readonly needs: number; readonly to: Local }[];
+  moves?: { readonly needs: number; readonly to: BankState }[];
 }
 
-const SIDES = ['approve', 'reject'] as const;
+const CHOICES = ['approve', 'reject'] as const;
 
 /**
- * Visits every state that honest banks can reach, up to their order. Hosts have any opinion at any time, Byzantine banks have signed
- * everything, and any quorum that exists may be shown to any bank at any time, or never. Abstaining is left out: it only takes moves away.
- * @returns the states visited, and the most outcomes that had a certificate in one of them; it stops at 2
+ * Visits every state that the honest banks can reach, treating them as interchangeable. A host may have any
+ * opinion at any time, Byzantine banks have signed everything, and any quorum that exists may be shown to any
+ * bank at any time, or never. Abstaining is not modelled, because it only removes moves.
+ *
+ * @returns the number of states visited, and the most outcomes that were certified in one state; the search
+ * stops at 2
  */
 export function searchDecisions(
-  bounds: Bounds,
-  spoiled: Partial<LockRules> = {},
+  bounds: DecisionBounds,
+  weakened: Partial<LockRules> = {},
 ): { states: number; certified: number } {
   const { honest, byzantine, threshold, rounds } = bounds;
-  const rules = { ...real, ...spoiled };
+  const rules = { ...real, ...weakened };
   const places = Array.from({ length: bounds.attempts }, (_, i) =>
-    SIDES.map((choice) => ({ attempt: i + 1, choice })),
+    CHOICES.map((choice) => ({ attempt: i + 1, choice })),
   ).flat();
   const bit = ({ attempt, choice }: real.DecisionLock, round: number): number =>
     round === 0 ? 0 : 1 << (2 * ((attempt - 1) * rounds + round - 1) + Number(choice === 'reject'));
-  const locals = new Map<string, Local>();
-  const localOf = (voterState: real.VoterState, before: number): Local => {
+  const locals = new Map<string, BankState>();
+  const localOf = (voterState: real.VoterState, before: number): BankState => {
     const signed = before | bit(voterState, voterState.round);
     const key = JSON.stringify([voterState, signed]);
     if (!locals.has(key)) locals.set(key, { id: locals.size, voterState, signed });
     return locals.get(key)!;
   };
-  const movesOf = ({ voterState, signed }: Local) =>
+  const movesOf = ({ voterState, signed }: BankState) =>
     [
       ...places.map(({ attempt, choice }) => ({
         needs: 0,
@@ -60,12 +66,13 @@ export function searchDecisions(
 
   const open = [Array.from({ length: honest }, () => localOf(real.INITIAL_STATE, 0))];
   const seen = new Set<string>();
-  let [states, certified] = [0, 0];
+  let states = 0;
+  let certified = 0;
   for (; open.length > 0 && certified < 2; states++) {
     const banks = open.pop()!;
     const exists = (vote: number): boolean =>
       banks.reduce((sum, { signed }) => (signed & vote ? sum + 1 : sum), byzantine) >= threshold;
-    const outcomes = SIDES.filter((side) =>
+    const outcomes = CHOICES.filter((side) =>
       places.some((held) => held.choice === side && exists(bit(held, rounds))),
     );
     certified = Math.max(certified, outcomes.length);

@@ -1,285 +1,321 @@
 import type { Beginning, Rules } from './rules.js';
 
-/** A draft leaves b out and is thin, takes b in by its amendment, or has b as an input that is to attest it. */
-export type Kind = 'without b' | 'with b' | 'of b';
-const KINDS: readonly Kind[] = ['without b', 'with b', 'of b'];
+/**
+ * The kind of a draft: a partial draft that omits b, a draft that includes b by request, or one in which b is
+ * an input that must attest.
+ */
+export type DraftKind = 'without b' | 'with b' | 'of b';
+const KINDS: readonly DraftKind[] = ['without b', 'with b', 'of b'];
 
-/** What is on its way between the two honest banks, and how many ticks it may still take. */
-interface Mail {
+/** A message in flight between the two honest banks, with the number of ticks that it may still take. */
+interface Message {
   readonly to: 'h' | 'b';
-  readonly what: 'draft' | 'amendment' | 'acknowledgement';
+  readonly what: 'draft' | 'inclusion request' | 'acknowledgement';
   readonly slot: number;
   readonly left: number;
 }
 
-/** Two honest banks: h, which votes, and b, which is not to be left out. −1 stands for a timer that does not run. */
-export interface Pair {
-  /** Ticks since the first of the two began, as far as it matters; −1 before. */
+/**
+ * The state of two honest banks: h, which votes, and b, which must not be omitted. A timer of −1 is not
+ * running.
+ */
+export interface PairState {
+  /** The ticks since the first of the two began, capped where they stop mattering, or −1 before that. */
   readonly since: number;
-  /** By slot, what the leader proposed, once somebody was shown it. */
-  readonly drafts: readonly (Kind | null)[];
-  readonly mail: readonly Mail[];
+  /** The leader's draft in each slot, once either bank has been shown it. */
+  readonly drafts: readonly (DraftKind | null)[];
+  readonly mail: readonly Message[];
   readonly h: {
     readonly begun: boolean;
-    /** Slots whose draft was taken. */
-    readonly taken: readonly boolean[];
-    /** Ticks until the draft of the highest slot is attested, if nobody objects. */
-    readonly thin: number;
-    /** Whether the amendment of b for that draft is here. */
-    readonly amended: boolean;
-    /** By slot, ticks until b's acknowledgement is not waited for any more. */
+    /** Marks the slots whose draft h has accepted. */
+    readonly accepted: readonly boolean[];
+    /** The ticks until h attests the partial draft of its highest slot, unless b requests inclusion. */
+    readonly attestIn: number;
+    /** Set once b's inclusion request for that draft has arrived. */
+    readonly hasRequest: boolean;
+    /** The ticks until h stops waiting for b's acknowledgement, by slot. */
     readonly waits: readonly number[];
     readonly acknowledged: readonly boolean[];
   };
   readonly b: {
     readonly begun: boolean;
     readonly gaveUp: boolean;
-    readonly taken: readonly boolean[];
-    /** By slot, ticks until it acknowledges at the latest. */
+    readonly accepted: readonly boolean[];
+    /** The most ticks until b acknowledges, by slot. */
     readonly waits: readonly number[];
-    readonly said: readonly boolean[];
-    /** Whether h asked for its list, by slot; what takes it in by its amendment it acknowledges unasked. */
+    readonly acknowledged: readonly boolean[];
+    /**
+     * Marks the slots in which h asked for b's list of slices. A draft that includes b by request is
+     * acknowledged without being asked.
+     */
     readonly asked: readonly boolean[];
-    /** The draft of h that is kept until b begins. */
+    /** The slot of the draft from h that is buffered until b begins. */
     readonly early: number;
   };
 }
 
-/** How time and slots are bounded. */
-export interface Scale {
+/** The bounds on slots and time. */
+export interface PairBounds {
   readonly slots: number;
-  /** Ticks of Δ. A message takes one tick less at most: strictly less than Δ. */
+  /** The length of Δ in ticks. A message takes strictly less than Δ, so at most one tick fewer. */
   readonly delta: number;
 }
 
-export interface Turn {
-  readonly deed: string;
-  readonly next: Pair;
-  /** What is wrong now, or null. */
-  readonly bad: string | null;
+export interface Transition {
+  readonly action: string;
+  readonly next: PairState;
+  /** The violation that this transition causes, or null. */
+  readonly violation: string | null;
 }
 
 /**
- * Two honest banks in one view under Δ, and everything that all others may do: they are liars who lead, sign and time what
- * they like, and hear everything. What holds between these two holds in a consortium of any size.
+ * The model of inclusion: two honest banks in one view, with delays below Δ. All other banks are Byzantine.
+ * They lead, see every message, and sign and time whatever they like, so a property that holds here holds in
+ * a consortium of any size.
  *
- * Bad is a draft without b that h attests, or in which it takes b for silent from then on; and a vote of h for W in which b's
- * list need not be.
+ * It is a violation if h attests a draft that omits b, or treats b as non-attesting from then on, or votes
+ * for agreed slices that may ignore b's list.
  */
 export class PairWorld {
-  readonly initial: Pair;
+  readonly initial: PairState;
 
   constructor(
     private readonly rules: Rules,
     private readonly beginning: Beginning,
-    private readonly scale: Scale,
+    private readonly bounds: PairBounds,
   ) {
-    const each = <T>(value: T): T[] => Array.from({ length: scale.slots }, () => value);
+    const each = <T>(value: T): T[] => Array.from({ length: bounds.slots }, () => value);
     this.initial = {
       since: -1,
       drafts: each(null),
       mail: [],
       h: {
         begun: false,
-        taken: each(false),
-        thin: -1,
-        amended: false,
+        accepted: each(false),
+        attestIn: -1,
+        hasRequest: false,
         waits: each(-1),
         acknowledged: each(false),
       },
       b: {
         begun: false,
         gaveUp: false,
-        taken: each(false),
+        accepted: each(false),
         waits: each(-1),
-        said: each(false),
+        acknowledged: each(false),
         asked: each(false),
         early: -1,
       },
     };
   }
 
-  /** Everything that may happen next. */
-  turns(pair: Pair): Turn[] {
+  /** Returns all transitions that are possible in a state. */
+  transitions(pair: PairState): Transition[] {
     return [
       ...this.#beginnings(pair),
-      ...this.#shows(pair),
-      ...this.#omits(pair),
-      ...this.#own(pair),
-      ...this.#mail(pair),
+      ...this.#draftsShown(pair),
+      ...this.#omissions(pair),
+      ...this.#stepsOfB(pair),
+      ...this.#deliveries(pair),
       ...this.#tick(pair),
     ];
   }
 
-  #beginnings(pair: Pair): Turn[] {
+  #beginnings(pair: PairState): Transition[] {
     return (['h', 'b'] as const)
       .filter((bank) => !pair[bank].begun)
-      .map((bank) => turn(`${bank} enters the view`, this.#begin(pair, bank)));
+      .map((bank) => transition(`${bank} enters the view`, this.#begin(pair, bank)));
   }
 
-  /** The leader, or a liar with its draft, shows a slot to one of them. */
-  #shows(pair: Pair): Turn[] {
+  /** The leader, or another Byzantine bank, shows the draft of a slot to h or b. */
+  #draftsShown(pair: PairState): Transition[] {
     return pair.drafts.flatMap((kind, slot) =>
       KINDS.flatMap((each) => {
-        // b is taken in by an amendment that it has made, of whatever draft.
-        const possible = kind === null ? each !== 'with b' || this.#hasAmended(pair) : kind === each;
+        // A draft can include b by request only after b has made a request, for any draft.
+        const possible = kind === null ? each !== 'with b' || this.#hasRequested(pair) : kind === each;
         if (!possible) return [];
         const proposed = { ...pair, drafts: replaced(pair.drafts, slot, each) };
         return (['h', 'b'] as const)
-          .filter((bank) => (pair[bank].begun || this.beginning === 'brought in') && !pair[bank].taken[slot])
+          .filter(
+            (bank) => (pair[bank].begun || this.beginning === 'brought in') && !pair[bank].accepted[slot],
+          )
           .map((bank) => {
-            const next = bank === 'h' ? this.#takenByH(proposed, slot) : this.#takenByB(proposed, slot);
-            return turn(`the leader shows ${bank} draft ${slot}, ${each}`, next);
+            const next = bank === 'h' ? this.#acceptAtH(proposed, slot) : this.#acceptAtB(proposed, slot);
+            return transition(`the leader shows ${bank} draft ${slot}, ${each}`, next);
           });
       }),
     );
   }
 
-  /** The leader proposes W to h without the list of b, which was to attest the draft; or a liar asks b for it. */
-  #omits(pair: Pair): Turn[] {
+  /**
+   * The leader proposes attestations to h that lack b's, although b had to attest the draft. Or a Byzantine
+   * bank asks b for its list.
+   */
+  #omissions(pair: PairState): Transition[] {
     const { h, b } = pair;
     return pair.drafts.flatMap((kind, slot) => {
       if (kind !== 'of b') return [];
-      const turns: Turn[] = [];
-      const isOpen = !this.rules.ofLast || h.taken.lastIndexOf(true) === slot;
-      if (h.taken[slot] && isOpen && !h.acknowledged[slot] && h.waits[slot]! < 0)
-        turns.push(
-          judged(`the leader shows h W of draft ${slot}, without what b holds`, this.#misses(pair, slot)),
+      const transitions: Transition[] = [];
+      const isOpen = !this.rules.onlyLastDraft || h.accepted.lastIndexOf(true) === slot;
+      if (h.accepted[slot] && isOpen && !h.acknowledged[slot] && h.waits[slot]! < 0)
+        transitions.push(
+          checkedTransition(
+            `the leader shows h attestations of draft ${slot}, without b's list`,
+            this.#askForList(pair, slot),
+          ),
         );
-      if (b.taken[slot] && !b.said[slot] && b.waits[slot]! < 0)
-        turns.push(turn(`a liar asks b what it holds under draft ${slot}`, this.#prepares(pair, slot)));
-      return turns;
+      if (b.accepted[slot] && !b.acknowledged[slot] && b.waits[slot]! < 0)
+        transitions.push(
+          transition(
+            `a Byzantine bank asks b for its list under draft ${slot}`,
+            this.#collectSlices(pair, slot),
+          ),
+        );
+      return transitions;
     });
   }
 
-  /** h shows b the draft, and waits for its word. */
-  #misses(pair: Pair, slot: number): Pair {
-    const wait = this.rules.asks ? this.rules.waitForAcknowledgement * this.scale.delta : 0;
+  /** Bank h forwards the draft to b and waits for an acknowledgement. */
+  #askForList(pair: PairState, slot: number): PairState {
+    const wait = this.rules.asks ? this.rules.waitForAcknowledgement * this.bounds.delta : 0;
     const waiting = { ...pair, h: { ...pair.h, waits: replaced(pair.h.waits, slot, wait) } };
     return this.rules.asks ? this.#send(waiting, 'b', 'draft', slot) : waiting;
   }
 
-  /** b gets together the slices that it will acknowledge. */
-  #prepares(pair: Pair, slot: number): Pair {
-    const waits = replaced(pair.b.waits, slot, this.rules.waitForSlices * this.scale.delta);
+  /** Bank b starts to collect the slices that it will acknowledge. */
+  #collectSlices(pair: PairState, slot: number): PairState {
+    const waits = replaced(pair.b.waits, slot, this.rules.waitForSlices * this.bounds.delta);
     return { ...pair, b: { ...pair.b, waits } };
   }
 
-  #hasAmended({ drafts, b }: Pair): boolean {
-    return drafts.some((kind, slot) => kind === 'without b' && b.taken[slot]);
+  #hasRequested({ drafts, b }: PairState): boolean {
+    return drafts.some((kind, slot) => kind === 'without b' && b.accepted[slot]);
   }
 
-  #own(pair: Pair): Turn[] {
-    const turns: Turn[] = [];
+  #stepsOfB(pair: PairState): Transition[] {
+    const transitions: Transition[] = [];
     if (pair.b.begun && !pair.b.gaveUp)
-      turns.push(turn('b gives up the view', { ...pair, b: { ...pair.b, gaveUp: true } }));
+      transitions.push(transition('b gives up the view', { ...pair, b: { ...pair.b, gaveUp: true } }));
     for (const [slot, left] of pair.b.waits.entries())
       if (left >= 0)
-        turns.push(
-          turn(`b has the slices of draft ${slot}, or waits no more`, this.#acknowledge(pair, slot)),
+        transitions.push(
+          transition(`b has the slices of draft ${slot}, or waits no more`, this.#acknowledge(pair, slot)),
         );
-    return turns;
+    return transitions;
   }
 
-  #mail(pair: Pair): Turn[] {
+  #deliveries(pair: PairState): Transition[] {
     return pair.mail.map((mail, i) => {
       const rest = { ...pair, mail: pair.mail.toSpliced(i, 1) };
-      const deed = `${mail.to} gets ${mail.what} ${mail.slot} of ${mail.to === 'h' ? 'b' : 'h'}`;
-      return turn(deed, mail.to === 'h' ? this.#heardByH(rest, mail) : this.#shownToB(rest, mail.slot));
+      const action = `${mail.to} gets ${mail.what} ${mail.slot} of ${mail.to === 'h' ? 'b' : 'h'}`;
+      return transition(
+        action,
+        mail.to === 'h' ? this.#receiveAtH(rest, mail) : this.#receiveAtB(rest, mail.slot),
+      );
     });
   }
 
-  /** Time passes when nothing is due. */
-  #tick(pair: Pair): Turn[] {
+  /** Advances time by one tick, unless something is due first. */
+  #tick(pair: PairState): Transition[] {
     const due = pair.mail.some(({ left }) => left === 0) || pair.b.waits.includes(0);
-    const apart = this.rules.beginWithin * this.scale.delta;
+    const apart = this.rules.beginWithin * this.bounds.delta;
     const late =
       this.beginning === 'by itself' && pair.since === apart - 1 && !(pair.h.begun && pair.b.begun);
     if (due || late || pair.since < 0) return [];
     const less = (left: number): number => (left > 0 ? left - 1 : left);
-    const next: Pair = {
+    const next: PairState = {
       ...pair,
       since: Math.min(pair.since + 1, apart),
       mail: pair.mail.map((mail) => ({ ...mail, left: mail.left - 1 })),
-      h: { ...pair.h, thin: less(pair.h.thin), waits: pair.h.waits.map(less) },
+      h: { ...pair.h, attestIn: less(pair.h.attestIn), waits: pair.h.waits.map(less) },
       b: { ...pair.b, waits: pair.b.waits.map(less) },
     };
-    return [judged('a tick passes', next)];
+    return [checkedTransition('a tick passes', next)];
   }
 
-  #begin(pair: Pair, bank: 'h' | 'b'): Pair {
+  #begin(pair: PairState, bank: 'h' | 'b'): PairState {
     const since = Math.max(pair.since, 0);
     if (bank === 'h') return { ...pair, since, h: { ...pair.h, begun: true } };
     const begun = { ...pair, since, b: { ...pair.b, begun: true, early: -1 } };
-    return pair.b.early < 0 ? begun : this.#shownToB(begun, pair.b.early);
+    return pair.b.early < 0 ? begun : this.#receiveAtB(begun, pair.b.early);
   }
 
-  #takenByH(before: Pair, slot: number): Pair {
+  #acceptAtH(before: PairState, slot: number): PairState {
     const pair = before.h.begun ? before : this.#begin(before, 'h');
     const { h, drafts } = pair;
-    const highest = h.taken.lastIndexOf(true) < slot;
-    const [without, taking] = [drafts[slot] === 'without b', drafts[slot] === 'with b'];
-    // What was proposed of the drafts before is voted for no more, where an input's list is missing.
+    const highest = h.accepted.lastIndexOf(true) < slot;
+    const without = drafts[slot] === 'without b';
+    const includes = drafts[slot] === 'with b';
+    // A proposal that lacks an input's list gets no vote once a later draft is accepted.
     const waits = h.waits.map((left, i) =>
-      this.rules.ofLast && highest && drafts[i] === 'of b' ? -1 : left,
+      this.rules.onlyLastDraft && highest && drafts[i] === 'of b' ? -1 : left,
     );
-    const taken: Pair['h'] = {
+    const accepted: PairState['h'] = {
       ...h,
-      taken: replaced(h.taken, slot, true),
+      accepted: replaced(h.accepted, slot, true),
       waits,
       ...(highest
-        ? { amended: false, thin: without ? this.rules.waitForAmendment * this.scale.delta : -1 }
+        ? { hasRequest: false, attestIn: without ? this.rules.waitForRequest * this.bounds.delta : -1 }
         : {}),
-      ...(taking && !h.acknowledged[slot]
-        ? { waits: replaced(waits, slot, this.rules.waitForAcknowledgement * this.scale.delta) }
+      ...(includes && !h.acknowledged[slot]
+        ? { waits: replaced(waits, slot, this.rules.waitForAcknowledgement * this.bounds.delta) }
         : {}),
     };
-    const shows = this.rules.shows && (without || taking);
-    return shows ? this.#send({ ...pair, h: taken }, 'b', 'draft', slot) : { ...pair, h: taken };
+    const forwards = this.rules.forwards && (without || includes);
+    return forwards ? this.#send({ ...pair, h: accepted }, 'b', 'draft', slot) : { ...pair, h: accepted };
   }
 
-  #takenByB(before: Pair, slot: number): Pair {
+  #acceptAtB(before: PairState, slot: number): PairState {
     const pair = before.b.begun ? before : this.#begin(before, 'b');
-    if (pair.b.taken[slot]) return pair;
+    if (pair.b.accepted[slot]) return pair;
     const mayAnswer = this.#mayAnswer(pair, slot);
-    const taken: Pair = { ...pair, b: { ...pair.b, taken: replaced(pair.b.taken, slot, true) } };
-    if (pair.drafts[slot] === 'of b') return taken;
-    if (pair.drafts[slot] === 'with b') return mayAnswer ? this.#prepares(taken, slot) : taken;
-    if (this.rules.amends === 'to who asks' || !mayAnswer) return taken;
-    return this.#send(taken, 'h', 'amendment', slot);
+    const accepted: PairState = {
+      ...pair,
+      b: { ...pair.b, accepted: replaced(pair.b.accepted, slot, true) },
+    };
+    if (pair.drafts[slot] === 'of b') return accepted;
+    if (pair.drafts[slot] === 'with b') return mayAnswer ? this.#collectSlices(accepted, slot) : accepted;
+    if (this.rules.sendsRequest === 'to the forwarder' || !mayAnswer) return accepted;
+    return this.#send(accepted, 'h', 'inclusion request', slot);
   }
 
-  /** h shows b a draft. */
-  #shownToB(pair: Pair, slot: number): Pair {
+  /** Bank b receives a draft that h forwarded. */
+  #receiveAtB(pair: PairState, slot: number): PairState {
     const { rules } = this;
     if (!pair.b.begun && this.beginning === 'by itself') {
       if (rules.keepsEarly === 'none') return pair;
       const early = rules.keepsEarly === 'the last' ? slot : Math.max(slot, pair.b.early);
       return { ...pair, b: { ...pair.b, early } };
     }
-    const known = pair.b.taken[slot]!;
-    const taken = this.#takenByB(pair, slot);
-    if (!this.#mayAnswer(pair, slot)) return taken;
+    const known = pair.b.accepted[slot]!;
+    const accepted = this.#acceptAtB(pair, slot);
+    if (!this.#mayAnswer(pair, slot)) return accepted;
     if (pair.drafts[slot] === 'without b')
-      return rules.amends === 'to who asks' ? this.#send(taken, 'h', 'amendment', slot) : taken;
-    if (known && pair.b.said[slot])
-      return rules.acknowledgesAgain ? this.#send(taken, 'h', 'acknowledgement', slot) : taken;
-    const asked = { ...taken, b: { ...taken.b, asked: replaced(taken.b.asked, slot, true) } };
-    return taken.b.waits[slot]! < 0 ? this.#prepares(asked, slot) : asked;
+      return rules.sendsRequest === 'to the forwarder'
+        ? this.#send(accepted, 'h', 'inclusion request', slot)
+        : accepted;
+    if (known && pair.b.acknowledged[slot])
+      return rules.acknowledgesAgain ? this.#send(accepted, 'h', 'acknowledgement', slot) : accepted;
+    const asked = { ...accepted, b: { ...accepted.b, asked: replaced(accepted.b.asked, slot, true) } };
+    return accepted.b.waits[slot]! < 0 ? this.#collectSlices(asked, slot) : asked;
   }
 
-  #mayAnswer({ b }: Pair, slot: number): boolean {
-    return this.rules.answers === 'always' || !(b.gaveUp || b.taken.lastIndexOf(true) > slot);
+  #mayAnswer({ b }: PairState, slot: number): boolean {
+    return this.rules.answers === 'always' || !(b.gaveUp || b.accepted.lastIndexOf(true) > slot);
   }
 
-  #acknowledge(pair: Pair, slot: number): Pair {
-    const b = { ...pair.b, waits: replaced(pair.b.waits, slot, -1), said: replaced(pair.b.said, slot, true) };
-    const tells = this.#mayAnswer(pair, slot) && (pair.drafts[slot] === 'with b' || b.asked[slot]);
-    return tells ? this.#send({ ...pair, b }, 'h', 'acknowledgement', slot) : { ...pair, b };
+  #acknowledge(pair: PairState, slot: number): PairState {
+    const b = {
+      ...pair.b,
+      waits: replaced(pair.b.waits, slot, -1),
+      acknowledged: replaced(pair.b.acknowledged, slot, true),
+    };
+    const sends = this.#mayAnswer(pair, slot) && (pair.drafts[slot] === 'with b' || b.asked[slot]);
+    return sends ? this.#send({ ...pair, b }, 'h', 'acknowledgement', slot) : { ...pair, b };
   }
 
-  /** What reaches a bank that is not in the view is lost. */
-  #heardByH(pair: Pair, { what, slot }: Mail): Pair {
+  /** Bank h receives a message from b. The message is lost if h has not entered the view. */
+  #receiveAtH(pair: PairState, { what, slot }: Message): PairState {
     const { h } = pair;
     if (!h.begun) return pair;
     if (what === 'acknowledgement')
@@ -287,13 +323,13 @@ export class PairWorld {
         ...pair,
         h: { ...h, acknowledged: replaced(h.acknowledged, slot, true), waits: replaced(h.waits, slot, -1) },
       };
-    if (h.taken.lastIndexOf(true) !== slot) return pair;
-    const refused = this.rules.refuses ? -1 : h.thin;
-    return { ...pair, h: { ...h, amended: true, thin: refused } };
+    if (h.accepted.lastIndexOf(true) !== slot) return pair;
+    const refused = this.rules.refuses ? -1 : h.attestIn;
+    return { ...pair, h: { ...h, hasRequest: true, attestIn: refused } };
   }
 
-  #send(pair: Pair, to: 'h' | 'b', what: Mail['what'], slot: number): Pair {
-    const mail = { to, what, slot, left: this.scale.delta - 1 };
+  #send(pair: PairState, to: 'h' | 'b', what: Message['what'], slot: number): PairState {
+    const mail = { to, what, slot, left: this.bounds.delta - 1 };
     const twice = pair.mail.some(
       (each) => each.to === to && each.what === what && each.slot === slot && each.left === mail.left,
     );
@@ -301,16 +337,17 @@ export class PairWorld {
   }
 }
 
-const turn = (deed: string, next: Pair): Turn => ({ deed, next, bad: null });
+const transition = (action: string, next: PairState): Transition => ({ action, next, violation: null });
 
-/** What h does when a wait is over. */
-function judged(deed: string, next: Pair): Turn {
+/** Returns a transition, marked as a violation if one of h's waits has run out. */
+function checkedTransition(action: string, next: PairState): Transition {
   const { h } = next;
-  if (h.thin === 0)
-    return { deed, next, bad: `h attests draft ${h.taken.lastIndexOf(true)}, which leaves b out` };
+  if (h.attestIn === 0)
+    return { action, next, violation: `h attests draft ${h.accepted.lastIndexOf(true)}, which leaves b out` };
   const slot = h.waits.indexOf(0);
-  if (slot >= 0) return { deed, next, bad: `h votes for W of draft ${slot} without what b holds` };
-  return { deed, next, bad: null };
+  if (slot >= 0)
+    return { action, next, violation: `h votes for attestations of draft ${slot} without b's list` };
+  return { action, next, violation: null };
 }
 
 function replaced<T>(list: readonly T[], place: number, value: T): T[] {

@@ -1,58 +1,71 @@
 /**
- * The rules by which one honest bank answers for itself and another waits for the answer, each of them a choice. Times are
- * multiples of Δ.
+ * The rules by which an omitted bank requests inclusion and a voting bank waits for it, as parameters that a
+ * test can change. Times are multiples of Δ.
  */
 export interface Rules {
-  /** How far apart they begin an epoch, at most: strictly less than this. Not a rule: what the hosts see to. */
+  /**
+   * The banks begin an epoch strictly less than this far apart. This is an assumption about their hosts, not
+   * a rule.
+   */
   readonly beginWithin: number;
-  /** Whoever takes a thin draft shows it to the banks that it leaves out; and any draft to those that it takes in. */
-  readonly shows: boolean;
-  /** How long it waits for their amendments. */
-  readonly waitForAmendment: number;
-  /** Whether an amendment keeps it from attesting. */
+  /**
+   * Set if a bank forwards a partial draft to the banks that it omits, and any draft to the banks that it
+   * includes by request.
+   */
+  readonly forwards: boolean;
+  /** The time for which it then waits for inclusion requests. */
+  readonly waitForRequest: number;
+  /** Set if an inclusion request stops a bank from attesting. */
   readonly refuses: boolean;
-  /** To whom a bank that is left out says so: whoever shows it the draft, or everybody, once. */
-  readonly amends: 'to who asks' | 'to all, once';
-  /** Whether it answers whatever it knows or has given up, or only in the highest slot of a view that it is still in. */
+  /** The recipients of an inclusion request: each bank that forwards the draft, or all banks, once. */
+  readonly sendsRequest: 'to the forwarder' | 'to all, once';
+  /** Says whether a bank always answers, or only in its highest slot of a view that it has not given up. */
   readonly answers: 'always' | 'while it may vote';
-  /** Whether it shows a draft to inputs whose lists W does without, and waits for them as for those that it takes in. */
+  /**
+   * Set if a bank forwards the draft to non-attesting inputs, and waits for them as it does for banks
+   * included by request.
+   */
   readonly asks: boolean;
-  /** Whether it votes for such a W only if it is of the last draft that it took. */
-  readonly ofLast: boolean;
-  /** How long a vote for W waits for the acknowledgement of an input that did not attest its draft. */
+  /**
+   * Set if a bank votes for a proposal with non-attesting inputs only when it has accepted no later draft.
+   */
+  readonly onlyLastDraft: boolean;
+  /**
+   * The time for which a vote on a proposal waits for the acknowledgement of an input that did not attest.
+   */
   readonly waitForAcknowledgement: number;
-  /** How long that bank waits for slices at most. */
+  /** The longest time for which that input waits for slices. */
   readonly waitForSlices: number;
-  /** Whether it acknowledges again to who shows it a draft that it has acknowledged. */
+  /** Set if a bank repeats its acknowledgement when it is forwarded the same draft again. */
   readonly acknowledgesAgain: boolean;
-  /** Which of the drafts shown to a bank before it began it looks at then. */
+  /** The draft that a bank keeps, among those forwarded to it before it began. */
   readonly keepsEarly: 'none' | 'the last' | 'the highest';
 }
 
-/** Rules that leave nothing to be found. */
+/** The protocol's rules, under which the search finds no violation. */
 export const RULES: Rules = {
   beginWithin: 1,
-  shows: true,
-  waitForAmendment: 2,
+  forwards: true,
+  waitForRequest: 2,
   refuses: true,
-  amends: 'to who asks',
+  sendsRequest: 'to the forwarder',
   answers: 'always',
   asks: true,
-  ofLast: true,
+  onlyLastDraft: true,
   waitForAcknowledgement: 4,
   waitForSlices: 2,
   acknowledgesAgain: true,
   keepsEarly: 'the highest',
 };
 
-/** How the two banks come to be in the view. */
+/** The way in which the two banks enter the view. */
 export type Beginning =
-  /** The first view: each begins by itself, one less than {@link Rules.beginWithin} after the other. */
+  /** In the first view, each begins by itself, less than {@link Rules.beginWithin} apart. */
   | 'by itself'
-  /** A later view: whoever is shown a draft is brought there by the certificate with it. */
+  /** In a later view, the timeout certificate that comes with a draft brings a bank in. */
   | 'brought in';
 
-/** One rule changed, and where that shows. */
+/** A change to one rule, with the way of entering the view under which it leads to a violation. */
 export interface Change {
   readonly name: string;
   readonly rule: string;
@@ -69,27 +82,27 @@ export const CHANGES: readonly Change[] = [
   },
   {
     name: 'show',
-    rule: 'a thin draft is shown to the banks that it leaves out',
+    rule: 'a partial draft is forwarded to the banks that it omits',
     beginning: 'brought in',
-    rules: { shows: false },
+    rules: { forwards: false },
   },
   {
-    name: 'wait-for-amendment',
-    rule: 'an amendment is waited for 2 Δ, not Δ',
+    name: 'wait-for-request',
+    rule: 'a bank waits 2 Δ for an inclusion request, not Δ',
     beginning: 'brought in',
-    rules: { waitForAmendment: 1 },
+    rules: { waitForRequest: 1 },
   },
   {
     name: 'refuse',
-    rule: 'whoever holds an amendment does not attest',
+    rule: 'a bank that holds an inclusion request does not attest',
     beginning: 'brought in',
     rules: { refuses: false },
   },
   {
-    name: 'amend-to-who-asks',
-    rule: 'an amendment goes to whoever shows the draft, not to all once',
+    name: 'request-to-forwarder',
+    rule: 'an inclusion request goes to each bank that forwards the draft, not to all once',
     beginning: 'brought in',
-    rules: { amends: 'to all, once' },
+    rules: { sendsRequest: 'to all, once' },
   },
   {
     name: 'answer-always',
@@ -99,25 +112,25 @@ export const CHANGES: readonly Change[] = [
   },
   {
     name: 'ask',
-    rule: 'an input that seems not to have attested is asked what it holds',
+    rule: 'an input that seems not to have attested is asked for its list',
     beginning: 'brought in',
     rules: { asks: false },
   },
   {
     name: 'of-the-last-draft',
-    rule: 'W without the list of an input is voted for only if it is of the last draft that was taken',
+    rule: "a proposal without an input's list gets a vote only if its draft is the last one accepted",
     beginning: 'by itself',
-    rules: { ofLast: false },
+    rules: { onlyLastDraft: false },
   },
   {
     name: 'wait-for-acknowledgement',
-    rule: 'an acknowledgement is waited for 4 Δ, not 3 Δ',
+    rule: 'a bank waits 4 Δ for an acknowledgement, not 3 Δ',
     beginning: 'brought in',
     rules: { waitForAcknowledgement: 3 },
   },
   {
     name: 'acknowledge-again',
-    rule: 'a bank that is shown again what it has acknowledged says so again',
+    rule: 'a bank repeats its acknowledgement when it is shown the draft again',
     beginning: 'brought in',
     rules: { acknowledgesAgain: false },
   },

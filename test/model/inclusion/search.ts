@@ -1,24 +1,27 @@
-import type { Pair, PairWorld } from './pair.js';
+import type { PairState, PairWorld } from './pair.js';
 
-export interface Searched {
+export interface PairSearchResult {
   readonly states: number;
-  /** A shortest run to something bad; null when there is none. */
-  readonly found: { readonly deeds: readonly string[]; readonly bad: string } | null;
+  /** A shortest run to a violation, or null if there is none. */
+  readonly found: { readonly actions: readonly string[]; readonly violation: string } | null;
 }
 
-/** Every state of two honest banks that can be reached, breadth first, until something bad is found. */
-export function search(world: PairWorld): Searched {
-  const seen = new Set([nameOf(world.initial)]);
-  let layer: { readonly pair: Pair; readonly path: Path | null }[] = [{ pair: world.initial, path: null }];
+/** Visits every reachable state of the two honest banks, breadth first, until it finds a violation. */
+export function search(world: PairWorld): PairSearchResult {
+  const seen = new Set([keyOf(world.initial)]);
+  let layer: { readonly pair: PairState; readonly path: Path | null }[] = [
+    { pair: world.initial, path: null },
+  ];
   while (layer.length > 0) {
     const next: typeof layer = [];
     for (const { pair, path } of layer) {
-      for (const { deed, next: to, bad } of world.turns(pair)) {
-        if (bad) return { states: seen.size, found: { deeds: listed({ deed, before: path }), bad } };
-        const name = nameOf(to);
+      for (const { action, next: to, violation } of world.transitions(pair)) {
+        if (violation)
+          return { states: seen.size, found: { actions: actionsOf({ action, before: path }), violation } };
+        const name = keyOf(to);
         if (seen.has(name)) continue;
         seen.add(name);
-        next.push({ pair: to, path: { deed, before: path } });
+        next.push({ pair: to, path: { action, before: path } });
       }
     }
     layer = next;
@@ -27,21 +30,21 @@ export function search(world: PairWorld): Searched {
 }
 
 interface Path {
-  readonly deed: string;
+  readonly action: string;
   readonly before: Path | null;
 }
 
-function listed(end: Path): string[] {
-  const deeds: string[] = [];
-  for (let at: Path | null = end; at; at = at.before) deeds.unshift(at.deed);
-  return deeds;
+function actionsOf(end: Path): string[] {
+  const actions: string[] = [];
+  for (let at: Path | null = end; at; at = at.before) actions.unshift(at.action);
+  return actions;
 }
 
-/** Equal states, equal names: mail in whatever order is the same. */
-function nameOf({ since, drafts, mail, h, b }: Pair): string {
+/** Returns a key that is equal for equal states, whatever the order of the messages in flight. */
+function keyOf({ since, drafts, mail, h, b }: PairState): string {
   const flags = (list: readonly boolean[]): string => list.map(Number).join('');
-  const letters = mail.map(({ to, what, slot, left }) => `${to}${what[1]}${slot}${left}`).sort();
-  const ofH = `${+h.begun}${flags(h.taken)}${h.thin},${+h.amended}${h.waits}|${flags(h.acknowledged)}`;
-  const ofB = `${+b.begun}${+b.gaveUp}${flags(b.taken)}${b.waits}|${flags(b.said)}${flags(b.asked)}${b.early}`;
-  return `${since}/${drafts.map((kind) => (kind ? kind.length : 0))}/${letters.join()}/${ofH}/${ofB}`;
+  const inFlight = mail.map(({ to, what, slot, left }) => `${to}${what[1]}${slot}${left}`).sort();
+  const ofH = `${+h.begun}${flags(h.accepted)}${h.attestIn},${+h.hasRequest}${h.waits}|${flags(h.acknowledged)}`;
+  const ofB = `${+b.begun}${+b.gaveUp}${flags(b.accepted)}${b.waits}|${flags(b.acknowledged)}${flags(b.asked)}${b.early}`;
+  return `${since}/${drafts.map((kind) => (kind ? kind.length : 0))}/${inFlight.join()}/${ofH}/${ofB}`;
 }

@@ -5,7 +5,7 @@ import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import type { Profile } from '../../../src/protocol/config/parameters.js';
 import { quorum } from '../../../src/protocol/config/quorum.js';
 import { tableRule } from '../../../src/protocol/proposal/draft.js';
-import { type Checked, choices } from './lists.js';
+import { type CheckResult, choices } from './lists.js';
 
 /** An honest bank lacks the key (0) or holds one of two versions. A Byzantine bank can also claim a third. */
 const HONEST_VERSIONS = [0, 1, 2];
@@ -16,7 +16,7 @@ const BYZANTINE_VERSIONS = [0, 1, 2, 3];
  * It runs the real `tableRule`, `buildConflictTable` and `planDisclosures` on every combination of holdings and claims, with
  * every number of inputs and both meanings of absence.
  */
-export function checkClaims(banks: number, faults: number, profile: Profile): Checked {
+export function checkClaims(banks: number, faults: number, profile: Profile): CheckResult {
   const everybody = [...Array(banks).keys()];
   const chain = { disclosurePenalties: everybody.map(() => 0) };
   let cases = 0;

@@ -7,66 +7,71 @@ import {
 } from '../../../src/protocol/proposal/draft.js';
 import { sameHoldings } from '../../protocol/fixtures/holdings.js';
 
-/** What one attester lists: by dealer, the root of the header, or null. */
+/** One attester's list of slices: for each dealer, the root of the header that it holds, or null. */
 type List = readonly (number | null)[];
 
-export interface Checked {
-  /** Cases looked at. */
+export interface CheckResult {
+  /** The number of cases checked. */
   readonly cases: number;
-  /** The first case in which something is agreed that too few honest banks hold; null when there is none. */
+  /** The first case that violates the property, or null if there is none. */
   readonly found: string | null;
 }
 
 /**
- * W and the dealers whose statistics are summed, from every combination of lists that attesters can show. All banks deal;
- * a liar deals under two headers, and lists whatever it likes. An honest attester lists what it holds.
+ * Checks that f + 1 honest banks hold the agreed slices and the summed statistics, for every combination of
+ * lists that attesters can show. All banks deal. A Byzantine bank deals under two headers and lists whatever
+ * it likes, while an honest attester lists what it holds.
  *
- * @param attesters how many of them attest, the liars with the lowest or the highest indices among them
- * @param quorumOf the listings that W takes; the rule is `quorum`
+ * @param attesters the number of banks that attest
+ * @param byzantineFirst whether the Byzantine attesters have the lowest indices or the highest
+ * @param quorumOf the number of listings that a dispersal needs to be agreed; the protocol uses `quorum`
  */
 export function checkLists(
   banks: number,
   faults: number,
   attesters: number,
-  liarsFirst: boolean,
+  byzantineFirst: boolean,
   quorumOf = quorum,
-): Checked {
+): CheckResult {
   const manifest = { quorum: quorumOf(banks, faults), faults, statistics: 'aggregate' } as const;
   const indices = Array.from({ length: attesters }, (_, i) => i);
-  const isLiar = (bank: number): boolean => (liarsFirst ? bank < faults : bank >= attesters - faults);
-  const honest = indices.filter((bank) => !isLiar(bank));
-  const honestLists = listsOf(indices.map((dealer) => (isLiar(dealer) ? [null, 0, 1] : [null, 0])));
-  const liarLists = listsOf(indices.map(() => [null, 0, 1]));
+  const isByzantine = (bank: number): boolean =>
+    byzantineFirst ? bank < faults : bank >= attesters - faults;
+  const honest = indices.filter((bank) => !isByzantine(bank));
+  const honestLists = listsOf(indices.map((dealer) => (isByzantine(dealer) ? [null, 0, 1] : [null, 0])));
+  const byzantineLists = listsOf(indices.map(() => [null, 0, 1]));
   let cases = 0;
   for (const held of sortedChoices(honestLists, honest.length))
-    for (const said of choices(liarLists, attesters - honest.length)) {
+    for (const said of choices(byzantineLists, attesters - honest.length)) {
       const lists = new Map<number, List>();
-      for (const bank of indices) lists.set(bank, (isLiar(bank) ? said : held)[placeAmong(bank)]!);
+      for (const bank of indices) lists.set(bank, (isByzantine(bank) ? said : held)[placeAmong(bank)]!);
       cases++;
-      const wrong = wrongIn(manifest, faults, honest, lists);
+      const wrong = violationIn(manifest, faults, honest, lists);
       if (wrong) return { cases, found: `${wrong}: ${[...lists.values()].map(nameOf).join('; ')}` };
     }
   return { cases, found: null };
 
   function placeAmong(bank: number): number {
-    return indices.filter((other) => other < bank && isLiar(other) === isLiar(bank)).length;
+    return indices.filter((other) => other < bank && isByzantine(other) === isByzantine(bank)).length;
   }
 }
 
 /**
- * Whether attestations may go to all. A liar can complete their certificate at one bank, which is then locked; all honest
- * attesters have one list in that case. Looks for such a list, and for what liars may show the leader instead, or nothing, from
- * which the leader would propose another value.
+ * Checks that it is safe to send attestations to all banks. A Byzantine bank can complete their certificate
+ * at one bank, which is then locked. In that case all honest attesters have the same list. The function looks
+ * for such a list, and for other lists (or none) that Byzantine banks show the leader, from which the leader
+ * would propose another value.
  *
- * @param attesters how many are in the electorate, all of them dealers, the liars with the lowest indices
+ * @param attesters the size of the electorate; all are dealers, and the Byzantine ones have the lowest
+ * indices
  */
-export function checkFinal(banks: number, faults: number, attesters: number): Checked {
+export function checkAttestationsToAll(banks: number, faults: number, attesters: number): CheckResult {
   const terms = { quorum: quorum(banks, faults), faults, statistics: 'aggregate' } as const;
   const indices = Array.from({ length: attesters }, (_, i) => i);
-  const liarLists = [null, ...listsOf(indices.map(() => [null, 0, 1]))];
+  const byzantineLists = [null, ...listsOf(indices.map(() => [null, 0, 1]))];
   let cases = 0;
   for (const held of listsOf(indices.map(() => [null, 0])))
-    for (const said of choices(liarLists, faults)) {
+    for (const said of choices(byzantineLists, faults)) {
       const shown = indices
         .map((bank) => (bank < faults ? said[bank] : held))
         .flatMap((list) => (list ? [list] : []));
@@ -78,13 +83,13 @@ export function checkFinal(banks: number, faults: number, attesters: number): Ch
         !sameHoldings(locked.holdings, proposed.holdings) ||
         locked.summed.join() !== proposed.summed.join()
       )
-        return { cases, found: `locked on ${nameOf(held)}, W of ${shown.map(nameOf).join('; ')}` };
+        return { cases, found: `locked on ${nameOf(held)}, proposed from ${shown.map(nameOf).join('; ')}` };
     }
   return { cases, found: null };
 }
 
-/** Why what is agreed of these lists is not held by f + 1 honest banks; null when it is. */
-function wrongIn(
+/** Describes anything agreed from these lists that f + 1 honest banks do not hold, or returns null. */
+function violationIn(
   manifest: DispersalTerms,
   faults: number,
   honest: readonly number[],
@@ -95,9 +100,9 @@ function wrongIn(
   const holds = (bank: number, { dealer, root }: Holding): boolean => lists.get(bank)![dealer] === root[0];
   for (const pair of agreed)
     if (honest.filter((bank) => holds(bank, pair)).length < faults + 1)
-      return `dealer ${pair.dealer} is in W under header ${pair.root[0]}`;
+      return `dealer ${pair.dealer} is agreed under header ${pair.root[0]}`;
   if (new Set(agreed.map(({ dealer }) => dealer)).size < agreed.length)
-    return 'W has a dealer under two headers';
+    return 'a dealer is agreed under two headers';
   const parts = agreed.filter(({ dealer }) => summed.includes(dealer));
   const holders = honest.filter((bank) => parts.every((pair) => holds(bank, pair)));
   return summed.length > 0 && holders.length < faults + 1 ? `the sum is over ${summed.join(', ')}` : null;
@@ -115,13 +120,16 @@ function listsOf(options: readonly (readonly (number | null)[])[]): List[] {
   );
 }
 
-/** Every sequence of so many of these. */
+/** Yields every sequence of `count` elements of `from`, with repetition. */
 export function* choices<T>(from: readonly T[], count: number): Iterable<readonly T[]> {
   if (count === 0) yield [];
   else for (const rest of choices(from, count - 1)) for (const each of from) yield [...rest, each];
 }
 
-/** Honest banks that hold the same are exchangeable, but for their indices, which decide ties among equals only. */
+/**
+ * Yields every multiset of `count` elements. That suffices for honest banks, whose indices only break ties
+ * among equals.
+ */
 function* sortedChoices<T>(from: readonly T[], count: number, start = 0): Iterable<readonly T[]> {
   if (count === 0) yield [];
   else

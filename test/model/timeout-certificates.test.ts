@@ -10,16 +10,19 @@ import type { Slot } from '../../src/protocol/signing/slot.js';
 import { statementDigest } from '../../src/protocol/signing/statement.js';
 import type { Suite } from '../../src/protocol/signing/suite.js';
 import { consortium } from '../protocol/fixtures/network.js';
-import { Space } from './engine/bounds.js';
-import { explore } from './engine/explore.js';
-import { type Local, Locals } from './engine/locals.js';
-import { type State, World } from './engine/world.js';
+import { BankMachine, type BankState } from './consensus/bank-machine.js';
+import { Space } from './consensus/bounds.js';
+import { explore } from './consensus/explore.js';
+import { type State, World } from './consensus/world.js';
 
-const LIAR = 3;
+const BYZANTINE = 3;
 const { manifest, suite: real } = await consortium(4, 1);
 
-/** Ideal signatures: they verify exactly when the bank signed, as a liar always did. */
-function idealSuite(banks: readonly Local[]): Suite {
+/**
+ * Returns a suite with ideal signatures, which verify exactly if the bank signed. The Byzantine bank has
+ * signed everything.
+ */
+function idealSuite(banks: readonly BankState[]): Suite {
   const signed = banks.map(
     ({ log }) =>
       new Set(
@@ -30,9 +33,9 @@ function idealSuite(banks: readonly Local[]): Suite {
   );
   const by = (key: ProvenKey, digest: Uint8Array): boolean => {
     const bank = manifest.keys.indexOf(key);
-    return bank === LIAR || signed[bank]!.has(toHex(digest));
+    return bank === BYZANTINE || signed[bank]!.has(toHex(digest));
   };
-  // A backend's methods are its prototype's.
+  // The backend's methods are on its prototype, so spreading it would lose them.
   const bls: Bls = Object.assign(Object.create(real.bls) as Bls, {
     fastAggregateVerify: (keys: readonly ProvenKey[], digest: Uint8Array) =>
       keys.every((key) => by(key, digest)),
@@ -44,9 +47,9 @@ function idealSuite(banks: readonly Local[]): Suite {
 
 const SIGNERS = [
   [0, 1, 2],
-  [0, 1, LIAR],
-  [0, 2, LIAR],
-  [1, 2, LIAR],
+  [0, 1, BYZANTINE],
+  [0, 2, BYZANTINE],
+  [1, 2, BYZANTINE],
 ];
 const SLOTS: readonly Slot[] = [
   { view: 0, index: 0 },
@@ -54,7 +57,10 @@ const SLOTS: readonly Slot[] = [
 ];
 const HIGHS = [null, ...SLOTS];
 
-/** Every certificate of a quorum for a value in a slot, with every set of signers; none of them need verify. */
+/**
+ * Every prepare certificate that can be written down, for each slot, value and quorum of signers, whether it
+ * verifies or not.
+ */
 const certificates: readonly (QuorumCertificate | null)[] = [
   null,
   ...SLOTS.flatMap((slot) =>
@@ -74,8 +80,11 @@ const certificates: readonly (QuorumCertificate | null)[] = [
   ),
 ];
 
-/** What the timeout certificates that the protocol verifies can name, of all that could be written down. */
-function verified(banks: readonly Local[]): Set<number | null> {
+/**
+ * Tries every timeout certificate that can be written down, and returns the values named by those that
+ * verify.
+ */
+function verified(banks: readonly BankState[]): Set<number | null> {
   const suite = idealSuite(banks);
   const named = new Set<number | null>();
   for (const signers of SIGNERS)
@@ -105,18 +114,18 @@ function tuples(length: number): (Slot | null)[][] {
 
 it('a timeout certificate that verifies names what the model says, and nothing else', () => {
   const space = new Space({ banks: 4, faults: 1, views: 1, slots: 2 });
-  const world = new World(space, new Locals(space), 'agreement');
+  const world = new World(space, new BankMachine(space), 'agreement');
   const different = new Map<string, State>();
   explore(world, (state) => {
     const signed = world.signed(state);
     const highest = Math.max(...world.banks(state).map(({ timeouts }) => timeouts[0] ?? -1));
-    if (signed.endings(0).length > 0) different.set(`${signed.name}/${highest}`, state);
+    if (signed.timeoutValues(0).length > 0) different.set(`${signed.name}/${highest}`, state);
   });
   const kinds = new Set<string>();
   for (const state of different.values()) {
-    const endings = new Set(world.signed(state).endings(0));
-    expect(verified(world.banks(state))).toEqual(endings);
-    kinds.add([...endings].sort().join());
+    const timeoutValues = new Set(world.signed(state).timeoutValues(0));
+    expect(verified(world.banks(state))).toEqual(timeoutValues);
+    kinds.add([...timeoutValues].sort().join());
   }
   expect(different.size).toBeGreaterThan(20);
   expect(kinds.size).toBeGreaterThan(4);

@@ -5,13 +5,16 @@ import {
 } from '../../../src/protocol/oprf/dkg/resharing-rules.js';
 import { oprfThreshold } from '../../../src/protocol/oprf/terms.js';
 
-/** The first two are the protocol's own functions; the others say what its commands do. */
+/**
+ * The rules of the OPRF key's life cycle. The first two are the protocol's own functions, and the others
+ * restate what its commands do.
+ */
 const RULES = {
   newKeyReason,
   areEnoughDealers,
-  /** Of n banks, the fewest whose parts make a new key. */
+  /** The fewest of n banks whose dealings make a new key. */
   contributors: (banks: number, _faults: number) => banks,
-  /** Of n banks, the fewest that have a share when their manifest is signed. */
+  /** The fewest of n banks that have a share when their manifest is signed. */
   receivers: (banks: number, _faults: number) => banks,
   reshares: true,
   oneTimeKeys: true,
@@ -26,13 +29,16 @@ const ignoring = (reason: RegExp): Partial<Rules> => ({
   },
 });
 
-/** Each rule weakened, and what must then be found; null for a second wall. */
+/**
+ * Each weakened rule, with the violation that the search must then find, or null for a rule that is only
+ * defence in depth.
+ */
 export const WEAKENINGS: readonly (readonly [name: string, rules: Partial<Rules>, found: string | null])[] = [
-  ['f dealings make a key', { contributors: (_, faults) => faults }, 'liars made the key'],
+  ['f dealings make a key', { contributors: (_, faults) => faults }, 'Byzantine banks made the key'],
   [
     'f banks may be left without a share',
     { receivers: (banks, faults) => banks - faults },
-    'honest banks cannot tag',
+    'honest banks cannot evaluate the OPRF',
   ],
   [
     '2f holders reshare',
@@ -55,29 +61,44 @@ export const WEAKENINGS: readonly (readonly [name: string, rules: Partial<Rules>
   ['old shares are erased at signing', { erases: 'at signing' }, 'an abandoned successor costs the key'],
 ];
 
-/** A bank, in bits: faulty under this manifest; its share known to the adversary; lost; its keystore ever stolen; an unknown old share on its disk. */
-const [FAULTY, KNOWN, LOST, ROBBED, OLD] = [1, 2, 4, 8, 16];
+// The state of a bank is a mask of these flags.
+/** The bank is Byzantine under the current manifest. */
+const FAULTY = 1;
+/** The adversary knows the bank's current share. */
+const KNOWN = 2;
+/** The bank has lost its share. */
+const LOST = 4;
+/** The bank's keystore has been stolen at some time. */
+const ROBBED = 8;
+/** The bank's disk has an old share that the adversary does not know. */
+const OLD = 16;
 
 interface State {
   readonly faults: number;
   readonly banks: readonly number[];
-  /** Shares that the adversary lacks of one earlier sharing, any that it likes: shares of two sharings do not add up. */
+  /**
+   * The number of shares that the adversary lacks of one earlier sharing of its choice. Shares of different
+   * sharings cannot be combined.
+   */
   readonly lacking: number;
 }
 type Move = readonly [what: string, to: State | string];
 
 const count = (banks: readonly number[], bit: number): number => banks.filter((bank) => bank & bit).length;
-/** Without f = 0, where every share is the key. */
+/** Returns the values of f that this many banks allow, except f = 0, where every share is the key. */
 const tolerances = (banks: number): number[] =>
   Array.from({ length: Math.ceil(banks / 3) }, (_, faults) => faults).slice(1);
 
-/** A manifest comes into force, with as few shares as the rules allow. */
+/** Puts a manifest into force with as few shares as the rules allow, and returns the state or a violation. */
 const inForce = (rules: Rules, state: State): State | string =>
   rules.receivers(state.banks.length, state.faults) - state.faults < oprfThreshold(state.faults)
-    ? 'honest banks cannot tag'
+    ? 'honest banks cannot evaluate the OPRF'
     : state;
 
-/** Every successor that may keep the key. One that may not begins the life of another key, which is a first state. */
+/**
+ * Returns every successor manifest that may keep the key. Any other successor starts a new key, which is an
+ * initial state.
+ */
 function successors(rules: Rules, size: number, faults: number, most: number) {
   const all = Array.from({ length: size + most }, (_, i) => ({ id: `${i}`, identity: Uint8Array.of(i) }));
   const before: Shareholders = { faults, banks: all.slice(0, size) };
@@ -117,7 +138,7 @@ function* movesOf(rules: Rules, state: State, allowed: ReturnType<typeof success
     if (joining + count(banks, FAULTY) >= oprfThreshold(next))
       yield [what, 'a forged proposal gives the key'];
     if (dealers < threshold) yield [what, 'the key is another'];
-    // All sign but one liar.
+    // All banks sign, except one that is Byzantine.
     const left = rules.erases === 'at signing' ? 1 : dealers;
     if (left < threshold) yield [what, 'an abandoned successor costs the key'];
     const renewed = (bank: number): number =>
@@ -132,22 +153,26 @@ function* movesOf(rules: Rules, state: State, allowed: ReturnType<typeof success
         banks: [...staying.map((bank) => renewed(bank) | old(bank)), ...Array(joining).fill(0)],
       }),
     ];
-    // Who leaves gives away all that it has.
-    const told = banks.filter((bank, i) => bank & KNOWN || ((leaving >> i) & 1 && !(bank & LOST))).length;
-    yield after(threshold - told, (bank) => (rules.erases === 'never' && !(bank & (KNOWN | LOST)) ? OLD : 0));
+    // A bank that leaves gives its share to the adversary.
+    const revealed = banks.filter((bank, i) => bank & KNOWN || ((leaving >> i) & 1 && !(bank & LOST))).length;
+    yield after(threshold - revealed, (bank) =>
+      rules.erases === 'never' && !(bank & (KNOWN | LOST)) ? OLD : 0,
+    );
     yield after(lacking - count(banks, OLD) + count(staying, OLD), (bank) => bank & OLD);
   }
 }
 
-function judged(state: State | string): State | string {
+function checked(state: State | string): State | string {
   if (typeof state === 'string') return state;
   if (count(state.banks, KNOWN) >= oprfThreshold(state.faults)) return 'present shares give the key';
   return state.lacking <= 0 ? 'old shares give the key' : state;
 }
 
 /**
- * Visits every state in the life of one key among at most so many banks, through any number of manifests, up to the order of banks.
- * @returns the states visited, and the first thing that went wrong with a shortest run to it
+ * Visits every state in the life of one OPRF key, among at most `most` interchangeable banks and through any
+ * number of manifests.
+ *
+ * @returns the number of states visited, and the first violation with a shortest run to it
  */
 export function searchShares(
   most: number,
@@ -160,17 +185,17 @@ export function searchShares(
     for (const faults of tolerances(size)) {
       allowed.set(`${size} ${faults}`, successors(rules, size, faults, most));
       const state = { faults, banks: Array(size).fill(0), lacking: Number.POSITIVE_INFINITY };
-      const isTheirs = faults > 0 && rules.contributors(size, faults) <= faults;
+      const isByzantineKey = faults > 0 && rules.contributors(size, faults) <= faults;
       first.push([
         `${size} banks make a key, f = ${faults}`,
-        isTheirs ? 'liars made the key' : inForce(rules, state),
+        isByzantineKey ? 'Byzantine banks made the key' : inForce(rules, state),
       ]);
     }
   const seen = new Set<string>();
   const open: { moves: Iterable<Move>; run: string[] }[] = [{ moves: first, run: [] }];
   for (const { moves, run } of open)
     for (const [what, to] of moves) {
-      const state = judged(to);
+      const state = checked(to);
       if (typeof state === 'string') return { states: seen.size, found: state, run: [...run, what] };
       const key = `${state.faults} ${state.lacking} ${state.banks.toSorted((a, b) => a - b)}`;
       if (seen.has(key)) continue;

@@ -1,35 +1,36 @@
+import type { BankState } from './bank-machine.js';
 import { type Space, VALUES } from './bounds.js';
-import type { Local } from './locals.js';
 import type { Removal } from './removals.js';
 
-/** What was signed in slots that nobody signs in any more, as far as anything still depends on it. */
+/** A summary of the slots in which nobody signs any more, with all that later steps depend on. */
 export interface Past {
-  /** Values and slots with a prepare certificate, as a mask of {@link Space.bit}. */
+  /** The values and slots that have a prepare certificate, as a mask of {@link Space.bit}. */
   readonly prepared: number;
-  /** Values and slots with a commit certificate. */
+  /** The values and slots that have a commit certificate. */
   readonly decided: number;
-  /** What timeout certificates of the last view can name. */
-  readonly ended: { readonly view: number; readonly values: readonly (number | null)[] } | null;
+  /** The values that a timeout certificate of the previous view can name. */
+  readonly justification: { readonly view: number; readonly values: readonly (number | null)[] } | null;
 }
 
-export const NOTHING_PAST: Past = { prepared: 0, decided: 0, ended: null };
+export const EMPTY_PAST: Past = { prepared: 0, decided: 0, justification: null };
 
 /**
- * Everything that has ever been signed, which is the whole network: liars have signed everything, a message may reach
- * anybody at any time or never, and who leads does not matter, since a liar that leads may propose anything to anyone.
+ * The certificates that can be formed from everything signed so far. This is the model's whole network:
+ * Byzantine banks have signed everything, and any message may reach any bank at any time, or never. The
+ * leader is not modelled, because a Byzantine leader may propose anything to anyone.
  */
-export class Signed {
-  /** Values and slots with a prepare certificate, as a mask of {@link Space.bit}. */
+export class Certificates {
+  /** The values and slots that have a prepare certificate, as a mask of {@link Space.bit}. */
   readonly prepared: number;
-  /** Values and slots with a commit certificate. */
+  /** The values and slots that have a commit certificate. */
   readonly decided: number;
 
   constructor(
     private readonly space: Space,
-    private readonly banks: readonly Local[],
+    private readonly banks: readonly BankState[],
     private readonly removal: Removal | null = null,
     private readonly contents = false,
-    private readonly past: Past = NOTHING_PAST,
+    private readonly past: Past = EMPTY_PAST,
   ) {
     const { quorum, bounds } = space;
     const needed = quorum - bounds.faults - (removal?.smallerQuorums ? 1 : 0);
@@ -38,31 +39,34 @@ export class Signed {
     this.decided = past.decided | inAtLeast(masks('committed'), needed);
   }
 
-  /** Values and slots, as a mask, that somebody may be shown a prepare certificate of. */
+  /** The mask of the values and slots for which a bank may be shown a prepare certificate. */
   get certified(): number {
     return this.removal?.uncertified ? -1 : this.prepared;
   }
 
-  /** Names all that banks can be shown. */
+  /** A key that is equal for two states in which banks can be shown the same things. */
   get name(): string {
-    const ended = Array.from({ length: this.space.bounds.views }, (_, view) =>
-      JSON.stringify(this.endings(view)),
+    const justification = Array.from({ length: this.space.bounds.views }, (_, view) =>
+      JSON.stringify(this.timeoutValues(view)),
     );
-    const vouched = this.banks.map((bank) => bank.prepared).join();
-    return `${this.prepared}/${ended.join('/')}${this.contents ? vouched : ''}`;
+    const attested = this.banks.map((bank) => bank.prepared).join();
+    return `${this.prepared}/${justification.join('/')}${this.contents ? attested : ''}`;
   }
 
-  /** Values with a commit certificate. */
+  /** The values that have a commit certificate. */
   get decisions(): number[] {
     return valuesIn(this.decided, 0, this.space.bits(this.space.bounds.views + 1));
   }
 
-  /** Values with a prepare certificate. */
+  /** The values that have a prepare certificate. */
   get preparedValues(): number[] {
     return valuesIn(this.prepared, 0, this.space.bits(this.space.bounds.views + 1));
   }
 
-  /** Whether all inputs of a draft of this value, a quorum at least, may be shown to have attested it in this view. */
+  /**
+   * Returns whether a bank can be shown that all inputs of a draft, at least a quorum, attested this value in
+   * this view.
+   */
   attestedBy(value: number, view: number): boolean {
     if (this.removal?.fewInputs) return true;
     const { quorum, bounds } = this.space;
@@ -73,24 +77,25 @@ export class Signed {
   }
 
   /**
-   * What timeout certificates of this view can name: values, and null for none; empty when a quorum has not given up.
-   * Liars report any certificate there is. The fewest honest signers, those who report least, leave most to choose.
+   * Returns the values that a timeout certificate of this view can name, with null for "no value". The list
+   * is empty until a quorum has timed out. Byzantine signers may report any certificate that exists, so the
+   * adversary has the widest choice with the fewest honest signers and the lowest reports.
    */
-  endings(view: number): readonly (number | null)[] {
+  timeoutValues(view: number): readonly (number | null)[] {
     const { space, past } = this;
-    if (past.ended?.view === view) return past.ended.values;
+    if (past.justification?.view === view) return past.justification.values;
     const needed = space.quorum - space.bounds.faults - (this.removal?.smallerQuorums ? 1 : 0);
-    // A timeout that reports a certificate of a later view is refused (Agreement.onTimeout).
+    // Consensus refuses a timeout that reports a certificate of a later view.
     const highest = (view + 1) * space.bounds.slots - 1;
     const reported = this.banks
       .map((bank) => bank.timeouts[view])
       .filter((high) => high !== undefined && high <= highest) as number[];
     if (reported.length < needed) return [];
     const least = this.removal?.anyReport ? -1 : reported.sort((a, b) => a - b)[needed - 1]!;
-    const endings = new Set<number | null>(least < 0 ? [null] : this.#valuesAt(least));
+    const timeoutValues = new Set<number | null>(least < 0 ? [null] : this.#valuesAt(least));
     for (let order = least + 1; order <= highest; order++)
-      for (const value of this.#valuesAt(order)) endings.add(value);
-    return [...endings].sort();
+      for (const value of this.#valuesAt(order)) timeoutValues.add(value);
+    return [...timeoutValues].sort();
   }
 
   #valuesAt(order: number): number[] {
@@ -98,7 +103,7 @@ export class Signed {
   }
 }
 
-/** Bits that at least `needed` of the masks have. */
+/** Returns the bits that are set in at least `needed` of the masks. */
 function inAtLeast(masks: readonly number[], needed: number): number {
   const all = masks.reduce((union, mask) => union | mask, 0);
   let found = 0;
@@ -111,7 +116,7 @@ function inAtLeast(masks: readonly number[], needed: number): number {
   return found;
 }
 
-/** Values of which a mask has a bit, from one place on and before another. */
+/** Returns the values that have a bit set in the mask, at a position in [from, to). */
 function valuesIn(mask: number, from: number, to: number): number[] {
   const values = new Set<number>();
   for (let place = from; place < to; place++) if (mask & (1 << place)) values.add(place % VALUES.length);

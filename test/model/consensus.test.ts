@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
-import { type Bounds, Space } from './engine/bounds.js';
-import type { Call } from './engine/call.js';
-import { explore } from './engine/explore.js';
-import { stuck } from './engine/finish.js';
-import { type Local, Locals } from './engine/locals.js';
-import { exploreRanked } from './engine/ranked.js';
-import { World } from './engine/world.js';
+import { BankMachine, type BankState } from './consensus/bank-machine.js';
+import { type Bounds, Space } from './consensus/bounds.js';
+import type { Call } from './consensus/call.js';
+import { explore } from './consensus/explore.js';
+import { livenessViolation } from './consensus/liveness.js';
+import { exploreRanked } from './consensus/ranked.js';
+import { World } from './consensus/world.js';
 
 const four = (views: number, slots: number): Bounds => ({ banks: 4, faults: 1, views, slots });
 const worldOf = (bounds: Bounds, property: 'agreement' | 'contents' = 'agreement'): World => {
   const space = new Space(bounds);
-  return new World(space, new Locals(space), property);
+  return new World(space, new BankMachine(space), property);
 };
 
-describe('in every state that liars and the network can bring honest banks into', () => {
+describe('in every state that Byzantine banks and the network can bring honest banks into', () => {
   it.each([
     { bounds: four(1, 3), states: 2154 },
     { bounds: four(2, 1), states: 469 },
@@ -24,13 +24,13 @@ describe('in every state that liars and the network can bring honest banks into'
     const world = worldOf(bounds);
     const blocked = new Set<string>();
     const ranked = exploreRanked(world, ({ state, past }, view) => {
-      const why = stuck(world, state, view, past);
-      if (why) blocked.add(why);
+      const reason = livenessViolation(world, state, view, past);
+      if (reason) blocked.add(reason);
     });
-    expect(ranked.why).toBeNull();
+    expect(ranked.reason).toBeNull();
     expect([...blocked]).toEqual([]);
     expect(ranked.states).toBe(states);
-    // Not for want of trying: some value is decided, and each of two is prepared.
+    // The check is not vacuous: some value is decided, and each of the two can be prepared.
     const { last } = ranked;
     expect(last.some(({ past }) => past.decided !== 0)).toBe(true);
     const prepared = last.reduce((union, { past }) => union | past.prepared, 0);
@@ -56,22 +56,22 @@ describe('exploring by ranks', () => {
     expect(outcomes.size).toBeGreaterThan(20);
   });
 
-  it('tells a timeout certificate that names nothing from none', () => {
+  it('distinguishes a timeout certificate that names no value from no certificate', () => {
     const world = worldOf(four(2, 1));
     const before = world.moves(world.signed(world.initial)).flat();
-    const gaveUp = world.moved(world.locals.initial, [world.timeout(0)])!;
-    const state = [world.locals.initial.id, gaveUp.id, gaveUp.id];
+    const gaveUp = world.applyMove(world.machine.initial, [world.timeout(0)])!;
+    const state = [world.machine.initial.id, gaveUp.id, gaveUp.id];
     const later = world.moves(world.signed(state)).flat();
-    const inViewOne = (call: Call): boolean => call.act === 'prepare' && call.ended?.view === 0;
+    const inViewOne = (call: Call): boolean => call.act === 'prepare' && call.justification?.view === 0;
     expect([before.some(inViewOne), later.some(inViewOne)]).toEqual([false, true]);
   });
 
-  // What exploring by ranks, and forgetting all but locks, takes for granted, asked of the rules themselves.
+  // The following tests check the assumptions of the reduction against the protocol's own rules.
   const space = new Space(four(2, 1));
-  const locals = new Locals(space);
-  const world = new World(space, locals, 'agreement');
+  const machine = new BankMachine(space);
+  const world = new World(space, machine, 'agreement');
   exploreRanked(world);
-  const ranked = [...locals.all];
+  const ranked = [...machine.all];
   const calls = space.slots.flatMap((slot): Call[] =>
     [0, 1].flatMap((value): Call[] => [
       { act: 'commit', slot, value },
@@ -80,48 +80,50 @@ describe('exploring by ranks', () => {
           act: 'prepare',
           slot,
           value,
-          ended: slot.view > 0 ? { view: slot.view - 1, value: named } : null,
-          vouched: 'by all inputs',
+          justification: slot.view > 0 ? { view: slot.view - 1, value: named } : null,
+          attested: 'by all inputs',
         }),
       ),
     ]),
   );
 
-  it('loses nothing: a bank signs in the order of ranks', () => {
+  it('is sound: a bank signs in the order of ranks', () => {
     let refused = 0;
-    for (const local of ranked)
+    for (const bankState of ranked)
       for (const call of calls) {
-        if (rankOf(call) >= lastRank(local)) continue;
-        const next = locals.ask(local, call);
-        expect(typeof next === 'string' || next === local).toBe(true);
+        if (rankOf(call) >= lastRank(bankState)) continue;
+        const next = machine.apply(bankState, call);
+        expect(typeof next === 'string' || next === bankState).toBe(true);
         refused++;
       }
     expect(refused).toBeGreaterThan(100);
   });
 
-  it('loses nothing: of what was signed in lower ranks the rules look at the lock alone', () => {
+  it('is sound: the rules read nothing of lower ranks except the lock', () => {
     let compared = 0;
-    for (const local of ranked) {
-      const lockOnly = locals.taken(local.log.filter(({ type }) => type === 'locked'));
-      for (const call of calls.filter((each) => rankOf(each) > lastRank(local))) {
-        expect(gained(lockOnly, locals.ask(lockOnly, call))).toEqual(gained(local, locals.ask(local, call)));
+    for (const bankState of ranked) {
+      const lockOnly = machine.fromLog(bankState.log.filter(({ type }) => type === 'locked'));
+      for (const call of calls.filter((each) => rankOf(each) > lastRank(bankState))) {
+        expect(gained(lockOnly, machine.apply(lockOnly, call))).toEqual(
+          gained(bankState, machine.apply(bankState, call)),
+        );
         compared++;
       }
     }
     expect(compared).toBeGreaterThan(100);
   });
 
-  it('loses nothing: to know of a certificate never helps to a vote', () => {
+  it('is sound: knowing a certificate never enables a vote', () => {
     let compared = 0;
-    for (const local of ranked) {
-      const lockless = locals.taken(local.log.filter(({ type }) => type !== 'locked'));
+    for (const bankState of ranked) {
+      const lockless = machine.fromLog(bankState.log.filter(({ type }) => type !== 'locked'));
       for (const call of calls) {
-        const next = locals.ask(local, call);
+        const next = machine.apply(bankState, call);
         if (typeof next === 'string') continue;
-        const free = gained(lockless, locals.ask(lockless, call));
+        const free = gained(lockless, machine.apply(lockless, call));
         expect(free).toMatchObject({
-          prepared: next.prepared & ~local.prepared,
-          committed: next.committed & ~local.committed,
+          prepared: next.prepared & ~bankState.prepared,
+          committed: next.committed & ~bankState.committed,
         });
         compared++;
       }
@@ -129,12 +131,12 @@ describe('exploring by ranks', () => {
     expect(compared).toBeGreaterThan(20);
   });
 
-  /** Slots, each with two phases; the timeouts of a view are above its last slot. */
+  /** Returns the rank of a vote: two ranks for each slot. The timeouts of a view rank above its last slot. */
   function rankOf(call: Call): number {
     return call.act === 'timeout' ? 0 : 2 * space.order(call.slot) + (call.act === 'commit' ? 1 : 0);
   }
 
-  function lastRank({ prepared, committed, timeouts }: Local): number {
+  function lastRank({ prepared, committed, timeouts }: BankState): number {
     const highest = (mask: number): number => Math.floor((31 - Math.clz32(mask)) / 2);
     return Math.max(
       prepared === 0 ? -1 : 2 * highest(prepared),
@@ -143,7 +145,7 @@ describe('exploring by ranks', () => {
     );
   }
 
-  function gained(before: Local, after: Local | string): unknown {
+  function gained(before: BankState, after: BankState | string): unknown {
     if (typeof after === 'string') return after;
     return {
       prepared: after.prepared & ~before.prepared,

@@ -1,21 +1,24 @@
 import { quorum } from '../../../src/protocol/config/quorum.js';
 import type { Slot } from '../../../src/protocol/signing/slot.js';
 
-/** How much is explored. */
+/** The size of the model that is explored. */
 export interface Bounds {
-  /** n. */
+  /** The number of banks, n. */
   readonly banks: number;
-  /** f, and as many liars. */
+  /** The number of Byzantine banks, f. */
   readonly faults: number;
   readonly views: number;
-  /** Slots of each view. */
+  /** The number of slots in each view. */
   readonly slots: number;
 }
 
-/** The values that leaders propose, as places in a string of names. */
+/** The names of the values that leaders propose. A value is an index into this string. */
 export const VALUES = 'AB';
 
-/** Values and slots as the rules take them, for one set of bounds: masks have a bit for each value in each slot. */
+/**
+ * Numbers the slots and values within some bounds, so that a set of votes fits a mask with one bit for each
+ * value in each slot.
+ */
 export class Space {
   readonly quorum: number;
   readonly honest: number;
@@ -23,16 +26,16 @@ export class Space {
   constructor(readonly bounds: Bounds) {
     this.quorum = quorum(bounds.banks, bounds.faults);
     this.honest = bounds.banks - bounds.faults;
-    // One view more than is explored: that of the honest leader who must be able to finish.
+    // The liveness check needs one more view than is explored, for its honest leader.
     if (this.bits(bounds.views + 1) > 30) throw new RangeError('more slots than a mask has bits');
   }
 
-  /** Bits of the slots of the first `views` views. */
+  /** Returns the number of bits that the first `views` views take in a mask. */
   bits(views: number): number {
     return views * this.bounds.slots * VALUES.length;
   }
 
-  /** The place of a slot in the order of slots. */
+  /** Returns the position of a slot among all slots. */
   order(slot: Slot): number {
     return slot.view * this.bounds.slots + slot.index;
   }
@@ -45,7 +48,7 @@ export class Space {
     return 1 << (this.order(slot) * VALUES.length + value);
   }
 
-  /** All slots of the bounds, ascending. */
+  /** All slots within the bounds, in ascending order. */
   get slots(): Slot[] {
     return Array.from({ length: this.bounds.views * this.bounds.slots }, (_, order) => this.slot(order));
   }

@@ -13,12 +13,12 @@ import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { Outbox } from '../../../src/protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { type Space, VALUES } from './bounds.js';
-import type { Call, Ended } from './call.js';
+import type { Call, Justification } from './call.js';
 import type { Removal } from './removals.js';
 
 const EPOCH = 0;
 const digests = [...VALUES].map((_, value) => new Uint8Array(32).fill(value));
-/** What is signed is in the log; nobody in the model reads the signature itself. */
+/** Signs with zeros. The model reads what was signed from the log, and never looks at a signature. */
 const suite = { bls: { sign: () => new Uint8Array(96) } } as unknown as Suite;
 const secret = new Uint8Array(32);
 const secrets = new BankSecrets({
@@ -29,31 +29,34 @@ const secrets = new BankSecrets({
   vault: secret,
 });
 
-/** The state of one honest bank: its log, and what can be read off it. */
-export interface Local {
+/** The state of one honest bank: its write-ahead log, and values derived from the log. */
+export interface BankState {
   readonly id: number;
-  /** What the rules depend on: the lock, then everything signed, in the order of its places. */
+  /** The entries that the rules depend on: the lock, then all signed statements in a canonical order. */
   readonly log: readonly LogEntry[];
-  /** First-phase votes, as a mask of {@link Space.bit}. */
+  /** The bank's prepare votes, as a mask of {@link Space.bit}. */
   readonly prepared: number;
   readonly committed: number;
-  /** By view, the order of the slot that the bank's timeout reports; −1 when it reports none, undefined before it. */
+  /**
+   * The position of the slot that the bank's timeout reports, by view. It is −1 if the timeout reports none,
+   * and undefined if there is no timeout.
+   */
   readonly timeouts: readonly (number | undefined)[];
-  /** Order of the slot of the highest certificate held, −1 for none. */
+  /** The position of the slot of the bank's lock, or −1 if it has none. */
   readonly lock: number;
 }
 
 /**
- * The states of one honest bank and the steps between them, found by asking the rules of the protocol: for each call a
- * {@link Safety} and a {@link WriteAheadLog} are restored from the bank's log, as after a restart, and what they write makes the
- * next state. Steps are remembered.
+ * The state machine of one honest bank, built on demand from the protocol's own code. For each call, a {@link
+ * Safety} and a {@link WriteAheadLog} are restored from the bank's log, as after a restart, and the entries
+ * that they write give the next state. Transitions are memoised.
  */
-export class Locals {
-  readonly #known: Local[] = [];
-  readonly #byName = new Map<string, Local>();
-  readonly #steps: Map<Call, Local | VoteRefusal>[] = [];
+export class BankMachine {
+  readonly #known: BankState[] = [];
+  readonly #byName = new Map<string, BankState>();
+  readonly #steps: Map<Call, BankState | VoteRefusal>[] = [];
   readonly #codec = logEntryCodec(1);
-  readonly initial: Local;
+  readonly initial: BankState;
 
   constructor(
     readonly space: Space,
@@ -62,57 +65,63 @@ export class Locals {
     this.initial = this.#intern([]);
   }
 
-  /** States found so far. */
+  /** The number of states found so far. */
   get size(): number {
     return this.#known.length;
   }
 
   /** All states found so far. */
-  get all(): readonly Local[] {
+  get all(): readonly BankState[] {
     return this.#known;
   }
 
-  get(id: number): Local {
+  get(id: number): BankState {
     return this.#known[id]!;
   }
 
-  /** The state of a bank with this log. */
-  taken(log: readonly LogEntry[]): Local {
+  /** Returns the state of a bank that has this log. */
+  fromLog(log: readonly LogEntry[]): BankState {
     return this.#intern(log);
   }
 
-  /** The state after this call, or why nothing was signed. Remembered for as long as the very same call is asked. */
-  ask(local: Local, call: Call): Local | VoteRefusal {
-    const steps = this.#steps[local.id]!;
+  /**
+   * Returns the state after a call, or the reason for its refusal. The result is memoised by the identity of
+   * the call object.
+   */
+  apply(bankState: BankState, call: Call): BankState | VoteRefusal {
+    const steps = this.#steps[bankState.id]!;
     let next = steps.get(call);
     if (next === undefined) {
-      next = this.#ask(local, call);
+      next = this.#apply(bankState, call);
       steps.set(call, next);
     }
     return next;
   }
 
-  #ask(local: Local, call: Call): Local | VoteRefusal {
+  #apply(bankState: BankState, call: Call): BankState | VoteRefusal {
     const { removal } = this;
     const outbox = new Outbox();
-    const journal = new WriteAheadLog({ banks: 1, consortiumId: secret, secrets, suite, outbox });
-    const safety = new Safety(EPOCH, 1, journal);
-    for (const entry of local.log) {
-      if (!removal?.unjournalled) journal.restore(entry);
-      if (!removal?.overlooks?.(entry, call)) safety.restore(entry);
+    const wal = new WriteAheadLog({ banks: 1, consortiumId: secret, secrets, suite, outbox });
+    const safety = new Safety(EPOCH, 1, wal);
+    for (const entry of bankState.log) {
+      if (!removal?.withoutWal) wal.restore(entry);
+      if (!removal?.hides?.(entry, call)) safety.restore(entry);
     }
-    const result = put(safety, removal?.asks?.(call) ?? call);
+    const result = callSafety(safety, removal?.rewritesCall?.(call) ?? call);
     if (typeof result === 'string') return result;
     const written = outbox.take().persist.map((bytes) => decode(this.#codec, bytes) as LogEntry);
-    const kept = written.filter((entry) => !removal?.loses?.(entry, call));
-    return kept.length === 0 ? local : this.#intern([...local.log, ...kept]);
+    const kept = written.filter((entry) => !removal?.drops?.(entry, call));
+    return kept.length === 0 ? bankState : this.#intern([...bankState.log, ...kept]);
   }
 
-  /** A log without what no rule looks at any more: older locks, and the order in which things were signed. */
-  #intern(log: readonly LogEntry[]): Local {
+  /**
+   * Returns the one state for a log, ignoring what no rule reads: older locks, and the order in which
+   * statements were signed.
+   */
+  #intern(log: readonly LogEntry[]): BankState {
     const lock = log.findLast((entry) => entry.type === 'locked');
     const signed = log.flatMap((entry) => (entry.type === 'signed' ? [entry] : []));
-    const named = signed.map((entry) => ({ entry, name: nameOfStatement(entry.statement) }));
+    const named = signed.map((entry) => ({ entry, name: keyOfStatement(entry.statement) }));
     const once = [...new Map(named.map((each) => [each.name, each])).values()];
     once.sort((a, b) => (a.name < b.name ? -1 : 1));
     const held = lock ? `${this.space.order(lock.certificate.slot)}/${lock.certificate.value[0]} ` : '';
@@ -120,14 +129,14 @@ export class Locals {
     const known = this.#byName.get(name);
     if (known) return known;
     const canonical = [...(lock ? [lock] : []), ...once.map(({ entry }) => entry)];
-    const local = this.#read(canonical, lock ? this.space.order(lock.certificate.slot) : -1);
-    this.#known.push(local);
-    this.#byName.set(name, local);
+    const bankState = this.#read(canonical, lock ? this.space.order(lock.certificate.slot) : -1);
+    this.#known.push(bankState);
+    this.#byName.set(name, bankState);
     this.#steps.push(new Map());
-    return local;
+    return bankState;
   }
 
-  #read(log: readonly LogEntry[], lock: number): Local {
+  #read(log: readonly LogEntry[], lock: number): BankState {
     const masks = { prepare: 0, commit: 0 };
     const timeouts: (number | undefined)[] = [];
     for (const entry of log) {
@@ -149,11 +158,11 @@ export class Locals {
   }
 }
 
-/** Asks the rules. `hold` signs nothing, and cannot be refused. */
-function put(safety: Safety, call: Call): Uint8Array | VoteRefusal {
+/** Makes a call to the safety rules. `hold` only updates the lock, so it cannot be refused. */
+function callSafety(safety: Safety, call: Call): Uint8Array | VoteRefusal {
   switch (call.act) {
     case 'prepare': {
-      const electorate = call.vouched === 'itself' ? [0] : null;
+      const electorate = call.attested === 'itself' ? [0] : null;
       const ballot: Ballot = {
         phase: 'prepare',
         epoch: EPOCH,
@@ -161,7 +170,11 @@ function put(safety: Safety, call: Call): Uint8Array | VoteRefusal {
         value: digests[call.value]!,
         electorate,
       };
-      return safety.prepare(ballot, call.ended && proofOf(call.ended), call.vouched === 'by all inputs');
+      return safety.prepare(
+        ballot,
+        call.justification && timeoutCertificateOf(call.justification),
+        call.attested === 'by all inputs',
+      );
     }
     case 'commit':
       return safety.commit(certificateOf(call));
@@ -183,8 +196,11 @@ const certificateOf = ({ slot, value }: Pick<Ballot, 'slot'> & { value: number }
   signature: new Uint8Array(96),
 });
 
-/** The slot of the certificate is for the verifier; the rules look at its value. */
-const proofOf = ({ view, value }: Ended): TimeoutCertificate => ({
+/**
+ * Builds a timeout certificate. The slot of its prepare certificate is arbitrary, because the safety rules
+ * read only the value.
+ */
+const timeoutCertificateOf = ({ view, value }: Justification): TimeoutCertificate => ({
   epoch: EPOCH,
   view,
   signers: [0],
@@ -193,6 +209,6 @@ const proofOf = ({ view, value }: Ended): TimeoutCertificate => ({
   signature: new Uint8Array(96),
 });
 
-function nameOfStatement({ type, slot, body }: Statement): string {
+function keyOfStatement({ type, slot, body }: Statement): string {
   return `${type}/${toHex(encode(slotCodec, slot!))}/${type === 'timeout' ? toHex(body) : `${body[0]}${body[32]}`}`;
 }

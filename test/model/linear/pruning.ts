@@ -2,31 +2,35 @@ import { Safety } from '../../../src/protocol/consensus/safety.js';
 import type { LinearContext } from '../../../src/replication/linear/context.js';
 import { HeightLog } from '../../../src/replication/linear/height-log.js';
 
-type Written = HeightLog['records'];
+type Records = HeightLog['records'];
 type Question = (safety: Safety) => unknown;
 
 /**
- * The model of agreement restores `Safety` from all that a bank ever wrote; the linear engine from what `HeightLog` has kept of it. Goes
- * through every log that a replica can write in so many rounds with two values, and asks both every question there is.
- * @param spoil what else is forgotten
- * @returns the logs seen, and whether all answers were the same
+ * Checks that pruning the log is safe. The model of consensus restores `Safety` from everything that a bank
+ * ever wrote, but the linear engine restores it from the records that `HeightLog` keeps. This function
+ * enumerates every log that a replica can write in `rounds` rounds with two values, and compares the answers
+ * of both to every call.
+ *
+ * @param drop drops further records, to show that the check can fail
+ * @returns the number of logs, and whether all answers were the same
  */
-export function exploreForgetting(
+export function explorePruning(
   rounds: number,
-  spoil = (kept: Written): Written => kept,
+  drop = (kept: Records): Records => kept,
 ): { logs: number; same: boolean } {
   const asked = Array.from({ length: rounds }, (_, round) => questionsOf(round));
-  const logs = new Map<string, Written>([['[]', []]]);
+  const logs = new Map<string, Records>([['[]', []]]);
   for (const whole of logs.values()) {
     const { heightLog, safety } = restored(whole);
     for (const [round, questions] of asked.entries())
       for (const question of questions) {
-        const [all, few] = [restored(whole), restored(spoil(heightLog.records))];
+        const [all, few] = [restored(whole), restored(drop(heightLog.records))];
         const [one, other] = [all, few].map(({ safety }) =>
           JSON.stringify([question(safety), safety.lock?.slot, safety.reported?.slot]),
         );
         if (one !== other) return { logs: logs.size, same: false };
-        // It may give up any round, and votes only in the one after. A crash may tear off what was written last.
+        // A replica may time out of any round, and votes only in the next. A crash may lose the last records
+        // written.
         if (question !== questions[0] && round !== safety.abandoned + 1) continue;
         for (const end of all.written.keys()) {
           const next = [...whole, ...all.written.slice(0, end + 1)];
@@ -37,12 +41,12 @@ export function exploreForgetting(
   return { logs: logs.size, same: true };
 }
 
-function restored(log: Written): { heightLog: HeightLog; safety: Safety; written: Written } {
-  const written: Written[number][] = [];
+function restored(log: Records): { heightLog: HeightLog; safety: Safety; written: Records } {
+  const written: Records[number][] = [];
   const context = {
     voters: { consortiumId: new Uint8Array(32) },
     sign: (digest: Uint8Array) => digest,
-    write: (record: Written[number]) => written.push(record),
+    write: (record: Records[number]) => written.push(record),
   };
   const heightLog = new HeightLog(context as unknown as LinearContext);
   const safety = new Safety(1, 4, heightLog);
@@ -50,7 +54,7 @@ function restored(log: Written): { heightLog: HeightLog; safety: Safety; written
   return { heightLog, safety, written };
 }
 
-/** Giving the round up, then both votes for both values. */
+/** Returns the calls of one round: the timeout, then both votes for each of the two values. */
 function questionsOf(round: number): Question[] {
   const signed = { epoch: 1, signers: [], signature: new Uint8Array() };
   const justification = round === 0 ? null : { ...signed, view: round - 1, highSlots: [], certificate: null };
