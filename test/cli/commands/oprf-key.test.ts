@@ -195,7 +195,7 @@ describe('a successor', { timeout: 240_000 }, () => {
     await all(`${REFRESH[0]} --lost-share`, ['bank-a']);
     expect(refusal(await run(REFRESH[0]), 2)).toContain('approved already');
     expect(refusal(await run(`${REFRESH[0]} --new-key`, 'bank-b'), 2)).toContain('or none');
-    expect(await all(REFRESH[0], banks.slice(1))).toContain('all tags stay');
+    expect(await all(REFRESH[0], banks.slice(1))).toContain('all OPRF outputs stay valid');
     expect(refusal(await run(REFRESH[2]), 2)).toContain('no dealing yet');
     await all(REFRESH[1]);
     expect((await run(REFRESH[2])).stderr).toContain(
