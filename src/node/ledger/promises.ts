@@ -28,7 +28,7 @@ export interface StoredEpoch {
   readonly manifest: Manifest;
   readonly seal: Seal;
   /**
-   * Each bank's debt against its disclosure rate limit at the start of the epoch. Decoding the epoch's
+   * Each bank's disclosure penalty at the start of the epoch. Decoding the epoch's
    * conflict table requires it.
    */
   readonly disclosurePenalties: readonly number[];

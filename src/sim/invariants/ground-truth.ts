@@ -43,7 +43,7 @@ export interface EpochFacts {
   /** The reconcile request of each honest bank, by index. */
   readonly requests: ReadonlyMap<number, ReconcileRequest>;
   /** The number of records by which each bank's rate limit is lowered. The default is 0 for all. */
-  readonly debts?: readonly number[];
+  readonly penalties?: readonly number[];
 }
 
 /**
@@ -165,11 +165,11 @@ export const isOpenable = ({ class: keyClass, exists }: ExpectedClassification):
 function disclosingIn(
   table: ConflictTable,
   facts: CheckerFacts,
-  { inputs, debts = [] }: EpochFacts,
+  { inputs, penalties = [] }: EpochFacts,
 ): Map<string, readonly number[]> {
   const { faults } = facts;
   const disclosing = new Map<string, readonly number[]>();
-  const allowance = inputs.map((bank) => facts.rateLimit - (debts[bank] ?? 0));
+  const allowance = inputs.map((bank) => facts.rateLimit - (penalties[bank] ?? 0));
   const ordered = table.rows
     .map((row) => ({ row, id: toHex(row.id) }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));

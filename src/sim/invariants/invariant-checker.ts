@@ -19,7 +19,7 @@ import { AccountabilityChecker, EvidenceChecker } from './accountability.js';
 import { MessageSizeChecker, ResponseRateChecker } from './amplification.js';
 import { checkBreaks } from './breaks.js';
 import { DisclosureChecker } from './disclosure.js';
-import { checkCheckpoint, checkDebts, debtsInEpoch } from './disclosure-debt.js';
+import { checkCheckpoint, checkPenalties, penaltiesInEpoch } from './disclosure-penalty.js';
 import { EquivocationChecker } from './equivocation.js';
 import { type CheckerFacts, nameKey } from './facts.js';
 import { type EpochFacts, GroundTruth } from './ground-truth.js';
@@ -232,10 +232,10 @@ export class InvariantChecker {
       datasets: this.#datasets,
       inputs: this.#inputs,
       requests: this.#requests,
-      debts: debtsInEpoch(this.facts, this.#seals, this.#epoch),
+      penalties: penaltiesInEpoch(this.facts, this.#seals, this.#epoch),
     };
     if (seal) {
-      checkDebts(this.facts, seal, (bank) => this.isExcused(bank), this.#alarm);
+      checkPenalties(this.facts, seal, (bank) => this.isExcused(bank), this.#alarm);
       // With fewer than f + 3 summands, a curious bank and f Byzantine ones can subtract their own figures
       // and learn those of one bank.
       const summed = seal.agreed.summed.length;

@@ -154,7 +154,7 @@ export const disclosure = [
     ],
   }),
   epochs({
-    name: 'debts-forgotten',
+    name: 'penalties-forgotten',
     does: 'lets every bank begin each epoch with its whole rate limit, whatever it claimed and did not open',
     breaks: 'confidentiality: a liar has records of others opened in every epoch anew',
     settings: { liars: ['false-attestation'], epochs: 2, records: 60, disputed: 0.7, rateLimit: 4 },

@@ -451,7 +451,7 @@ describe('a checkpoint', () => {
     expect(chosen(offer(20, 6, 8), offer(20, 6, 8))).toBe(8);
   });
 
-  it('is not taken unasked, from an earlier life, or where the banks differ in a debt', () => {
+  it('is not taken unasked, from an earlier life, or where the banks differ in a penalty', () => {
     const alone = asking();
     alone.hear(2, pruned([chains[2]!]));
     expect(alone.refused).toEqual(['HISTORY_INVALID']);

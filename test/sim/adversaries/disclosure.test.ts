@@ -48,7 +48,7 @@ describe('a bank whose versions never open', () => {
     expect(simulation.checker.violations).toEqual([]);
     expect(epochs).toEqual([
       { unopened: 8, named: [{ bank: 'bank-3', keys: 8 }], owed: [0, 0, 0, 8] },
-      // It has nothing left, and so nothing to open: an eighth of the debt is paid.
+      // It has nothing left, and so nothing to open: an eighth of the penalty lapses.
       { unopened: 0, named: [], owed: [0, 0, 0, 7] },
       { unopened: 1, named: [{ bank: 'bank-3', keys: 1 }], owed: [0, 0, 0, 7] },
     ]);

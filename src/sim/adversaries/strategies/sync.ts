@@ -57,7 +57,7 @@ const HISTORY_LIES: readonly HistoryLie[] = [
 ];
 
 /**
- * Offers checkpoints with a false parent or false disclosure debts. Each is repeated f + 1 times, as if
+ * Offers checkpoints with a false parent or false disclosure penalties. Each is repeated f + 1 times, as if
  * enough banks vouched for it.
  */
 function falseOffer(offer: MessageOf<'pruned'>, { random, manifest }: AttackContext): MessageOf<'pruned'> {
@@ -66,7 +66,7 @@ function falseOffer(offer: MessageOf<'pruned'>, { random, manifest }: AttackCont
     .map((chain) =>
       random.chance(0.5)
         ? { ...chain, parent: flipBit(chain.parent) }
-        : { ...chain, disclosurePenalties: chain.disclosurePenalties.map((debt) => debt + 9) },
+        : { ...chain, disclosurePenalties: chain.disclosurePenalties.map((penalty) => penalty + 9) },
     );
   const checkpoints = lies.flatMap((chain) => Array(Math.min(manifest.faults + 1, 32)).fill(chain));
   return { ...offer, first: random.pick([offer.epoch + 1, offer.first, 2 ** 30]), checkpoints };
