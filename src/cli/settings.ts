@@ -4,6 +4,7 @@
 import { Option } from 'commander';
 import * as v from 'valibot';
 import type { SettingName, Settings, Spelling } from '../node/setup/terms.js';
+import { integerIn } from '../protocol/config/document-shapes.js';
 import {
   DEFAULT_PARAMETERS,
   MIN_DIFFERENCES,
@@ -23,12 +24,6 @@ interface Setting<T> {
   readonly member: v.GenericSchema<T>;
 }
 
-const whole = (min: number, max: number): v.GenericSchema<number> =>
-  v.custom<number>(
-    (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
-    `must be a whole number from ${min} to ${max}`,
-  );
-
 /**
  * The longest OPRF budget period, 31 days. A successor cannot bring a renewal forward, so a period typed in
  * milliseconds by mistake must be refused.
@@ -37,7 +32,7 @@ const MAX_PERIOD_SECONDS = 31 * 86_400;
 
 const number = (flags: string, help: string, min: number, max = MAX_U32): Setting<number> => ({
   option: () => new Option(flags, help).argParser(wholeNumber(min, max)),
-  member: whole(min, max),
+  member: integerIn(min, max),
 });
 
 const text = (flags: string, help: string): Setting<string> => ({
@@ -73,7 +68,7 @@ export const SETTINGS = {
     MIN_DIFFERENCES,
     2 ** 18,
   ),
-  disclosureRateLimit: { option: rateLimitOption, member: whole(0, MAX_U32) },
+  disclosureRateLimit: { option: rateLimitOption, member: integerIn(0, MAX_U32) },
   oprfBudget: number(
     '--oprf-budget <n>',
     'OPRF evaluations that each bank grants each bank in a period; a new record takes two (default: records / 20, at least 16)',

@@ -1,5 +1,5 @@
 import { decode } from '../crypto/encoding/encoding.js';
-import { type ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
+import { refusalOf } from '../crypto/encoding/error.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
 import { expectOprfKey } from '../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
@@ -140,7 +140,7 @@ export class Bank {
     this.#chain = options.chain ?? genesisChain(manifest);
     this.#wal.beginAt(this.#chain.epoch);
     const codec = logEntryCodec(manifest.size);
-    this.#log = (options.log ?? []).map((entry) => decode(codec, entry) as LogEntry);
+    this.#log = (options.log ?? []).map((entry) => decode(codec, entry));
     for (const entry of this.#log) {
       this.#wal.restore(entry);
       this.#accusations.restore(entry);
@@ -462,11 +462,7 @@ export class Bank {
    * propagates.
    */
   #guard(from: number, action: () => void): void {
-    try {
-      action();
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      this.#outbox.output({ type: 'refused', from, code: (error as ConcordatError).code });
-    }
+    const refusal = refusalOf(action);
+    if (refusal) this.#outbox.output({ type: 'refused', from, code: refusal.code });
   }
 }

@@ -18,7 +18,14 @@ export {
 export type { KeyFault } from '../crypto/keys/public-key.js';
 export type { BankOptions } from './bank.js';
 export { Bank } from './bank.js';
-export { type ChainLink, type ChainState, chainCodec, genesisChain, nextChain } from './config/chain.js';
+export {
+  type ChainContext,
+  type ChainLink,
+  type ChainState,
+  chainCodec,
+  genesisChain,
+  nextChain,
+} from './config/chain.js';
 export {
   type BankEntry,
   type EdwardsKeyName,
@@ -231,7 +238,6 @@ export { ReceiptIssuer, type SealedResult } from './seal/receipts/issuer.js';
 export type { ReceiptClaim, ReceiptDocument, ReceiptError } from './seal/receipts/receipt.js';
 export { checkSeal, type Seal, type SealError, sealCodec, type VerifiedSeal } from './seal/seal.js';
 export {
-  type ChainContext,
   extendChain,
   type SealedEpoch,
   type SealedEpochError,

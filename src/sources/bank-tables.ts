@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { utf8 } from '../crypto/encoding/bytes.js';
-import { isConcordatError } from '../crypto/encoding/error.js';
+import { isConcordatError, unlessRefused } from '../crypto/encoding/error.js';
 import type { Dataset } from '../data/records/dataset.js';
 import { MAX_NAME_BYTES } from '../data/schema/field.js';
 import type { Schema } from '../data/schema/schema.js';
@@ -144,10 +144,5 @@ export function applySelection(
 
 /** Like `locate`, but returns null for an invalid name. The error is then reported when the source is read. */
 export function tryLocate(name: string): Location | null {
-  try {
-    return locate(name);
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    return null;
-  }
+  return unlessRefused(() => locate(name));
 }

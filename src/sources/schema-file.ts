@@ -1,5 +1,6 @@
 import { isConcordatError } from '../crypto/encoding/error.js';
 import { listedNames } from '../data/resolve/bank-names.js';
+import { isPlainObject } from '../data/schema/normalise-json.js';
 import type { Schema, SchemaError } from '../data/schema/schema.js';
 import { defineSchema } from '../data/schema/schema-json.js';
 import { inputError, usageError } from '../system/errors.js';
@@ -17,19 +18,16 @@ export interface SchemaFile {
   readonly dialects: Readonly<Record<string, unknown>>;
 }
 
-const isObject = (json: unknown): json is Record<string, unknown> =>
-  typeof json === 'object' && json !== null && !Array.isArray(json);
-
 /**
  * Reads and validates a schema file, with its optional `dialects` member.
  * @throws `INPUT_UNREADABLE`, with the line and column of the invalid member
  */
 export function readSchemaFile(file: string): SchemaFile {
   const { json, text } = readJsonText(file);
-  const { dialects = {}, ...rest } = isObject(json) ? json : {};
-  if (!isObject(dialects)) inputError(file, '"dialects" is not an object', findMember(text, 'dialects'));
+  const { dialects = {}, ...rest } = isPlainObject(json) ? json : {};
+  if (!isPlainObject(dialects)) inputError(file, '"dialects" is not an object', findMember(text, 'dialects'));
   try {
-    return { file, schema: defineSchema(isObject(json) ? rest : json), dialects };
+    return { file, schema: defineSchema(isPlainObject(json) ? rest : json), dialects };
   } catch (error) {
     if (!isConcordatError(error)) throw error;
     const position = isConcordatError(error, 'SCHEMA_INVALID')

@@ -15,7 +15,6 @@ import { detailsJson, differencesOf } from '../../report/model/differences.js';
 import type { ReconcileOutcome } from '../../report/model/dry-run-report.js';
 import { breakLines } from '../../report/terminal/break-lines.js';
 import { label } from '../../report/terminal/layout.js';
-import { paintFor } from '../../report/terminal/paint.js';
 import { printable } from '../../report/terminal/printable.js';
 import { summarise } from '../../report/terminal/summary.js';
 import type { Findings } from '../../report/text/findings.js';
@@ -47,6 +46,7 @@ import {
   whereOption,
   wholeNumber,
 } from '../options.js';
+import { stdoutPaint } from '../output.js';
 import { progressOn } from '../progress.js';
 import { exceededLimits, FAILURES, type Failure } from '../result-limits.js';
 
@@ -337,7 +337,7 @@ function terminalText(
   findings: Findings,
   out: string,
 ): string {
-  const paint = paintFor(process.stdout, process.env);
+  const paint = stdoutPaint();
   const notices = noticeLines(tables);
   const purposes = FILE_PURPOSES.filter(([name]) => name !== 'rejects.csv' || tables.badRows.length > 0);
   const written = isSound(outcome.report)

@@ -7,7 +7,6 @@ import { pageDetails, reportPage } from '../../report/html/report-page.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
 import type { OutcomeDetails } from '../../report/model/outcome-details.js';
 import { label, widthOf, wrapped } from '../../report/terminal/layout.js';
-import { paintFor } from '../../report/terminal/paint.js';
 import { summarise } from '../../report/terminal/summary.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
@@ -16,6 +15,7 @@ import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
 import { choice, commandLine, decimalNumber, names, PROTOCOLS, wholeNumber } from '../options.js';
+import { printJson, stdoutPaint } from '../output.js';
 import { progressOn } from '../progress.js';
 
 interface SimulateFlags extends DryRunFlags {
@@ -136,9 +136,9 @@ async function run(flags: SimulateFlags): Promise<void> {
   }
   if (breaksFile !== undefined) writeFile(breaksFile, [...breaksCsv(details?.breaks ?? [])].join(''));
   progress.clear();
-  if (json) process.stdout.write(jsonText({ ...report, ...(details && detailsJson(details)) }));
+  if (json) printJson({ ...report, ...(details && detailsJson(details)) });
   else {
-    const paint = paintFor(process.stdout, process.env);
+    const paint = stdoutPaint();
     const lines = summarise(report, 'Simulation', paint, {
       differences: details && differencesOf(details),
       skippedRows: 0,

@@ -270,6 +270,19 @@ export function union<M extends Record<string, object>>(
   };
 }
 
+/** Adapts a codec to another type. The result is canonical if both conversions are injective. */
+export const mapped = <A, B>(codec: Codec<B>, to: (value: A) => B, from: (value: B) => A): Codec<A> => ({
+  write: (writer, value) => codec.write(writer, to(value)),
+  read: (reader) => from(codec.read(reader)),
+});
+
+/** Narrows a codec to the values for which `isValid` holds. Others are refused as `ENCODING_OUT_OF_RANGE`. */
+export function restricted<T>(codec: Codec<T>, what: string, isValid: (value: T) => boolean): Codec<T> {
+  const check = (value: T): T =>
+    isValid(value) ? value : encodingError({ code: 'ENCODING_OUT_OF_RANGE', what });
+  return mapped(codec, check, check);
+}
+
 const MARKER = Uint8Array.of(0x80, 0);
 const markerCodec = fixed(2, 'escape');
 

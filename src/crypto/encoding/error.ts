@@ -72,3 +72,14 @@ export function unlessRefused<T>(read: () => T): T | null {
     throw error;
   }
 }
+
+/** Runs `action`, and returns the {@link ConcordatError} that it throws, or null. Other errors propagate. */
+export function refusalOf(action: () => unknown): ConcordatError | null {
+  try {
+    action();
+    return null;
+  } catch (error) {
+    if (error instanceof ConcordatError) return error;
+    throw error;
+  }
+}

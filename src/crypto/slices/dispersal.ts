@@ -103,13 +103,11 @@ export const headerCodec: Codec<DispersalHeader> = struct<DispersalHeader>({
   k: varint,
   length: varint,
   fragmentRoot: fixed(HASH_LENGTH, 'fragment root'),
-  keyCommitments: list(fixed(32, 'commitment'), MAX_FRAGMENTS, 'commitments') as Codec<readonly Uint8Array[]>,
+  keyCommitments: list(fixed(32, 'commitment'), MAX_FRAGMENTS, 'commitments'),
 });
 
 /** The codec for an audit path in a tree of at most {@link MAX_FRAGMENTS} leaves. */
-const proofCodec = list(fixed(HASH_LENGTH, 'sibling'), Math.log2(MAX_FRAGMENTS), 'proof') as Codec<
-  readonly Uint8Array[]
->;
+const proofCodec = list(fixed(HASH_LENGTH, 'sibling'), Math.log2(MAX_FRAGMENTS), 'proof');
 
 /** Returns the canonical codec for slices whose fragment has at most `maxFragment` bytes. */
 export const sliceCodecOf = (maxFragment: number): Codec<Slice> =>

@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { refusalOf } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { keyElementOf } from '../oprf/wire-record.js';
 import type { Entry } from '../records/dataset.js';
@@ -221,11 +221,6 @@ function resolveKeyField({ faults, banks }: ReconcileRequest, row: ConflictRow, 
  */
 function validateResolution(field: Field, resolution: Resolution): Resolution {
   if (resolution.state === 'unresolved') return resolution;
-  try {
-    checkValue(field, resolution.value);
-    return resolution;
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    return unresolved(`decided by ${resolution.rule}, but ${error.message}`);
-  }
+  const refusal = refusalOf(() => checkValue(field, resolution.value));
+  return refusal ? unresolved(`decided by ${resolution.rule}, but ${refusal.message}`) : resolution;
 }

@@ -114,7 +114,7 @@ const numbers: Codec<readonly bigint[]> = list(integerCodec, FIGURES * MAX_FIELD
 
 const openedCodec: Codec<OpenedStatistics | null> = nullable(
   struct<OpenedStatistics>({
-    banks: list(text(MAX_NAME_BYTES, 'bank'), MAX_STATISTICS_BANKS, 'banks') as Codec<readonly string[]>,
+    banks: list(text(MAX_NAME_BYTES, 'bank'), MAX_STATISTICS_BANKS, 'banks'),
     totals: numbers,
     each: nullable(list(numbers, MAX_STATISTICS_BANKS, 'statistics of banks')),
   }),

@@ -1,5 +1,5 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { refusalOf } from '../../crypto/encoding/error.js';
 import { compileDateFormat } from './date-format.js';
 import {
   FIELD_NAME,
@@ -109,12 +109,8 @@ function formatsIssue(formats: readonly string[]): FieldIssue | null {
     if (problem) return problem;
   }
   for (const [i, format] of formats.entries()) {
-    try {
-      compileDateFormat(format);
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      return issue(`formats[${i}]`, error.message);
-    }
+    const refusal = refusalOf(() => compileDateFormat(format));
+    if (refusal) return issue(`formats[${i}]`, refusal.message);
   }
   return null;
 }

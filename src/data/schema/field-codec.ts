@@ -2,6 +2,7 @@ import {
   type Codec,
   encodingError,
   list,
+  mapped,
   nullable,
   oneOf,
   struct,
@@ -31,12 +32,6 @@ import { integerCodec } from './integer.js';
 
 const name = text(MAX_NAME_BYTES, 'name');
 const label = text(MAX_LABEL_BYTES, 'label');
-
-/** Adapts a codec to another type. The result is canonical if both conversions are injective. */
-const mapped = <A, B>(codec: Codec<B>, to: (value: A) => B, from: (value: B) => A): Codec<A> => ({
-  write: (writer, value) => codec.write(writer, to(value)),
-  read: (reader) => from(codec.read(reader)),
-});
 
 type Pair = { from: string; to: string };
 const pairs = list(struct<Pair>({ from: label, to: label }), MAX_MAP_ENTRIES, 'map');
@@ -102,7 +97,7 @@ const ruleCodec: Codec<ResolveRule> = mapped(
   }>({
     named: struct({ rule: oneOf(['majority', 'median', 'trimmed-mean'], 'rule') }),
     latest: struct({ latest: name }),
-    authority: struct({ authority: list(name, MAX_AUTHORITIES, 'authority') as Codec<readonly string[]> }),
+    authority: struct({ authority: list(name, MAX_AUTHORITIES, 'authority') }),
     function: struct({ function: name }),
   }),
   (rule) => {
@@ -118,9 +113,6 @@ const ruleCodec: Codec<ResolveRule> = mapped(
     return rule.type === 'authority' ? { authority: rule.authority } : { function: rule.function };
   },
 );
-
-const labels = (limit: number, what: string): Codec<readonly string[]> =>
-  list(label, limit, what) as Codec<readonly string[]>;
 
 /**
  * The combinations of a field's flags, encoded as one byte. Add new ones only at the end, so that existing
@@ -142,9 +134,9 @@ type EncodedField = Omit<FieldCommon, 'optional' | 'empty' | 'min' | 'max' | 'se
 
 const commonCodec = struct<EncodedField>({
   name,
-  columns: labels(MAX_COLUMNS, 'columns'),
+  columns: list(label, MAX_COLUMNS, 'columns'),
   traits: oneOf(TRAITS, 'optional'),
-  normalise: list(stepCodec, MAX_STEPS, 'normalise') as Codec<readonly NormaliseStep[]>,
+  normalise: list(stepCodec, MAX_STEPS, 'normalise'),
   resolve: ruleCodec,
   tolerance: nullable(integerCodec),
 });
@@ -159,10 +151,10 @@ const kindCodec = union<{ [K in FieldKind as K['type']]: Omit<K, 'type'> } & { b
   integer: struct({}),
   decimal: struct({ scale: u8 }),
   string: struct({ maxLength: u16 }),
-  date: struct({ formats: labels(MAX_FORMATS, 'formats'), pivot: u8 }),
+  date: struct({ formats: list(label, MAX_FORMATS, 'formats'), pivot: u8 }),
   timestamp: struct({}),
   boolean: struct({}),
-  enum: struct({ values: labels(MAX_ENUM_VALUES, 'values') }),
+  enum: struct({ values: list(label, MAX_ENUM_VALUES, 'values') }),
   bounded: struct({ scale: nullable(u8), min: nullable(integerCodec), max: nullable(integerCodec) }),
 });
 

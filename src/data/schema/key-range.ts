@@ -28,7 +28,7 @@ export interface SchemaPartition {
 export const partitionCodec: Codec<SchemaPartition> = struct<SchemaPartition>({
   index: u16,
   count: u16,
-  bounds: list(text(MAX_LABEL_BYTES, 'bound'), MAX_PARTITIONS, 'bounds') as Codec<readonly string[]>,
+  bounds: list(text(MAX_LABEL_BYTES, 'bound'), MAX_PARTITIONS, 'bounds'),
 });
 
 const isBelow = (a: Value, b: Value): boolean =>

@@ -186,8 +186,8 @@ const nameCodec = text(MAX_NAME_BYTES, 'schema name');
 const tableCodec = struct<Omit<SchemaBody, 'name' | 'partition' | 'breaks'>>({
   version: u32,
   absence: oneOf(['vote', 'abstain'], 'absence'),
-  key: list(text(MAX_NAME_BYTES, 'key field'), MAX_KEY_FIELDS, 'key') as Codec<readonly string[]>,
-  fields: list(fieldCodec, MAX_FIELDS, 'fields') as Codec<readonly Field[]>,
+  key: list(text(MAX_NAME_BYTES, 'key field'), MAX_KEY_FIELDS, 'key'),
+  fields: list(fieldCodec, MAX_FIELDS, 'fields'),
 });
 
 /**
@@ -214,7 +214,7 @@ const plainCodec: Codec<SchemaBody> = {
 const bodyCodec = withOptionalMember<SchemaBody, 'breaks'>(
   'breaks',
   struct<BreakPolicy>({
-    reasons: list(text(32, 'reason'), 64, 'reasons') as Codec<readonly string[]>,
+    reasons: list(text(32, 'reason'), 64, 'reasons'),
     overrideBanks: u32,
   }),
   plainCodec,

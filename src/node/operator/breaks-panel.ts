@@ -4,7 +4,7 @@
  */
 
 import { reasonsOf } from '../../data/schema/schema.js';
-import { type Html, html } from '../../report/html/html.js';
+import { bulletList, type Html, html } from '../../report/html/html.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { promiseText, sideTexts } from '../ledger/export.js';
 import { actionText } from '../ledger/journal.js';
@@ -25,8 +25,6 @@ const TONES = {
   broken: 'bad',
   unproven: 'odd',
 } as const;
-const list = (texts: readonly string[]): Html =>
-  html`<ul>${texts.map((text) => html`<li>${text}</li>`)}</ul>`;
 
 /**
  * Caches the rows, because the page polls every second while they change only with a new epoch, statement or
@@ -53,7 +51,7 @@ function overridesPart(ledger: Ledger): Html | '' {
   } catch (error) {
     active = [failureLine(error)];
   }
-  return html`<h3>Overrides</h3><div class="${events[0].isLapse ? 'callout' : ''}">${list([...active, ...events.map(({ epoch, text }) => `Epoch ${epoch}: ${text}`)])}</div>`;
+  return html`<h3>Overrides</h3><div class="${events[0].isLapse ? 'callout' : ''}">${bulletList([...active, ...events.map(({ epoch, text }) => `Epoch ${epoch}: ${text}`)])}</div>`;
 }
 
 /**
@@ -138,7 +136,7 @@ export function breakDialog(ledger: Ledger, id: string) {
   ];
   const { markup } = html`<h2 id="work-title" tabindex="-1">${line.key} · ${line.field}</h2>
 <p>${badge(TONES[line.status], line.status)} · ${line.class} · epochs ${line.first} to ${line.last} · <code>${id}</code></p>
-<h3>Sides</h3>${list(sideTexts(line))}${history.length > 0 ? html`<h3>Signed</h3>${list(history)}` : ''}
+<h3>Sides</h3>${bulletList(sideTexts(line))}${history.length > 0 ? html`<h3>Signed</h3>${bulletList(history)}` : ''}
 ${people.length > 0 ? form : remark('Nobody can sign yet: run “concordat breaks policy”.')}`;
   return {
     markup,

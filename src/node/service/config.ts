@@ -6,6 +6,7 @@ import { Cron } from 'croner';
 import * as v from 'valibot';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { parseDay } from '../../data/schema/date.js';
+import { integerIn } from '../../protocol/config/document-shapes.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { printable } from '../../report/terminal/printable.js';
 import { CONDITION_FORM, parseCondition } from '../../sources/dialects/condition.js';
@@ -19,13 +20,6 @@ const text = v.pipe(v.string('must be a string'), v.nonEmpty('must not be empty'
 const flag = v.boolean('must be true or false');
 const oneOf = <const T extends readonly string[]>(words: T) =>
   v.picklist(words, `must be one of ${words.join(', ')}`);
-
-/** Returns a schema for an integer between two inclusive bounds. */
-const integerIn = (least: number, most = 2 ** 31 - 1) =>
-  v.custom<number>(
-    (value) => Number.isInteger(value) && Number(value) >= least && Number(value) <= most,
-    `must be a whole number from ${least} to ${most}`,
-  );
 
 /**
  * Returns an object schema that reports every unknown member, whereas `v.strictObject` reports only the

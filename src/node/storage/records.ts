@@ -1,4 +1,4 @@
-import { bytes, type Codec, list, struct, u53, union } from '../../crypto/encoding/encoding.js';
+import { bytes, list, struct, u53, union } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainState, chainCodec, checkpointsCodec } from '../../protocol/config/chain.js';
 import { RECOVERY_ADVICE, throwLogError } from './log-error.js';
@@ -9,7 +9,7 @@ const MAX_ENTRIES = 1 << 16;
 /** The size in bytes at which a record is closed and the next one begins. */
 const RECORD_BYTES = 1 << 24;
 
-const entriesCodec = list(bytes(MAX_ENTRY, 'entry'), MAX_ENTRIES, 'entries') as Codec<readonly Uint8Array[]>;
+const entriesCodec = list(bytes(MAX_ENTRY, 'entry'), MAX_ENTRIES, 'entries');
 
 /**
  * The records of the `log` file: the chain state, its checkpoints, and then the entries that steps persisted.

@@ -9,6 +9,7 @@ import {
   withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import type { Suite } from '../signing/suite.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type OverrideSetId, overrideSetIdCodec } from './override-set.js';
 
@@ -34,6 +35,16 @@ export interface ChainState {
   readonly overrides?: OverrideSetId;
 }
 
+/** The state against which a message or a sealed epoch is verified. */
+export interface ChainContext {
+  /** The manifest in force. */
+  readonly manifest: Manifest;
+  /** The cryptographic suite to verify with. */
+  readonly suite: Suite;
+  /** The chain state before the epoch in question. */
+  readonly chain: ChainState;
+}
+
 /** The strict codec of a chain state, for hosts that store it. Decoding does not verify the state. */
 export const chainCodec: Codec<ChainState> = withOptionalMember<ChainState, 'overrides'>(
   'overrides',
@@ -48,7 +59,7 @@ export const chainCodec: Codec<ChainState> = withOptionalMember<ChainState, 'ove
 );
 
 /** The strict codec of a host's checkpoints. There are at most two for each bit of an epoch number. */
-export const checkpointsCodec = list(chainCodec, 106, 'checkpoints') as Codec<readonly ChainState[]>;
+export const checkpointsCodec = list(chainCodec, 106, 'checkpoints');
 
 /**
  * Returns the state of epoch 0. The order of leaders derives from the genesis seed and each bank's VRF key.

@@ -51,3 +51,10 @@ export const hexUpTo = (most: number) =>
     hexOf(1, most),
     v.transform((text) => fromHex(text)),
   );
+
+/** Returns a schema for an integer between two inclusive bounds, with a message for the file's author. */
+export const integerIn = (least: number, most = 2 ** 31 - 1) =>
+  v.custom<number>(
+    (value) => Number.isInteger(value) && Number(value) >= least && Number(value) <= most,
+    `must be a whole number from ${least} to ${most}`,
+  );

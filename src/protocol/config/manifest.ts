@@ -21,6 +21,7 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import type { BankPublicKeys } from '../../crypto/keys/keys.js';
 import { edwardsKeyFault, type KeyFault, montgomeryKeyFault } from '../../crypto/keys/public-key.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { type Schema, schemaCodec } from '../../data/schema/schema.js';
@@ -70,19 +71,9 @@ export type ManifestError =
 export type EdwardsKeyName = 'identity' | 'vrf' | 'x25519';
 
 /** One bank's entry in a manifest. */
-export interface BankEntry {
+export interface BankEntry extends BankPublicKeys {
   /** The bank's name, unique in the consortium, 1 to 64 bytes. */
   readonly id: string;
-  /** BLS12-381 public key, 48 bytes. */
-  readonly bls: Uint8Array;
-  /** Proof of possession of that key, 96 bytes. */
-  readonly possession: Uint8Array;
-  /** Ed25519 public key, 32 bytes. */
-  readonly identity: Uint8Array;
-  /** ECVRF edwards25519 public key, 32 bytes. */
-  readonly vrf: Uint8Array;
-  /** X25519 public key, 32 bytes. */
-  readonly x25519: Uint8Array;
   /**
    * The commitment to the bank's share of the genesis seed, 32 bytes. It is made before any share is known.
    */

@@ -73,25 +73,23 @@ export interface OverrideSet {
 
 const MAX_OVERRIDES = 1024;
 const MAX_OVERRIDE_SET_BYTES = 1 << 16;
-const listOf = <T>(item: Codec<T>, most: number, what: string) =>
-  list(item, most, what) as Codec<readonly T[]>;
 
 const terms = {
   number: varint,
   previous: fixed(32, 'previous version'),
   until: varint,
   issued: varint,
-  active: listOf(varint, MAX_OVERRIDES, 'overrides'),
+  active: list(varint, MAX_OVERRIDES, 'overrides'),
 };
 const termsCodec = struct<Omit<OverrideSetVersion, 'contents' | 'signatures'>>(terms);
-const overridesCodec = listOf(
+const overridesCodec = list(
   withOptionalMember<Override, 'oprfElement'>(
     'oprfElement',
     fixed(32, 'OPRF element'),
     struct<Omit<Override, 'oprfElement'>>({
       number: varint,
       exists: bool,
-      cells: listOf(nullable(text(MAX_OVERRIDE_SET_BYTES, 'cell')), MAX_OVERRIDE_SET_BYTES, 'cells'),
+      cells: list(nullable(text(MAX_OVERRIDE_SET_BYTES, 'cell')), MAX_OVERRIDE_SET_BYTES, 'cells'),
       reason: text(32, 'reason'),
     }),
   ),
@@ -106,7 +104,7 @@ export const overrideSetIdCodec = struct<OverrideSetId>({
 export const overrideSetVersionCodec = struct<OverrideSetVersion>({
   ...terms,
   contents: fixed(32, 'contents'),
-  signatures: listOf(
+  signatures: list(
     struct<OverrideSetVersion['signatures'][number]>({ bank: u16, signature: fixed(64, 'signature') }),
     256,
     'signatures',

@@ -1,9 +1,9 @@
 import {
   type Codec,
-  encodingError,
   list,
   nullable,
   oneOf,
+  restricted,
   struct,
   text,
   u16,
@@ -52,16 +52,11 @@ export const MAX_LABEL = 64;
 const MAX_OF_EACH = 256;
 
 /** A name of 1 to {@link MAX_LABEL} bytes. */
-export const labelCodec: Codec<string> = nonEmpty(text(MAX_LABEL, 'label'));
-
-function nonEmpty(codec: Codec<string>): Codec<string> {
-  const expect = (value: string): string =>
-    value === '' ? encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'empty label' }) : value;
-  return {
-    write: (writer, value) => codec.write(writer, expect(value)),
-    read: (reader) => expect(codec.read(reader)),
-  };
-}
+export const labelCodec: Codec<string> = restricted(
+  text(MAX_LABEL, 'label'),
+  'empty label',
+  (label) => label !== '',
+);
 
 /**
  * Returns the codec of a list that is strictly ascending by `key`, so that each set has exactly one encoding.
@@ -72,17 +67,9 @@ export function ascending<T>(
   what: string,
   key: (value: T) => string | number = (value) => value as string | number,
 ): Codec<readonly T[]> {
-  const codec = list(item, limit, what);
-  const expect = (values: readonly T[]): readonly T[] => {
-    for (let i = 1; i < values.length; i++)
-      if (!(key(values[i - 1]!) < key(values[i]!)))
-        encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: `order of ${what}` });
-    return values;
-  };
-  return {
-    write: (writer, values) => codec.write(writer, expect(values) as T[]),
-    read: (reader) => expect(codec.read(reader)),
-  };
+  const isAscending = (values: readonly T[]) =>
+    values.every((value, i) => i === 0 || key(values[i - 1]!) < key(value));
+  return restricted<readonly T[]>(list(item, limit, what), `order of ${what}`, isAscending);
 }
 
 const roleCodec: Codec<Role> = struct<Role>({

@@ -8,7 +8,7 @@
 
 import type { Bls } from '../../crypto/bls/bls.js';
 import { equalBytes, equalOrAbsent, toHex, utf8 } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, refusalOf } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import { isShareOf } from '../oprf/dkg/dkg.js';
@@ -253,15 +253,12 @@ function expectValidKeys(bank: ProposedBank, bls: Bls): void {
         `the key "${what}" of ${bank.id} is refused: ${cause}`,
       );
   }
-  try {
-    bls.proveKey(bank.bls, bank.possession);
-  } catch (error) {
-    if (!(error instanceof ConcordatError)) throw error;
+  const refusal = refusalOf(() => bls.proveKey(bank.bls, bank.possession));
+  if (refusal)
     refuse(
-      { code: 'SETUP_KEY_INVALID', bank: bank.id, what: 'bls', cause: error.code },
-      `the BLS key of ${bank.id} is refused: ${error.message}`,
+      { code: 'SETUP_KEY_INVALID', bank: bank.id, what: 'bls', cause: refusal.code },
+      `the BLS key of ${bank.id} is refused: ${refusal.message}`,
     );
-  }
 }
 
 /**

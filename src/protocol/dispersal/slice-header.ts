@@ -133,7 +133,7 @@ export const digestAvidFragment = ({ slice, share }: AvidFragment): AvidFragment
   share,
 });
 
-const commitments = list(fixed(32, 'commitment'), MAX_BANKS, 'commitments') as Codec<readonly Uint8Array[]>;
+const commitments = list(fixed(32, 'commitment'), MAX_BANKS, 'commitments');
 const headerPartFields = { dispersal: nullable(headerCodec), statistics: nullable(commitments) };
 
 /** The canonical encoding of a slices header. It does not validate curve points; `acceptSlices` does. */
@@ -156,7 +156,7 @@ export const anySliceCodec: Codec<Slice> = sliceCodecOf(MAX_FRAGMENT);
 
 const fragmentFieldsOf = <S>(slice: Codec<S>) => ({
   slice: nullable(slice),
-  share: nullable(list(scalar, MAX_VALUES + 1, 'share') as Codec<readonly bigint[]>),
+  share: nullable(list(scalar, MAX_VALUES + 1, 'share')),
 });
 const signature = fixed(64, 'signature');
 
@@ -186,7 +186,7 @@ export function sliceCodecs(banks: number): {
 
 export const claimsCodec: Codec<Claims> = struct<Claims>({
   key: fixed(32, 'key'),
-  items: list(fixed(SKETCH_ITEM_LENGTH, 'item'), MAX_CLAIMS, 'items') as Codec<readonly Uint8Array[]>,
+  items: list(fixed(SKETCH_ITEM_LENGTH, 'item'), MAX_CLAIMS, 'items'),
 });
 
 /**

@@ -74,7 +74,7 @@ const recordCodec = struct<OpenedRecord>({
   record: bytes(MAX_WIRE_RECORD_BYTES, 'record'),
 });
 const statisticsCodec = struct<StatisticsOpening>({
-  values: list(scalar, pedersen.MAX_VALUES, 'statistics') as Codec<readonly bigint[]>,
+  values: list(scalar, pedersen.MAX_VALUES, 'statistics'),
   blinding: scalar,
 });
 
@@ -84,8 +84,8 @@ const statisticsCodec = struct<StatisticsOpening>({
  */
 export function payloadCodec(records: number): Codec<Payload> {
   return struct<Payload>({
-    records: list(recordCodec, records, 'records') as Codec<readonly OpenedRecord[]>,
-    proof: list(fixed(HASH_LENGTH, 'node'), MAX_DEPTH * records, 'proof') as Codec<readonly Uint8Array[]>,
+    records: list(recordCodec, records, 'records'),
+    proof: list(fixed(HASH_LENGTH, 'node'), MAX_DEPTH * records, 'proof'),
     statistics: nullable(statisticsCodec),
   });
 }

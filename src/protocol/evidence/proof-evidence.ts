@@ -5,7 +5,17 @@
 
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { utf8 } from '../../crypto/encoding/bytes.js';
-import { type Codec, decode, encode, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
+import {
+  type Codec,
+  decode,
+  encode,
+  fixed,
+  list,
+  mapped,
+  struct,
+  u16,
+  u53,
+} from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { CHUNK_SIGNALS } from '../../crypto/proofs/chunk.js';
@@ -85,11 +95,7 @@ export interface FalseProof {
   readonly signature: Uint8Array;
 }
 
-const word = fixed(32, 'signal');
-const signal: Codec<bigint> = {
-  write: (writer, value) => word.write(writer, numberToBytesBE(value, 32)),
-  read: (reader) => bytesToNumberBE(word.read(reader)),
-};
+const signal = mapped(fixed(32, 'signal'), (value: bigint) => numberToBytesBE(value, 32), bytesToNumberBE);
 const claimCodec = struct<Claim>({
   signals: list(signal, CHUNK_SIGNALS, 'signals'),
   proof: fixed(PROOF_LENGTH, 'proof'),

@@ -116,7 +116,7 @@ export const badSharesCodec: Codec<Omit<BadShares, 'kind'>> = struct<Omit<BadSha
 export const openedProofCodec: Codec<OpenedProof> = struct<OpenedProof>({
   ...dealerFields,
   claims: claimsCodec,
-  opened: list(anySliceCodec, MAX_FRAGMENTS, 'slices') as Codec<readonly Slice[]>,
+  opened: list(anySliceCodec, MAX_FRAGMENTS, 'slices'),
 });
 
 /**

@@ -1,4 +1,4 @@
-import { type Codec, fixed, list, struct, u32 } from '../../crypto/encoding/encoding.js';
+import { fixed, list, struct, u32 } from '../../crypto/encoding/encoding.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 
 /** The default renewal period of OPRF budgets, in seconds: one day. */
@@ -48,9 +48,7 @@ export const guessBound = (banks: number, faults: number, evaluations: number): 
   Math.floor((faults * (banks - faults) * evaluations) / (oprfThreshold(faults) - faults));
 
 /** The encoding of the commitments to a polynomial. It does not validate them as group elements. */
-export const commitmentsCodec = list(fixed(32, 'commitment'), 256, 'commitments') as Codec<
-  readonly Uint8Array[]
->;
+export const commitmentsCodec = list(fixed(32, 'commitment'), 256, 'commitments');
 
 /** The encoding of the OPRF terms in a manifest. */
 export const oprfTermsCodec = struct<OprfTerms>({

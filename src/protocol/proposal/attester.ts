@@ -1,5 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { refusalOf } from '../../crypto/encoding/error.js';
 import { leaderOf } from '../config/chain.js';
 import { deltaIn, paceOf } from '../consensus/pacemaker.js';
 import type { EpochContext } from '../context.js';
@@ -315,13 +315,9 @@ export class Attester {
   }
 
   #deal(decoded: DecodedDraft, commitment: SignedCommitment): void {
-    try {
-      this.slices.deal(decoded, commitment);
-    } catch (error) {
-      // The records do not fit into a payload. The other banks continue without this bank's versions.
-      if (!isConcordatError(error)) throw error;
-      this.context.outbox.output({ type: 'refused', from: this.context.self, code: error.code });
-    }
+    const refusal = refusalOf(() => this.slices.deal(decoded, commitment));
+    // If the records do not fit into a payload, the other banks continue without this bank's versions.
+    if (refusal) this.context.outbox.output({ type: 'refused', from: this.context.self, code: refusal.code });
   }
 
   /**

@@ -96,7 +96,7 @@ export interface DraftProposal {
 }
 
 /** The codec of statistics as scalars, with the blinding factor last. */
-export const scalarsCodec = list(scalar, MAX_VALUES + 1, 'statistics') as Codec<readonly bigint[]>;
+export const scalarsCodec = list(scalar, MAX_VALUES + 1, 'statistics');
 
 /** The most bytes of symbols of one sketch in one message. */
 export const MAX_SKETCH_BYTES = 1 << 26;
@@ -148,7 +148,7 @@ export function draftCodec(banks: number): Codec<DraftProposal> {
   return struct<DraftProposal>({
     header: draftHeaderCodec(banks),
     saltProof: fixed(80, 'salt proof'),
-    commitments: commitmentsCodec as Codec<readonly SignedCommitment[]>,
+    commitments: commitmentsCodec,
     table: bytes(MAX_TABLE_BYTES, 'conflict table'),
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
   });
@@ -305,8 +305,8 @@ export interface Holding {
 export const holdingCodec: Codec<Holding> = struct<Holding>({ dealer: u16, root: fixed(32, 'slices root') });
 
 /** The codec of a list of holdings. It does not check their order: see {@link areHoldings}. */
-export const holdingsCodec = list(holdingCodec, MAX_BANKS, 'holdings') as Codec<readonly Holding[]>;
-const dealersCodec = list(u16, MAX_BANKS, 'dealers') as Codec<readonly number[]>;
+export const holdingsCodec = list(holdingCodec, MAX_BANKS, 'holdings');
+const dealersCodec = list(u16, MAX_BANKS, 'dealers');
 
 /**
  * The part of the agreed value that concerns dispersal: which slices are available, and whose statistics are

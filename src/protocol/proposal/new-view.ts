@@ -1,10 +1,9 @@
 import { concatBytes, equalBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, struct } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { type ChainState, leaderOf } from '../config/chain.js';
+import { type ChainContext, type ChainState, leaderOf } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
 import type { Statement } from '../signing/statement.js';
-import type { Suite } from '../signing/suite.js';
 import type { DraftProposal } from './draft.js';
 
 /** The verified VRF proofs of a view, with what derives from them. */
@@ -17,13 +16,6 @@ export interface VerifiedNewView {
   readonly output: Uint8Array;
   /** The key of the view's sketches and of the key ids in its drafts, 32 bytes. */
   readonly sketchKey: Uint8Array;
-}
-
-/** The context that is needed to verify something against the current chain state. */
-interface ChainPosition {
-  readonly manifest: Manifest;
-  readonly suite: Suite;
-  readonly chain: ChainState;
 }
 
 /** Returns the VRF input of a view's public proof. The label `open` is part of the format. */
@@ -57,7 +49,7 @@ export function sketchKeyOf(manifest: Manifest, output: Uint8Array): Uint8Array 
  * Verifies the public VRF proof of a view's leader. Returns its output, 64 bytes, or null if it is invalid.
  */
 export function leaderOutputOf(
-  { manifest, suite, chain }: ChainPosition,
+  { manifest, suite, chain }: ChainContext,
   view: number,
   proof: Uint8Array,
 ): Uint8Array | null {
@@ -70,7 +62,7 @@ export function leaderOutputOf(
 
 /** Verifies both VRF proofs of a view. Returns null if either is invalid. */
 export function verifyViewProofs(
-  context: ChainPosition,
+  context: ChainContext,
   view: number,
   proof: Uint8Array,
   saltProof: Uint8Array,
@@ -85,7 +77,7 @@ export function verifyViewProofs(
 
 /** Verifies the two VRF proofs that a draft carries. Returns null if either is invalid. */
 export function verifyDraftProofs(
-  context: ChainPosition,
+  context: ChainContext,
   { header, saltProof }: DraftProposal,
 ): VerifiedNewView | null {
   return verifyViewProofs(context, header.slot.view, header.vrfProof, saltProof);

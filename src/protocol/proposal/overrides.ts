@@ -6,8 +6,7 @@
 import { compareBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import type { ChainState } from '../config/chain.js';
-import type { Manifest } from '../config/manifest.js';
+import type { ChainContext } from '../config/chain.js';
 import {
   checkOverrideSet,
   isCertified,
@@ -17,16 +16,9 @@ import {
   overrideSetId,
   overrideSetVersionCodec,
 } from '../config/override-set.js';
-import type { Suite } from '../signing/suite.js';
 import type { LogEntry } from '../wire/write-ahead-log.js';
 import { commitmentCodec, type SignedCommitment } from './commitment.js';
 import type { DraftProposal } from './draft.js';
-
-interface ChainPosition {
-  readonly manifest: Manifest;
-  readonly suite: Suite;
-  readonly chain: ChainState;
-}
 
 /**
  * The override set that a bank offers, with the id that its commitment names. Both are absent if it offers
@@ -46,7 +38,7 @@ const latest = <T extends OverrideOffer>(all: readonly T[]): T | undefined =>
  * this epoch.
  */
 export function isValidOffer(
-  { manifest, suite, chain }: ChainPosition,
+  { manifest, suite, chain }: ChainContext,
   { overrides, overrideSet }: OverrideOffer,
 ): boolean {
   if (!overrides || !overrideSet) return !overrides && !overrideSet;
@@ -62,7 +54,7 @@ export function isValidOffer(
  * restart, it makes the same offer again, and versions that arrived since wait for the next epoch.
  */
 export function selectOverrides(
-  place: ChainPosition & { readonly lastAgreed?: { readonly draft: DraftProposal } | undefined },
+  place: ChainContext & { readonly lastAgreed?: { readonly draft: DraftProposal } | undefined },
   offered: readonly OverrideSet[],
   log: readonly LogEntry[],
 ): OverrideOffer {
@@ -102,7 +94,7 @@ export const overrideSetIn = ({ commitments }: Pick<DraftProposal, 'commitments'
  * Whether a draft has exactly the latest version that any of its inputs names. The leader has no choice in
  * this.
  */
-export function hasRightOverrides(place: ChainPosition, { header, commitments }: DraftProposal): boolean {
+export function hasRightOverrides(place: ChainContext, { header, commitments }: DraftProposal): boolean {
   const carrier = latest(commitments);
   if (commitments.some((each) => each.overrideSet && each !== carrier)) return false;
   if (!carrier || !header.overrides) return !carrier && !header.overrides;

@@ -9,17 +9,7 @@
  */
 
 import { equalBytes, toHex, uint64 } from '../../crypto/encoding/bytes.js';
-import {
-  bytes,
-  type Codec,
-  decode,
-  encode,
-  fixed,
-  list,
-  struct,
-  u16,
-  u53,
-} from '../../crypto/encoding/encoding.js';
+import { bytes, decode, encode, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type ChainState, genesisChain } from '../config/chain.js';
@@ -157,7 +147,7 @@ const codec = struct<Omit<Reconfiguration, 'successor'> & { successor: Uint8Arra
     struct<ReconfigurationSignature>({ bank: u16, signature: fixed(64, 'signature') }),
     MAX_BANKS,
     'signatures',
-  ) as Codec<readonly ReconfigurationSignature[]>,
+  ),
 });
 
 /** Returns the canonical bytes of a reconfiguration, including the whole successor manifest. */

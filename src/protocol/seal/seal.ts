@@ -64,7 +64,7 @@ export interface ResultClaim {
   readonly unopened: readonly number[];
 }
 
-export const unopenedCodec = list(varint, MAX_BANKS, 'unopened') as Codec<readonly number[]>;
+export const unopenedCodec = list(varint, MAX_BANKS, 'unopened');
 
 /** The outcome of an epoch, in a form that anyone who has the manifest can check offline. */
 export interface Seal {
@@ -107,9 +107,9 @@ export function sealCodec(banks: number): Codec<Seal> {
     root: fixed(32, 'result root'),
     totals: keyCountsCodec,
     unopened: unopenedCodec,
-    executors: bitmapCodec(banks) as Codec<readonly number[]>,
+    executors: bitmapCodec(banks),
     signature: fixed(96, 'signature'),
-    evidence: list(evidenceCodec, banks, 'evidence') as Codec<readonly Evidence[]>,
+    evidence: list(evidenceCodec, banks, 'evidence'),
   });
 }
 

@@ -1,11 +1,9 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, decode, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { type ChainState, nextChain } from '../config/chain.js';
-import type { Manifest } from '../config/manifest.js';
+import { type ChainContext, type ChainState, nextChain } from '../config/chain.js';
 import { overrideSetId } from '../config/override-set.js';
 import { leaderOutputOf } from '../proposal/new-view.js';
-import type { Suite } from '../signing/suite.js';
 import { checkSeal, type Seal, sealCodec } from './seal.js';
 
 /** The error for a sealed epoch that does not extend a chain. An invalid seal throws `SealError` instead. */
@@ -28,16 +26,6 @@ export interface SealedEpoch {
 /** Returns the canonical encoding of a sealed epoch in a consortium of `banks` banks. */
 export function sealedEpochCodec(banks: number): Codec<SealedEpoch> {
   return struct<SealedEpoch>({ seal: sealCodec(banks) });
-}
-
-/** The state against which a sealed epoch is verified. */
-export interface ChainContext {
-  /** The manifest in force. */
-  readonly manifest: Manifest;
-  /** The cryptographic suite to verify with. */
-  readonly suite: Suite;
-  /** The chain state before that epoch. */
-  readonly chain: ChainState;
 }
 
 /**

@@ -1,5 +1,4 @@
-import { type Codec, struct, u16, u32, varint } from '../../crypto/encoding/encoding.js';
-import { encodingError } from '../../crypto/encoding/io.js';
+import { type Codec, restricted, struct, u16, u32, varint } from '../../crypto/encoding/encoding.js';
 
 /** The position of one proposal in an epoch. Slots are totally ordered: by view, then by index. */
 export interface Slot {
@@ -11,14 +10,8 @@ export interface Slot {
 
 export const slotCodec: Codec<Slot> = struct<Slot>({ view: u32, index: u16 });
 
-const varintUpTo = (limit: number, what: string): Codec<number> => {
-  const checked = (got: number): number =>
-    got > limit ? encodingError({ code: 'ENCODING_OUT_OF_RANGE', what }) : got;
-  return {
-    write: (writer, value) => varint.write(writer, checked(value)),
-    read: (reader) => checked(varint.read(reader)),
-  };
-};
+const varintUpTo = (limit: number, what: string): Codec<number> =>
+  restricted(varint, what, (value) => value <= limit);
 
 /** A shorter encoding of slots, usually two bytes, for messages that every bank receives in every epoch. */
 export const shortSlotCodec: Codec<Slot> = struct<Slot>({

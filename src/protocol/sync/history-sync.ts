@@ -3,12 +3,9 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
+import type { BankContext } from '../context.js';
 import { extendChain, type SealedEpoch, sealedEpochCodec } from '../seal/sealed-epoch.js';
-import type { Suite } from '../signing/suite.js';
-import type { Outbox } from '../wire/effects.js';
-import type { MessageSender } from '../wire/message-sender.js';
 import type { CheckpointOffer, HistoryRequestMessage, MessageOf } from '../wire/messages.js';
-import type { ResponseRateLimiter } from '../wire/response-rate-limiter.js';
 import { INCARNATION_LENGTH, PAGE_EPOCHS } from '../wire/statements.js';
 import { selectCheckpoint } from './checkpoints.js';
 
@@ -77,13 +74,7 @@ export class HistorySync {
   #hasAmnesia = false;
 
   constructor(
-    private readonly deps: {
-      readonly manifest: Manifest;
-      readonly suite: Suite;
-      readonly self: number;
-      readonly sender: MessageSender;
-      readonly outbox: Outbox;
-      readonly rateLimiter: ResponseRateLimiter;
+    private readonly deps: Omit<BankContext, 'wal'> & {
       readonly incarnation: Uint8Array | undefined;
       /** Returns the chain state of the first epoch that this bank does not know to be sealed. */
       readonly chain: () => ChainState;

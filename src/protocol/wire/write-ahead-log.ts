@@ -204,7 +204,7 @@ export class WriteAheadLog {
       readonly outbox: Outbox;
     },
   ) {
-    this.#codec = logEntryCodec(options.banks) as Codec<LogEntry>;
+    this.#codec = logEntryCodec(options.banks);
   }
 
   /**

@@ -11,7 +11,7 @@
  */
 
 import { expectObject } from '../../crypto/encoding/argument.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { refusalOf } from '../../crypto/encoding/error.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
 import { Outbox } from '../../protocol/wire/effects.js';
 import { enterAttempt, INITIAL_STATE, nextRound, updateLock, type VoterState } from './lock.js';
@@ -125,8 +125,8 @@ class DecisionMachine implements Decision {
     this.#resendMs = resendMs;
     this.#votes = new VoteStore(voter.size);
     for (const [i, entry] of log.entries()) {
-      const reason = refusalOf(() => this.#restore(context.decode(entry)));
-      if (reason !== null) decisionError('DECISION_LOG_INVALID', `entry ${i} of the log: ${reason}`);
+      const refusal = refusalOf(() => this.#restore(context.decode(entry)));
+      if (refusal) decisionError('DECISION_LOG_INVALID', `entry ${i} of the log: ${refusal.message}`);
     }
   }
 
@@ -216,14 +216,14 @@ class DecisionMachine implements Decision {
 
   #receive(from: number, bytes: Uint8Array): void {
     expectWithin('the sender', from, 0, this.#voter.size - 1);
-    const reason = refusalOf(() => {
+    const refusal = refusalOf(() => {
       const { votes, quorum, proofs } = this.#context.decode(bytes);
       this.#takeProofs(proofs);
       this.#takeVotes(votes);
       this.#takeQuorum(quorum);
       if (votes.length > 0) this.#sendCertificate(from);
     });
-    if (reason !== null) this.#outbox.output({ type: 'refused', from, reason });
+    if (refusal) this.#outbox.output({ type: 'refused', from, reason: refusal.message });
   }
 
   #takeVotes(votes: readonly DecisionVote[]): void {
@@ -376,16 +376,5 @@ class DecisionMachine implements Decision {
   #broadcast(parts: Partial<DecisionMessage>): void {
     const bytes = this.#context.encode(parts);
     for (let to = 0; to < this.#voter.size; to++) if (to !== this.#voter.bank) this.#outbox.send(to, bytes);
-  }
-}
-
-/** Runs `read` and returns the message of its `ConcordatError`, or null if it succeeds. */
-function refusalOf(read: () => void): string | null {
-  try {
-    read();
-    return null;
-  } catch (error) {
-    if (isConcordatError(error)) return error.message;
-    throw error;
   }
 }

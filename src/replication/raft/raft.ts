@@ -14,7 +14,7 @@
  */
 
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { refusalOf } from '../../crypto/encoding/error.js';
 import { Outbox } from '../../protocol/wire/effects.js';
 import {
   corruptLog,
@@ -320,12 +320,8 @@ export class RaftEngine implements Engine {
   #onMessage(from: number, bytes: Uint8Array): void {
     const { index, replicas } = this.options;
     if (from === index || !Number.isSafeInteger(from) || from < 0 || from >= replicas) return;
-    try {
-      this.#receive(from, decode(messageCodec, bytes));
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      this.#outbox.output({ type: 'refused', from, code: error.code });
-    }
+    const refusal = refusalOf(() => this.#receive(from, decode(messageCodec, bytes)));
+    if (refusal) this.#outbox.output({ type: 'refused', from, code: refusal.code });
   }
 
   #receive(from: number, message: RaftMessage): void {

@@ -1,10 +1,13 @@
 // The texts of reconciled.csv, rejects.csv and explain.jsonl. They are generated line by line, because a
 // table can be longer than a string.
+
+import type { FieldDecision } from '../../data/outcome/decide.js';
+import { compareValues } from '../../data/resolve/claims.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { formatValue, type Value } from '../../data/schema/value.js';
+import { formatValue } from '../../data/schema/value.js';
 import type { BadRow } from '../../sources/table/table-error.js';
 import type { ReconcileOutcome } from '../model/dry-run-report.js';
-import { compareKeyText, compareText } from './breaks-csv.js';
+import { compareKeyText } from './breaks-csv.js';
 import { csvLine, neutralise } from './formats.js';
 
 type Row = Pick<ReconcileOutcome['rows'][number], 'values'>;
@@ -64,15 +67,10 @@ export function* explainJsonl(schema: Schema, explanations: readonly Explanation
 }
 
 /** A field of a disputed key on which the holders differed, and the decision on it. */
-export interface ContestedField {
+export interface ContestedField extends Omit<FieldDecision, 'value'> {
   readonly key: string;
-  readonly field: string;
   /** The decided value as in reconciled.csv. */
   readonly value: string;
-  readonly rule: string;
-  readonly supporters: readonly string[];
-  readonly dissenters: readonly string[];
-  readonly margin: number;
 }
 
 /**
@@ -101,13 +99,4 @@ export function compareKeys(schema: Schema, a: Row, b: Row): number {
     if (order !== 0) return order;
   }
   return 0;
-}
-
-/**
- * Compares two values of one field: numbers by size, and texts by UTF-16 code units, which does not depend on
- * the locale.
- */
-function compareValues(a: Value, b: Value): number {
-  if (typeof a === 'bigint' && typeof b === 'bigint') return a < b ? -1 : a > b ? 1 : 0;
-  return compareText(String(a), String(b));
 }

@@ -1,5 +1,7 @@
 // The types of the JSON report that `reconcile` and `simulate` print. The other files of this folder compute it, and turn an
 // outcome's digests and values into names and texts. The renderers in the sibling folders read only these models.
+
+import type { Totals } from '../../data/outcome/outcome.js';
 import type { OutlierFigure } from '../../data/records/outliers.js';
 import type { Profile, StatisticsMode } from '../../protocol/config/parameters.js';
 import type { OprfReport } from './oprf-report.js';
@@ -47,19 +49,9 @@ export interface BankReport {
 }
 
 /** The number of keys in the union of the inputs, by class. */
-export interface KeyCounts {
+export interface KeyCounts extends Totals {
   /** All keys: the sum of `unanimous`, `settled`, `disputed` and `unvouched`. */
   readonly total: number;
-  /** Keys of which all inputs hold the same version. */
-  readonly unanimous: number;
-  /** Keys for which one version, or absence, has more support than Byzantine banks could have made up. */
-  readonly settled: number;
-  /** Keys that more than f banks hold and that are not settled. */
-  readonly disputed: number;
-  /** Keys that at most f banks hold, so perhaps no honest one. */
-  readonly unvouched: number;
-  /** Disputed keys without a decision. They are counted in `disputed` too. */
-  readonly unresolved: number;
 }
 
 /** A suspicion that honest banks cannot prove. It is no accusation; see {@link BankReport.evidence} for proofs. */

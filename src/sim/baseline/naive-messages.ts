@@ -37,7 +37,7 @@ export const naiveCodec: Codec<NaiveMessage> = union<NaiveWire>({
   records: struct<NaiveWire['records']>({
     chunk: u32,
     chunks: u32,
-    records: list(bytes(MAX_RECORD_BYTES, 'record'), CHUNK_BYTES, 'records') as Codec<readonly Uint8Array[]>,
+    records: list(bytes(MAX_RECORD_BYTES, 'record'), CHUNK_BYTES, 'records'),
   }),
   digest: struct<NaiveWire['digest']>({ round: u32, digest: fixed(32, 'digest') }),
 });

@@ -4,12 +4,7 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkpointsAt } from '../../protocol/sync/checkpoints.js';
 import { encodeSealedEpoch, historyPageOf } from '../../protocol/sync/history-sync.js';
 import type { Effects, HistoryRequest, Input } from '../../protocol/wire/effects.js';
-import {
-  type LogEntry,
-  logEntryCodec,
-  outlivesItsEpoch,
-  recoveryLog,
-} from '../../protocol/wire/write-ahead-log.js';
+import { logEntryCodec, outlivesItsEpoch, recoveryLog } from '../../protocol/wire/write-ahead-log.js';
 import type { DurableLog } from './durable-log.js';
 import type { CrashPoint } from './host.js';
 
@@ -81,7 +76,7 @@ export class SimulatedStore {
   #advance(chain: ChainState, persist: readonly Uint8Array[]): void {
     const codec = logEntryCodec(this.manifest.size);
     const floor = encode(codec, { type: 'sealed', epoch: Math.max(0, chain.epoch - 1) });
-    const kept = this.log.entries.filter((entry) => outlivesItsEpoch(decode(codec, entry) as LogEntry));
+    const kept = this.log.entries.filter((entry) => outlivesItsEpoch(decode(codec, entry)));
     this.log.replace([floor, ...kept, ...persist]);
     this.#chain = chain;
     this.#checkpoints = checkpointsAt(chain, this.#checkpoints);

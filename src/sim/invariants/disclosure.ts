@@ -1,8 +1,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { decodeRecord, keyDigest } from '../../data/records/record.js';
-import type { Value } from '../../data/schema/value.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 import { classifyKey, type EpochFacts, type GroundTruth, isOpenable } from './ground-truth.js';
@@ -124,13 +123,8 @@ export class DisclosureChecker {
     const dataset = this.datasets[bank]!;
     // Under the private profile, two 32-byte OPRF elements follow the record.
     const record = dataset.oprf ? sent.subarray(0, -64) : sent;
-    let values: Value[];
-    try {
-      values = decodeRecord(this.facts.schema, record);
-    } catch (error) {
-      if (isConcordatError(error)) return undefined;
-      throw error;
-    }
+    const values = unlessRefused(() => decodeRecord(this.facts.schema, record));
+    if (!values) return undefined;
     const key = keyDigest(this.facts.schema, values);
     const own = dataset.oprf?.find(key) ?? (dataset.oprf?.plain ?? dataset).get(key);
     return own && equalBytes(own.bytes, record) ? own : undefined;

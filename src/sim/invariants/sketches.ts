@@ -1,4 +1,4 @@
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import { estimateDifferences } from '../../data/sketch/sketch-estimate.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../data/sketch/sketch-symbols.js';
 import type { Message } from '../../protocol/wire/messages.js';
@@ -110,11 +110,8 @@ const MAX_SYMBOL_COUNT = 2 ** 30;
  * @param first whether the symbols start at symbol 0, which contains every item
  */
 export function symbolCounts(symbols: Uint8Array, first: boolean): readonly number[] | null {
-  try {
-    const { counts, length } = decodeSymbols(symbols, MAX_SKETCH_SYMBOLS, first ? null : MAX_SYMBOL_COUNT);
-    return [...counts.subarray(0, length)];
-  } catch (error) {
-    if (isConcordatError(error)) return null;
-    throw error;
-  }
+  const decoded = unlessRefused(() =>
+    decodeSymbols(symbols, MAX_SKETCH_SYMBOLS, first ? null : MAX_SYMBOL_COUNT),
+  );
+  return decoded && [...decoded.counts.subarray(0, decoded.length)];
 }

@@ -4,7 +4,7 @@
  * apply it in `sources/table`.
  */
 
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, refusalOf } from '../../crypto/encoding/error.js';
 import { compileDateFormat } from '../../data/schema/date-format.js';
 import {
   type Field,
@@ -244,12 +244,8 @@ function formatsProblem(value: unknown): string | null {
     return `is not a list of at most ${MAX_FORMATS} formats`;
   for (const format of value) {
     if (typeof format !== 'string') return 'has a format that is not a text';
-    try {
-      compileDateFormat(format);
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      return `has an invalid format: ${error.message}`;
-    }
+    const refusal = refusalOf(() => compileDateFormat(format));
+    if (refusal) return `has an invalid format: ${refusal.message}`;
   }
   return null;
 }

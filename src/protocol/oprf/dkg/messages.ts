@@ -1,13 +1,4 @@
-import {
-  bytes,
-  type Codec,
-  fixed,
-  list,
-  nullable,
-  struct,
-  u16,
-  u32,
-} from '../../../crypto/encoding/encoding.js';
+import { bytes, fixed, list, nullable, struct, u16, u32 } from '../../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { commitmentsCodec } from '../terms.js';
 import { type DkgPredecessor, OFFER_LENGTH, predecessorCodec, shareholdersCodec } from './offer.js';
@@ -34,7 +25,7 @@ export const planCodec = struct<DkgPlan>({
   faults: u16,
   banks: shareholdersCodec,
   predecessor: predecessorCodec,
-  offers: list(fixed(OFFER_LENGTH, 'offer'), 256, 'offers') as Codec<readonly Uint8Array[]>,
+  offers: list(fixed(OFFER_LENGTH, 'offer'), 256, 'offers'),
 });
 
 /** The body of one bank's dealing. On the wire its signature follows it. */

@@ -6,7 +6,6 @@
 import { expectBytes, joinBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import {
   bool,
-  type Codec,
   decode,
   encode,
   fixed,
@@ -40,7 +39,7 @@ export const shareholdersCodec = list(
   struct<Shareholders['banks'][number]>({ id: text(64, 'bank id'), identity: fixed(32, 'identity') }),
   256,
   'banks',
-) as Codec<Shareholders['banks']>;
+);
 
 export const predecessorCodec = nullable(
   struct<DkgPredecessor>({
