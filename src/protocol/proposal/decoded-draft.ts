@@ -100,3 +100,11 @@ export function overridesUnder(
   });
   return placed ? { overrides: new Map(placed) } : {};
 }
+
+/** Yields the rows in which the input at position `place` holds a version whose digest the table hides. */
+export function* rowsWithHiddenVersion(rows: Iterable<ConflictRow>, place: number): Generator<ConflictRow> {
+  for (const row of rows) {
+    const version = row.column[place]!;
+    if (version > 0 && row.digests[version - 1] === null) yield row;
+  }
+}

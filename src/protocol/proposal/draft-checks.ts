@@ -1,12 +1,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { restoreTable } from '../../data/conflict/abridged.js';
-import {
-  type ConflictRow,
-  checkColumn,
-  encodeConflictTable,
-  VERSION_DIGEST_LENGTH,
-} from '../../data/conflict/conflict.js';
+import { checkColumn, encodeConflictTable, VERSION_DIGEST_LENGTH } from '../../data/conflict/conflict.js';
 import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
@@ -15,7 +10,7 @@ import { LAST_DRAFT_INDEX } from '../signing/slot.js';
 import type { DraftMessage } from '../wire/messages.js';
 import type { NonAttester } from './attestations.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from './commitment.js';
-import { commitmentIn, type DecodedDraft } from './decoded-draft.js';
+import { commitmentIn, type DecodedDraft, rowsWithHiddenVersion } from './decoded-draft.js';
 import {
   classRule,
   type DraftProposal,
@@ -108,14 +103,6 @@ export function checkDraft(
 
 function sameCommitment(a: SignedCommitment, b: SignedCommitment): boolean {
   return equalBytes(commitmentStatement(a).body, commitmentStatement(b).body);
-}
-
-/** Yields the rows in which the input at position `place` holds a version whose digest the table hides. */
-export function* rowsWithHiddenVersion(rows: Iterable<ConflictRow>, place: number): Generator<ConflictRow> {
-  for (const row of rows) {
-    const version = row.column[place]!;
-    if (version > 0 && row.digests[version - 1] === null) yield row;
-  }
 }
 
 /**

@@ -33,8 +33,8 @@ import { hashSymbols, sketchStatement } from '../wire/statements.js';
 import type { NonAttester } from './attestations.js';
 import type { SignedCommitment } from './commitment.js';
 import type { DecodedDraft } from './decoded-draft.js';
+import { rowsWithHiddenVersion } from './decoded-draft.js';
 import { differenceLimit } from './draft.js';
-import { rowsWithHiddenVersion } from './draft-checks.js';
 import type { VerifiedNewView } from './new-view.js';
 
 /**

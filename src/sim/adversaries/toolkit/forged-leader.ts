@@ -16,6 +16,7 @@ import {
   type NonAttester,
   verifyAttestations,
 } from '../../../protocol/proposal/attestations.js';
+import { rowsWithHiddenVersion } from '../../../protocol/proposal/decoded-draft.js';
 import {
   agreedValue,
   type DraftHeader,
@@ -24,7 +25,6 @@ import {
   proposalStatement,
   tableRule,
 } from '../../../protocol/proposal/draft.js';
-import { rowsWithHiddenVersion } from '../../../protocol/proposal/draft-checks.js';
 import type { Message, MessageOf, SketchPart } from '../../../protocol/wire/messages.js';
 import { hashSymbols } from '../../../protocol/wire/statements.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../adversary.js';
