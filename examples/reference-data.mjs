@@ -30,9 +30,11 @@ console.log(
   `sealed by ${signers.length} banks; ${report.disclosed.rawRecords} of ${report.disclosed.ofRecords} records left their bank`,
 );
 
-const deviations = breaks.filter(({ state, key }) => state === 'divergent' && key !== null);
+// A branch that most copies lack is a break too, but it has no row in the result.
+const rowByKey = new Map(rows.map((row) => [formatKey(schema, row.values), row]));
+const deviations = breaks.filter(({ state, key }) => state === 'divergent' && rowByKey.has(key));
 const worst = deviations.reduce((a, b) => (b.dissenters.length > a.dissenters.length ? b : a));
-const agreed = rows.find(({ values }) => formatKey(schema, values) === worst.key);
+const agreed = rowByKey.get(worst.key);
 console.log(
   `\nthe most copies deviate on branch ${worst.key} (${worst.dissenters.join(', ')}); the agreed record is`,
 );
