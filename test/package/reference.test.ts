@@ -20,7 +20,7 @@ function write(name: string, text: string): string {
   return path;
 }
 
-const plugin = (name: string): string => join(ROOT, 'scripts', name);
+const plugin = (name: string): string => join(ROOT, 'tools', 'site', name);
 
 describe('the reference', () => {
   it('covers every entry point of the package', () => {
@@ -33,11 +33,7 @@ describe('the reference', () => {
 
   it('is made under both checks, whose warnings fail it', () => {
     expect(JSON.parse(textOf('typedoc.json'))).toMatchObject({
-      plugin: [
-        './scripts/typedoc-properties.mjs',
-        './scripts/typedoc-anchors.mjs',
-        './scripts/site/plugin.mjs',
-      ],
+      plugin: ['./tools/site/check-properties.mjs', './tools/site/check-links.mjs', './tools/site/theme.mjs'],
       treatWarningsAsErrors: true,
       treatValidationWarningsAsErrors: true,
     });
@@ -86,7 +82,7 @@ describe('the check of properties', () => {
     const options = {
       entryPoints: [entryPoint],
       tsconfig: join(folder, 'tsconfig.json'),
-      plugin: [plugin('typedoc-properties.mjs')],
+      plugin: [plugin('check-properties.mjs')],
       validation: false,
       skipErrorChecking: true,
       logLevel: LogLevel.None,
@@ -115,7 +111,7 @@ describe('the check of anchors', () => {
       ...links.map((link) => `<a class="x" href="${link}">x</a>`),
     ].join('');
   const broken = async (): Promise<string[]> => {
-    const { brokenLinks } = (await import(plugin('typedoc-anchors.mjs'))) as {
+    const { brokenLinks } = (await import(plugin('check-links.mjs'))) as {
       brokenLinks(folder: string): string[];
     };
     return brokenLinks(join(folder, 'site'));

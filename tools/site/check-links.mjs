@@ -12,7 +12,7 @@ export function load(app) {
 }
 
 /** Returns a message for each link in a folder's pages whose file or anchor does not exist. */
-function brokenLinks(folder) {
+export function brokenLinks(folder) {
   const pages = new Map(
     readdirSync(folder, { recursive: true })
       .map((name) => String(name).replaceAll('\\', '/'))
