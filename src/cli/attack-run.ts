@@ -8,9 +8,8 @@ import { unlessRefused } from '../crypto/encoding/error.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
 import { reconcileOutcome } from '../data/outcome/outcome.js';
 import type { Dataset } from '../data/records/dataset.js';
-import { Timers } from '../node/host/awaited.js';
 import { type Channel, decodeFrame, encodeFrame } from '../node/host/channels.js';
-import { nodeClock } from '../node/host/transport.js';
+import { nodeClock, Timers } from '../node/host/clock.js';
 import { readRecords } from '../node/service/data-source.js';
 import { decodeBarrierStatus, encodeBarrierStatus, StartBarrier } from '../node/service/start-barrier.js';
 import type { NodeSetup } from '../node/service/types.js';
@@ -68,7 +67,7 @@ export class AttackRun {
   readonly #observer: ChainObserver;
   readonly #equivocations: EquivocationChecker;
   readonly #decode: ReturnType<typeof createMessageReader>;
-  readonly #timers = new Timers(nodeClock, (id) => this.#step((node) => node.timer(id)));
+  readonly #timers = new Timers(nodeClock);
   readonly #epochs: AttackedEpoch[] = [];
   readonly #violations = new Set<string>();
   readonly #proven = new Map<string, string>();
@@ -262,7 +261,8 @@ export class AttackRun {
     try {
       const { send, timers } = act(this.#node);
       for (const { to, bytes } of send) this.#links.send(to, encodeFrame('epochs', bytes));
-      for (const { id, after } of timers) this.#timers.set(id, after);
+      for (const { id, after } of timers)
+        this.#timers.set(id, after, () => this.#step((node) => node.timer(id)));
     } catch (error) {
       this.#failure ??= error;
     }

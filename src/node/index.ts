@@ -13,13 +13,14 @@ export {
   type ReadDatasetResult,
   readDataset,
 } from './datasets/read-dataset.js';
+export { type Clock, nodeClock } from './host/clock.js';
 export { nodeKeyDerivation } from './host/key-derivation.js';
 export { Node, type NodeOptions } from './host/node.js';
 export type { NodeError } from './host/node-error.js';
 export { RemoteSignerNode, type RemoteSignerNodeOptions } from './host/remote-signer-node.js';
 export type { Signer, SignerError, SignerListener } from './host/signer.js';
 export type { VoteRequest } from './host/signer-requests.js';
-export { type Clock, nodeClock, type Transport } from './host/transport.js';
+export type { Transport } from './host/transport.js';
 export { lingerMs, type WaitEnd, type WaitOptions } from './host/wait.js';
 export type {
   BreakLedger,

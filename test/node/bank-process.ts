@@ -17,7 +17,7 @@ export type Told =
 /** The consortium of all processes. Keys are derived from names, and so the same everywhere. */
 export const founded = () => consortium(4, 1, { parameters: { statistics: 'none', delta: 200 } });
 
-/** A bank's books in an epoch. */
+/** A bank's datasets in an epoch. */
 export const booksOf = (bank: number, epoch: number) => sampleDataset({ [bank]: 7 + epoch });
 
 /** Runs one bank, with files, until it is killed. */

@@ -1,8 +1,9 @@
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
+import type { Clock } from '../../src/node/host/clock.js';
 import { Node, type NodeOptions } from '../../src/node/host/node.js';
-import type { Clock, Transport } from '../../src/node/host/transport.js';
+import type { Transport } from '../../src/node/host/transport.js';
 import type { FileSystem } from '../../src/node/storage/file-system.js';
 import type { ProcessIdentity } from '../../src/node/storage/processes.js';
 import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';

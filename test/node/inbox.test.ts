@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { HistoryRequestQueue } from '../../src/node/host/history-requests.js';
 import { Inbox, MAX_QUEUED_BYTES, MESSAGE_COST, type QueuedInput } from '../../src/node/host/inbox.js';
-import { HistoryRequestQueue } from '../../src/node/host/recalls.js';
 
 const EMPTY = new Uint8Array(0);
 /** Who sent what is taken, or the id of a timer. */
@@ -109,22 +109,22 @@ describe('requests for sealed epochs', () => {
     ({ type: 'history-request', to, epoch, incarnation: EMPTY }) as const;
 
   it('are answered one at a time, of each bank the latest, banks in turn', () => {
-    const recalls = new HistoryRequestQueue();
+    const requests = new HistoryRequestQueue();
     for (const [to, epoch] of [
       [1, 0],
       [1, 5],
       [2, 3],
       [1, 7],
     ] as const)
-      recalls.add(request(to, epoch));
-    expect(recalls.next()).toMatchObject({ to: 1, epoch: 7 });
-    expect(recalls.next()).toBeNull();
-    recalls.add(request(1, 8));
-    recalls.answered();
-    expect(recalls.next()).toMatchObject({ to: 2, epoch: 3 });
-    recalls.answered();
-    expect(recalls.next()).toMatchObject({ to: 1, epoch: 8 });
-    recalls.answered();
-    expect(recalls.next()).toBeNull();
+      requests.add(request(to, epoch));
+    expect(requests.next()).toMatchObject({ to: 1, epoch: 7 });
+    expect(requests.next()).toBeNull();
+    requests.add(request(1, 8));
+    requests.answered();
+    expect(requests.next()).toMatchObject({ to: 2, epoch: 3 });
+    requests.answered();
+    expect(requests.next()).toMatchObject({ to: 1, epoch: 8 });
+    requests.answered();
+    expect(requests.next()).toBeNull();
   });
 });

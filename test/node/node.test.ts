@@ -25,8 +25,8 @@ beforeAll(async () => {
   fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 });
 const ALL = [0, 1, 2, 3];
-/** Books that differ a little, another way in each epoch. */
-const books = (epoch: number) => (bank: number) => sampleDataset({ [bank]: 7 + epoch });
+/** Datasets that differ a little, another way in each epoch. */
+const datasets = (epoch: number) => (bank: number) => sampleDataset({ [bank]: 7 + epoch });
 const rootsOf = (sealed: readonly SealedOutput[]): Set<string> =>
   new Set(sealed.map(({ seal, outcome }) => `${toHex(seal.root)}/${outcome ? toHex(outcome.root) : 'none'}`));
 
@@ -69,7 +69,7 @@ describe('nodes with files', () => {
     await cluster.openAll();
     const sizes: number[] = [];
     for (const epoch of [0, 1, 2]) {
-      const sealed = await cluster.epoch(books(epoch));
+      const sealed = await cluster.epoch(datasets(epoch));
       expect(rootsOf(sealed).size).toBe(1);
       expect(sealed.every(({ outcome, seal }) => outcome && toHex(outcome.root) === toHex(seal.root))).toBe(
         true,
@@ -129,7 +129,7 @@ describe('a node', () => {
       }
       return letter;
     };
-    expect((await cluster.epoch(books(0))).length).toBe(4);
+    expect((await cluster.epoch(datasets(0))).length).toBe(4);
     expect(signatures).toBeGreaterThan(15);
   });
 
@@ -151,10 +151,10 @@ describe('a node', () => {
         return letter;
       };
       const others = cluster.epoch(
-        books(0),
+        datasets(0),
         ALL.filter((each) => each !== bank),
       );
-      const own = codeOf(cluster.nodes[bank]!.reconcile(books(0)(bank)));
+      const own = codeOf(cluster.nodes[bank]!.reconcile(datasets(0)(bank)));
       const sealed = await others;
       expect(failed, `at ${at}`).toBe(true);
       expect(await own).toBe('LOG_FAILED');
@@ -164,7 +164,7 @@ describe('a node', () => {
       cluster.kill(bank);
       const node = await cluster.open(bank);
       let again: SealedOutput | null = null;
-      void node.reconcile(books(0)(bank)).then((output) => {
+      void node.reconcile(datasets(0)(bank)).then((output) => {
         again = output;
       });
       await cluster.run(() => again !== null);
@@ -189,17 +189,17 @@ describe('a node', () => {
         throw systemError('STOPPED');
       };
       const run = cluster.epoch(
-        books(0),
+        datasets(0),
         ALL.filter((each) => each !== bank),
       );
-      cluster.nodes[bank]!.reconcile(books(0)(bank)).catch(() => {});
+      cluster.nodes[bank]!.reconcile(datasets(0)(bank)).catch(() => {});
       const sealed = await run;
       expect(stopped, `stop ${i}`).not.toBeNull();
       cluster.kill(bank);
       disks[bank] = stopped!;
       const node = await cluster.open(bank);
       let again: SealedOutput | null = null;
-      void node.reconcile(books(0)(bank)).then((output) => {
+      void node.reconcile(datasets(0)(bank)).then((output) => {
         again = output;
       });
       await cluster.run(() => again !== null);
@@ -212,8 +212,8 @@ describe('a node', () => {
     const { cluster } = await inMemory();
     const leader = cluster.nodes[0]!.next.schedule[0]!;
     const others = ALL.filter((each) => each !== leader);
-    const run = cluster.epoch(books(0), others);
-    cluster.nodes[leader]!.reconcile(books(0)(leader)).catch(() => {});
+    const run = cluster.epoch(datasets(0), others);
+    cluster.nodes[leader]!.reconcile(datasets(0)(leader)).catch(() => {});
     await cluster.run(() => cluster.letters.some(({ from }) => from === leader));
     await cluster.run(() =>
       cluster.letters.some(({ from, message }) => from === leader && message.type === 'draft'),
@@ -222,7 +222,7 @@ describe('a node', () => {
     const node = await cluster.open(leader);
     expect(await codeOf(node.reconcile(sampleDataset({ 5: 1, 6: 2 })))).toBe('WAL_CONFLICT');
     let again: SealedOutput | null = null;
-    void node.reconcile(books(0)(leader)).then((output) => {
+    void node.reconcile(datasets(0)(leader)).then((output) => {
       again = output;
     });
     const sealed = await run;
@@ -233,14 +233,14 @@ describe('a node', () => {
 
   it('that was away for epochs learns them from the others, and takes part again', async () => {
     const { cluster, disks } = await inMemory();
-    await cluster.epoch(books(0));
+    await cluster.epoch(datasets(0));
     await cluster.nodes[3]!.close();
     cluster.kill(3);
-    for (const epoch of [1, 2, 3, 4]) await cluster.epoch(books(epoch));
+    for (const epoch of [1, 2, 3, 4]) await cluster.epoch(datasets(epoch));
     await cluster.open(3);
     await cluster.run(() => cluster.nodes[3]!.epoch === 5);
     expect(cluster.output(3, 'sealed').map(({ epoch }) => epoch)).toEqual([0, 1, 2, 3, 4]);
-    const sealed = await cluster.epoch(books(5));
+    const sealed = await cluster.epoch(datasets(5));
     expect(rootsOf(sealed).size).toBe(1);
     expect(sealed.map(({ inputs }) => inputs.includes(3))).toEqual([true, true, true, true]);
     // It tells those who were away as long what it was told.
@@ -266,12 +266,12 @@ describe('a node', () => {
 
   it('that lost its disk follows without a signature for three epochs, and then takes part again', async () => {
     const { cluster, disks } = await inMemory();
-    await cluster.epoch(books(0));
-    await cluster.epoch(books(1));
+    await cluster.epoch(datasets(0));
+    await cluster.epoch(datasets(1));
     // It loses its disk in the middle of epoch 2, after it has signed something in it.
     const others = [0, 1, 2];
-    const third = cluster.epoch(books(2), others);
-    cluster.nodes[3]!.reconcile(books(2)(3)).catch(() => {});
+    const third = cluster.epoch(datasets(2), others);
+    cluster.nodes[3]!.reconcile(datasets(2)(3)).catch(() => {});
     await cluster.run(() => cluster.letters.some((l) => l.from === 3 && l.message.type === 'vote'), 5000);
     cluster.kill(3);
     disks[3] = new Disk();
@@ -279,7 +279,7 @@ describe('a node', () => {
     const from = cluster.letters.length;
     const lost = await cluster.open(3, { log: 'lost' });
     let sealed: SealedOutput | null = null;
-    lost.reconcile(books(2)(3)).then(
+    lost.reconcile(datasets(2)(3)).then(
       (output) => {
         sealed = output;
       },
@@ -291,7 +291,7 @@ describe('a node', () => {
     expect(through).toBeGreaterThanOrEqual(4);
     for (let epoch = lost.epoch + 1; epoch <= through; epoch++) {
       // Nobody waits for it: the three others are a quorum, and it learns the result with them.
-      const results = await cluster.epoch(books(epoch));
+      const results = await cluster.epoch(datasets(epoch));
       expect(results.length).toBe(4);
       expect(rootsOf(results).size).toBe(1);
     }
@@ -302,7 +302,7 @@ describe('a node', () => {
       );
     });
     expect(unique.map(({ message }) => message.type)).toEqual([]);
-    const back = await cluster.epoch(books(9));
+    const back = await cluster.epoch(datasets(9));
     expect(back.every(({ inputs }) => inputs.includes(3))).toBe(true);
     expect(proven(cluster.letters)).toEqual([]);
     // Restarted in between, it still knows that it lost its log.
@@ -320,7 +320,7 @@ describe('a node', () => {
 
   it('signs one successor of its manifest, which goes on where the old one ends', async () => {
     const { cluster } = await inMemory();
-    await cluster.epoch(books(0));
+    await cluster.epoch(datasets(0));
     const successor = await consortium(5, 1, { parameters: { statistics: 'none' } });
     const other = await consortium(4, 1, { parameters: { statistics: 'none' }, name: 'another' });
     const calls = [0, 1, 2].map((bank) => cluster.nodes[bank]!.signReconfiguration(successor.manifest, 1));
@@ -331,9 +331,9 @@ describe('a node', () => {
     expect(await codeOf(cluster.nodes[0]!.signReconfiguration(other.manifest, 1))).toBe('WAL_CONFLICT');
     expect(await codeOf(cluster.nodes[3]!.signReconfiguration(other.manifest, 0))).toBe('WAL_CONFLICT');
     const { manifest, suite } = fixture;
-    const succession = assembleReconfiguration(manifest, successor.manifest, 1, signatures, suite);
-    const lineage = new ConfigurationHistory(manifest, suite, cluster.nodes[0]!.next);
-    lineage.reconfigure(succession);
+    const reconfiguration = assembleReconfiguration(manifest, successor.manifest, 1, signatures, suite);
+    const configurations = new ConfigurationHistory(manifest, suite, cluster.nodes[0]!.next);
+    configurations.reconfigure(reconfiguration);
     // The promise survives a restart.
     await cluster.nodes[0]!.close();
     cluster.kill(0);
@@ -342,12 +342,12 @@ describe('a node', () => {
     await cluster.close();
     const disks = successor.secrets.map(() => new Disk());
     const after = new Cluster(successor, (bank) => ({ directory: '/bank', fileSystem: disks[bank]! }));
-    for (const bank of disks.keys()) await after.open(bank, { log: 'new', chain: lineage.chain });
-    const sealed = await after.epoch(books(1));
+    for (const bank of disks.keys()) await after.open(bank, { log: 'new', chain: configurations.chain });
+    const sealed = await after.epoch(datasets(1));
     expect(rootsOf(sealed).size).toBe(1);
     for (const { seal } of sealed) {
       expect(seal.header.epoch).toBe(1);
-      new ConfigurationHistory(successor.manifest, suite, lineage.chain).addEpoch({ seal });
+      new ConfigurationHistory(successor.manifest, suite, configurations.chain).addEpoch({ seal });
     }
     await after.close();
     const again = await after.open(4);

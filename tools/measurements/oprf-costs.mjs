@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
-import { nodeClock } from '../../dist/node/host/transport.js';
+import { nodeClock } from '../../dist/node/host/clock.js';
 import { OprfHost } from '../../dist/node/oprf/host.js';
 import { defaultSuite } from '../../dist/protocol/index.js';
 import { createConsortium, networkPreset, Random, Simulation } from '../../dist/sim/index.js';

@@ -111,11 +111,9 @@ async function readOnce(
     const table = loader.end();
     last?.pages.close();
     if (state !== undefined) publish(pages, state, { rules, printKey, size: table.dataset.size });
-    const why = last && !about ? 'is of another schema, dialect, header or version' : fault;
+    const why = last && !about ? 'is for another schema, dialect, header or version' : fault;
     const notices =
-      why === null
-        ? []
-        : [`${source.name}: all rows were read anew: what was kept of the last reading ${why}`];
+      why === null ? [] : [`${source.name}: all rows were read again: the cache of the last read ${why}`];
     return { ...table, notices: [...table.notices, ...notices], unchanged: sorter.kept };
   } catch (error) {
     pages.close();

@@ -1,4 +1,5 @@
 import type { Input } from '../../protocol/wire/effects.js';
+import { RoundRobinQueue } from './round-robin-queue.js';
 
 /** The maximum number of peer messages in one batch of steps. A batch shares one write to the log. */
 const MAX_BATCH = 64;
@@ -29,17 +30,17 @@ export interface QueuedInput {
  */
 export class Inbox {
   readonly #local: QueuedInput[] = [];
-  readonly #queues: Queue[];
-  /** The peers with queued messages, in the order in which they are served. */
-  readonly #roundRobin: number[] = [];
+  readonly #messages = new RoundRobinQueue<{ from: number; bytes: Uint8Array }>();
+  /** The bytes charged to each peer, and whether its queue has overflowed since it was last empty. */
+  readonly #peers: { cost: number; overflowed: boolean }[];
 
   /** @param banks the number of banks in the manifest */
   constructor(banks: number) {
-    this.#queues = Array.from({ length: banks }, () => new Queue());
+    this.#peers = Array.from({ length: banks }, () => ({ cost: 0, overflowed: false }));
   }
 
   get isEmpty(): boolean {
-    return this.#local.length === 0 && this.#roundRobin.length === 0;
+    return this.#local.length === 0 && this.#messages.isEmpty;
   }
 
   /** Queues a local input. */
@@ -53,71 +54,36 @@ export class Inbox {
    * ones
    */
   receive(from: number, bytes: Uint8Array): 'taken' | 'full' | 'dropped' {
-    const queue = this.#queues[from];
-    if (!queue) return 'dropped';
-    if (queue.cost + bytes.length + MESSAGE_COST > MAX_QUEUED_BYTES) {
-      const first = !queue.overflowed;
-      queue.overflowed = true;
+    const peer = this.#peers[from];
+    if (!peer) return 'dropped';
+    if (peer.cost + bytes.length + MESSAGE_COST > MAX_QUEUED_BYTES) {
+      const first = !peer.overflowed;
+      peer.overflowed = true;
       return first ? 'full' : 'dropped';
     }
-    if (queue.length === 0) this.#roundRobin.push(from);
+    peer.cost += bytes.length + MESSAGE_COST;
     // Copies a view, which would keep the transport's whole read buffer alive.
-    queue.push(bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes));
+    const owned = bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
+    this.#messages.add(from, { from, bytes: owned });
     return 'taken';
   }
 
   /** Removes and returns the next batch: all local inputs, then messages round-robin by peer. */
   take(): QueuedInput[] {
     const batch = this.#local.splice(0);
-    for (let room = Math.min(MAX_BATCH, MAX_PER_PEER * this.#roundRobin.length); room > 0; room--) {
-      const from = this.#roundRobin.shift();
-      if (from === undefined) break;
-      const queue = this.#queues[from]!;
-      batch.push({ input: { type: 'message', from, bytes: queue.shift() } });
-      if (queue.length > 0) this.#roundRobin.push(from);
+    const limit = Math.min(MAX_BATCH, MAX_PER_PEER * this.#messages.waitingBanks);
+    for (let taken = 0; taken < limit && !this.#messages.isEmpty; taken++) {
+      const { from, bytes } = this.#messages.take();
+      const peer = this.#peers[from]!;
+      peer.cost -= bytes.length + MESSAGE_COST;
+      if (peer.cost === 0) peer.overflowed = false;
+      batch.push({ input: { type: 'message', from, bytes } });
     }
     return batch;
   }
 
   /** Drops all queued inputs. */
   clear(): void {
-    this.#local.length = 0;
-    this.#roundRobin.length = 0;
-    for (const from of this.#queues.keys()) this.#queues[from] = new Queue();
+    while (!this.isEmpty) this.take();
   }
 }
-
-/** A FIFO queue of messages, with amortised constant-time removal. */
-class Queue {
-  overflowed = false;
-  #messages: Uint8Array[] = [];
-  #head = 0;
-  #cost = 0;
-
-  get length(): number {
-    return this.#messages.length - this.#head;
-  }
-
-  get cost(): number {
-    return this.#cost;
-  }
-
-  push(bytes: Uint8Array): void {
-    this.#messages.push(bytes);
-    this.#cost += bytes.length + MESSAGE_COST;
-  }
-
-  shift(): Uint8Array {
-    const bytes = this.#messages[this.#head]!;
-    this.#messages[this.#head++] = EMPTY;
-    this.#cost -= bytes.length + MESSAGE_COST;
-    if (this.length === 0) this.overflowed = false;
-    if (2 * this.#head > this.#messages.length) {
-      this.#messages = this.#messages.slice(this.#head);
-      this.#head = 0;
-    }
-    return bytes;
-  }
-}
-
-const EMPTY = new Uint8Array(0);

@@ -7,8 +7,9 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { OprfOptions } from '../oprf/types.js';
 import type { StoreOptions } from '../storage/store.js';
+import type { Clock } from './clock.js';
 import { nodeError } from './node-error.js';
-import type { Clock, Transport } from './transport.js';
+import type { Transport } from './transport.js';
 
 /** The options of a {@link Node}. */
 export interface NodeOptions extends StoreOptions {

@@ -14,6 +14,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { Bank } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import type { OverrideSet } from '../../protocol/config/override-set.js';
 import type { Evidence } from '../../protocol/evidence/evidence.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
@@ -23,18 +24,35 @@ import { expectOprfOptions, OprfHost } from '../oprf/host.js';
 import type { NodeOprf } from '../oprf/types.js';
 import { DurableEffects } from '../storage/durable-effects.js';
 import { BankStore } from '../storage/store.js';
-import { type PendingEpoch, ReconfigurationWaiters, Timers } from './awaited.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
+import { type Clock, nodeClock, Timers } from './clock.js';
+import { HistoryRequestQueue, readHistoryResponse } from './history-requests.js';
 import { Inbox, type QueuedInput } from './inbox.js';
 import { nodeError, skippedError } from './node-error.js';
 import { emitOutput, type NodeOptions } from './node-options.js';
 import { ownIndex } from './own-keys.js';
 import { expectProver, ProofRunner } from './proof-runner.js';
-import { HistoryRequestQueue, readHistoryResponse } from './recalls.js';
-import { type Clock, nodeClock } from './transport.js';
 import { expectEpoch, expectWait, type WaitEnd, type WaitOptions, waitFor } from './wait.js';
 
 export type { NodeOptions };
+
+/** A call of `Node.reconcile` that waits for its seal. */
+interface PendingEpoch {
+  readonly overrideSets: readonly OverrideSet[] | undefined;
+  readonly resolve: (sealed: SealedOutput) => void;
+  readonly reject: (error: unknown) => void;
+  readonly dataset: Dataset;
+  readonly expectedEpoch: number | undefined;
+  /** The epoch that the bank started with this dataset; null until then. */
+  epoch: number | null;
+}
+
+/** A call of `Node.signReconfiguration` that waits for the bank's signature. */
+interface PendingSignature {
+  readonly epoch: number;
+  readonly resolve: (signed: ReconfigurationSignature) => void;
+  readonly reject: (error: unknown) => void;
+}
 
 /**
  * One bank in a process: a {@link Bank} with its durable store, its links and its timers.
@@ -52,7 +70,7 @@ export class Node {
   readonly #historyRequests = new HistoryRequestQueue();
   readonly #timers: Timers;
   readonly #tasks = new Set<Promise<void>>();
-  readonly #reconfigurations = new ReconfigurationWaiters();
+  readonly #reconfigurations = new Set<PendingSignature>();
   readonly #clock: Clock;
   readonly #proofs: ProofRunner;
   #oprf: OprfHost | null = null;
@@ -70,7 +88,7 @@ export class Node {
   ) {
     this.#inbox = new Inbox(options.manifest.size);
     this.#clock = options.clock ?? nodeClock;
-    this.#timers = new Timers(this.#clock, (id) => this.#enqueue({ input: { type: 'timer', id } }));
+    this.#timers = new Timers(this.#clock);
     this.#proofs = new ProofRunner(options, (result) =>
       result.type === 'refused' ? emitOutput(this.options, result) : this.#enqueue({ input: result }),
     );
@@ -181,7 +199,7 @@ export class Node {
   async reconcile(dataset: Dataset, wait: WaitOptions = {}): Promise<SealedOutput> {
     expectWait(wait);
     if (this.#failure) throw this.#failure;
-    if (this.#run) throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is under way');
+    if (this.#run) throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is in progress');
     if (wait.signal?.aborted) throw this.#abandon('aborted');
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
       this.#run = {
@@ -211,10 +229,10 @@ export class Node {
   /** Handles the end of the caller's wait: cancels the epoch unless it has started, and returns the error. */
   #abandon(by: WaitEnd): unknown {
     const began = typeof this.#run?.epoch === 'number';
-    if (!began) [this.#run, this.#readyDataset] = [null, null];
+    if (!began) this.#clearRun();
     this.#oprf?.abandon();
-    const text = began ? 'the epoch goes on' : 'the epoch had not begun, and is not begun';
-    return nodeError({ code: 'NODE_WAIT_OVER', epoch: this.epoch, by, began }, `the wait is over: ${text}`);
+    const text = began ? 'the epoch continues' : 'the epoch had not started, and is cancelled';
+    return nodeError({ code: 'NODE_WAIT_OVER', epoch: this.epoch, by, began }, `stopped waiting: ${text}`);
   }
 
   /**
@@ -225,9 +243,15 @@ export class Node {
    */
   signReconfiguration(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
     if (this.#failure) return Promise.reject(this.#failure);
-    return this.#reconfigurations.request(epoch, (refused) =>
-      this.#enqueue({ input: { type: 'reconfigure', epoch, successor }, onRefused: refused }),
-    );
+    return new Promise((resolve, reject) => {
+      const pending = { epoch, resolve, reject };
+      this.#reconfigurations.add(pending);
+      const onRefused = (error: unknown): void => {
+        this.#reconfigurations.delete(pending);
+        reject(error);
+      };
+      this.#enqueue({ input: { type: 'reconfigure', epoch, successor }, onRefused });
+    });
   }
 
   /** Asks the other banks again for missed seals. Call it after a known loss of connectivity. */
@@ -309,7 +333,8 @@ export class Node {
 
   async #loop(): Promise<void> {
     try {
-      await Promise.resolve(); // so that what comes in at one moment becomes durable at one go
+      // Lets inputs that arrive in the same tick share one write.
+      await Promise.resolve();
       while (this.#busy) {
         const batch = this.#inbox.take();
         const steps = batch.flatMap((queued) => this.#step(queued));
@@ -328,12 +353,12 @@ export class Node {
     }
   }
 
-  #step({ input, onRefused: refused }: QueuedInput): Effects[] {
+  #step({ input, onRefused }: QueuedInput): Effects[] {
     try {
       return [this.core.step(input)];
     } catch (error) {
-      if (!refused) throw error;
-      refused(error);
+      if (!onRefused) throw error;
+      onRefused(error);
       return [];
     }
   }
@@ -366,14 +391,16 @@ export class Node {
       frames.set(bytes, frame);
       transport.send(to, frame);
     }
-    for (const { id, after } of timers) this.#timers.set(id, after);
+    for (const { id, after } of timers)
+      this.#timers.set(id, after, () => this.#enqueue({ input: { type: 'timer', id } }));
     for (const event of output) this.#onOutput(event);
   }
 
   #onOutput(event: Output): void {
     const work = this.#proofs.onOutput(event);
     if (work) this.#inBackground(work);
-    if (event.type === 'prove') return; // its witnesses are not for a listener, which may log them
+    // A proof request contains secret witnesses, which a listener might log.
+    if (event.type === 'prove') return;
     if (event.type === 'reconcile') this.#inBackground(this.#reconcile(event.epoch, event.request));
     if (event.type === 'history-request') this.#historyRequests.add(event.request);
     // The bank dropped the epoch in progress. It restarts without signing, once other banks have replied.
@@ -381,17 +408,24 @@ export class Node {
       this.#readyDataset = this.#run.dataset;
     emitOutput(this.options, event);
     if (event.type === 'sealed') this.#oprf?.learn(event.outcome);
-    if (event.type === 'reconfiguration-signed') this.#reconfigurations.resolve(event);
+    if (event.type === 'reconfiguration-signed')
+      for (const pending of this.#reconfigurations)
+        if (pending.epoch === event.epoch && this.#reconfigurations.delete(pending))
+          pending.resolve(event.signed);
     if (event.type === 'skipped' && this.#run && (this.#run.epoch ?? Infinity) < event.chain.epoch) {
       this.#run.reject(skippedError(this.#run.epoch!, event.chain.epoch));
-      [this.#run, this.#readyDataset] = [null, null];
+      this.#clearRun();
     }
     if (event.type === 'sealed' && this.#run?.epoch === event.epoch) {
       const { resolve } = this.#run;
-      this.#run = null;
-      this.#readyDataset = null;
+      this.#clearRun();
       resolve(event);
     }
+  }
+
+  #clearRun(): void {
+    this.#run = null;
+    this.#readyDataset = null;
   }
 
   /** Runs a task concurrently with the steps. Its failure stops the node. */
@@ -426,10 +460,10 @@ export class Node {
     this.#proofs.close();
     this.#oprf?.stop(failure);
     this.#timers.clear();
-    this.#reconfigurations.fail(failure);
+    for (const { reject } of this.#reconfigurations) reject(failure);
+    this.#reconfigurations.clear();
     this.#run?.reject(failure);
-    this.#run = null;
-    this.#readyDataset = null;
+    this.#clearRun();
     if (isConcordatError(failure, 'NODE_CLOSED')) return;
     void this.options.transport.stop();
     this.options.onFailure?.(failure);

@@ -26,6 +26,6 @@ export function ownIndex(manifest: Manifest, bank: string, secrets: BankSecrets,
     !equalBytes(keys.bls, entry.bls) ||
     !(equalBytes(keys.identity, entry.identity) || secrets.use('identity', signs))
   )
-    throw nodeError({ code: 'NODE_KEYS_MISMATCH', bank }, `the secrets are not those of ${bank}`);
+    throw nodeError({ code: 'NODE_KEYS_MISMATCH', bank }, `the secrets do not belong to ${bank}`);
   return index;
 }

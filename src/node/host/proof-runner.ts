@@ -87,7 +87,7 @@ export class ProofRunner {
       // Never trusts the prover: an invalid proof, once signed, is evidence against this bank.
       const claims = batch.map((witness, i) => ({ signals: publicSignals(witness), proof: made[i]! }));
       if (this.#findFalse(claims) !== null)
-        throw nodeError({ code: 'NODE_PROVER_UNFIT' }, 'its proofs do not verify');
+        throw nodeError({ code: 'NODE_PROVER_UNFIT' }, "the prover's proofs do not verify");
       proofs.push(...claims.map(({ proof }) => proof));
     }
     return { type: 'proved', job, proofs };

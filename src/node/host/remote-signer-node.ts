@@ -213,7 +213,7 @@ export class RemoteSignerNode {
     if (!equalBytes(dataset.schema.digest, this.options.manifest.schema.digest))
       throw signerError(
         { code: 'SIGNER_OPTION', option: 'dataset' },
-        'the records are of another schema than the manifest',
+        "the records' schema differs from the manifest's",
       );
     return dataset;
   }

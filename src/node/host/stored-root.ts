@@ -27,6 +27,6 @@ export async function signStoredRoot(
   if (signed) return signed.signature;
   throw signerError(
     { code: 'SIGNER_REFUSED', what: 'root' },
-    `this bank has no seal of epoch ${epoch} of which it is an executor`,
+    `this bank has no seal of epoch ${epoch}, or was not one of its executors`,
   );
 }

@@ -1,8 +1,8 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { OverrideSet } from '../../protocol/config/override-set.js';
 import { gracePeriodOf } from '../../protocol/sync/epoch-sync.js';
+import type { Clock } from './clock.js';
 import { nodeError } from './node-error.js';
-import type { Clock } from './transport.js';
 
 /** The options of `Node.reconcile`. Without `signal` and `timeoutMs`, the call waits indefinitely. */
 export interface WaitOptions {

@@ -49,7 +49,7 @@ export const openLibp2p: OpenProvider = async (listen, accept) => {
       inboundConnectionThreshold: UNLIMITED,
       maxParallelDials: UNLIMITED,
       maxDialQueueLength: UNLIMITED,
-      inboundUpgradeTimeout: 120_000, // as Node's for TLS
+      inboundUpgradeTimeout: 120_000, // The same as the TLS default of Node.js.
     },
     // This is the only hook that sees a connection in either direction before its first byte.
     connectionProtector: () => ({

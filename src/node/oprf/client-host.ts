@@ -45,29 +45,29 @@ export class OprfClientHost {
   #cancelTick = (): void => {};
 
   constructor(private readonly context: OprfHostContext) {
-    const { party, options, tracker: work } = context;
+    const { party, options, tracker } = context;
     this.file = new OprfElementFile(context);
     this.#client = new OprfClient({ ...party, now: context.now() });
-    this.#serialized = work.serializer();
+    this.#serialized = tracker.serializer();
     this.#patienceMs = options.patienceMs ?? Math.max(30_000, 10 * party.manifest.parameters.delta);
   }
 
   /** Obtains the evaluations that a dataset lacks, superseding the current task. */
   async evaluate(book: Dataset): Promise<OprfEvaluationResult> {
-    const { end, obtained: bought } = await this.#begin(book, (task) => {
+    const { end, obtained } = await this.#begin(book, (task) => {
       const { digests, total } = this.file.cache.missing(book);
       task.total = total;
       if (total === 0) return [];
       this.context.emit({ type: 'progress', done: 0, total });
       return this.file.plan(digests).flatMap((inputs) => this.#client.request(inputs));
     });
-    return { end: end === 'done' ? end : 'superseded', obtained: bought };
+    return { end: end === 'done' ? end : 'superseded', obtained };
   }
 
   async transcript(digest: Uint8Array): Promise<Uint8Array> {
     const { end, transcript } = await this.#begin(null, () => this.#client.requestTranscript(digest));
     if (transcript) return transcript;
-    if (end === 'superseded') throw oprfHostError('OPRF_UNAVAILABLE', 'other tags are being bought');
+    if (end === 'superseded') throw oprfHostError('OPRF_UNAVAILABLE', 'another request is in progress');
     const why =
       end === 'exhausted' ? 'the budget of this period is used up' : 'no quorum has answered in time';
     throw oprfHostError('OPRF_UNAVAILABLE', why);
@@ -95,7 +95,7 @@ export class OprfClientHost {
     return new Promise<Parameters<ClientTask['resolve']>[0]>((resolve, reject) => {
       this.#step(() => {
         if (this.#task && !book) {
-          reject(oprfHostError('OPRF_UNAVAILABLE', 'other tags are being bought'));
+          reject(oprfHostError('OPRF_UNAVAILABLE', 'another request is in progress'));
           return [];
         }
         this.#end('superseded');
@@ -117,10 +117,10 @@ export class OprfClientHost {
 
   #end(end: TaskEnd): void {
     if (!this.#task) return;
-    const { obtained: bought, transcript, resolve } = this.#task;
+    const { obtained, transcript, resolve } = this.#task;
     this.#cancelTick();
     this.#client.cancel();
-    resolve({ end, obtained: bought, transcript });
+    resolve({ end, obtained, transcript });
     this.#task = null;
   }
 
@@ -135,8 +135,10 @@ export class OprfClientHost {
       : Math.min(Math.max(2 * parameters.delta, task.quietMs), this.#patienceMs / 3);
     const tick = (): OprfEffect[] => {
       if (task !== this.#task) return [];
-      if (isExhausted) [task.quietMs, task.refusedMs] = [0, 0];
-      else if (this.#jobs === 0) {
+      if (isExhausted) {
+        task.quietMs = 0;
+        task.refusedMs = 0;
+      } else if (this.#jobs === 0) {
         const hasQuorumReplied = task.quietMs > 0 && this.#client.status.silent.length <= faults;
         task.refusedMs = hasQuorumReplied || !task.dataset ? task.refusedMs + pause : 0;
         task.quietMs += pause;
@@ -174,11 +176,11 @@ export class OprfClientHost {
   }
 
   async #perform(effect: OprfEffect): Promise<void> {
-    const { pool, tracker: work, party, send, emit: tell } = this.context;
+    const { pool, tracker, party, send, emit } = this.context;
     const task = this.#task;
     if (effect.type === 'job') {
       this.#jobs++;
-      work.track(
+      tracker.track(
         pool.run(party.bank, effect.job).then((result) =>
           this.#step(() => {
             this.#jobs--;
@@ -190,31 +192,37 @@ export class OprfClientHost {
       this.#awaitReply(effect.to);
       send(effect.to, effect.bytes);
     } else if (effect.type === 'begun') await this.file.record(effect);
-    else if (effect.type === 'evidence') tell(effect);
+    else if (effect.type === 'evidence') emit(effect);
     else if (effect.type === 'dropped')
-      tell({ type: 'refused', from: effect.from, code: `OPRF_${effect.reason.toUpperCase()}` });
+      emit({ type: 'refused', from: effect.from, code: `OPRF_${effect.reason.toUpperCase()}` });
     else if (effect.type === 'transcript' && task) task.transcript = effect.transcript;
     else if (effect.type === 'outputs' && task?.dataset) {
-      const [witnesses, tags] = [split32(effect.elements), split32(effect.outputs)];
+      const elements = split32(effect.elements);
+      const outputs = split32(effect.outputs);
       task.obtained += await this.file.add(
-        split32(effect.inputs).map((digest, i) => ({ digest, oprfElement: witnesses[i]!, tag: tags[i]! })),
+        split32(effect.inputs).map((digest, i) => ({
+          digest,
+          oprfElement: elements[i]!,
+          output: outputs[i]!,
+        })),
       );
       if (!effect.isPartial) {
-        [task.quietMs, task.refusedMs] = [0, 0];
+        task.quietMs = 0;
+        task.refusedMs = 0;
         this.#scheduleTick(task);
       }
       task.reported = undefined;
-      tell({ type: 'progress', done: Math.min(task.obtained, task.total), total: task.total });
+      emit({ type: 'progress', done: Math.min(task.obtained, task.total), total: task.total });
     }
   }
 
   #awaitReply(server: number): void {
-    const { after, emit: tell, party } = this.context;
+    const { after, emit, party } = this.context;
     if (server === party.bank || this.#awaited.has(server)) return;
     const suspect = (): void => {
       // The next request starts a new wait, so a server that stays silent is named again.
       this.#awaited.delete(server);
-      tell({ type: 'silent', server });
+      emit({ type: 'silent', server });
     };
     this.#awaited.set(
       server,

@@ -9,13 +9,13 @@ import type { OprfHostContext } from './context.js';
 import { openOptionalFile } from './optional-file.js';
 
 const codec = union<{
-  witnesses: { readonly rows: Uint8Array };
+  elements: { readonly rows: Uint8Array };
   /** A batch that is about to be charged to the budget. */
   begun: { readonly inputs: Uint8Array };
   /** The size of the largest dataset that went into an epoch. */
   largest: { readonly records: number };
 }>({
-  witnesses: struct({ rows: bytes(1 << 30, 'witnesses') }),
+  elements: struct({ rows: bytes(1 << 30, 'elements') }),
   begun: struct({ inputs: bytes(1 << 20, 'inputs') }),
   largest: struct({ records: u53 }),
 });
@@ -29,7 +29,9 @@ const SEGMENT = 1 << 13;
  */
 const MAX_BEGUN = 8;
 /** The number of surplus elements that are tolerated before the file is rewritten. */
-const [SLACK, ROW_BYTES] = [1024, 256];
+const SLACK = 1024;
+/** The file size for each element above which the file is rewritten. */
+const ROW_BYTES = 256;
 
 /** Splits bytes into pieces of 32. */
 export const split32 = (row: Uint8Array): Uint8Array[] =>
@@ -52,23 +54,23 @@ export class OprfElementFile {
 
   /** Loads the file. If it is damaged, the elements before the damage are kept. */
   async open(): Promise<void> {
-    const { fs, options, name, emit: tell } = this.context;
+    const { fs, options, name, emit } = this.context;
     const path = join(options.directory, 'witnesses');
     const identity = { kind: 'witnesses', consortiumId: this.cache.publicKey, bank: name } as const;
     const found = await openOptionalFile(fs, path, identity, (record) => this.#apply(decode(codec, record)));
     this.#file =
       found instanceof LogFile ? found : await LogFile.overwrite(fs, path, identity, this.#records());
     if (found === 'damaged' || found === 'other-key')
-      tell({ type: 'cache-dropped', reason: found, kept: this.cache.size });
+      emit({ type: 'cache-dropped', reason: found, kept: this.cache.size });
   }
 
   /** Stores elements, and returns the number that were new. */
   async add(
-    all: Iterable<{ digest: Uint8Array; oprfElement: Uint8Array; tag?: Uint8Array }>,
+    all: Iterable<{ digest: Uint8Array; oprfElement: Uint8Array; output?: Uint8Array }>,
   ): Promise<number> {
     const { size } = this.cache;
-    for (const { digest, oprfElement, tag } of all) this.cache.add(digest, oprfElement, tag);
-    if (this.cache.size > size) await this.#append({ type: 'witnesses', rows: this.cache.toBytes(size) });
+    for (const { digest, oprfElement, output } of all) this.cache.add(digest, oprfElement, output);
+    if (this.cache.size > size) await this.#append({ type: 'elements', rows: this.cache.toBytes(size) });
     return this.cache.size - size;
   }
 
@@ -126,7 +128,7 @@ export class OprfElementFile {
   }
 
   #apply(entry: Entry): void {
-    if (entry.type === 'witnesses') this.cache.load(entry.rows);
+    if (entry.type === 'elements') this.cache.load(entry.rows);
     else if (entry.type === 'largest') this.largest = entry.records;
     else
       this.#begun = [...this.#begun.filter((each) => !equalBytes(each, entry.inputs)), entry.inputs].slice(
@@ -143,7 +145,7 @@ export class OprfElementFile {
   *#records(): Iterable<Uint8Array> {
     yield encode(codec, { type: 'largest', records: this.largest });
     for (let from = 0; from < this.cache.size; from += SEGMENT)
-      yield encode(codec, { type: 'witnesses', rows: this.cache.toBytes(from, from + SEGMENT) });
+      yield encode(codec, { type: 'elements', rows: this.cache.toBytes(from, from + SEGMENT) });
     for (const inputs of this.#begun) yield encode(codec, { type: 'begun', inputs });
   }
 }

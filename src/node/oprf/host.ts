@@ -13,6 +13,7 @@ import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { isOprfRequest, MAX_OPRF_MESSAGE } from '../../protocol/oprf/messages.js';
 import type { Suite } from '../../protocol/signing/suite.js';
+import { RoundRobinQueue } from '../host/round-robin-queue.js';
 import { nodeFileSystem } from '../storage/file-system.js';
 import { FileLock } from '../storage/lock.js';
 import { fileOperation } from '../storage/log-error.js';
@@ -21,7 +22,6 @@ import type { StoreOptions } from '../storage/store.js';
 import { OprfClientHost } from './client-host.js';
 import { type BankProgress, type OprfHostContext, TaskTracker } from './context.js';
 import { OprfJobPool } from './job-pool.js';
-import { RoundRobinQueue } from './round-robin-queue.js';
 import { OprfServerHost } from './server-host.js';
 import {
   type NodeOprf,
@@ -50,19 +50,19 @@ interface OprfHostOptions extends StoreOptions {
  * Checks that the OPRF options fit the manifest.
  * @throws `OPRF_MISCONFIGURED`
  */
-export function expectOprfOptions({
-  manifest,
-  oprf: tags,
-}: Pick<OprfHostOptions, 'manifest' | 'oprf'>): void {
+export function expectOprfOptions({ manifest, oprf }: Pick<OprfHostOptions, 'manifest' | 'oprf'>): void {
   if (!manifest.oprf) return;
-  if (typeof tags?.directory !== 'string' || tags.share === undefined)
+  if (typeof oprf?.directory !== 'string' || oprf.share === undefined)
     throw oprfHostError(
       'OPRF_MISCONFIGURED',
-      'the profile is private, so the node needs `tags`, with a share and a directory',
+      'the profile is private, so the node needs `oprf`, with a share and a directory',
     );
-  const { threads = 0, patienceMs = 1 } = tags;
+  const { threads = 0, patienceMs = 1 } = oprf;
   if (!Number.isSafeInteger(threads) || threads < 0 || !Number.isSafeInteger(patienceMs) || patienceMs < 1)
-    throw oprfHostError('OPRF_MISCONFIGURED', 'threads is a whole number from 0, and patienceMs one from 1');
+    throw oprfHostError(
+      'OPRF_MISCONFIGURED',
+      'threads must be an integer of at least 0, and patienceMs of at least 1',
+    );
 }
 
 /**
@@ -93,17 +93,22 @@ export class OprfHost implements NodeOprf {
     onFailure: (failure: unknown) => void,
   ) {
     const { manifest, secrets, suite, transport, clock, fileSystem: fs = nodeFileSystem } = node;
-    const [options, self, work] = [node.oprf!, manifest.indexOf(node.bank), new TaskTracker(onFailure)];
-    this.tracker = work;
+    const options = node.oprf!;
+    const self = manifest.indexOf(node.bank);
+    const tracker = new TaskTracker(onFailure);
+    this.tracker = tracker;
     this.#context = {
-      ...{ options, fs, tracker: work, name: node.bank },
+      options,
+      fs,
+      tracker,
+      name: node.bank,
       party: { manifest, secrets, bank: self, identity: suite.identity },
       now: () => Math.floor((options.now ?? Date.now)()),
       pool: new OprfJobPool(options.threads ?? availableParallelism()),
-      after: (milliseconds, callback) => (work.failure ? () => {} : clock.after(milliseconds, callback)),
+      after: (milliseconds, callback) => (tracker.failure ? () => {} : clock.after(milliseconds, callback)),
       emit: (event) => options.onEvent?.(event),
       send: (to, message) => {
-        if (work.failure || this.#isDraining) return;
+        if (tracker.failure || this.#isDraining) return;
         if (to === self) this.receive(self, message);
         else transport.send(to, message);
       },
@@ -128,11 +133,11 @@ export class OprfHost implements NodeOprf {
   }
 
   async status(): Promise<OprfStatus> {
-    const { usage: meters, wereLost } = this.#server;
+    const { usage, wereLost } = this.#server;
     const { cache, largest } = this.#client.file;
     const { backend, threads } = this.#context.pool;
     return {
-      usage: meters,
+      usage,
       countsLost: wereLost,
       cached: cache.size,
       isFirst: largest === 0,
@@ -165,7 +170,8 @@ export class OprfHost implements NodeOprf {
   }
 
   async evaluate(dataset: Dataset): Promise<OprfEvaluationResult> {
-    if (this.#preparation) throw oprfHostError('OPRF_UNAVAILABLE', 'those of an epoch are being bought');
+    if (this.#preparation)
+      throw oprfHostError('OPRF_UNAVAILABLE', 'the evaluations for an epoch are in progress');
     return this.#client.evaluate(this.#expectPlainDataset(dataset));
   }
 
@@ -227,7 +233,7 @@ export class OprfHost implements NodeOprf {
     if (dataset.oprf || !equalBytes(dataset.schema.digest, this.node.manifest.schema.digest))
       throw oprfHostError(
         'OPRF_MISCONFIGURED',
-        'a node takes plain records of the schema of its manifest, and tags them itself',
+        "a node takes plain records in its manifest's schema, and adds the OPRF outputs itself",
       );
     return dataset;
   }

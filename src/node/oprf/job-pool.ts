@@ -3,7 +3,7 @@ import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/oprf/effects.js';
 import { builtProgram, Thread } from '../../system/thread.js';
-import { RoundRobinQueue } from './round-robin-queue.js';
+import { RoundRobinQueue } from '../host/round-robin-queue.js';
 import { oprfHostError } from './types.js';
 
 interface JobReply {

@@ -20,8 +20,8 @@ export async function openOptionalFile(
     if (!isConcordatError(error) || error.code === 'LOG_FAILED') throw error;
     const detail = error.detail as LogError;
     if (detail.code === 'LOG_MISSING') return 'missing';
-    if (detail.code !== 'LOG_FOREIGN' || detail.what === 'it begins otherwise') return 'damaged';
-    if (detail.what === 'of another consortium') return 'other-key';
+    if (detail.code !== 'LOG_FOREIGN' || detail.what === 'wrong magic number') return 'damaged';
+    if (detail.what === 'it belongs to another consortium') return 'other-key';
     throw error;
   }
 }

@@ -60,11 +60,11 @@ export class OprfServerHost {
     private readonly context: OprfHostContext,
     epoch: number,
   ) {
-    const { options, party, name, tracker: work } = context;
-    this.#serialized = work.serializer();
+    const { options, party, name, tracker } = context;
+    this.#serialized = tracker.serializer();
     this.#share = options.share && new Uint8Array(options.share);
     this.#path = join(options.directory, 'counts');
-    // Of no one manifest: the counts name their key.
+    // The counts belong to a key rather than to a manifest, so the consortium id is zero.
     this.#identity = { kind: 'counts', consortiumId: new Uint8Array(32), bank: name };
     this.#saved = {
       version: oprfTermsOf(party.manifest).version,
@@ -102,7 +102,7 @@ export class OprfServerHost {
     if (file instanceof LogFile) await file.close();
     const [found] = records;
     if (found && found.version > version)
-      oprfProtocolError('OPRF_COUNTS_UNUSABLE', `${this.#path} is of a later key than the manifest's`);
+      oprfProtocolError('OPRF_COUNTS_UNUSABLE', `${this.#path} belongs to a later key than the manifest's`);
     this.#hasAmnesia = bank.hasAmnesia;
     if (bank.hasAmnesia) this.#discardCounts('log-lost');
     else if (!found) {
@@ -111,7 +111,7 @@ export class OprfServerHost {
       if (!hasServed && isFirstShare === null && file === 'missing')
         throw oprfHostError(
           'OPRF_MISCONFIGURED',
-          `${options.directory} has no counts: name the folder of the manifest before, or say whether this is the bank's first share of the key`,
+          `${options.directory} has no counts: use the folder of the previous manifest, or say whether this is the bank's first share of the key`,
         );
       if (hasServed || !isFirstShare) this.#discardCounts(file === 'missing' ? file : 'damaged');
     } else if (hasServed && (found.version < version || found.reached < epoch)) this.#discardCounts('old');
@@ -126,9 +126,9 @@ export class OprfServerHost {
   }
 
   /** Records the bank's progress in the counts. It must be called before the log records that progress. */
-  async recordProgress({ next: { epoch }, hasAmnesia: forgotten }: BankProgress): Promise<void> {
-    const isLoss = forgotten && !this.#hasAmnesia;
-    this.#hasAmnesia = forgotten;
+  async recordProgress({ next: { epoch }, hasAmnesia }: BankProgress): Promise<void> {
+    const isLoss = hasAmnesia && !this.#hasAmnesia;
+    this.#hasAmnesia = hasAmnesia;
     if (!isLoss && epoch <= this.#saved.reached) return;
     await this.#serialized(() => {
       this.#saved.reached = Math.max(epoch, this.#saved.reached);
@@ -183,14 +183,14 @@ export class OprfServerHost {
   }
 
   async #perform(client: number, effects: readonly OprfEffect[]): Promise<void> {
-    const { pool, tracker: work, send, emit: tell } = this.context;
+    const { pool, tracker, send, emit } = this.context;
     const server = this.#server!;
     for (const effect of effects) {
       if (effect.type === 'persist') {
         this.#saved.counts = effect.counts;
         await this.#save();
       } else if (effect.type === 'job')
-        work.track(
+        tracker.track(
           pool
             .run(client, effect.job)
             .then((result) =>
@@ -201,7 +201,7 @@ export class OprfServerHost {
         );
       else if (effect.type === 'send') send(effect.to, effect.bytes);
       else if (effect.type === 'dropped')
-        tell({ type: 'refused', from: client, code: `OPRF_${effect.reason.toUpperCase()}` });
+        emit({ type: 'refused', from: client, code: `OPRF_${effect.reason.toUpperCase()}` });
     }
   }
 }

@@ -129,4 +129,4 @@ export interface OprfHostError {
 
 /** Creates an {@link OprfHostError}. */
 export const oprfHostError = (code: OprfHostError['code'], reason: string): ConcordatError<OprfHostError> =>
-  new ConcordatError<OprfHostError>({ code, reason }, `tags: ${reason}`);
+  new ConcordatError<OprfHostError>({ code, reason }, `OPRF: ${reason}`);

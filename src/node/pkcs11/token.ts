@@ -85,7 +85,10 @@ const SERIAL_READ_WRITE = 6;
 const ED25519 = Buffer.from('06032b6570', 'hex');
 
 const WRAPPED = ['bls', 'vrf', 'x25519', 'vault'] as const;
-const [KEY, NONCE, TAG] = [32, 12, 16];
+// Lengths in bytes.
+const KEY = 32;
+const NONCE = 12;
+const TAG = 16;
 const WRAPPED_LENGTH = KEY + NONCE + WRAPPED.length * KEY + TAG;
 
 const template = (
@@ -287,7 +290,7 @@ export class Token {
     const is = (type: number): boolean =>
       this.library.C_GetAttributeValue(this.session, keys[0]!, [{ type }])[0]!.value[0] !== 0;
     if (!is(CKA.sensitive) || is(CKA.extractable))
-      fail({ code: 'TOKEN_KEY_EXPOSED' }, 'the token would give a key of this bank away');
+      fail({ code: 'TOKEN_KEY_EXPOSED' }, 'a key of this bank can be extracted from the token');
     return keys[0]!;
   }
 }

@@ -16,7 +16,7 @@ const THREAD = `import('node:worker_threads').then(async ({ parentPort, workerDa
   const { secretKey } = signer.keygen(seed);
   const signature = signer.sign(digest, secretKey);
   for (const secret of [seed, secretKey]) secret.fill(0);
-  if (!signer.verify(signature, digest, key)) throw new Error('it does not hold under the key in the manifest');
+  if (!signer.verify(signature, digest, key)) throw new Error('it does not verify under the key in the manifest');
   parentPort.postMessage(signature);
 });`;
 

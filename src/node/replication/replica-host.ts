@@ -15,7 +15,8 @@ import { Executor } from '../../replication/operations/executor.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { DurableEntries, ReplicaStore } from '../../replication/state/store.js';
-import { type Clock, nodeClock, type Transport } from '../host/transport.js';
+import { type Clock, nodeClock, Timers } from '../host/clock.js';
+import type { Transport } from '../host/transport.js';
 
 /** The options of a {@link ReplicaHost}. */
 export interface ReplicaHostOptions extends Omit<ReplicaOptions, 'log' | 'executor' | 'random'> {
@@ -87,8 +88,8 @@ export class ReplicaHost {
   readonly #replica: Replica;
   readonly #client: Client;
   readonly #logs: { readonly replica: DurableEntries; readonly client: DurableEntries };
-  readonly #clock: Clock;
-  readonly #timers = new Map<string, () => void>();
+
+  readonly #timers: Timers;
   readonly #waiters = new Map<number, Waiter>();
   readonly #metrics = new ReplicationMetrics();
   readonly #counted: ReturnType<typeof countedAuthenticator>;
@@ -105,7 +106,7 @@ export class ReplicaHost {
     const { store, index, replicas, machine, roles, consortium, interval } = options;
     const authenticator = countedAuthenticator(options.authenticator);
     this.#counted = authenticator;
-    this.#clock = options.clock ?? nodeClock;
+    this.#timers = new Timers(options.clock ?? nodeClock);
     this.#logs = { replica: store.log('replica'), client: store.log('client') };
     const rules = { machine, roles, ...(interval !== undefined && { interval }) };
     this.#executor = new Executor({ store, consortium, ...rules });
@@ -251,7 +252,7 @@ export class ReplicaHost {
     this.#metrics.observe(performance.now(), output);
     for (const { to, bytes } of steps.flatMap(({ send }) => send)) this.options.transport.send(to, bytes);
     for (const { id, after } of steps.flatMap(({ timers }) => timers))
-      this.#setTimer(id, after, () => this.#enqueue({ type: 'timer', id }));
+      this.#timers.set(id, after, () => this.#enqueue({ type: 'timer', id }));
     if (output.some(({ type }) => type === 'stable')) this.#logs.replica.replace(this.#replica.compact());
     for (const event of output) {
       if (event.type === 'task')
@@ -277,7 +278,7 @@ export class ReplicaHost {
       }
       for (const { to, bytes } of send) this.#request(to, bytes);
       for (const { id, after } of timers)
-        this.#setTimer(id, after, () => this.#stepClient({ type: 'timer', id }));
+        this.#timers.set(id, after, () => this.#stepClient({ type: 'timer', id }));
       for (const event of output) this.#settle(event);
     });
   }
@@ -303,17 +304,6 @@ export class ReplicaHost {
     else waiter?.reject(hostError({ code: 'SUBMISSION_UNKNOWN' }));
   }
 
-  #setTimer(id: string, after: number | null, ring: () => void): void {
-    this.#timers.get(id)?.();
-    this.#timers.delete(id);
-    if (after === null) return;
-    const cancel = this.#clock.after(after, () => {
-      this.#timers.delete(id);
-      ring();
-    });
-    this.#timers.set(id, cancel);
-  }
-
   /** Runs an action, and stops the replica if it fails, because it is then unknown what is durable. */
   #guard(action: () => void): void {
     if (this.#stopped) return;
@@ -329,7 +319,7 @@ export class ReplicaHost {
   #stop(reason: unknown): void {
     this.#stopped = true;
     this.#inbox = [];
-    for (const cancel of this.#timers.values()) cancel();
+
     this.#timers.clear();
     for (const { reject } of this.#waiters.values()) reject(reason);
     this.#waiters.clear();

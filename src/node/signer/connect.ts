@@ -69,7 +69,7 @@ export async function connectSigner(path: string): Promise<Signer> {
     else if (frame.type === 'refusal') pending.get(frame.id)?.reject(errorOf(frame.error));
     else if (frame.type === 'failed') end(errorOf(frame.error));
     else if (frame.version === SOCKET_VERSION) pending.get(0)?.resolve(null);
-    else end(unreachable('the signer is of another version'));
+    else end(unreachable('the signer runs another version'));
   });
   await responseTo(0);
   return {

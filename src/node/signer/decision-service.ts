@@ -12,6 +12,7 @@ import {
   termsDigest,
 } from '../../replication/decisions/terms.js';
 import type { DecisionInput, DecisionOptions, DecisionOutput } from '../../replication/decisions/types.js';
+import { Timers } from '../host/clock.js';
 import { signerError } from '../host/signer.js';
 import { decisionRequestCodec, type VoteRequest } from '../host/signer-requests.js';
 import { LogFile } from '../storage/log-file.js';
@@ -31,7 +32,9 @@ export interface DecisionServiceOptions extends Pick<DecisionOptions, 'rule' | '
  * The number of messages buffered from each bank for decisions that this bank has not voted in yet. Banks
  * resend those that are dropped.
  */
-const [MAX_EARLY, MAX_EARLY_BYTES] = [64, 1 << 14];
+const MAX_EARLY = 64;
+/** The maximum size of each such message. */
+const MAX_EARLY_BYTES = 1 << 14;
 
 const recordCodec = struct({ terms: termsCodec, entries: list(bytes(1 << 24, 'entry'), 1 << 16) });
 
@@ -75,7 +78,7 @@ class DecisionService implements RunningService {
   readonly #voter: DecisionVoter;
   readonly #byId = new Map<string, DecisionState>();
   readonly #byDigest = new Map<string, DecisionState>();
-  readonly #timers = new Map<string, () => void>();
+  readonly #timers: Timers;
   readonly #early: Uint8Array[][];
   #done: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -90,6 +93,7 @@ class DecisionService implements RunningService {
     const sign = (statement: Uint8Array) =>
       secrets.use('identity', (key) => suite.identity.sign(key, hash('decision', statement)));
     this.#voter = { ...committeeOf(manifest), bank: index, sign };
+    this.#timers = new Timers(context.clock);
     this.#early = manifest.banks.map(() => []);
     for (const record of records) {
       const { terms, entries } = decode(recordCodec, record);
@@ -124,7 +128,7 @@ class DecisionService implements RunningService {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const cancel of this.#timers.values()) cancel();
+    this.#timers.clear();
     await this.#done;
     await this.file.close();
   }
@@ -135,7 +139,10 @@ class DecisionService implements RunningService {
       throw signerError({ code: 'SIGNER_REFUSED', what: 'vote' }, 'the signer does not permit this vote');
     const known = this.#byId.get(id);
     if (known && known.terms.subject !== subject)
-      throw signerError({ code: 'SIGNER_REFUSED', what: 'subject' }, 'this id names another question');
+      throw signerError(
+        { code: 'SIGNER_REFUSED', what: 'subject' },
+        'this id is already used for another question',
+      );
     const decision = known
       ? this.#restored(known)
       : proposeDecision(this.#voter, { ...this.options, id, subject });
@@ -170,21 +177,15 @@ class DecisionService implements RunningService {
   }
 
   #perform(state: DecisionState, { persist, send, timers, output }: StepEffects<DecisionOutput>): void {
-    const { transport, clock, emit: tell, onFailure } = this.context;
+    const { transport, emit, onFailure } = this.context;
     const { terms } = state;
     const perform = async (): Promise<void> => {
       if (persist.length > 0) await this.file.append(encode(recordCodec, { terms, entries: [...persist] }));
       if (this.#isClosed) return;
       for (const { to, bytes } of send) transport.send(to, bytes);
-      for (const { id, after } of timers) {
-        this.#timers.get(id)?.();
-        if (after !== null)
-          this.#timers.set(
-            id,
-            clock.after(after, () => this.#step(state, { type: 'timer', id })),
-          );
-      }
-      for (const event of output) tell({ ...event, id: terms.id });
+      for (const { id, after } of timers)
+        this.#timers.set(id, after, () => this.#step(state, { type: 'timer', id }));
+      for (const event of output) emit({ ...event, id: terms.id });
     };
     this.#done = this.#done.then(perform).catch(onFailure);
   }

@@ -107,7 +107,7 @@ export function epochService({
           case 'begin':
           case 'bring':
           case 'reconcile':
-            if (busy) throw nodeError({ code: 'NODE_BUSY', epoch: node.epoch }, 'an epoch is under way');
+            if (busy) throw nodeError({ code: 'NODE_BUSY', epoch: node.epoch }, 'an epoch is in progress');
             busy = true;
             latest = node
               .reconcile(request.dataset, {
@@ -123,7 +123,7 @@ export function epochService({
             if (successor) return node.signReconfiguration(successor, request.epoch);
             throw signerError(
               { code: 'SIGNER_REFUSED', what: 'successor' },
-              'the signer was not told of this successor',
+              'this successor is not configured in the signer',
             );
           }
         }

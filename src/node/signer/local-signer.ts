@@ -10,10 +10,10 @@ import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
+import { nodeClock } from '../host/clock.js';
 import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../host/inbox.js';
 import { ownIndex } from '../host/own-keys.js';
 import { type Signer, type SignerListener, signerError } from '../host/signer.js';
-import { nodeClock } from '../host/transport.js';
 import { nodeFileSystem } from '../storage/file-system.js';
 import { fileOperation } from '../storage/log-error.js';
 import { nodeProcesses } from '../storage/processes.js';
@@ -104,12 +104,12 @@ export class LocalSigner implements Signer {
     if (names.some((name, i) => !/^[a-z]{1,32}$/.test(name) || names.indexOf(name) < i))
       throw signerError(
         { code: 'SIGNER_OPTION', option: 'services' },
-        'each service has its own name of lower-case letters',
+        'each service must have a unique name of lower-case letters',
       );
     if (!Number.isSafeInteger(endorsementMs) || endorsementMs < 1)
       throw signerError(
         { code: 'SIGNER_OPTION', option: 'endorsementMs' },
-        'endorsementMs is a positive whole number',
+        'endorsementMs must be a positive integer',
       );
     const suite = options.suite ?? defaultSuite(await loadBls());
     const index = ownIndex(manifest, bank, secrets, suite);
@@ -162,7 +162,7 @@ export class LocalSigner implements Signer {
       throw signerError({ code: 'SIGNER_REFUSED', what: 'service' }, 'the signer runs no such service');
     const cost = request.length + CALL_COST;
     if (this.#callCost + cost > MAX_CALL_BYTES)
-      throw signerError({ code: 'SIGNER_BUSY' }, 'too many requests wait');
+      throw signerError({ code: 'SIGNER_BUSY' }, 'too many requests are pending');
     this.#callCost += cost;
     try {
       if (!this.confirmed) await new Promise<void>((resolve) => this.#waiting.add(resolve));
@@ -222,7 +222,12 @@ export class LocalSigner implements Signer {
     await fileOperation(directory, 'mkdir', () => fileSystem.makeDirectory(directory));
     const recorded = this.record.positions.get(service);
     const running = await definition.open({
-      ...{ manifest, bank, secrets, fileSystem, processes, directory },
+      manifest,
+      bank,
+      secrets,
+      fileSystem,
+      processes,
+      directory,
       clock: { after: (milliseconds, callback) => this.#after(milliseconds, callback) },
       oprf: this.options.oprf,
       index: this.index,
@@ -286,7 +291,8 @@ export class LocalSigner implements Signer {
     this.#isFlushScheduled = false;
     if (this.#failure || !this.confirmed) return;
     const held = this.#held;
-    [this.#held, this.#heldCost] = [[], 0];
+    this.#held = [];
+    this.#heldCost = 0;
     if (this.#recordPositions() || this.record.count === this.#initialCount) {
       this.record.count++;
       await this.record.save();
@@ -389,7 +395,8 @@ export class LocalSigner implements Signer {
   #stop(failure: unknown): void {
     if (this.#failure) return;
     this.#failure = failure;
-    this.close().catch(() => {}); // whoever closes it is given that failure
+    // A later call of `close` receives any error from closing.
+    this.close().catch(() => {});
     this.#listener?.failed(failure);
     this.options.onFailure?.(failure);
   }

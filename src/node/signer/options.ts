@@ -1,6 +1,6 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import type { Clock } from '../host/transport.js';
+import type { Clock } from '../host/clock.js';
 import type { OprfOptions } from '../oprf/types.js';
 import type { StoreOptions } from '../storage/store.js';
 import type { SignerService } from './service.js';

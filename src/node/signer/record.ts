@@ -24,14 +24,14 @@ const stateCodec = struct({
 const ROLLBACK_REASONS = {
   anchor: 'the record is older than its anchor, or the anchor is missing',
   log: 'the log of a service is older than the record, or missing',
-  peer: 'another bank has heard more of this one than the record has: it is an old copy, or a second signer runs',
+  peer: 'another bank has seen later messages than the record covers: it is an old copy, or a second signer is running',
 } as const;
 
 /** Creates the error for a signer whose files are older than messages that it has sent. */
 export const rolledBack = (by: keyof typeof ROLLBACK_REASONS): Error =>
   signerError(
     { code: 'SIGNER_ROLLED_BACK', by },
-    `${ROLLBACK_REASONS[by]}; bring back the latest files, or declare the record lost`,
+    `${ROLLBACK_REASONS[by]}; restore the latest files, or declare the record lost`,
   );
 
 /** A durable value in a file that this process has locked. */
@@ -51,7 +51,8 @@ async function openDurableValue(
   const path = join(directory, `signer.${kind}`);
   await fileOperation(directory, 'mkdir', () => fs.makeDirectory(directory));
   const lock = await FileLock.acquire(fs, `${path}.lock`, options.processes);
-  let [file, found]: [LogFile | null, Uint8Array | null] = [null, null];
+  let file: LogFile | null = null;
+  let found: Uint8Array | null = null;
   try {
     // A start with `lost` may have failed after moving the record and anchor aside. That must not pass for a
     // new signer.
@@ -104,11 +105,11 @@ export class SignerRecord {
   static async open(options: SignerOptions): Promise<SignerRecord> {
     const { directory, anchor: place, record: state = 'existing' } = options;
     if (!['existing', 'new', 'lost'].includes(state))
-      throw signerError({ code: 'SIGNER_OPTION', option: 'record' }, 'the record is existing, new or lost');
+      throw signerError({ code: 'SIGNER_OPTION', option: 'record' }, 'record must be existing, new or lost');
     if (place !== null && (!place || (resolve(place) + sep).startsWith(resolve(directory) + sep)))
       throw signerError(
         { code: 'SIGNER_OPTION', option: 'anchor' },
-        'the anchor is a folder outside that of the record',
+        "the anchor must be a folder outside the record's folder",
       );
     const file = await openDurableValue(options, directory, 'record');
     let anchor: DurableValue | null = null;

@@ -39,7 +39,7 @@ export async function serveSigner(
   const serializeError = (error: unknown): SerializedError => {
     if (isConcordatError(error)) return { detail: error.detail, message: error.message };
     onError(error);
-    return { detail: { code: 'SIGNER_FAILED' }, message: 'the signer failed; see what it told its operator' };
+    return { detail: { code: 'SIGNER_FAILED' }, message: 'the signer failed; see its log' };
   };
   const server = createServer((socket) => {
     const write = frameWriter(socket);
@@ -109,7 +109,7 @@ export async function serveSigner(
 async function prepareSocketPath(path: string): Promise<void> {
   const invalid = (why: string) =>
     signerError({ code: 'SIGNER_OPTION', option: 'socket' }, `${path}: ${why}`);
-  if (Buffer.byteLength(path) > MAX_PATH) throw invalid(`the path of a socket has at most ${MAX_PATH} bytes`);
+  if (Buffer.byteLength(path) > MAX_PATH) throw invalid(`a socket path must have at most ${MAX_PATH} bytes`);
   if ((await stat(dirname(path))).mode & 0o027)
     throw invalid('its folder is open to others; give it mode 0750 or 0700');
   if (!(await lstat(path).catch(() => null))?.isSocket()) return;

@@ -1,7 +1,8 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import type { Clock, Transport } from '../host/transport.js';
+import type { Clock } from '../host/clock.js';
+import type { Transport } from '../host/transport.js';
 import type { OprfOptions } from '../oprf/types.js';
 import type { FileSystem } from '../storage/file-system.js';
 import type { Processes } from '../storage/processes.js';

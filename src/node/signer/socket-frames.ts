@@ -69,7 +69,8 @@ export function frameWriter(socket: Socket): (frame: Uint8Array) => void {
  */
 export function readFrames(socket: Socket, limit: number, onFrame: (frame: Uint8Array) => void): void {
   const head = new Uint8Array(4);
-  let [into, filled] = [head, 0];
+  let into = head;
+  let filled = 0;
   socket.on('data', (chunk: Buffer) => {
     try {
       for (let at = 0; !socket.destroyed; ) {

@@ -155,7 +155,10 @@ function prepare(database: Database, path: string): void {
     database.pragma(name, { simple: true }),
   );
   if (tables !== 0 && (application !== APPLICATION_ID || version !== VERSION))
-    throw sqliteError({ code: 'SQLITE_FOREIGN', path }, `${path} is no store of this version of concordat`);
+    throw sqliteError(
+      { code: 'SQLITE_FOREIGN', path },
+      `${path} is not a store of this version of concordat`,
+    );
   if (tables === 0)
     database
       .transaction(() => {

@@ -98,7 +98,8 @@ export const nodeFileSystem: FileSystem = {
   link: (from, to) => fs.link(from, to),
   remove: (path) => fs.unlink(path),
   async syncDirectory(path) {
-    if (process.platform === 'win32') return; // which has no such thing: names are durable by its journal
+    // Windows cannot sync a directory; its file system journal makes names durable.
+    if (process.platform === 'win32') return;
     const directory = await fs.open(path, constants.O_RDONLY);
     try {
       await directory.sync();

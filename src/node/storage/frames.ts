@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { encode, u32 } from '../../crypto/encoding/encoding.js';
 
 /**
  * The maximum length of a record in bytes. One step may have to persist a draft and the slices of all
@@ -29,7 +31,7 @@ export class FrameChain {
   /** Returns the frame for the next record. */
   frame(record: Uint8Array): Uint8Array {
     const frame = new Uint8Array(HEAD + record.length + TAIL);
-    new DataView(frame.buffer).setUint32(0, record.length);
+    frame.set(encode(u32, record.length));
     frame.set(this.#headCheck(record.length), 4);
     frame.set(record, HEAD);
     frame.set(this.#next(record).subarray(0, TAIL), HEAD + record.length);
@@ -39,12 +41,12 @@ export class FrameChain {
   /** Returns the record length in the next frame's head, or null if the head is invalid. */
   lengthIn(head: Uint8Array): number | null {
     const length = new DataView(head.buffer, head.byteOffset, head.byteLength).getUint32(0);
-    return length <= MAX_FRAME && equal(head.subarray(4, HEAD), this.#headCheck(length)) ? length : null;
+    return length <= MAX_FRAME && equalBytes(head.subarray(4, HEAD), this.#headCheck(length)) ? length : null;
   }
 
   /** Returns whether `tail` is the right checksum for the next record. */
   accepts(record: Uint8Array, tail: Uint8Array): boolean {
-    return equal(tail, this.#next(record).subarray(0, TAIL));
+    return equalBytes(tail, this.#next(record).subarray(0, TAIL));
   }
 
   /** Moves the chain past a record that was written or accepted. */
@@ -57,8 +59,7 @@ export class FrameChain {
   }
 
   #headCheck(length: number): Uint8Array {
-    const bytes = new Uint8Array(4);
-    new DataView(bytes.buffer).setUint32(0, length);
+    const bytes = encode(u32, length);
     return createHash('sha256').update('head').update(this.#state).update(bytes).digest().subarray(0, 4);
   }
 }
@@ -83,11 +84,6 @@ export function isZero(bytes: Uint8Array): boolean {
 }
 
 function digest(state: Uint8Array, record: Uint8Array): Uint8Array {
-  const length = new Uint8Array(4);
-  new DataView(length.buffer).setUint32(0, record.length);
+  const length = encode(u32, record.length);
   return createHash('sha256').update('frame').update(state).update(length).update(record).digest();
-}
-
-function equal(a: Uint8Array, b: Uint8Array): boolean {
-  return Buffer.compare(a, b) === 0;
 }

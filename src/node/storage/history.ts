@@ -70,7 +70,8 @@ export class HistoryFile {
     return this.#serialized(async () => {
       if (this.offsets.length <= keep) return;
       const { file, span } = this;
-      const [kept, before] = [this.offsets.slice(-keep), file.size];
+      const kept = this.offsets.slice(-keep);
+      const before = file.size;
       await file.replace(file.records(kept[0]!));
       this.offsets = kept.map((offset) => offset - (before - file.size));
       span.first = Math.max(span.first, span.next - keep);

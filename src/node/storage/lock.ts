@@ -79,7 +79,7 @@ class StaleLockRemover {
     const guard = `${this.base}.clearing-${createHash('sha256').update(text).digest('hex').slice(0, 32)}`;
     if (!(await tryLink(fs, own, guard))) {
       if (guards < MAX_GUARDS) await this.clear(guard, guards + 1);
-      if (!(await tryLink(fs, own, guard))) locked(guard, 'a process that takes an old lock away');
+      if (!(await tryLink(fs, own, guard))) locked(guard, 'a process that is removing a stale lock');
     }
     try {
       if ((await read(fs, path)) === text) await fileOperation(path, 'remove', () => fs.remove(path));
@@ -97,7 +97,7 @@ class StaleLockRemover {
     if (text === null) return null;
     const owner = ownerOf(text);
     if (!owner || this.processes.isRunning(owner) !== false)
-      locked(path, owner ? `process ${owner.pid} on ${owner.host}` : 'somebody unknown');
+      locked(path, owner ? `process ${owner.pid} on ${owner.host}` : 'an unknown process');
     return text;
   }
 }

@@ -38,7 +38,7 @@ export type LogError =
   | { readonly code: 'LOG_CLOSED'; readonly path: string };
 
 /** The advice for a log that lacks something which the bank has signed. */
-export const RECOVERY_ADVICE = "go on with log: 'lost', never with an older copy";
+export const RECOVERY_ADVICE = "continue with log: 'lost', never with an older copy";
 
 /** Throws a {@link LogError}. */
 export function throwLogError(detail: LogError, message: string, cause?: unknown): never {

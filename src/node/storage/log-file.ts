@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode, fixed, struct, text, u8, u16 } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import type { FileSystem, OpenFile } from './file-system.js';
 import { FrameChain, HEAD, isZero, MAX_FRAME, TAIL, wasNeverWritten } from './frames.js';
 import { fileOperation, type LogError, RECOVERY_ADVICE, throwLogError } from './log-error.js';
@@ -14,6 +14,7 @@ const FORMAT_VERSION = 1;
  */
 const MAGIC = Uint8Array.of(0x89, ...Buffer.from('CONCORDAT\r\n\x1a\n', 'latin1'));
 const MAX_HEADER = 256;
+/** A kind is stored as its index, so new ones go at the end. */
 const KINDS = ['log', 'history', 'record', 'anchor', 'counts', 'witnesses'];
 
 /** The owner and purpose of a file, stored in its header. A file with another identity is refused. */
@@ -225,19 +226,23 @@ export class LogFile {
           );
     };
     const length = new DataView((await read(offset, HEAD)).buffer).getUint32(0);
-    return read(offset + HEAD, Math.min(length, this.end)); // no more than there is, whatever stands there now
+    // Bounds the allocation, in case the length has been damaged since.
+    return read(offset + HEAD, Math.min(length, this.end));
   }
 
   /** Closes the file. Later writes throw `LOG_CLOSED`. */
   async close(): Promise<void> {
     const { path } = this;
-    this.#failure ??= closed(path);
+    this.#failure ??= new ConcordatError<LogError>(
+      { code: 'LOG_CLOSED', path },
+      `${path}: the log is closed`,
+    );
     await fileOperation(path, 'close', () => this.file.close());
   }
 
   async #exclusively<T>(action: () => Promise<T>): Promise<T> {
     if (this.#failure) throw this.#failure;
-    if (this.#busy) throw new Error('a log file has one writer, which waits');
+    if (this.#busy) throw new Error('writes to a log file must not overlap');
     this.#busy = true;
     try {
       return await action();
@@ -300,30 +305,21 @@ export class LogFile {
         { code: 'LOG_CORRUPT', path, offset: 0, reason: 'empty' },
         `the file is empty; ${RECOVERY_ADVICE}`,
       );
-    if (!equalBytes(magic, MAGIC)) foreign('it begins otherwise');
+    if (!equalBytes(magic, MAGIC)) foreign('wrong magic number');
     const header = await readFrame(path, file, size, chain, MAGIC.length);
     if (!header || header.length > MAX_HEADER)
       return throwLogError(
         { code: 'LOG_CORRUPT', path, offset: MAGIC.length, reason: 'header' },
-        `its header is not whole; ${RECOVERY_ADVICE}`,
+        `its header is incomplete; ${RECOVERY_ADVICE}`,
       );
     const version = (header[0]! << 8) | header[1]!;
     if (version !== FORMAT_VERSION) foreign(`format version ${version}`);
-    const found = decodeHeader(header) ?? foreign('header');
-    if (!equalBytes(found.consortiumId, identity.consortiumId)) foreign('of another consortium');
-    if (found.bank !== identity.bank) foreign(`of ${JSON.stringify(found.bank)}`);
-    if (!equalBytes(header, encodeHeader(identity))) foreign('of another kind');
+    const found = unlessRefused(() => decode(headerCodec, header)) ?? foreign('header');
+    if (!equalBytes(found.consortiumId, identity.consortiumId)) foreign('it belongs to another consortium');
+    if (found.bank !== identity.bank) foreign(`it belongs to ${JSON.stringify(found.bank)}`);
+    if (!equalBytes(header, encodeHeader(identity))) foreign('it is another kind of file');
     chain.advance(header);
     return MAGIC.length + HEAD + header.length + TAIL;
-  }
-}
-
-function decodeHeader(header: Uint8Array) {
-  try {
-    return decode(headerCodec, header);
-  } catch (error) {
-    if (isConcordatError(error)) return null;
-    throw error;
   }
 }
 
@@ -338,7 +334,7 @@ async function readFrame(
   const corrupt = (reason: string): never =>
     throwLogError(
       { code: 'LOG_CORRUPT', path, offset, reason },
-      `the record at byte ${offset} is not what was written; ${RECOVERY_ADVICE}`,
+      `the record at byte ${offset} is damaged; ${RECOVERY_ADVICE}`,
     );
   const read = async (position: number, length: number): Promise<Uint8Array> => {
     const bytes = new Uint8Array(length);
@@ -377,13 +373,5 @@ async function writeAll(path: string, file: OpenFile, bytes: Uint8Array, positio
         'nothing was written',
       );
     written += count;
-  }
-}
-
-function closed(path: string): unknown {
-  try {
-    return throwLogError({ code: 'LOG_CLOSED', path } satisfies LogError, 'the log is closed');
-  } catch (error) {
-    return error;
   }
 }

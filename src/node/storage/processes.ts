@@ -66,7 +66,8 @@ export function processesOf(system: OperatingSystem): Processes {
     const stat = system.read(`/proc/${pid}/stat`);
     return boot && stat && `${boot}/${stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]}`;
   };
-  const [started, machine] = [startOf(pid), system.read('/etc/machine-id')];
+  const started = startOf(pid);
+  const machine = system.read('/etc/machine-id');
   const namespace = system.link('/proc/self/ns/pid');
   const described = system.flockFd ? system.read(`/proc/self/fdinfo/${system.flockFd}`) : '';
   const file = /^lock:\s+\d+: FLOCK\s+ADVISORY\s+WRITE\s+\d+ (\S+) /m.exec(described)?.[1];

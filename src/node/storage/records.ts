@@ -39,12 +39,16 @@ export const historyRecordCodec = union<{
 /** Splits entries, in order, into groups that each fit into one record. */
 export function splitIntoRecords(entries: readonly Uint8Array[]): Uint8Array[][] {
   const records: Uint8Array[][] = [];
-  let [part, bytes]: [Uint8Array[], number] = [[], 0];
+  let part: Uint8Array[] = [];
+  let bytes = 0;
   for (const entry of entries) {
     if (part.length === 0) records.push(part);
     part.push(entry);
     bytes += entry.length;
-    if (part.length === MAX_ENTRIES || bytes >= RECORD_BYTES) [part, bytes] = [[], 0];
+    if (part.length === MAX_ENTRIES || bytes >= RECORD_BYTES) {
+      part = [];
+      bytes = 0;
+    }
   }
   return records;
 }
@@ -66,6 +70,6 @@ export function decodeOrCorrupt(path: string, offset: number, read: () => void):
 export function throwCorrupt(path: string, offset: number, reason: string): never {
   return throwLogError(
     { code: 'LOG_CORRUPT', path, offset, reason },
-    `the record at byte ${offset} makes no sense (${reason}); ${RECOVERY_ADVICE}`,
+    `the record at byte ${offset} is invalid (${reason}); ${RECOVERY_ADVICE}`,
   );
 }

@@ -285,7 +285,7 @@ async function removeEmpty(fs: FileSystem, path: string, identity: LogIdentity):
   if (records > 0)
     throwLogError(
       { code: 'LOG_EXISTS', path },
-      `it has ${records} records of a bank whose log is gone: go on with log: 'lost'`,
+      `it has ${records} records of a bank whose log is gone: continue with log: 'lost'`,
     );
   await fileOperation(path, 'remove', () => fs.remove(path));
 }
@@ -313,8 +313,10 @@ export async function openLog(fs: FileSystem, directory: string, options: StoreO
   let checkpoints: readonly ChainState[] = [];
   const take = (record: LogRecord, offset: number): void => {
     if ((record.type === 'chain') !== (chain === null)) throwCorrupt(path, offset, 'order');
-    if (record.type === 'chain') [chain, checkpoints] = [record.chain, [record.chain]];
-    else if (record.type === 'checkpoints') checkpoints = record.checkpoints;
+    if (record.type === 'chain') {
+      chain = record.chain;
+      checkpoints = [chain];
+    } else if (record.type === 'checkpoints') checkpoints = record.checkpoints;
     else
       for (const entry of record.entries) {
         decode(codec, entry);

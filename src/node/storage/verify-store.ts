@@ -51,10 +51,14 @@ export async function verifyStore(options: StoreOptions, suite: Suite): Promise<
   const known = new Map([...log.checkpoints, log.chain].map((chain) => [chain.epoch, chain]));
   let parent: Uint8Array | undefined;
   let chain: ChainState | undefined;
+  const restartChain = (): void => {
+    parent = undefined;
+    chain = undefined;
+  };
   try {
     for await (const bytes of history.file.records(0)) {
       const record = decode(historyRecordCodec, bytes);
-      if (record.type === 'skipped') [parent, chain] = [undefined, undefined];
+      if (record.type === 'skipped') restartChain();
       if (record.type !== 'sealed') continue;
       const { epoch } = record;
       try {
@@ -70,7 +74,7 @@ export async function verifyStore(options: StoreOptions, suite: Suite): Promise<
       } catch (error) {
         if (!isConcordatError(error)) throw error;
         fault(`epoch ${epoch}: ${error.message}`);
-        [parent, chain] = [undefined, undefined];
+        restartChain();
       }
     }
   } finally {
@@ -83,7 +87,8 @@ export async function verifyStore(options: StoreOptions, suite: Suite): Promise<
   const codec = logEntryCodec(manifest.size);
   for (const entry of log.entries.map((bytes) => decode(codec, bytes))) {
     if (entry.type !== 'signed') continue;
-    const [name, { body }] = [statementKey(entry.statement), entry.statement];
+    const name = statementKey(entry.statement);
+    const { body } = entry.statement;
     if (!equalBytes(signed.get(name) ?? body, body)) fault(`two statements were signed at ${name}`);
     signed.set(name, body);
   }

@@ -6,7 +6,15 @@ function der(tag: number, ...parts: Uint8Array[]): Uint8Array {
   return Uint8Array.of(tag, ...(body.length < 128 ? [] : [0x81]), body.length, ...body);
 }
 
-const [INTEGER, BITS, OID, TEXT, UTC_TIME, TIME, SEQUENCE, SET] = [2, 3, 6, 12, 23, 24, 48, 49] as const;
+// ASN.1 type bytes.
+const INTEGER = 2;
+const BITS = 3;
+const OID = 6;
+const TEXT = 12;
+const UTC_TIME = 23;
+const TIME = 24;
+const SEQUENCE = 48;
+const SET = 49;
 
 /** Returns the 32 bytes of an Ed25519 public key, or null for any other kind of key. */
 export const rawKey = (key: KeyObject | undefined): Uint8Array | null =>

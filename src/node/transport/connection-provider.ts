@@ -21,7 +21,8 @@ export const formatAddress = ({ host, port }: Address): string =>
  */
 export function parseAddress(text: string, option: string, lowestPort = 1): Address {
   const [, v6, name, digits] = /^(?:\[(.+)\]|([\w.-]+)):(\d{1,5})$/.exec(text) ?? [];
-  const [host, port] = [v6 && isIPv6(v6) ? v6 : name, Number(digits)];
+  const host = v6 && isIPv6(v6) ? v6 : name;
+  const port = Number(digits);
   if (!host || port < lowestPort || port > 65_535) throw badOption(option, 'must be host:port or [v6]:port');
   return { host, port };
 }

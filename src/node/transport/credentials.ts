@@ -24,7 +24,7 @@ export class Credentials {
     private readonly transport: string,
   ) {
     this.self = membership.manifest.indexOf(membership.bank);
-    if (this.self < 0) throw badOption('bank', 'is no bank of the manifest');
+    if (this.self < 0) throw badOption('bank', 'is not a bank of the manifest');
   }
 
   /** Whether half of the endorsement's lifetime has passed. */
@@ -40,19 +40,19 @@ export class Credentials {
     const { manifest, bank } = this.membership;
     this.#renewing = true;
     try {
-      const greeting = {
+      const hello = {
         consortium: manifest.consortiumId,
         incarnation: this.#incarnation,
         endorsement: await this.#endorse(key),
       };
-      const peer = this.verify(greeting, key, this.self);
+      const peer = this.verify(hello, key, this.self);
       if (typeof peer === 'string')
         throw linkError(
           { code: 'LINK_IDENTITY', bank },
-          `these keys do not vouch for ${bank} under this manifest (${peer})`,
+          `these keys do not belong to ${bank} under this manifest (${peer})`,
         );
       this.#renewAt = (Date.now() + peer.expires) / 2;
-      this.hello = helloFrame(greeting);
+      this.hello = helloFrame(hello);
       return this.hello;
     } finally {
       this.#renewing = false;

@@ -91,8 +91,8 @@ export class Dialer {
           detach();
           resolve(reason === 'closed' ? 'rejected' : reason === 'malformed' ? 'handshake' : reason);
         },
-        hello: (greeting) => {
-          const verified = credentials.verify(greeting, stream.key, peer.index);
+        hello: (hello) => {
+          const verified = credentials.verify(hello, stream.key, peer.index);
           if (typeof verified === 'string') return link.end(verified);
           detach();
           peer.adopt(link, verified, credentials.self < peer.index);

@@ -3,7 +3,7 @@
  * `hello`, the value is the length of the body that follows. `ack` acknowledges all messages below this
  * sequence number, and `next` sets the sequence number of the next message.
  */
-const KINDS = ['message', 'greeting', 'ack', 'next'] as const;
+const KINDS = ['message', 'hello', 'ack', 'next'] as const;
 export type FrameKind = (typeof KINDS)[number];
 
 const MAX_HEADER_BYTES = 7;
@@ -45,7 +45,8 @@ export class FrameReader {
         if (byte >= 128 ? this.#digits === MAX_HEADER_BYTES : byte === 0 && this.#digits > 1)
           return yield 'malformed';
         if (byte >= 128) continue;
-        const [kind, value] = [KINDS[this.#header % 4]!, Math.floor(this.#header / 4)];
+        const kind = KINDS[this.#header % 4]!;
+        const value = Math.floor(this.#header / 4);
         this.#header = this.#digits = 0;
         const fault = this.check(kind, value);
         if (fault) return yield fault;

@@ -59,7 +59,7 @@ const DEFAULTS: LinkLimits = {
 export function linkLimits(given: Partial<LinkLimits> = {}): LinkLimits {
   const limits = { ...DEFAULTS, ...given };
   for (const [name, value] of Object.entries(limits)) {
-    if (!Object.hasOwn(DEFAULTS, name)) throw badOption(`limits.${name}`, 'is no limit');
+    if (!Object.hasOwn(DEFAULTS, name)) throw badOption(`limits.${name}`, 'is not a known limit');
     if (!Number.isInteger(value) || value < 1 || value >= 2 ** 31)
       throw badOption(`limits.${name}`, 'must be a positive whole number below 2^31');
   }

@@ -55,7 +55,7 @@ class LinkTransport implements PeerTransport, PortUser {
         limits: port.limits,
         reporter: port.reporter,
         receiver: () => this.#receive,
-        verify: (greeting, link) => credentials.verify(greeting, link.stream.key, index),
+        verify: (hello, link) => credentials.verify(hello, link.stream.key, index),
         down: (lasted) => this.#dialers.get(index)!.scheduleDial(lasted),
       });
       this.#dialers.set(index, new Dialer(peer, port, credentials));
@@ -64,7 +64,8 @@ class LinkTransport implements PeerTransport, PortUser {
   }
 
   async start(receive: Receive): Promise<void> {
-    if (this.#started || this.#stopping) throw linkError({ code: 'LINK_STARTED' }, 'a transport starts once');
+    if (this.#started || this.#stopping)
+      throw linkError({ code: 'LINK_STARTED' }, 'a transport can be started only once');
     this.#started = true;
     try {
       await this.#port.join(this);
@@ -83,7 +84,7 @@ class LinkTransport implements PeerTransport, PortUser {
     const other = this.#dialers.get(to);
     if (other) other.peer.send(bytes);
     else if (to === this.#credentials.self && this.#receive) setImmediate(() => this.#receive?.(to, bytes));
-    else throw badOption('to', 'is no other bank of the manifest');
+    else throw badOption('to', 'is not another bank of the manifest');
   }
 
   stop(): Promise<void> {
@@ -92,15 +93,15 @@ class LinkTransport implements PeerTransport, PortUser {
   }
 
   status(): LinkStatus {
-    const { provider: carrier, handshakes, reporter: reports } = this.#port;
+    const { provider, handshakes, reporter } = this.#port;
     return {
-      listening: carrier && formatAddress(carrier.bound),
+      listening: provider && formatAddress(provider.bound),
       handshakes,
-      refusals: { ...reports.counts },
-      peers: [...this.#dialers.values()].map(({ peer, address, isDialing: dialling }) => ({
+      refusals: { ...reporter.counts },
+      peers: [...this.#dialers.values()].map(({ peer, address, isDialing }) => ({
         ...peer.status(),
         address: address && formatAddress(address),
-        state: peer.up ? 'up' : dialling ? 'connecting' : 'down',
+        state: peer.up ? 'up' : isDialing ? 'connecting' : 'down',
       })),
     };
   }
@@ -108,7 +109,8 @@ class LinkTransport implements PeerTransport, PortUser {
   setPeers(peers: Membership['peers']): void {
     const addresses = new Map(
       Object.entries(peers).map(([bank, address]) => {
-        if (this.#manifest.indexOf(bank) < 0) throw badOption(`peers.${bank}`, 'is no bank of the manifest');
+        if (this.#manifest.indexOf(bank) < 0)
+          throw badOption(`peers.${bank}`, 'is not a bank of the manifest');
         return [bank, parseAddress(address, `peers.${bank}`)];
       }),
     );
@@ -119,9 +121,9 @@ class LinkTransport implements PeerTransport, PortUser {
     return new LinkTransport(this.#port, membership);
   }
 
-  admit(greeting: Hello, link: Link): LinkEndReason | null {
+  admit(hello: Hello, link: Link): LinkEndReason | null {
     if (!this.#receive) return 'closed';
-    const verified = this.#credentials.verify(greeting, link.stream.key);
+    const verified = this.#credentials.verify(hello, link.stream.key);
     if (typeof verified === 'string') return verified;
     link.write(this.#credentials.hello!);
     this.#dialers.get(verified.bank)!.peer.adopt(link, verified, verified.bank < this.#credentials.self);
@@ -132,8 +134,8 @@ class LinkTransport implements PeerTransport, PortUser {
     for (const peer of this.#peers) peer.heartbeat();
     if (!this.#receive || !this.#credentials.isRenewalDue) return;
     this.#credentials.renew(this.#port.provider!.key).then(
-      (greeting) => {
-        for (const peer of this.#peers) peer.renew(greeting);
+      (hello) => {
+        for (const peer of this.#peers) peer.renew(hello);
       },
       () => this.#port.reporter.refuse('not-renewed', null, null),
     );

@@ -29,16 +29,16 @@ const helloCodec = struct<Hello>({
   endorsement: bytes(MAX_HELLO_BYTES, 'endorsement'),
 });
 
-export function helloFrame(greeting: Hello): Uint8Array {
-  const body = encode(helloCodec, greeting);
-  return Buffer.concat([frameHeader('greeting', body.length), body]);
+export function helloFrame(hello: Hello): Uint8Array {
+  const body = encode(helloCodec, hello);
+  return Buffer.concat([frameHeader('hello', body.length), body]);
 }
 
 export type LinkEndReason = LinkRefusal | 'closed';
 
 /** The receiver of a link's events. While the handler has no `frame`, any frame but a hello ends the link. */
 export interface LinkHandler {
-  hello(greeting: Hello): void;
+  hello(hello: Hello): void;
   ended(reason: LinkEndReason): void;
   frame?(frame: LinkFrame): void;
   drain?(): void;
@@ -107,7 +107,7 @@ export class Link {
   }
 
   #check(kind: FrameKind, value: number) {
-    if (kind === 'greeting') return value > MAX_HELLO_BYTES ? 'malformed' : null;
+    if (kind === 'hello') return value > MAX_HELLO_BYTES ? 'malformed' : null;
     if (!this.handler.frame || value > MAX_NUMBER) return 'malformed';
     return kind === 'message' && value > this.limits.maxMessageBytes ? 'too-large' : null;
   }
@@ -115,9 +115,9 @@ export class Link {
   #onFrame(frame: LinkFrame): void {
     this.#beats = this.#bytes = 0;
     this.handler.frame?.(frame);
-    if (frame.kind !== 'greeting' || this.#ended) return;
-    const greeting = unlessRefused(() => decode(helloCodec, frame.body));
-    if (greeting) this.handler.hello(greeting);
+    if (frame.kind !== 'hello' || this.#ended) return;
+    const hello = unlessRefused(() => decode(helloCodec, frame.body));
+    if (hello) this.handler.hello(hello);
     else this.end('malformed');
   }
 }

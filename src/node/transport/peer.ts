@@ -26,7 +26,7 @@ export interface PeerContext {
   readonly reporter: LinkReporter;
   /** Returns the message callback, or null once the transport stops. */
   receiver(): ((from: number, bytes: Uint8Array) => void) | null;
-  verify(greeting: Hello, link: Link): VerifiedPeer | LinkRefusal;
+  verify(hello: Hello, link: Link): VerifiedPeer | LinkRefusal;
   /** Called when the link has ended. `lasted` is true if it survived a whole heartbeat interval. */
   down(lasted: boolean): void;
 }
@@ -124,7 +124,7 @@ export class Peer {
       hasWritten: false,
     };
     link.handler = {
-      hello: (greeting) => this.#onRenewal(current, greeting),
+      hello: (hello) => this.#onRenewal(current, hello),
       frame: (frame) => this.#onFrame(current, frame),
       drain: () => this.#schedule(setImmediate),
       ended: (reason) => this.#onEnded(current, reason),
@@ -138,7 +138,10 @@ export class Peer {
       return;
     }
     const hasRestarted = incarnation !== this.#incarnation;
-    if (hasRestarted) [this.#incarnation, this.#delivered] = [incarnation, 0];
+    if (hasRestarted) {
+      this.#incarnation = incarnation;
+      this.#delivered = 0;
+    }
     this.#current = current;
     old?.link.end('closed');
     this.#schedule(queueMicrotask);
@@ -152,8 +155,8 @@ export class Peer {
   }
 
   /** Sends a renewed hello between two messages. */
-  renew(greeting: Uint8Array): void {
-    if (this.#current) this.#current.renewal = greeting;
+  renew(hello: Uint8Array): void {
+    if (this.#current) this.#current.renewal = hello;
     this.flush();
   }
 
@@ -234,12 +237,13 @@ export class Peer {
     if (kind === 'message') this.#deliver(current.nextIncoming++, body);
     else if (kind === 'next' && value > current.nextIncoming) current.nextIncoming = value;
     else if (kind === 'ack' && value <= this.#written) while (this.#first < value) this.#shift();
-    else if (kind !== 'greeting') current.link.end('malformed');
+    else if (kind !== 'hello') current.link.end('malformed');
   }
 
   #deliver(number: number, body: Uint8Array): void {
     const receive = this.context.receiver();
-    if (!receive) return; // and not acknowledged: the next run gets it
+    // While stopping, a message stays unacknowledged, so the next run receives it.
+    if (!receive) return;
     const { maxQueuedMessages, maxQueuedBytes } = this.context.limits;
     this.#pendingAck ??= { messages: 0, bytes: 0, timer: setTimeout(() => this.flush(), ACK_DELAY_MS) };
     this.#pendingAck.bytes += body.length;
@@ -255,9 +259,9 @@ export class Peer {
     receive(this.index, body);
   }
 
-  #onRenewal(current: Connection, greeting: Hello): void {
+  #onRenewal(current: Connection, hello: Hello): void {
     const verified =
-      ++current.renewals > MAX_RENEWALS ? 'malformed' : this.context.verify(greeting, current.link);
+      ++current.renewals > MAX_RENEWALS ? 'malformed' : this.context.verify(hello, current.link);
     if (typeof verified === 'string') current.link.end(verified);
     else current.expires = verified.expires;
   }

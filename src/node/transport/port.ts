@@ -16,7 +16,7 @@ import type { LinkRefusal } from './types.js';
 export interface PortUser {
   readonly consortium: Uint8Array;
   /** Adopts an incoming link, or returns the reason for refusing it. */
-  admit(greeting: Hello, link: Link): LinkEndReason | null;
+  admit(hello: Hello, link: Link): LinkEndReason | null;
   heartbeat(): void;
 }
 
@@ -70,11 +70,12 @@ export class SharedPort {
   leave(user: PortUser): Promise<void> {
     return this.#serialized(async () => {
       if (!this.#users.delete(user) || this.#users.size > 0) return;
-      const { provider: carrier } = this;
+      const { provider } = this;
       clearInterval(this.#heartbeatTimer);
-      [this.provider, this.#heartbeatTimer] = [null, undefined];
+      this.provider = null;
+      this.#heartbeatTimer = undefined;
       for (const handshake of this.#pending) handshake.refuse(null);
-      await carrier?.close();
+      await provider?.close();
       this.reporter.flush();
     });
   }
@@ -106,13 +107,13 @@ export class SharedPort {
     if (this.#pending.size > this.limits.maxHandshakes) this.#evictOne();
     return {
       closed: () => refuse('handshake'),
-      secured: (pipe) => {
-        const link: Link = new Link(pipe, address, this.limits, {
+      secured: (stream) => {
+        const link: Link = new Link(stream, address, this.limits, {
           ended: () => refuse('handshake'),
-          hello: (greeting) => {
+          hello: (hello) => {
             if (!settle()) return link.end('closed');
-            const user = this.#userOf(greeting);
-            const reason = user ? user.admit(greeting, link) : 'other-manifest';
+            const user = this.#userOf(hello);
+            const reason = user ? user.admit(hello, link) : 'other-manifest';
             if (reason && reason !== 'closed') this.reporter.refuse(reason, null, address);
             if (reason) link.end(reason);
           },

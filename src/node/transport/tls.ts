@@ -40,8 +40,9 @@ export const openTls: OpenProvider = async (listen, accept) => {
   const nameOf = (socket: Socket) => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`;
 
   const server = createServer({ ...context, ...terms, requestCert: true }, (socket) => {
-    const [connection, pipe] = [inbound.get(nameOf(socket)), secureStreamOf(socket)];
-    if (connection && pipe) connection.secured(pipe);
+    const connection = inbound.get(nameOf(socket));
+    const stream = secureStreamOf(socket);
+    if (connection && stream) connection.secured(stream);
     else socket.destroy();
   });
   server.on('connection', (socket: Socket) => {
@@ -70,9 +71,9 @@ export const openTls: OpenProvider = async (listen, accept) => {
       socket.on('error', () => socket.destroy());
       try {
         await once(socket, 'secureConnect', { signal });
-        const pipe = secureStreamOf(socket);
-        if (!pipe) throw new Error('another protocol, or no Ed25519 key');
-        return pipe;
+        const stream = secureStreamOf(socket);
+        if (!stream) throw new Error('another protocol, or no Ed25519 key');
+        return stream;
       } catch (error) {
         socket.destroy();
         throw error;
@@ -86,7 +87,7 @@ function provenKey(socket: TLSSocket): Uint8Array | null {
   try {
     return rawKey(socket.getPeerX509Certificate()?.publicKey);
   } catch {
-    return null; // a key that Node cannot read
+    return null; // Node.js cannot read this kind of key.
   }
 }
 

@@ -77,31 +77,31 @@ export const LINK_REFUSALS = {
   /** Caused by garbage or a port scan. */
   handshake: 'it did not speak this transport',
   /** See `handshakeMs`. */
-  'handshake-timeout': 'it did not say in time who it is',
+  'handshake-timeout': 'it did not authenticate in time',
   /** See `maxHandshakes`. */
-  crowded: 'too many connections had not yet said who they are',
+  crowded: 'too many connections were waiting to authenticate',
   /** Includes an endorsement copied from another connection. */
-  stranger: 'no bank of the manifest vouches for its key',
+  stranger: 'no bank of the manifest endorses its key',
   /** Expected for a while during a reconfiguration. */
   'other-manifest': 'it named a manifest that does not run here',
   /** Usually caused by mixed-up addresses. */
-  'wrong-bank': 'it is another bank than was dialled, or this bank itself',
+  'wrong-bank': 'it is not the bank that was dialed, or it is this bank itself',
   /** Occurs only with a signer, because other endorsements never expire. */
   expired: 'the endorsement of its key has expired, or a clock is wrong',
   /** Reported only for outgoing connections. */
   unreachable: 'it is down, cannot be reached, or does not speak this transport',
   /** Reported only for outgoing connections. */
-  rejected: 'it hung up on our greeting; its log says why',
+  rejected: 'it closed the connection after our hello; its log says why',
   /** Reported only for a bank that was admitted. */
-  malformed: 'it sent what is no frame, or acknowledged what was not sent',
+  malformed: 'it sent an invalid frame, or acknowledged a message that was not sent',
   /** See `maxMessageBytes`. */
   'too-large': 'a message was over the limit',
   /** See `minBytesPerSecond`. */
-  'too-slow': 'a frame came too slowly',
+  'too-slow': 'a frame arrived too slowly',
   /** Indicates a half-open connection. */
-  silent: 'nothing was heard for too long',
+  silent: 'nothing was received for too long',
   /** See `maxQueuedBytes`. */
-  'queue-full': 'the oldest message that waited for it was given up',
+  'queue-full': 'its queue was full, and the oldest message was dropped',
   /** The renewal is retried at every heartbeat. */
   'not-renewed': 'the signer did not renew the endorsement of our key',
 } as const;

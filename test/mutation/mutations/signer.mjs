@@ -48,7 +48,7 @@ export const signer = [
     edits: [
       {
         file: 'node/signer/envelopes.ts',
-        find: '!equalSecrets(tag, sealed.subarray(0, MAC_LENGTH))',
+        find: '!equalSecrets(mac, sealed.subarray(0, MAC_LENGTH))',
         replace: 'false',
       },
     ],

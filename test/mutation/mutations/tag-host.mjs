@@ -1,4 +1,4 @@
-/** Mistakes of a node about tags, each found by an attack of test/node/oprf/attacks.ts. */
+/** Mistakes of a node's OPRF host, each found by an attack of test/node/oprf/attacks.ts. */
 export const tagHost = [
   {
     name: 'tag-host-counts-unwritten',
@@ -56,7 +56,7 @@ export const tagHost = [
     does: 'waits anew after every part of a batch',
     breaks: 'a liar holds a bank up tag by tag',
     campaign: 'tag-host',
-    settings: { attack: 'a liar that grants' },
+    settings: { attack: 'a Byzantine server that grants' },
     edits: [{ file: 'node/oprf/client-host.ts', find: '!effect.isPartial', replace: 'true' }],
     rings: /^termination:/,
   },
@@ -91,7 +91,7 @@ export const tagHost = [
     does: 'begins anew where a successor finds no counts',
     breaks: 'a succession refills all',
     campaign: 'tag-host',
-    settings: { attack: 'a succession' },
+    settings: { attack: 'a reconfiguration' },
     edits: [{ file: 'node/oprf/server-host.ts', find: 'hasServed || !isFirstShare', replace: 'hasServed' }],
     rings: /^budget:/,
   },
@@ -109,8 +109,8 @@ export const tagHost = [
     does: 'keeps its counts when shown that its log is old',
     breaks: 'a restored folder refills all',
     campaign: 'tag-host',
-    settings: { attack: 'a bank that' },
-    edits: [{ file: 'node/oprf/server-host.ts', find: 'forgotten && !this.#hasAmnesia', replace: 'false' }],
+    settings: { attack: 'a bank with amnesia' },
+    edits: [{ file: 'node/oprf/server-host.ts', find: 'hasAmnesia && !this.#hasAmnesia', replace: 'false' }],
     rings: /^budget:/,
   },
   {
@@ -118,9 +118,9 @@ export const tagHost = [
     does: 'keeps the counts that it finds beside a lost log',
     breaks: 'a restored folder refills all',
     campaign: 'tag-host',
-    settings: { attack: 'a bank that' },
+    settings: { attack: 'a bank with amnesia' },
     edits: [
-      { file: 'node/oprf/server-host.ts', find: 'if (bank.forgotten) this', replace: 'if (false) this' },
+      { file: 'node/oprf/server-host.ts', find: 'if (bank.hasAmnesia) this', replace: 'if (false) this' },
     ],
     rings: /^budget:/,
   },
@@ -129,7 +129,7 @@ export const tagHost = [
     does: 'overwrites the counts of a later key',
     breaks: 'a change back and forth refills all',
     campaign: 'tag-host',
-    settings: { attack: 'a succession' },
+    settings: { attack: 'a reconfiguration' },
     edits: [{ file: 'node/oprf/server-host.ts', find: 'found.version > version', replace: 'false' }],
     rings: /^budget:/,
   },
@@ -138,7 +138,7 @@ export const tagHost = [
     does: 'locks its counts for one manifest only',
     breaks: 'two servers with one key',
     campaign: 'tag-host',
-    settings: { attack: 'a succession' },
+    settings: { attack: 'a reconfiguration' },
     edits: [
       {
         file: 'node/oprf/host.ts',
@@ -225,7 +225,7 @@ export const tagHost = [
     does: 'reports a refusal while more than f are silent',
     breaks: 'the operator looks for the wrong fault',
     campaign: 'tag-host',
-    settings: { attack: 'a book' },
+    settings: { attack: 'a dataset' },
     edits: [
       { file: 'node/oprf/client-host.ts', find: 'silent.length <= faults', replace: 'silent.length >= 0' },
     ],
@@ -236,7 +236,7 @@ export const tagHost = [
     does: 'waits for every server',
     breaks: 'one silent bank hides a wait',
     campaign: 'tag-host',
-    settings: { attack: 'a book' },
+    settings: { attack: 'a dataset' },
     edits: [
       { file: 'node/oprf/client-host.ts', find: 'silent.length <= faults', replace: 'silent.length === 0' },
     ],
@@ -268,9 +268,9 @@ export const tagHost = [
     settings: { attack: 'a flood' },
     edits: [
       {
-        file: 'node/oprf/round-robin-queue.ts',
+        file: 'node/host/round-robin-queue.ts',
         find: 'this.#queues.delete(bank);',
-        replace: 'if (queue.length === 1) this.#queues.delete(bank);',
+        replace: 'if (length === 1) this.#queues.delete(bank);',
       },
     ],
     rings: /^service:/,
@@ -280,7 +280,7 @@ export const tagHost = [
     does: 'waits for as long as a bank says that it tags',
     breaks: 'one liar stops all epochs',
     campaign: 'tag-host',
-    settings: { attack: 'the roll' },
+    settings: { attack: 'the start barrier' },
     edits: [
       {
         file: 'node/service/start-barrier.ts',
@@ -295,7 +295,7 @@ export const tagHost = [
     does: 'waits the longest time for a bank that buys nothing',
     breaks: 'one liar delays every epoch by a quarter of an hour',
     campaign: 'tag-host',
-    settings: { attack: 'the roll' },
+    settings: { attack: 'the start barrier' },
     edits: [
       {
         file: 'node/service/start-barrier.ts',

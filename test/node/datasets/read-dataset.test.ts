@@ -97,9 +97,9 @@ it('whatever was read before, records, bad rows, notices and columns are those o
       async (pool, epochs, dialect) => {
         fs.rmSync(state, { force: true });
         for (const rows of epochs.map((each) => [...each.map((i) => pool[i]!), ['9', '1', '']])) {
-          const book = await read(rows, { dialect });
-          expect(told(book)).toEqual(told(await inMemory(rows, { dialect })));
-          unchanged += book.unchanged;
+          const result = await read(rows, { dialect });
+          expect(told(result)).toEqual(told(await inMemory(rows, { dialect })));
+          unchanged += result.unchanged;
         }
       },
     ),
@@ -166,7 +166,7 @@ it('a state is of one schema, header and dialect; conditions only choose rows', 
     await read(rows, mapping('a'));
     expect(await read(rows, more, under)).toMatchObject({
       unchanged: 0,
-      notices: [expect.stringContaining('of another schema')],
+      notices: [expect.stringContaining('for another schema')],
     });
   }
   await read(rows, mapping('a'));
@@ -187,9 +187,9 @@ it('damage to any part of a state is found, told, and changes no record', async 
     new Uint8Array(),
   ]) {
     fs.writeFileSync(state, bad);
-    const book = await read(rows);
-    expect([book.unchanged, book.notices]).toEqual([0, [expect.stringContaining('(damaged)')]]);
-    expect(book.dataset.entries).toEqual(expected);
+    const result = await read(rows);
+    expect([result.unchanged, result.notices]).toEqual([0, [expect.stringContaining('(damaged)')]]);
+    expect(result.dataset.entries).toEqual(expected);
   }
 });
 

@@ -31,14 +31,14 @@ export const found = (before?: Consortium, newKey = false): Consortium =>
 export const FOUNDED = found();
 
 /** It costs 2 × size + 1 evaluations at first, and size + 1 with another value. */
-export const book = (size: number, value = 0n): Dataset =>
+export const datasetOf = (size: number, value = 0n): Dataset =>
   Dataset.fromRecords(
     schema,
     Array.from({ length: size }, (_, k) => [BigInt(k), value]),
   );
 
-/** The tags of four banks, with disks and links in memory and a clock that jumps. The test is their chains. */
-export class Rig {
+/** The OPRF hosts of four banks, with disks and links in memory and a clock that jumps. The test is their chains. */
+export class OprfHarness {
   consortium = FOUNDED;
   store = 'store';
   readonly disks = ids.map(() => new Disk());
@@ -54,7 +54,7 @@ export class Rig {
   readonly #due = new Set<{ at: number; run: () => void }>();
   #now = 0;
 
-  /** What a node, a signer or tags alone run on, until the next power cut. */
+  /** What a node, a signer or an OPRF host alone runs on, until the next power cut. */
   machine(bank: number, oprf: Partial<OprfOptions> = {}) {
     const { manifest, secrets, shares } = this.consortium;
     const pid = this.#lives[bank]!;
@@ -154,8 +154,8 @@ export class Rig {
     await this.within(new Promise(() => {}), milliseconds);
   }
 
-  /** Bank 0 buys. */
-  buy(dataset: Dataset, milliseconds?: number) {
+  /** Bank 0 requests evaluations. */
+  evaluate(dataset: Dataset, milliseconds?: number) {
     return this.within(this.hosts[0]!.evaluate(dataset), milliseconds);
   }
 
@@ -164,7 +164,7 @@ export class Rig {
     return (await this.hosts[1]!.status()).usage[0]!.left;
   }
 
-  told<T extends OprfEvent['type']>(bank: number, type: T) {
+  eventsOf<T extends OprfEvent['type']>(bank: number, type: T) {
     return this.events[bank]!.filter(
       (event): event is Extract<OprfEvent, { type: T }> => event.type === type,
     );

@@ -5,7 +5,7 @@ import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { build } from '../../cli/built.js';
 import { ATTACKS, attack } from './attacks.js';
 
-describe('tags at a host', () => {
+describe('the OPRF host', () => {
   it.each(Object.keys(ATTACKS))('%s', (name) => attack(name));
 
   it('a thread gives the same bytes, to banks in turn, and one that dies fails its job', async () => {

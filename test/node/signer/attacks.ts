@@ -155,7 +155,7 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
       incarnation,
       stamp: { count: 1e9, incarnation: zeros, mac: zeros },
     });
-    same(world.failures[VICTIM], undefined, 'slander: a stamp that a liar made up stopped it');
+    same(world.failures[VICTIM], undefined, 'slander: a stamp that a Byzantine bank made up stopped it');
     world.passes = ({ from }) => from !== FIRST;
     await world.run(1100);
     ok(signer.confirmed);

@@ -39,7 +39,7 @@ describe('behind a signer', () => {
         await world.run(200);
         expect(
           verifyAuditDocument(await world.hosts[1]!.exportAudit(), fixture.manifest, fixture.suite),
-        ).toMatchObject({ certified: true, whole: true });
+        ).toMatchObject({ certified: true, complete: true });
         expect(world.failures.filter(Boolean)).toEqual([]);
         await world.signers[2]!.close();
         for (const [log, entries] of backup) stores[2]!.log(log).replace(entries);

@@ -15,17 +15,17 @@ beforeAll(async () => {
   fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   cluster = new Cluster(fixture, (bank) => ({ directory: '/bank', fileSystem: disks[bank]! }));
   for (const bank of disks.keys()) await cluster.open(bank, { log: 'new', keepEpochs: bank < 3 ? 2 : 9 });
-  const books = sampleDataset({});
+  const dataset = sampleDataset({});
   cluster.tamper = (letter) => (letter.to === 3 || letter.from === 3 ? null : letter);
-  const waiting = cluster.nodes[3]!.reconcile(books).catch((error) => error.detail);
-  for (let epoch = 0; epoch < 4; epoch++) await cluster.epoch(() => books, [0, 1, 2]);
+  const waiting = cluster.nodes[3]!.reconcile(dataset).catch((error) => error.detail);
+  for (let epoch = 0; epoch < 4; epoch++) await cluster.epoch(() => dataset, [0, 1, 2]);
   cluster.kill(2);
-  for (const bank of [0, 1]) cluster.nodes[bank]!.reconcile(books).catch(() => {});
+  for (const bank of [0, 1]) cluster.nodes[bank]!.reconcile(dataset).catch(() => {});
   await cluster.settle();
   cluster.tamper = (letter) => letter;
   expect(await cluster.run(() => cluster.nodes[3]!.next.epoch === 4)).toBe(true);
   waited = await waiting;
-  await cluster.epoch(() => books, [3]);
+  await cluster.epoch(() => dataset, [3]);
   await cluster.close();
 }, 120_000);
 

@@ -115,7 +115,7 @@ describe('a store', () => {
         for (const log of ['existing', 'init'] as const) {
           const refused = open(disk, { log });
           await expect(refused).rejects.toMatchObject({ detail: { code: 'LOG_CORRUPT', reason: 'empty' } });
-          await expect(refused).rejects.toThrow("go on with log: 'lost', never with an older copy");
+          await expect(refused).rejects.toThrow("continue with log: 'lost', never with an older copy");
         }
         await (await open(disk, { log: 'lost' })).close();
       }

@@ -82,7 +82,7 @@ describe('the suite fails a transport that', () => {
     ['reorders', reordering, 'in order', 'not as they were sent'],
     ['names the wrong sender', misnaming, 'in order', 'not as they were sent'],
     ['cuts messages at 4 MiB', truncating, 'arrive whole', 'not as they were sent'],
-    ['loses a large message in silence', swallowing, 'over the limit', 'in vain until "too-large"'],
+    ['loses a large message in silence', swallowing, 'over the limit', 'timed out waiting until "too-large"'],
     ['lets a stranger in', credulous, "stranger's key", 'a stranger got in'],
     [
       'does not encrypt',
@@ -92,18 +92,23 @@ describe('the suite fails a transport that', () => {
     ],
     ['queues without bound', ignoring({ maxQueuedBytes: 2 ** 30 }), 'bounded queue', 'over its bound'],
     ['keeps every caller', ignoring({ maxHandshakes: 2 ** 30 }), '1,000', 'over their bound'],
-    ['keeps half-open links', ignoring({ silenceMs: 2 ** 30 }), 'half-open', 'in vain until "silent"'],
+    [
+      'keeps half-open links',
+      ignoring({ silenceMs: 2 ** 30 }),
+      'half-open',
+      'timed out waiting until "silent"',
+    ],
     [
       'waits for ever for a handshake',
       ignoring({ handshakeMs: 2 ** 30 }),
       'byte by byte',
-      'in vain until it is closed',
+      'timed out waiting until it is closed',
     ],
     [
       'logs nothing',
       (options) => tlsTransport({ ...options, onEvent: undefined }),
       'nonsense',
-      'in vain until "handshake"',
+      'timed out waiting until "handshake"',
     ],
   ])('%s', async (_, create, property, failure) => {
     // Only the wait that must be in vain is cut short: on a busy machine one before it would otherwise fail first.
@@ -113,7 +118,7 @@ describe('the suite fails a transport that', () => {
       what,
       holds,
     ) {
-      return until.call(this, what, holds, `in vain until ${what}`.includes(failure) ? 0 : 30_000);
+      return until.call(this, what, holds, `timed out waiting until ${what}`.includes(failure) ? 0 : 30_000);
     });
     onTestFinished(() => spy.mockRestore());
     const cases = transportConformance(create, 700);

@@ -9,7 +9,7 @@ import { consortium } from '../../protocol/fixtures/network.js';
 it.each([
   ['TLS, with signers', tlsTransport, true],
   ['libp2p, with their own keys', libp2pTransport, false],
-])('four banks seal the same over %s', async (_, create, keyless) => {
+])('four banks seal the same over %s', async (_, create, hasSigner) => {
   const { manifest, secrets, suite, datasets } = await consortium(4, 1);
   const folder = mkdtempSync(join(tmpdir(), 'concordat-links-'));
   const nodes: (Node | RemoteSignerNode)[] = [];
@@ -20,7 +20,7 @@ it.each([
   const peers: Record<string, string> = {};
   for (const [i, { id: bank }] of manifest.banks.entries()) {
     const own = { manifest, bank, suite, secrets: secrets[i]!, directory: join(folder, bank) };
-    const signer = keyless
+    const signer = hasSigner
       ? await LocalSigner.open({ ...own, record: 'new', anchor: join(folder, `anchor-${bank}`) })
       : null;
     const transport = create({

@@ -20,12 +20,12 @@ describe.each([
 ])('after a true handshake of %s', (kind, create, open) => {
   /** Writes frames by hand. */
   async function rogue(harness: Harness, to: Endpoint) {
-    const carrier = await open({ host: '127.0.0.1', port: 0 }, () => ({ closed() {}, secured() {} }));
-    harness.cleanups.push(() => carrier.close());
+    const provider = await open({ host: '127.0.0.1', port: 0 }, () => ({ closed() {}, secured() {} }));
+    harness.cleanups.push(() => provider.close());
     const greet = async ({
       signer = harness.signer('a', 0),
       transport = kind,
-      key = carrier.key,
+      key = provider.key,
       run = 0,
     } = {}) =>
       helloFrame({
@@ -34,7 +34,7 @@ describe.each([
         endorsement: await signer.endorse(transport, key),
       });
     const call = async (...frames: Uint8Array[]) => {
-      const pipe = await carrier.dial(parseAddress(to.address, ''), new AbortController().signal);
+      const pipe = await provider.dial(parseAddress(to.address, ''), new AbortController().signal);
       const line = { pipe, heard: 0, closed: false };
       pipe.listen({
         data: ({ length }) => {
@@ -69,8 +69,8 @@ describe.each([
       expect(await refused('wrong-bank', await greet({ signer: harness.signer('b', 1) }))).toBe(0);
       expect(await refused('expired', await greet({ signer: harness.signer('a', 0, -1) }))).toBe(0);
       expect(await refused('handshake', message('early'), await greet())).toBe(0);
-      expect(await refused('handshake', frameHeader('greeting', 257))).toBe(0);
-      expect(await refused('handshake', frameHeader('greeting', 0))).toBe(0);
+      expect(await refused('handshake', frameHeader('hello', 257))).toBe(0);
+      expect(await refused('handshake', frameHeader('hello', 0))).toBe(0);
       await call(await greet(), message('true'));
       await harness.expectTexts(b, ['0:true']);
     }));
@@ -194,7 +194,7 @@ it('a renewal carries a link past the first expiry, and banks with their own key
     for (const hours of [13, 26, 39]) {
       const before = b.peer('a').received.framedBytes;
       now.mockReturnValue(began + hours * 3_600_000);
-      await harness.until('a greeting has come', () => b.peer('a').received.framedBytes > before + 150);
+      await harness.until('a hello has come', () => b.peer('a').received.framedBytes > before + 150);
     }
     expect(a.peer('b')).toMatchObject({ state: 'up', connects: 1 });
   }));

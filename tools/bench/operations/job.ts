@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import { type Clock, nodeClock } from '../../../src/node/host/transport.js';
+import { type Clock, nodeClock } from '../../../src/node/host/clock.js';
 import { localTransports, ReplicaHost } from '../../../src/node/index.js';
 import { SqliteStore } from '../../../src/node/sqlite/index.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';

@@ -26,7 +26,8 @@ export const ADMISSION: ConformanceCases = {
   },
 
   async 'a stranger or another bank at the address of a bank gets nothing of its'(harness) {
-    const [stranger, d] = [await harness.bank('a', impostor(harness)), await harness.bank('d')];
+    const stranger = await harness.bank('a', impostor(harness));
+    const d = await harness.bank('d');
     const b = await harness.bank('b', { peers: { a: stranger.address, c: d.address } });
     for (const to of [0, 2]) b.send(to, 'secret');
     await harness.expectRefusals(b, 'stranger');
@@ -36,7 +37,8 @@ export const ADMISSION: ConformanceCases = {
 
   async 'an endorsed key holds while it is renewed, and no longer'(harness) {
     const signer = harness.signer('a', 0, 1000);
-    let [asked, willing] = [0, true];
+    let asked = 0;
+    let willing = true;
     const endorse = (transport: string, key: Uint8Array) => {
       asked++;
       return willing ? signer.endorse(transport, key) : Promise.reject(new Error('the signer is away'));
@@ -58,7 +60,8 @@ export const ADMISSION: ConformanceCases = {
   async 'the network neither reads nor alters a message'(harness) {
     const { a, b, relay } = await harness.pair();
     const text = 'confidential.'.repeat(1000);
-    let [read, altered] = [false, false];
+    let read = false;
+    let altered = false;
     relay.tap = (chunk) => {
       read ||= Buffer.from(chunk).includes('confidential');
       if (altered || chunk.length < 1000) return;

@@ -5,7 +5,9 @@ import { type ConformanceCases, upTo } from './harness.js';
 /** The cases about the delivery of messages. */
 export const DELIVERY: ConformanceCases = {
   async 'banks that dial each other at once deliver in order, under the index of the sender'(harness) {
-    const [a, b, c] = [await harness.bank('a'), await harness.bank('b'), await harness.bank('c')];
+    const a = await harness.bank('a');
+    const b = await harness.bank('b');
+    const c = await harness.bank('c');
     for (const i of upTo(50)) for (const end of [a, c]) end.send(1, i);
     for (const end of [a, b, c]) end.transport.setPeers({ a: a.address, b: b.address, c: c.address });
     await harness.until('all has arrived', () => b.received.length >= 100);
@@ -119,7 +121,8 @@ export const DELIVERY: ConformanceCases = {
   },
 
   async 'pauses between dials grow, and dialling goes on'(harness) {
-    const [relay, b] = [await harness.relay(null), await harness.bank('b')];
+    const relay = await harness.relay(null);
+    const b = await harness.bank('b');
     const a = await harness.bank('a', { limits: { minBackoffMs: 10, maxBackoffMs: 320 } });
     const began = performance.now();
     a.transport.setPeers({ b: relay.address });
@@ -160,7 +163,8 @@ export const DELIVERY: ConformanceCases = {
     await harness.expectTexts(nextB, ['3:new']);
     await harness.expectTexts(b, ['0:old']);
     await b.transport.stop();
-    const [gone, come] = [await harness.bank('d', { peers }), await harness.bank('e', { manifest, peers })];
+    const gone = await harness.bank('d', { peers });
+    const come = await harness.bank('e', { manifest, peers });
     gone.send(1, 'gone');
     come.send(2, 'come');
     await harness.expectRefusals(gone, 'rejected');

@@ -149,7 +149,7 @@ export class Harness {
    */
   async until(what: string, holds: () => boolean, atLeastMs = 0): Promise<void> {
     for (let left = Math.max(this.timeoutMs, atLeastMs); !holds(); left -= 10) {
-      ok(left > 0, `waited in vain until ${what}`);
+      ok(left > 0, `timed out waiting until ${what}`);
       await sleep(10);
     }
   }
@@ -161,7 +161,7 @@ export class Harness {
   }
 
   expectRefusals(end: Endpoint, reason: LinkRefusal, times = 1): Promise<void> {
-    return this.until(`"${reason}" is counted and told`, () => end.refused(reason) >= times);
+    return this.until(`"${reason}" is counted and reported`, () => end.refused(reason) >= times);
   }
 }
 
