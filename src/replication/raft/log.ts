@@ -29,11 +29,6 @@ export class RaftLog {
     this.#start = start;
   }
 
-  /** The approximate size of the entries in bytes. */
-  get bytes(): number {
-    return this.#bytes;
-  }
-
   /** The position of the last entry that was compacted away. */
   get start(): RaftPosition {
     return this.#start;

@@ -2,7 +2,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { quorum } from '../../protocol/config/quorum.js';
 import { freshBytes } from '../../protocol/local/consortium.js';
 import { Random } from '../../protocol/local/random.js';
-import { maxBytesPerBank, type Traffic } from '../../protocol/local/traffic.js';
+import type { Traffic } from '../../protocol/local/traffic.js';
 import { cryptographyOf, wallClock } from '../../report/model/dry-run-report.js';
 import { stepCounts } from '../../report/model/epoch-report.js';
 import type { SimulationReport } from '../../report/model/report.js';
@@ -63,7 +63,7 @@ export function naiveReport(options: RunOptions): SimulationReport {
       messages: { total: result.messages, byStep: stepCounts(result.traffic.byLabel, 'messages') },
       bytes: {
         total: result.bytes,
-        maxPerBank: maxBytesPerBank(result.traffic),
+        maxPerBank: result.maxPerBank,
         byStep: stepCounts(result.traffic.byLabel, 'bytes'),
       },
       lowerBoundBytes: 0,
