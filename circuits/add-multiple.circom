@@ -4,7 +4,7 @@ pragma circom 2.2.3;
 include "bits.circom";
 include "point-sum.circom";
 
-// k * 8^w * base for each window w of n bits. As the argument of a template it is computed once, by the compiler.
+// Tabulates k * 8^w * base for each 3-bit window w of an n-bit scalar. As a template argument, it is computed at compile time.
 function multiples(n, base) {
     var table[84][8][2];
     var step[2] = base;
@@ -16,7 +16,7 @@ function multiples(n, base) {
     return table;
 }
 
-// start + scalar * base, given `multiples(n, base)`; unsatisfiable unless 0 <= scalar < 2^n. Three bits choose one of
+// Computes start + scalar * base, given `multiples(n, base)`; unsatisfiable unless 0 <= scalar < 2^n. Three bits choose one of
 // eight constant points. 4n constraints: for each window 3 bits, 3 to choose and 6 to add.
 template AddMultiple(n, table) {
     assert(n % 3 == 0);
@@ -29,7 +29,7 @@ template AddMultiple(n, table) {
     sums[0] <== start;
     for (var w = 0; w < windows; w++) {
         both[w] <== bits[3 * w] * bits[3 * w + 1];
-        // 1 at the place that the two lower bits name, 0 at the others.
+        // A one-hot selector for the two lower bits.
         var at[4] = [1 - bits[3 * w] - bits[3 * w + 1] + both[w], bits[3 * w] - both[w], bits[3 * w + 1] - both[w], both[w]];
         for (var axis = 0; axis < 2; axis++) {
             var low = 0;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 pragma circom 2.2.3;
 
-// The n bits of `in`, lowest first; unsatisfiable unless 0 <= in < 2^n. n constraints.
+// Decomposes `in` into n bits, lowest first; unsatisfiable unless 0 <= in < 2^n. n constraints.
 template Bits(n) {
-    // With 254 bits, in and in + r could both be written: two scalars for one signal.
+    // With 254 bits, both in and in + r would fit, which gives one signal two decompositions.
     assert(n <= 252);
     signal input in;
     signal output out[n];

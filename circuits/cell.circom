@@ -3,7 +3,7 @@ pragma circom 2.2.3;
 
 include "subset-sum.circom";
 
-// One value of one row, held to its column's rules. The caller sees to it that `active` and `mandatory` are bits and
+// Checks one value of one row against its column's rules. The caller ensures that `active` and `mandatory` are bits and
 // that the weights span max - min. 70 constraints.
 template Cell() {
     signal input active, present, value;
@@ -13,11 +13,11 @@ template Cell() {
     signal output square;
 
     present * (present - 1) === 0;
-    // Padding holds nothing; a mandatory column has a value in every other row; what is absent adds nothing.
+    // Padding rows have no value, a mandatory column has one in every active row, and a missing value is 0.
     (1 - active) * present === 0;
     mandatory * (active - present) === 0;
     (1 - present) * value === 0;
-    // An absent value passes as 0 above nothing, wherever the bounds lie.
+    // A missing value has the offset 0, which passes for any bounds.
     SubsetSum(64)(value - present * min, weights);
 
     packed <== present + 2 * (value + 2 ** 63);

@@ -11,7 +11,7 @@ template FiguresCommitment() {
     signal output out[2];
 
     var g[7][2] = generators();
-    // A negative sum is r - |sum| here, which is another scalar modulo the order of the group. So sums are raised
+    // A negative sum is r - |sum| here, which is another scalar modulo the order of the group. So sums are offset
     // by 2^68, and the commitment starts at -2^68 (G1 + G4).
     var raised[2] = sumOf(g[1], g[4]);
     for (var i = 0; i < 68; i++) raised = sumOf(raised, raised);

@@ -27,8 +27,8 @@ template Poseidon() {
                 x[i] = boxes[full][i].out;
             }
         } else {
-            // The signal is the next round's first element, and the fifth power is taken back out of it. So the sums
-            // that grow from round to round are never factors, and only factors stand in a proving key.
+            // The signal is the next round's first element, from which the fifth power is recovered linearly. The sums
+            // that grow each round then never occur as factors, which keeps them out of the proving key.
             var p = round - 4;
             var rest = mix[0][1] * x[1] + mix[0][2] * x[2];
             square[p] <== x[0] * x[0];

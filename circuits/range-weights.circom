@@ -2,7 +2,7 @@
 pragma circom 2.2.3;
 
 // n weights whose subsets sum to exactly the integers from 0 to `span`; unsatisfiable unless 0 <= span < 2^n.
-// Each is the larger half of what those before it left (Lipmaa, Asokan and Niemi, FC 2002). n constraints.
+// Each is half of the remaining span, rounded up (Lipmaa, Asokan and Niemi, FC 2002). n constraints.
 template RangeWeights(n) {
     assert(n <= 252);
     signal input span;
@@ -10,7 +10,7 @@ template RangeWeights(n) {
 
     signal left[n + 1];
     left[0] <== span;
-    // Hints, fixed below: from the last, which is 0, each is twice the next plus a bit.
+    // Hints, constrained below: the last is 0, and each other is twice the next plus a bit.
     for (var i = 1; i < n; i++) left[i] <-- span >> i;
     left[n] <== 0;
     for (var i = 0; i < n; i++) {

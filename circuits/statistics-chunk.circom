@@ -7,23 +7,23 @@ include "figures-commitment.circom";
 include "poseidon.circom";
 include "range-weights.circom";
 
-// `commitment` hides the figures of the rows that `rowCommitments` hide: README.md has the statement.
+// Proves that `commitment` hides the figures of the rows behind `rowCommitments`. README.md has the exact statement.
 // 384 constraints a row, and 3,047 whatever N is: 15,335 for 32 rows.
 template StatisticsChunk(N) {
-    // The widths in FiguresCommitment.
+    // The bit widths in FiguresCommitment assume this bound.
     assert(N <= 32);
     // Public, in the order of the signals.
     signal input binding, rows, mandatory[2], min[2], max[2], commitment[2], rowCommitments[N];
     // Secret.
     signal input active[N], salts[N], present[N][2], values[N][2], blinding;
 
-    // Read by nothing: it puts `binding` into a constraint, so that a proof is tied to it under any setup.
+    // Otherwise unused: it puts `binding` into a constraint, so that a proof is tied to it under any setup.
     signal bound <== binding * binding;
 
     signal weights[2][64];
     for (var c = 0; c < 2; c++) {
         mandatory[c] * (mandatory[c] - 1) === 0;
-        // Only that there are such bits matters: -2^63 <= min <= max < 2^63, so nothing below wraps.
+        // The bits are unused. Their existence shows -2^63 <= min <= max < 2^63, so nothing below wraps.
         _ <== Bits(64)(min[c] + 2 ** 63);
         _ <== Bits(64)(max[c] + 2 ** 63);
         weights[c] <== RangeWeights(64)(max[c] - min[c]);
@@ -33,7 +33,7 @@ template StatisticsChunk(N) {
     var figures[2][3] = [[0, 0, 0], [0, 0, 0]];
     var counted = 0;
     for (var i = 0; i < N; i++) {
-        // Ones and then zeros, as many ones as `rows`.
+        // `active` consists of `rows` ones followed by zeros.
         active[i] * (active[i] - 1) === 0;
         if (i > 0) active[i] * (1 - active[i - 1]) === 0;
         counted += active[i];
@@ -45,7 +45,7 @@ template StatisticsChunk(N) {
             figures[c][2] += squares[i][c];
         }
         hashes[i] <== Poseidon()(salts[i], packed[i][0] + 2 ** 65 * packed[i][1]);
-        // Padding is 0, which an active row could be only by a preimage of Poseidon.
+        // Padding rows have the commitment 0. An active row would need a Poseidon preimage of 0 for that.
         rowCommitments[i] === active[i] * hashes[i];
         (1 - active[i]) * salts[i] === 0;
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 pragma circom 2.2.3;
 
-// `in` is the sum of some of the weights. With those of RangeWeights that is both ends of a range for the price of
-// one. n constraints.
+// Proves that `in` is the sum of a subset of the weights. With those of RangeWeights, one decomposition checks both
+// ends of a range. n constraints.
 template SubsetSum(n) {
     signal input in;
     signal input weights[n];
@@ -10,7 +10,7 @@ template SubsetSum(n) {
     signal parts[n];
     var sum = 0;
     for (var i = 0; i < n; i++) {
-        // A hint. Several subsets may have one sum; nothing else reads which was taken.
+        // A hint. Several subsets may have the same sum, but nothing else depends on the choice.
         parts[i] <-- in - sum >= weights[i] ? weights[i] : 0;
         parts[i] * (parts[i] - weights[i]) === 0;
         sum += parts[i];

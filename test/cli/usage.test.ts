@@ -23,6 +23,7 @@ describe('help', () => {
     [['manifest']],
     [['ceremony']],
     [['ceremony', 'contribute']],
+    [['ceremony', 'development-key']],
     [['node']],
     [['node', 'run']],
     [['node', 'check']],

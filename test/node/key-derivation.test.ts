@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { nobleBls } from '../../src/crypto/bls/noble.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
@@ -8,21 +7,23 @@ import type { KeyDerivationRequest } from '../../src/crypto/keys/keystore.js';
 import { decryptKeystoreWith } from '../../src/crypto/keys/keystore.js';
 import { nodeKeyDerivation } from '../../src/node/host/key-derivation.js';
 import { randomness } from '../crypto/fixtures/sharing-fixture.js';
+import { EIP_2335 } from '../vectors/known-answers.js';
 
-const vectors = JSON.parse(
-  readFileSync(new URL('../vectors/eip-2335/keystores.json', import.meta.url), 'utf8'),
-);
 const coded = (code: string) => expect.objectContaining({ name: 'ConcordatError', code });
 
 describe('a keystore that threads of Node open', () => {
-  it.each(['scrypt', 'pbkdf2'])(
+  it.each(['scrypt', 'pbkdf2'] as const)(
     'gives the secret of the standard’s %s case, and leaves the process free',
     async (kdf) => {
       let turns = 0;
       const timer = setInterval(() => turns++, 1);
-      const { secret, pubkey } = await decryptKeystoreWith(nodeKeyDerivation, vectors[kdf], vectors.password);
+      const { secret, pubkey } = await decryptKeystoreWith(
+        nodeKeyDerivation,
+        EIP_2335[kdf],
+        EIP_2335.password,
+      );
       clearInterval(timer);
-      expect([toHex(secret), toHex(pubkey!)]).toEqual([vectors.secret, vectors[kdf].pubkey]);
+      expect([toHex(secret), toHex(pubkey!)]).toEqual([EIP_2335.secret, EIP_2335[kdf].pubkey]);
       expect(turns).toBeGreaterThan(5);
     },
   );
@@ -42,7 +43,7 @@ describe('a keystore that threads of Node open', () => {
       started++;
       return nodeKeyDerivation(request);
     };
-    const opening = decryptKeystoreWith(derive, vectors.scrypt, vectors.password, { maxCost: 17 });
+    const opening = decryptKeystoreWith(derive, EIP_2335.scrypt, EIP_2335.password, { maxCost: 17 });
     await expect(opening).rejects.toEqual(coded('KEYSTORE_COST_EXCESSIVE'));
     expect(started).toBe(0);
   });
@@ -57,7 +58,7 @@ describe('a keystore that threads of Node open', () => {
       [new Uint8Array(32).fill(1), 'KEYSTORE_NOT_OPENED'],
       [new Uint8Array(0), 'BYTES_WRONG_LENGTH'],
     ] as const)
-      await expect(decryptKeystoreWith(deriving(key), vectors.scrypt, vectors.password)).rejects.toEqual(
+      await expect(decryptKeystoreWith(deriving(key), EIP_2335.scrypt, EIP_2335.password)).rejects.toEqual(
         coded(code),
       );
     expect(seen.map((bytes) => bytes.every((byte) => byte === 0))).toEqual([true, true, true, true]);

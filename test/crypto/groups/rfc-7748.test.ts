@@ -1,13 +1,11 @@
-import { readFileSync } from 'node:fs';
 import { x25519 } from '@noble/curves/ed25519.js';
 import { expect, test } from 'vitest';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { publicKeys } from '../../../src/crypto/keys/keys.js';
+import { RFC_7748 } from '../../vectors/known-answers.js';
 
-const { alice, bob, sharedSecret } = JSON.parse(
-  readFileSync(new URL('../../vectors/rfc-7748/x25519.json', import.meta.url), 'utf8'),
-);
+const { alice, bob, sharedSecret } = RFC_7748;
 const other = new Uint8Array(32).fill(1);
 const publicKeyOf = (x25519: Uint8Array): string =>
   toHex(publicKeys(nobleBls, { bls: other, identity: other, vrf: other, vault: other, x25519 }).x25519);
@@ -23,7 +21,7 @@ test('RFC 7748 §6.1: either secret and the other’s public key give the shared
   for (const [own, theirs] of [
     [alice, bob],
     [bob, alice],
-  ])
+  ] as const)
     expect(toHex(x25519.getSharedSecret(fromHex(own.secretKey), fromHex(theirs.publicKey)))).toBe(
       sharedSecret,
     );

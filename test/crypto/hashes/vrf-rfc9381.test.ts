@@ -1,10 +1,11 @@
-import { readFileSync } from 'node:fs';
 import { ed25519, ed25519_hasher } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { ell2, tai, type Vrf } from '../../../src/crypto/hashes/vrf.js';
+import { describeWithExternalData, readExternal } from '../../external-data.js';
+import { RFC_9381 } from '../../vectors/known-answers.js';
 
 interface Vector {
   readonly suite: string;
@@ -22,13 +23,7 @@ interface Vector {
   readonly beta: string;
   readonly alpha_hex: string;
 }
-const { vectors } = JSON.parse(
-  readFileSync(new URL('../../vectors/ecvrf-rfc9381/ecvrf-vectors.derived.json', import.meta.url), 'utf8'),
-) as { vectors: Vector[] };
 const { Point } = ed25519;
-
-/** The vectors of the two P-256 suites are excluded: this library has no P-256. */
-const excluded = vectors.filter(({ suite }) => suite.startsWith('ECVRF-P256-'));
 
 /** U = s·B − c·Y and V = s·H − c·Gamma, with the point of the input taken from the vector. */
 function commitments(vector: Vector): { u: string; v: string } {
@@ -43,16 +38,11 @@ function commitments(vector: Vector): { u: string; v: string } {
   };
 }
 
-describe('RFC 9381 appendix B', () => {
-  it('lists twelve vectors, of which the six of P-256 are excluded', () => {
-    expect(vectors).toHaveLength(12);
-    expect(excluded.map(({ example }) => example)).toEqual([10, 11, 12, 13, 14, 15]);
-  });
-
+function testVectors(vectors: readonly Vector[], perSuite: number): void {
   for (const vrf of [tai, ell2] satisfies Vrf[]) {
     const own = vectors.filter(({ suite }) => suite === vrf.suite);
 
-    it(`has three vectors of ${vrf.suite}`, () => expect(own).toHaveLength(3));
+    it(`has its vectors of ${vrf.suite}`, () => expect(own).toHaveLength(perSuite));
 
     for (const vector of own) {
       describe(`${vrf.suite}, example ${vector.example}`, () => {
@@ -97,4 +87,20 @@ describe('RFC 9381 appendix B', () => {
       });
     }
   }
+}
+
+describe('RFC 9381 appendix B, the first example of each suite', () => testVectors(RFC_9381, 1));
+
+describeWithExternalData('RFC 9381 appendix B, all examples', () => {
+  const vectors: Vector[] = JSON.parse(
+    readExternal('vectors/ecvrf-rfc9381/ecvrf-vectors.derived.json'),
+  ).vectors;
+
+  it('lists twelve vectors, of which the six of P-256 are excluded', () => {
+    const excluded = vectors.filter(({ suite }) => suite.startsWith('ECVRF-P256-'));
+    expect(vectors).toHaveLength(12);
+    expect(excluded.map(({ example }) => example)).toEqual([10, 11, 12, 13, 14, 15]);
+  });
+
+  testVectors(vectors, 3);
 });

@@ -1,30 +1,25 @@
-import { readFileSync } from 'node:fs';
+import { pbkdf2Sync } from 'node:crypto';
 import * as blst from '@chainsafe/blst';
 import { deriveSeedTree } from 'micro-key-producer/bls.js';
 import { HDKey } from 'micro-key-producer/slip10.js';
 import { describe, expect, test } from 'vitest';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { deriveSecrets, generateMnemonic, KEY_PATHS } from '../../../src/crypto/keys/keys.js';
+import { describeWithExternalData, readExternal } from '../../external-data.js';
 
 const coded = (code: string) => expect.objectContaining({ name: 'ConcordatError', code });
-const file = JSON.parse(
-  readFileSync(new URL('../../vectors/bip-0039/vectors-english.json', import.meta.url), 'utf8'),
-);
 
-describe('BIP-39', () => {
-  const vectors = (file.english as [string, string, string, string][]).map(([entropy, mnemonic, seed]) => ({
-    entropy,
-    mnemonic,
-    seed,
-  }));
+type Vector = Record<'entropy' | 'mnemonic' | 'seed', string>;
+
+function testVectors(vectors: Vector[], counts: [long: number, short: number]): void {
   const long = vectors.filter(({ entropy }) => entropy.length === 64);
   const short = vectors.filter(({ entropy }) => entropy.length !== 64);
 
-  test('has its vectors', () => expect([long.length, short.length]).toEqual([8, 16]));
+  test('has its vectors', () => expect([long.length, short.length]).toEqual(counts));
 
   test.each(long)('$entropy', ({ entropy, mnemonic, seed }) => {
     expect(generateMnemonic(fromHex(entropy))).toBe(mnemonic);
-    // The seed itself is not handed out: the secrets must be those that its published bytes give.
+    // The seed itself is not handed out: the secrets must be those that its known bytes give.
     const secrets = deriveSecrets(mnemonic, 'TREZOR');
     const root = HDKey.fromMasterSeed(fromHex(seed));
     expect(secrets.bls).toEqual(deriveSeedTree(fromHex(seed), KEY_PATHS.bls));
@@ -43,4 +38,25 @@ describe('BIP-39', () => {
     for (const index of [12381, 3600, 0, 0, 0]) key = key.deriveChildEip2333(index);
     expect(deriveSecrets(mnemonic, 'TREZOR').bls).toEqual(Uint8Array.from(key.toBytes()));
   });
+}
+
+// BIP-39 prints no vectors. These follow from its definition: all-zero entropy selects the first word of the list until the
+// checksum begins, and the seed is PBKDF2 of the words.
+describe('BIP-39, all-zero entropy', () => {
+  const ofZeros = (bytes: number, lastWord: string): Vector => {
+    const mnemonic = `${'abandon '.repeat((3 * bytes) / 4 - 1)}${lastWord}`;
+    const seed = pbkdf2Sync(mnemonic, 'mnemonicTREZOR', 2048, 64, 'sha512').toString('hex');
+    return { entropy: '00'.repeat(bytes), mnemonic, seed };
+  };
+  testVectors([ofZeros(32, 'art'), ofZeros(16, 'about')], [1, 1]);
+});
+
+describeWithExternalData('BIP-39, the vectors of the reference implementation', () => {
+  const english: [string, string, string][] = JSON.parse(
+    readExternal('vectors/bip-0039/vectors.json'),
+  ).english;
+  testVectors(
+    english.map(([entropy, mnemonic, seed]) => ({ entropy, mnemonic, seed })),
+    [8, 16],
+  );
 });

@@ -1,28 +1,25 @@
 import { createCipheriv, createDecipheriv, createHash, pbkdf2Sync, scryptSync } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decryptKeystore, encryptKeystore } from '../../../src/crypto/keys/keystore.js';
+import { EIP_2335 } from '../../vectors/known-answers.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
-const vectors = JSON.parse(
-  readFileSync(new URL('../../vectors/eip-2335/keystores.json', import.meta.url), 'utf8'),
-);
 const coded = (code: string) => expect.objectContaining({ name: 'ConcordatError', code });
 const secret = randomness('secret', 32);
 const password = 'correct horse';
 
 describe('EIP-2335', () => {
-  test.each(['scrypt', 'pbkdf2'])('the %s case opens to its secret', (kdf) => {
-    const opened = decryptKeystore(vectors[kdf], vectors.password);
-    expect(toHex(opened.secret)).toBe(vectors.secret);
-    expect(toHex(opened.pubkey!)).toBe(vectors[kdf].pubkey);
+  test.each(['scrypt', 'pbkdf2'] as const)('the %s case opens to its secret', (kdf) => {
+    const opened = decryptKeystore(EIP_2335[kdf], EIP_2335.password);
+    expect(toHex(opened.secret)).toBe(EIP_2335.secret);
+    expect(toHex(opened.pubkey!)).toBe(EIP_2335[kdf].pubkey);
   });
 
   test('the password of the cases is normalised to the bytes that the standard has', () => {
-    const bytes = Buffer.from(vectors.encodedPassword, 'hex');
-    expect(Buffer.from(vectors.password.normalize('NFKD'))).toEqual(bytes);
-    const { kdf, checksum, cipher } = vectors.pbkdf2.crypto;
+    const bytes = Buffer.from(EIP_2335.encodedPassword, 'hex');
+    expect(Buffer.from(EIP_2335.password.normalize('NFKD'))).toEqual(bytes);
+    const { kdf, checksum, cipher } = EIP_2335.pbkdf2.crypto;
     const key = pbkdf2Sync(bytes, Buffer.from(kdf.params.salt, 'hex'), kdf.params.c, 32, 'sha256');
     const message = Buffer.from(cipher.message, 'hex');
     expect(createHash('sha256').update(key.subarray(16)).update(message).digest('hex')).toBe(

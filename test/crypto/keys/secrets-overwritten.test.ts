@@ -1,9 +1,9 @@
 // Buffers with secrets in them are overwritten when they are done with, whether what they served succeeded or not.
-import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { generateMnemonic } from '../../../src/crypto/keys/keys.js';
+import { EIP_2335 } from '../../vectors/known-answers.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
 const marked = (length: number): Uint8Array => randomness('a secret', length);
@@ -195,9 +195,7 @@ describe('what is overwritten', () => {
 
   it('the key and the bytes of the password of a keystore with PBKDF2', async () => {
     const { decryptKeystore, expectErased } = await watched();
-    const keystore = JSON.parse(
-      readFileSync(new URL('../../vectors/eip-2335/keystores.json', import.meta.url), 'utf8'),
-    );
+    const keystore = EIP_2335;
     const { crypto: parts } = keystore.pbkdf2;
     const kdf = { ...parts.kdf, params: { ...parts.kdf.params, c: 1024 } };
     // Under another number of iterations the key is another one, and the keystore stays closed.

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
@@ -12,6 +11,7 @@ import {
   root,
   verifyConsistency,
 } from '../../../src/crypto/merkle/merkle.js';
+import { describeWithExternalData, readExternal } from '../../external-data.js';
 
 const sha256 = (...parts: Uint8Array[]): Uint8Array =>
   Uint8Array.from(
@@ -77,12 +77,6 @@ interface Probe {
   readonly proof: readonly string[] | null;
   readonly wantErr: boolean;
 }
-const { probes } = JSON.parse(
-  readFileSync(
-    new URL('../../vectors/merkle-rfc6962/consistency-probes.derived.json', import.meta.url),
-    'utf8',
-  ),
-) as { probes: Probe[] };
 const base64 = (text: string): Uint8Array => Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
 const claimOf = (probe: Probe): Consistency => ({
   oldSize: probe.size1,
@@ -102,7 +96,10 @@ const ofHashes = (claimed: Consistency): Consistency => {
   };
 };
 
-describe('the consistency probes', () => {
+describeWithExternalData('the consistency probes', () => {
+  const all: Probe[] = JSON.parse(readExternal('vectors/merkle-rfc6962/more-probes.json')).probes;
+  const probes = all.filter(({ name }) => name.startsWith('consistency/'));
+
   it('are 98, 91 of them to be refused', () => {
     expect(probes).toHaveLength(98);
     expect(probes.filter(({ wantErr }) => wantErr)).toHaveLength(91);

@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { leafHash, MerkleTree, root, verifyInclusion } from '../../../src/crypto/merkle/merkle.js';
+import { describeWithExternalData, readExternal } from '../../external-data.js';
 
 interface Probe {
   readonly name: string;
@@ -14,14 +14,15 @@ interface Probe {
   readonly proof: readonly string[] | null;
   readonly wantErr: boolean;
 }
-const load = (name: string) =>
-  JSON.parse(readFileSync(new URL(`../../vectors/merkle-rfc6962/${name}.json`, import.meta.url), 'utf8'));
-const roots = load('rfc6962-roots.derived') as { leafInputs: string[]; rootHashesFromSize0: string[] };
-const { probes } = load('inclusion-probes') as { probes: Probe[] };
+const load = (name: string) => JSON.parse(readExternal(`vectors/merkle-rfc6962/${name}.json`));
 const base64 = (text: string | null): Uint8Array =>
   Uint8Array.from(atob(text ?? ''), (char) => char.charCodeAt(0));
 
-describe('RFC 6962', () => {
+describeWithExternalData('RFC 6962', () => {
+  const roots = load('rfc6962-roots.derived') as { leafInputs: string[]; rootHashesFromSize0: string[] };
+  const probes = ['inclusion-probes', 'more-probes']
+    .flatMap((name): Probe[] => load(name).probes)
+    .filter(({ name }) => name.startsWith('inclusion/'));
   const leaves = roots.leafInputs.map((hex) => leafHash(fromHex(hex)));
 
   it('gives the published roots of the trees of 0 to 8 leaves', () => {
@@ -32,9 +33,9 @@ describe('RFC 6962', () => {
     });
   });
 
-  it('has 47 inclusion probes, 44 of them to be refused', () => {
-    expect(probes).toHaveLength(47);
-    expect(probes.filter(({ wantErr }) => wantErr)).toHaveLength(44);
+  it('has 98 inclusion probes, 92 of them to be refused', () => {
+    expect(probes).toHaveLength(98);
+    expect(probes.filter(({ wantErr }) => wantErr)).toHaveLength(92);
   });
 
   it.each(probes.map((probe) => [probe.wantErr ? 'refuses' : 'accepts', probe.name, probe] as const))(

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { describe, expect, it } from 'vitest';
 import { fromHex, joinBytes } from '../../../src/crypto/encoding/bytes.js';
@@ -6,6 +5,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { GENERATOR, ORDER, type Ristretto, scalarFromUniform } from '../../../src/crypto/oprf/ristretto.js';
 import { loadRistretto, sodiumOrNoble } from '../../../src/crypto/oprf/ristretto-load.js';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
+import { RFC_9496_INVALID } from '../../vectors/known-answers.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
 /** Random elements on which the two backends are compared. */
@@ -117,11 +117,7 @@ describe('the backends of ristretto255', () => {
   });
 
   it("refuse RFC 9496's invalid encodings", () => {
-    const text = readFileSync(
-      new URL('../../vectors/rfc-9496/invalid-encodings.txt', import.meta.url),
-      'utf8',
-    );
-    const invalid = text.match(/^\w{64}$/gm)!.map((hex) => fromHex(hex));
+    const invalid = RFC_9496_INVALID.map((hex) => fromHex(hex));
     expect(invalid).toHaveLength(29);
     for (const group of BACKENDS) {
       expect(invalid.filter(group.isElement)).toEqual([]);

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { ristretto255_oprf } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { describe, expect, it } from 'vitest';
@@ -18,21 +17,12 @@ import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { blind, combine } from '../../../src/crypto/oprf/threshold.js';
 import { finalize, hashToGroup, oprfElementOf } from '../../../src/crypto/oprf/voprf.js';
 import { codeOf } from '../../code-of.js';
+import { RFC_9497 } from '../../vectors/known-answers.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
-const [keys, ...vectors] = readFileSync(
-  new URL('../../vectors/rfc-9497/ristretto255-voprf.txt', import.meta.url),
-  'utf8',
-)
-  .split('\n\n')
-  .map(
-    (block) => (name: string) =>
-      new RegExp(`^${name} = (.*)$`, 'm')
-        .exec(block)![1]!
-        .split(',')
-        .map((hex) => fromHex(hex)),
-  );
-const [key, publicKey] = [decodeScalar(keys!('skSm')[0]!), keys!('pkSm')[0]!];
+const [keys, ...vectors] = RFC_9497.map((block) => (name: string) => block[name]!.map((hex) => fromHex(hex)));
+const key = decodeScalar(keys!('skSm')[0]!);
+const publicKey = keys!('pkSm')[0]!;
 const group = await loadRistretto();
 const { voprf } = ristretto255_oprf;
 const batch = { inputs: randomness('inputs', 96), seed: randomness('seed', 32) };

@@ -1,0 +1,41 @@
+import { afterAll, describe, expect, it, vi } from 'vitest';
+import { openProver } from '../../src/zk/index.js';
+import {
+  cacheDevelopmentZkey,
+  developmentZkey,
+  developmentZkeyFile,
+} from '../../src/zk/prover/development-zkey.js';
+import { Folder } from '../cli/folder.js';
+import { IS_LONG } from '../sweep.js';
+
+vi.mock('../../src/zk/tools/peers.js', async (original) => {
+  const peers = await original<typeof import('../../src/zk/tools/peers.js')>();
+  return { ...peers, inPackage: (path: string) => peers.inPackage(path.replace('.zkey.br', '.missing')) };
+});
+
+const folder = new Folder();
+vi.stubEnv('CONCORDAT_CACHE', folder.at('cache'));
+afterAll(() => {
+  vi.unstubAllEnvs();
+  folder.remove();
+});
+
+describe('the development proving key in an installed package', () => {
+  it('is missing at first, and the error says in one line how to generate it', async () => {
+    await expect(openProver({ keys: 'development' })).rejects.toMatchObject({
+      code: 'ZK_DEVELOPMENT_KEY_MISSING',
+      message:
+        'the development proving key is not part of the package; generate it once with: npx concordat ceremony development-key',
+    });
+  });
+
+  it.runIf(IS_LONG)(
+    'is generated into the cache, equal to the repository’s copy',
+    async () => {
+      const file = await cacheDevelopmentZkey();
+      expect(developmentZkeyFile()).toBe(file);
+      expect(developmentZkey().equals(developmentZkey('circuits/development.zkey.br'))).toBe(true);
+    },
+    600_000,
+  );
+});
