@@ -19,7 +19,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/reconcile-sensitive.test.ts',
   'test/cli/commands/reconcile-bank-statements.test.ts',
   'test/cli/width.test.ts',
-  'test/crypto/bls/arguments.test.ts',
+  'test/crypto/arguments.test.ts',
   'test/crypto/bls/batch.test.ts',
   'test/crypto/bls/bls-eth.test.ts',
   'test/crypto/bls/namespace.test.ts',

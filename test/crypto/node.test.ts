@@ -59,14 +59,14 @@ describe('a second implementation', () => {
     }
   });
 
-  it('opens a dealing’s ciphertext with ChaCha20-Poly1305 of RFC 8439: Node’s', () => {
+  it('opens a dispersal’s ciphertext with ChaCha20-Poly1305 of RFC 8439: Node’s', () => {
     const shape = { n: 4, k: 2, f: 1 };
     const payload = randomness('payload', 77);
     const context = randomness('context', 5);
     const { header, slices } = dealSlices({ ...shape, payload, context, entropy: randomness('entropy', 32) });
-    const dealing = Dispersal.accept(header, context, shape, 100);
+    const dispersal = Dispersal.accept(header, context, shape, 100);
     const shares = slices.map(({ index, share }: Slice) => ({ x: index + 1, y: share }));
-    const key = hash('dealing-key', dealing.binding, encode(scalar, combine(shares.slice(0, 2), 2)));
+    const key = hash('dealing-key', dispersal.binding, encode(scalar, combine(shares.slice(0, 2), 2)));
     const ciphertext = erasure.decode(
       new Map(slices.map((s) => [s.index, s.fragment])),
       2,
@@ -74,7 +74,7 @@ describe('a second implementation', () => {
       payload.length + 16,
     );
     const cipher = createDecipheriv('chacha20-poly1305', key, new Uint8Array(12), { authTagLength: 16 });
-    cipher.setAAD(dealing.binding, { plaintextLength: payload.length });
+    cipher.setAAD(dispersal.binding, { plaintextLength: payload.length });
     cipher.setAuthTag(ciphertext.subarray(payload.length));
     const opened = Buffer.concat([cipher.update(ciphertext.subarray(0, payload.length)), cipher.final()]);
     expect(Uint8Array.from(opened)).toEqual(payload);

@@ -103,8 +103,8 @@ describe('a ceremony', () => {
       [32n, 33n].map((x) => key.verify({ signals: [x], proof: proofOf(answer as SnarkjsProof) })),
     ).toEqual([true, false]);
     expect(isDevelopmentKey(key.bytes)).toBe(false);
-    for (const told of [toHex(key.digest), document.ceremony, 'bank-c, bank-b; closed by'])
-      expect(lastSaid).toContain(told);
+    for (const reported of [toHex(key.digest), document.ceremony, 'bank-c, bank-b; closed by'])
+      expect(lastSaid).toContain(reported);
     await expect(openProver({ keys: { file } })).rejects.toMatchObject({ code: 'ZK_KEYS_UNFIT' });
   });
 
@@ -126,7 +126,7 @@ describe('a ceremony', () => {
       () => ({ steps: [{ ...first(1)[0]!, bank: 'bank-d' }] }),
       /bank-d has not signed/,
     ],
-    ['a stranger', () => ({ steps: [{ ...first(1)[0]!, bank: 'stranger' }] }), /none of its banks/],
+    ['a stranger', () => ({ steps: [{ ...first(1)[0]!, bank: 'stranger' }] }), /not one of its banks/],
     [
       'another record than was signed',
       () => ({ steps: [{ ...first(1)[0]!, record: digestOf('') }] }),
@@ -147,7 +147,7 @@ describe('a ceremony', () => {
       /does not hold/,
     ],
     ['one beacon twice', () => ({ steps: [...first(5), transcript.steps[2]!] }), /known before/],
-    ['a step after the end', () => ({ steps: signedAfter(6, transcript.steps[1]!) }), /follows the end/],
+    ['a step after the end', () => ({ steps: signedAfter(6, transcript.steps[1]!) }), /after the end/],
   ])('does not verify with %s', async (_, changes, reason) => {
     expect(await objection(copyWith(changes()))).toMatch(reason);
   });

@@ -35,10 +35,10 @@ afterAll(() => {
 
 describe('the prover', () => {
   it('proves in order over its workers, tells its progress, and blocking makes another proof of the same', async () => {
-    const told: string[] = [];
-    const proofs = await prover.prove(witnesses, (done, total) => told.push(`${done}/${total}`));
+    const reported: string[] = [];
+    const proofs = await prover.prove(witnesses, (done, total) => reported.push(`${done}/${total}`));
     expect(prover.key.bytes).toEqual(developmentKey().bytes);
-    expect([proofs.map(verifies), told, started.length]).toEqual([
+    expect([proofs.map(verifies), reported, started.length]).toEqual([
       [true, true, true],
       ['1/3', '2/3', '3/3'],
       2,

@@ -334,7 +334,7 @@ function expectOpenable(document: unknown, limits: OpeningLimits): Keystore {
     // Omit both, since either may be a misplaced secret.
     const named = expected === 'never' ? path.slice(0, -1) : path;
     const place = named.map(({ key }) => String(key)).join('.');
-    const reason = `"${place}" ${/^is /.test(message) ? message : 'is not as EIP-2335 has it'}`;
+    const reason = `"${place}" ${/^is /.test(message) ? message : 'does not conform to EIP-2335'}`;
     return refuse({ code: 'KEYSTORE_MALFORMED', reason }, `this is not a keystore: ${reason}`);
   }
   const { function: name, params } = parsed.output.crypto.kdf;

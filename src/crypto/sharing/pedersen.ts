@@ -89,12 +89,12 @@ export function commit(values: readonly bigint[], blinding: bigint): Uint8Array 
   if (bad >= 0)
     throw new ConcordatError<PedersenError>(
       { code: 'PEDERSEN_VALUE_OUT_OF_RANGE', index: bad },
-      `value ${bad} is not from 0 below the group order`,
+      `value ${bad} is not an integer in [0, group order)`,
     );
   if (!isScalar(blinding))
     throw new ConcordatError<PedersenError>(
       { code: 'PEDERSEN_BLINDING_OUT_OF_RANGE' },
-      'the blinding is not from 0 below the group order',
+      'the blinding is not an integer in [0, group order)',
     );
   return encodePoint(linearCombination([h, ...g], [blinding, ...values]));
 }

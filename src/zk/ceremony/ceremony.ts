@@ -207,7 +207,7 @@ export async function contribute(
   const phase = state.open ?? refused('the ceremony is finished');
   const bank =
     state.transcript.banks.find((each) => each.identity === toHex(contributor.identity))?.id ??
-    refused('this key is of none of the ceremony’s banks');
+    refused('this key belongs to none of the ceremony’s banks');
   if (contributorsOf(state.phases[phase]).includes(bank)) return verifyCeremony(options);
   const { next } = await takeStep(
     options,

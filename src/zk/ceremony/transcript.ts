@@ -74,7 +74,7 @@ export function parseTranscript(json: string, file: string): Transcript {
   const path = v.getDotPath(result.issues[0]);
   return unusable(
     file,
-    path ? `"${path.slice(0, 80)}" is not as a transcript has it` : 'it is no transcript',
+    path ? `"${path.slice(0, 80)}" is not valid in a transcript` : 'it is not a transcript',
   );
 }
 
@@ -134,7 +134,7 @@ export function validateTranscript(transcript: Transcript): CeremonyState {
   const { version, practice, circuit, nonce, beaconSource, banks, steps } = transcript;
   for (const what of ['id', 'identity'] as const)
     if (new Set(banks.map((bank) => bank[what])).size < banks.length)
-      invalid(0, `two banks have one ${what}`);
+      invalid(0, `two banks have the same ${what}`);
   const id = hash(
     'ceremony',
     utf8(
@@ -154,13 +154,14 @@ export function validateTranscript(transcript: Transcript): CeremonyState {
   let head = id;
   for (const [i, step] of steps.entries()) {
     const number = i + 1;
-    if (open === null) invalid(number, 'it follows the end');
+    if (open === null) invalid(number, 'it comes after the end');
     const contributors = contributorsOf(phases[open]);
     phases[open].push({ step, number, seed: 'beacon' in step ? beaconSeed(head, open, step.beacon) : null });
     head = headAfter(head, step);
     if ('bank' in step) {
       const bank =
-        banks.find((each) => each.id === step.bank) ?? invalid(number, `${step.bank} is none of its banks`);
+        banks.find((each) => each.id === step.bank) ??
+        invalid(number, `${step.bank} is not one of its banks`);
       if (contributors.includes(bank.id)) invalid(number, `${bank.id} contributes twice to a phase`);
       if (!identity.verify(fromHex(bank.identity), head, fromHex(step.signature)))
         invalid(number, `${bank.id} has not signed it`);

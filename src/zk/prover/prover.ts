@@ -66,7 +66,10 @@ export async function openProver(options: ProverOptions): Promise<SnarkProver> {
   const circuit = await statisticsCircuit();
   const bytes = keys === 'development' ? developmentZkey(file) : readBounded(file);
   const unfit = (): never =>
-    zkError({ code: 'ZK_KEYS_UNFIT', file }, `${file}: these are no keys for the circuit of statistics`);
+    zkError(
+      { code: 'ZK_KEYS_UNFIT', file },
+      `${file}: this is not a valid proving key for the circuit of statistics`,
+    );
   if (!fitsCircuit(bytes, circuit, file)) unfit();
   const key = keyOf(bytes, file);
   // A plain Uint8Array, because snarkjs expects `slice` to copy. The jobs share it, so it is sent to each

@@ -124,7 +124,7 @@ export async function statisticsCircuit(): Promise<Circuit> {
   if (digest !== CIRCUIT_DIGEST)
     zkError(
       { code: 'ZK_CIRCUIT_DIFFERS', folder },
-      `${folder} is not the circuit of this version: remove it, or install the package anew`,
+      `${folder} is not the circuit of this version: remove it, or reinstall the package`,
     );
   return circuit;
 }

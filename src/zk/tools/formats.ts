@@ -19,7 +19,7 @@ export const digestOf = (bytes: Uint8Array | string): string =>
  * @throws `ZK_FILE_UNUSABLE`
  */
 export function sectionsOf(bytes: Buffer, kind: string, numbers: readonly number[], file: string): Buffer[] {
-  const refuse = (): never => unusable(file, `it is no ${kind} file`);
+  const refuse = (): never => unusable(file, `it is not a valid ${kind} file`);
   if (
     bytes.length < 12 ||
     bytes.toString('latin1', 0, 4) !== kind ||
@@ -137,7 +137,8 @@ export const readBounded = (file: string, limit = 64 << 20): Buffer =>
     const descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const stats = fstatSync(descriptor);
-      if (!stats.isFile() || stats.size > limit) unusable(file, `it is no file of at most ${limit} bytes`);
+      if (!stats.isFile() || stats.size > limit)
+        unusable(file, `it is not a regular file of at most ${limit} bytes`);
       return readFileSync(descriptor);
     } finally {
       closeSync(descriptor);

@@ -71,13 +71,13 @@ describe.each([nobleBls, native] as Bls[])('a batch, $name', (bls) => {
     const offset = three
       .with(0, { ...three[0]!, signature: shifted(0, error) })
       .with(1, { ...three[1]!, signature: shifted(1, error.negate()) });
-    for (const [batch, liars] of [
+    for (const [batch, byzantine] of [
       [exchanged, [0, 2]],
       [offset, [0, 1]],
     ] as const) {
       const [batchKeys, messages, signatures] = columns(batch);
       expect(bls.aggregateVerify(batchKeys, messages, bls.aggregate(signatures))).toBe(true);
-      expect(findInvalid(bls, batch)).toEqual(liars);
+      expect(findInvalid(bls, batch)).toEqual(byzantine);
     }
   });
 
@@ -129,9 +129,9 @@ describe('the false claims of a large batch', () => {
       native.sign(secret(0), utf8('x')),
     ];
     for (const k of [1, 2, 3, 5]) {
-      const liars = new Set(pick(`liars ${k}`, k, 67));
+      const byzantine = new Set(pick(`liars ${k}`, k, 67));
       const claimed = batch.map((claim, i) =>
-        liars.has(i) ? { ...claim, signature: wrong[(i + k) % wrong.length]! } : claim,
+        byzantine.has(i) ? { ...claim, signature: wrong[(i + k) % wrong.length]! } : claim,
       );
       const refused = claimed.flatMap(({ key, message, signature }, i) =>
         native.verify(key, message, signature) ? [] : [i],

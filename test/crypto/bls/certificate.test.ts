@@ -159,18 +159,19 @@ describe('a collector of signatures', () => {
   it('names every bad signature of any subset, and drops no honest one', () => {
     const members = fc.uniqueArray(fc.integer({ min: 0, max: N - 1 }), { maxLength: N });
     fc.assert(
-      fc.property(members, members, fc.integer({ min: 1, max: N }), (present, liars, needed) => {
+      fc.property(members, members, fc.integer({ min: 1, max: N }), (present, byzantine, needed) => {
         const votes = collector();
         for (const signer of present) {
           const bad = [wrong[signer]!, malformed, infinity, good[(signer + 1) % N]!][signer % 4]!;
-          votes.add(signer, liars.includes(signer) ? bad : good[signer]!);
+          votes.add(signer, byzantine.includes(signer) ? bad : good[signer]!);
         }
-        const honest = present.filter((signer) => !liars.includes(signer)).sort((a, b) => a - b);
+        const honest = present.filter((signer) => !byzantine.includes(signer)).sort((a, b) => a - b);
         const certificate = votes.aggregate(needed);
         if (honest.length >= needed) expect(certificate!.signers).toEqual(honest);
         else expect(certificate).toBeNull();
         if (certificate) expect(verifyCertificate(bls, keys, needed, message, certificate)).toBe(true);
-        if (present.length >= needed) expect(votes.bad.every((signer) => liars.includes(signer))).toBe(true);
+        if (present.length >= needed)
+          expect(votes.bad.every((signer) => byzantine.includes(signer))).toBe(true);
         for (const signer of honest) expect(votes.signers).toContain(signer);
       }),
       { numRuns: 40 },

@@ -131,7 +131,7 @@ describe('where a field of 256 elements ends', () => {
   });
 
   it.each([255, 256])('a payload is dealt to %i and opened by the last of them', (n) => {
-    // Few liars, so that the commitments are few: how many there may be is tested at smaller n.
+    // Few Byzantine banks, so that the commitments are few: how many there may be is tested at smaller n.
     const shape = { n, k: 100, f: 2 };
     const payload = randomness(n, 999);
     const { header, slices } = dealSlices({
@@ -140,12 +140,12 @@ describe('where a field of 256 elements ends', () => {
       context: new Uint8Array(1),
       entropy: randomness(n, 32),
     });
-    const dealing = Dispersal.accept(header, new Uint8Array(1), shape, 999);
-    expect(checkSlice(dealing, slices[n - 1]!)).toBe('valid');
-    expect(open(dealing, slices.slice(-100))).toEqual({ verdict: 'opened', payload });
-    expect(open(dealing, slices.slice(-99))).toEqual({ verdict: 'incomplete' });
+    const dispersal = Dispersal.accept(header, new Uint8Array(1), shape, 999);
+    expect(checkSlice(dispersal, slices[n - 1]!)).toBe('valid');
+    expect(open(dispersal, slices.slice(-100))).toEqual({ verdict: 'opened', payload });
+    expect(open(dispersal, slices.slice(-99))).toEqual({ verdict: 'incomplete' });
     const wire = slices.slice(-100).map((slice) => decode(sliceCodec, encode(sliceCodec, slice)));
-    expect(open(dealing, wire)).toEqual({ verdict: 'opened', payload });
+    expect(open(dispersal, wire)).toEqual({ verdict: 'opened', payload });
   });
 });
 

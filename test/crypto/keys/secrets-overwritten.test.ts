@@ -238,7 +238,7 @@ describe('what is overwritten', () => {
     for (const bytes of [...expanded!, ...nonces!]) expect(bytes).toEqual(new Uint8Array(bytes.length));
   });
 
-  it('what a dealing is made of: its seed, its coefficients and its key, also when it is opened', async () => {
+  it('what a dispersal is made of: its seed, its coefficients and its key, also when it is opened', async () => {
     vi.resetModules();
     const [derived, dealt]: Uint8Array[][] = [[], []];
     vi.doMock('../../../src/crypto/hashes/hash.js', async (original) => {

@@ -56,8 +56,8 @@ describe('a single server', () => {
     const served = voprf.blindEvaluateBatch(encodeScalar(key), publicKey, unpack(blinded, 'blinded'));
     const share = { holder: 0, evaluated: joinBytes(served.evaluated), proof: served.proof };
     expect(verifyEvaluation(group, publicKey, blinded, share)).toBe(true);
-    const { elements: witnesses } = combine(group, [publicKey], batch, blinded, [share]);
-    expect(finalize(inputs[0]!, witnesses.subarray(0, 32))).toEqual(output);
+    const { elements: oprfElements } = combine(group, [publicKey], batch, blinded, [share]);
+    expect(finalize(inputs[0]!, oprfElements.subarray(0, 32))).toEqual(output);
   });
 
   it('proves nothing but its own evaluation, in one form', () => {
@@ -99,13 +99,13 @@ describe('a shared key', () => {
     ...blindEvaluate(group, shareOf(holder), blinded),
   }));
   const right = {
-    witnesses: joinBytes(inputs.map((input) => oprfElementOf(group, key, input))),
+    elements: joinBytes(inputs.map((input) => oprfElementOf(group, key, input))),
     culprits: [],
   };
   const combined = (shares: typeof all) => combine(group, commitments, batch, blinded, shares);
   const five = all.slice(2);
 
-  it("gives the whole key's witnesses from any 5 of 7, by the check alone", () => {
+  it("gives the whole key's OPRF elements from any 5 of 7, by the check alone", () => {
     const unproven = all.map((share) => ({ ...share, proof: new Uint8Array(64) }));
     for (let a = 0; a < 7; a++)
       for (let b = 0; b < a; b++)
@@ -129,12 +129,12 @@ describe('a shared key', () => {
             ? { ...share, evaluated: joinBytes(unpack(share.evaluated, 'row').with(place, other)) }
             : share,
         );
-        expect(combined(spoilt)).toEqual({ witnesses: new Uint8Array(0), culprits: [3, 5] });
+        expect(combined(spoilt)).toEqual({ elements: new Uint8Array(0), culprits: [3, 5] });
       }
   });
 
-  it('gives as many witnesses as the shortest evaluation has', () => {
+  it('gives as many OPRF elements as the shortest evaluation has', () => {
     const short = { holder: 0, ...blindEvaluate(group, shareOf(0), blinded.subarray(0, 64)) };
-    expect(combined(five.with(0, short)).elements).toEqual(right.witnesses.slice(0, 64));
+    expect(combined(five.with(0, short)).elements).toEqual(right.elements.slice(0, 64));
   });
 });

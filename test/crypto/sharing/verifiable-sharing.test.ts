@@ -283,8 +283,8 @@ describe('recover', () => {
   });
 
   it('gives it whoever of the others lies, at one place twice even', () => {
-    for (const liars of subsets(4, 7)) {
-      const candidates = shares.map((share, i) => (liars.includes(i) ? lie(share) : share));
+    for (const byzantine of subsets(4, 7)) {
+      const candidates = shares.map((share, i) => (byzantine.includes(i) ? lie(share) : share));
       expect(checked.recover(candidates)).toEqual([11n, 12n]);
     }
     expect(checked.recover([...shares.map(lie), ...shares])).toEqual([11n, 12n]);

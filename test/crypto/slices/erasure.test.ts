@@ -92,7 +92,7 @@ describe('encode', () => {
     ]);
   });
 
-  it('agrees with a second implementation that shares no code with the engine', () => {
+  it('agrees with a second implementation that shares no code with the coder', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 20 }),
@@ -129,7 +129,7 @@ describe('encode', () => {
     );
   });
 
-  it('gives the payload alone without parity, where the engine would trap', () => {
+  it('gives the payload alone without parity, where the coder would trap', () => {
     expect(encode(Uint8Array.of(1, 2, 3), 2, 2)).toEqual([Uint8Array.of(1, 2), Uint8Array.of(3, 0)]);
     expect(encode(Uint8Array.of(5), 1, 1)).toEqual([Uint8Array.of(5)]);
   });
@@ -140,7 +140,7 @@ describe('encode', () => {
     expect(payload).toEqual(randomness('kept', 100));
   });
 
-  it('refuses what the engine would trap on, before it is asked', () => {
+  it('refuses what the coder would trap on, before it is asked', () => {
     const refused = (k: unknown, n: unknown) =>
       codeOf(() => encode(new Uint8Array(8), k as number, n as number));
     for (const n of [257, 258, 1000, 2 ** 32, Number.POSITIVE_INFINITY])
@@ -214,7 +214,7 @@ describe('decode', () => {
     expect(decode(some(fragments, last(100, 256)), 100, MAX_FRAGMENTS, 5000)).toEqual(payload);
   });
 
-  it('rebuilds payloads that pass through the engine in several pieces', () => {
+  it('rebuilds payloads that pass through the coder in several pieces', () => {
     const payload = randomness('stripes', 3_000_001);
     const fragments = encode(payload, 2, 4);
     const digest = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex');
@@ -264,7 +264,7 @@ describe('decode', () => {
   });
 });
 
-describe('the engine', () => {
+describe('the coder', () => {
   afterEach(() => {
     vi.unstubAllGlobals();
     vi.resetModules();

@@ -116,7 +116,7 @@ const atEach = (encodings: Readonly<Record<string, Uint8Array>>): Claims =>
       ),
     ),
   );
-describeVerifier('Dealing.accept', {
+describeVerifier('Dispersal.accept', {
   accepts: {
     'a header': () => accepts({}),
     // It is then another dispersal, of which no slice is.
@@ -165,7 +165,7 @@ describeVerifier('Dealing.accept', {
       'a lower degree': () => accepts({ keyCommitments: points.slice(0, 2) }),
       'a higher degree': () => accepts({ keyCommitments: [...points, points[0]!] }),
       'no commitments': () => accepts({ keyCommitments: [] }),
-      'a shape that liars open': () => accepts({}, context, { n: 7, k: 2, f: 2 }),
+      'a shape that Byzantine banks can open': () => accepts({}, context, { n: 7, k: 2, f: 2 }),
       'a shape of too many': () => accepts({}, context, { n: 257, k: 3, f: 2 }),
     },
   },

@@ -146,7 +146,7 @@ describe('open', () => {
     expect(open(dispersal, [...unshared, slices[0]!])).toEqual({ verdict: 'opened', payload });
   });
 
-  it('passes over what liars send, at any places and together with the true slices', () => {
+  it('passes over what Byzantine banks send, at any places and together with the true slices', () => {
     const lies: ((slice: Slice) => Slice)[] = [
       (slice) => ({ ...slice, fragment: flip(slice.fragment) }),
       (slice) => ({ ...slice, share: (slice.share + 1n) % ORDER }),
@@ -154,8 +154,8 @@ describe('open', () => {
       (slice) => ({ ...slice, index: (slice.index + 1) % 7 }),
     ];
     for (const lie of lies) {
-      for (const liars of subsets(4, 7)) {
-        const mixed = slices.map((slice, i) => (liars.includes(i) ? lie(slice) : slice));
+      for (const byzantine of subsets(4, 7)) {
+        const mixed = slices.map((slice, i) => (byzantine.includes(i) ? lie(slice) : slice));
         expect(verdictOf(dispersal, mixed)).toBe(toHex(payload));
       }
       expect(verdictOf(dispersal, [...slices.map(lie), ...slices])).toBe(toHex(payload));

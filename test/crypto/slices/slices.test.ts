@@ -126,7 +126,7 @@ describe('a dispersal', () => {
     expect(new Set(secrets).size).toBe(50);
   });
 
-  it('is refused for shapes in which liars alone could open it, or nobody', () => {
+  it('is refused for shapes in which Byzantine banks alone could open it, or nobody', () => {
     for (const bad of [
       { n: 4, k: 2, f: 2 },
       { n: 4, k: 1, f: 1 },
@@ -168,7 +168,7 @@ describe('what a receiver is sent', () => {
         const k = fragmentsFor(n, f);
         expect(sent(n, k, f, length)).toBeLessThanOrEqual((1.1 * length) / k + 256 + 64 * (f + 1));
       }
-    // The fewest liars for which it holds, at the most banks.
+    // The fewest Byzantine banks for which it holds, at the most banks.
     for (const [n, f] of [
       [64, 0],
       [128, 1],
@@ -217,7 +217,7 @@ describe('what a receiver is sent', () => {
         const other = act();
         expect(toHex(other.root)).not.toBe(toHex(dispersal.root));
         expect(checkSlice(other, slices[3]!)).not.toBe('valid');
-      } else expect(code).toMatch(/^(ENCODING|DEALING|SHARING)_/);
+      } else expect(code).toMatch(/^(ENCODING|DISPERSAL|SHARING)_/);
     }
   });
 

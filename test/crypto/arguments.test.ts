@@ -2,11 +2,11 @@
 // table is one, and long, since it has a row for every function: one that is exported and has none fails a test below.
 import * as blst from '@chainsafe/blst';
 import { describe, expect, it } from 'vitest';
-import { nobleBls } from '../../../src/crypto/bls/noble.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import * as library from '../../../src/crypto/index.js';
-import { digestSlice } from '../../../src/crypto/slices/dispersal.js';
-import { randomness } from '../fixtures/sharing-fixture.js';
+import { nobleBls } from '../../src/crypto/bls/noble.js';
+import { isConcordatError } from '../../src/crypto/encoding/error.js';
+import * as library from '../../src/crypto/index.js';
+import { digestSlice } from '../../src/crypto/slices/dispersal.js';
+import { randomness } from './fixtures/sharing-fixture.js';
 
 const {
   bls,
@@ -90,7 +90,7 @@ const leaves = [1, 2, 3].map((i) => merkle.leafHash(Uint8Array.of(i)));
 const tree = new merkle.MerkleTree(leaves);
 const shape = { n: 4, k: 2, f: 1 };
 const dealt = slices.deal({ ...shape, payload: bytes(9), context: bytes(2), entropy: secret });
-const dealing = slices.Dispersal.accept(dealt.header, bytes(2), shape, 100);
+const dispersal = slices.Dispersal.accept(dealt.header, bytes(2), shape, 100);
 const sharingOptions = { threshold: 2, shares: 3, coefficients: bytes(48) };
 const shared = sharing.deal(sharing.feldman(), [5n], sharingOptions);
 const commitments = sharing.SharingCommitments.decode(sharing.feldman(), 2, shared.commitments);
@@ -360,10 +360,10 @@ const ROWS: Readonly<Record<string, Row>> = {
   }),
 
   'slices.deal': row(slices.deal, { ...shape, payload: bytes(9), context: bytes(2), entropy: secret }),
-  'slices.checkSlice': row(slices.checkSlice, dealing, dealt.slices[0]),
-  'slices.checkSliceDigest': row(slices.checkSliceDigest, dealing, digestSlice(dealt.slices[0]!)),
-  'slices.open': row(slices.open, dealing, dealt.slices),
-  'slices.Dealing.accept': row(slices.Dispersal.accept, dealt.header, bytes(2), shape, 100),
+  'slices.checkSlice': row(slices.checkSlice, dispersal, dealt.slices[0]),
+  'slices.checkSliceDigest': row(slices.checkSliceDigest, dispersal, digestSlice(dealt.slices[0]!)),
+  'slices.open': row(slices.open, dispersal, dealt.slices),
+  'slices.Dispersal.accept': row(slices.Dispersal.accept, dealt.header, bytes(2), shape, 100),
 
   ...Object.assign(
     {},
@@ -470,7 +470,7 @@ describe('the public functions', () => {
       // Constructed by their own methods only: TypeScript lets nobody call the constructor.
       .filter(
         (name) =>
-          !/^(bls\.ProvenKey|proofs\.VerificationKey|slices\.Dealing|sharing\.SharingCommitments)$/.test(
+          !/^(bls\.ProvenKey|proofs\.VerificationKey|slices\.Dispersal|sharing\.SharingCommitments)$/.test(
             name,
           ),
       );
