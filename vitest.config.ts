@@ -17,7 +17,7 @@ const LEFT_OUT = LEFT_OUT_BY[process.env.npm_lifecycle_event ?? ''] ?? [];
 const RUNS = [
   'test/sim/**/*.test.ts',
   'test/campaign/**/*.test.ts',
-  'test/cli/**/{check,limits,manifest,readme,reconcile,reconcile-unreadable,reveal-sign,simulate,told,verify}.test.ts',
+  'test/cli/**/{check,manifest,readme,reconcile,reconcile-for,reconcile-unreadable,result-limits,reveal-sign,simulate,verify}.test.ts',
 ];
 /** In a shared process a replacement comes too late, or stays, by which file happened to run there before. */
 const REPLACING = FILES.filter((file) =>
@@ -30,7 +30,7 @@ const ALONE = [
   ...REPLACING,
   'test/node/**/file-system.test.ts',
   'test/protocol/attacks/colliding-ids.test.ts',
-  'test/sim/**/suite.test.ts',
+  'test/protocol/local/memoised-suite.test.ts',
   'test/campaign/epochs/recovery-campaign.test.ts',
 ];
 

@@ -1,6 +1,9 @@
 import { isConcordatError } from '../src/crypto/encoding/error.js';
 
-/** The code of the `ConcordatError` that an action throws; `none` when it throws nothing. Anything else it throws is thrown. */
+/**
+ * Returns the code of the `ConcordatError` that an action throws, or `none` if it does not throw. Other
+ * errors are rethrown.
+ */
 export const codeOf = (action: () => unknown): string => {
   try {
     action();

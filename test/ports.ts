@@ -2,13 +2,14 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 
-/** Below the ports that systems hand out by themselves, and above those of the harness. */
-const [FIRST, END] = [30_000, 32_768];
+// The range is below the ports that operating systems assign by themselves, and above those of the harness.
+const FIRST = 30_000;
+const END = 32_768;
 let next = FIRST;
 
 /**
- * A TCP port of loopback for a server that starts later, or again. The UDP port of the same number is held until this process
- * ends, which keeps the tests of other processes off it.
+ * Reserves a loopback TCP port for a server that starts later or restarts. The UDP port of the same number is
+ * held until this process ends, which keeps tests in other processes from taking it.
  */
 export async function reservePort(): Promise<number> {
   while (next < END) {

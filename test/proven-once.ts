@@ -3,9 +3,9 @@ import { ProvenKey } from '../src/crypto/bls/bls.js';
 import type * as core from '../src/crypto/bls/core.js';
 import type * as keys from '../src/crypto/keys/keys.js';
 
-// Every command that opens a keystore derives its keys and proves their possession, and every one that reads a manifest checks
-// those proofs, all in JavaScript. A process of tests does each once for the same arguments. Refusals are not remembered, and
-// nothing is in the tests of the cryptography.
+// Memoises key derivation and proofs of possession within a test process. Every command that opens a keystore
+// derives keys and proves their possession, and every command that reads a manifest checks those proofs, all
+// in slow JavaScript. Failures are not memoised, and the tests of the cryptography bypass the cache.
 
 function once<A extends (Uint8Array | string | undefined)[], T>(
   make: (...args: A) => T,
@@ -31,14 +31,14 @@ vi.mock('../src/crypto/bls/core.js', async (original) => {
 
 vi.mock('../src/crypto/keys/keys.js', async (original) => {
   const actual = await original<typeof keys>();
-  // Whoever asked for them may erase them.
+  // Each caller gets a copy, because it may erase the secrets.
   return {
     ...actual,
     deriveSecrets: once(actual.deriveSecrets, (secrets) => new actual.BankSecrets(secrets)),
   };
 });
 
-// This file is run again before each file of tests.
+// This module runs again before each test file, and must wrap the functions only once.
 if (ProvenKey.prove.name !== 'remembered') {
   ProvenKey.prove = once(ProvenKey.prove);
   ProvenKey.ofSecret = once(ProvenKey.ofSecret);

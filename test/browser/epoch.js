@@ -18,7 +18,7 @@ const schema = defineSchema({
 });
 
 /** Forty accounts; each bank states another balance of the last one, so that its versions are dealt and opened. */
-function book(bank) {
+function datasetOf(bank) {
   const rows = Array.from({ length: 40 }, (_, i) => ({ account: i, owner: `Ada ${i}`, balance: `${i}.50` }));
   return Dataset.fromObjects(schema, [...rows, { account: 40, owner: 'Grace', balance: `${100 + bank}.00` }]);
 }
@@ -28,7 +28,7 @@ export async function runEpoch() {
   const names = ['north', 'south', 'east', 'west'];
   const { report, rows, manifest, seal } = await simulateDatasets({
     schema,
-    datasets: Object.fromEntries(names.map((name, i) => [name, book(i)])),
+    datasets: Object.fromEntries(names.map((name, i) => [name, datasetOf(i)])),
     adversaries: { west: adversaries.equivocate },
     seed: 3,
   });

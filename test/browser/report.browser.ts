@@ -166,7 +166,7 @@ describe('in a browser the page', () => {
     });
   });
 
-  it('does not scroll sideways on a telephone or a desk, light or dark', async () => {
+  it('does not scroll sideways on a phone or a desktop, light or dark', async () => {
     await withPage({ width: 1280, height: 844 }, 'light', async (page) => {
       const grounds = new Set<string>();
       for (const width of [1280, 768, 390, 320])

@@ -8,9 +8,13 @@ export const ROOT = resolve(import.meta.dirname, '../..');
 const MAIN = join(ROOT, 'dist/cli/main.js');
 const LOCK = join(ROOT, 'dist/.building');
 
-/** Builds `dist` unless it is newer than every source. Test files run side by side: one builds, the others wait. */
+/**
+ * Builds `dist` unless it is newer than every source. Test files run in parallel, so one builds while the
+ * others wait.
+ */
 export function build(): void {
-  // Without taking the lock, which would come and go in a folder that another test is packing.
+  // Avoid taking the lock if possible: it would appear and vanish in a folder that another test may be
+  // packing.
   if (isBuilt() && !existsSync(LOCK)) return;
   mkdirSync(join(ROOT, 'dist'), { recursive: true });
   for (const deadline = Date.now() + 100_000; ; ) {
@@ -18,7 +22,7 @@ export function build(): void {
       mkdirSync(LOCK);
       break;
     } catch {
-      // A lock that nobody removed must not stop tests for good.
+      // A stale lock must not block the tests forever.
       if (Date.now() > deadline) break;
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
     }
@@ -42,7 +46,7 @@ function newestSource(): number {
   return Math.max(...files.map((file) => statSync(join(file.parentPath, file.name)).mtimeMs));
 }
 
-/** What a run of the command line left. */
+/** The exit code and output of one run of the command line. */
 export interface Run {
   readonly code: number | null;
   readonly stdout: string;
@@ -60,8 +64,8 @@ export function spawned(cwd: string, ...args: readonly string[]): Run {
 }
 
 /**
- * The same within this process and from the sources: loading the program again for every case would take most of the
- * time, and needs no build.
+ * Runs the command line inside this process, from the sources. This needs no build, and avoids loading the
+ * program for each case, which would take most of the time.
  */
 export async function concordat(cwd: string, ...args: readonly string[]): Promise<Run> {
   const { run } = await import('../../src/cli/program.js');
@@ -83,11 +87,14 @@ export async function concordat(cwd: string, ...args: readonly string[]): Promis
   }
 }
 
-/** Standard error without the privacy notice that commands print before a bank signs. */
+/** Removes from standard error the privacy notice that commands print before a bank signs. */
 export const withoutNotice = (stderr: string): string =>
   stderr.replace(/^concordat: before you sign, .*\n(?: {2}.*\n){5}/, '');
 
-/** The one line that a refused command prints, after checking that it is one, has no stack trace and nothing else. */
+/**
+ * Returns the error message of a refused command. Throws unless the exit code matches and the only output is
+ * one line without a stack trace.
+ */
 export function refusal(run: Run, code: number): string {
   const { stdout } = run;
   const stderr = withoutNotice(run.stderr);

@@ -2,11 +2,11 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** A folder of files that a test may alter. */
+/** A temporary folder whose files a test may alter. */
 export class Folder {
   readonly path = mkdtempSync(join(tmpdir(), 'concordat-'));
 
-  /** The path of a file in it. */
+  /** Returns the path of a file in the folder. */
   at(name: string): string {
     return join(this.path, name);
   }

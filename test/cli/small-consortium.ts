@@ -16,7 +16,7 @@ export const SCHEMA = {
 
 const ROWS = Array.from({ length: 40 }, (_, i) => [String(i + 1), `Owner ${i + 1}`, `${i}.50`]);
 
-/** A bank's table, with some rows replaced. */
+/** Returns a bank's table as CSV, with some rows replaced. */
 export function table(changes: Readonly<Record<number, readonly string[]>> = {}): string {
   return [['id', 'owner', 'balance'], ...ROWS.map((row, i) => changes[i] ?? row)]
     .map((row) => `${row.join(',')}\n`)

@@ -14,7 +14,7 @@ import { simulatedAuthenticators } from '../campaign/replication/authenticators.
 export const AUTHENTICATORS = simulatedAuthenticators(4);
 export const CONSORTIUM = new Uint8Array(32).fill(7);
 
-/** A batch of bank 0 under its signature, unless it says otherwise. */
+/** Returns a signed batch, from bank 0 unless `changes` says otherwise. */
 export const signed = (
   operations: readonly Operation[],
   changes: Partial<OperationBatch> = {},
@@ -41,6 +41,6 @@ export function entry(executor: Executor, ...batches: readonly SignedBatch[]): E
   return executor.perform({ type: 'execute', index: executor.applied + 1, payload }) as Executed;
 }
 
-/** What became of the operations of a batch, in short. */
-export const told = ({ outcomes }: Pick<BatchResult, 'outcomes'>): readonly string[] | null =>
+/** Returns a short description of the outcome of each operation in a batch. */
+export const outcomesOf = ({ outcomes }: Pick<BatchResult, 'outcomes'>): readonly string[] | null =>
   outcomes?.map((outcome) => (outcome.type === 'done' ? 'done' : `${outcome.type}: ${outcome.code}`)) ?? null;

@@ -3,15 +3,16 @@ import type * as bip39 from '@scure/bip39';
 import { vi } from 'vitest';
 import type { Bls } from '../../src/crypto/bls/bls.js';
 import type { loadBls } from '../../src/crypto/bls/load.js';
-import type * as rehearsal from '../../src/protocol/local/dry-run-secrets.js';
+import type * as secrets from '../../src/protocol/local/dry-run-secrets.js';
 import type * as suites from '../../src/protocol/local/memoised-suite.js';
 import type { Suite } from '../../src/protocol/signing/suite.js';
 
-// Most of a small simulation is spent on making keys, proving their possession, signing and verifying. The same seed
-// makes the same keys, and each of these is a function of its arguments, so a file that simulates a hundred times has
-// each computed once. Keys from a mnemonic and their proofs are remembered by ../proven-once.ts, and nothing else is.
+// Memoises the cryptography of simulations. A small simulation spends most of its time making keys, proving
+// their possession, signing and verifying. The same seed gives the same keys, and these operations are pure
+// functions, so a file with a hundred simulations needs each result only once. Keys from a mnemonic and their
+// proofs are memoised by ../proven-once.ts.
 
-/** `compute`, called once for each name. */
+/** Returns the result of `compute`, which is called only once for each name. */
 function remember<T>(known: Map<string, unknown>, name: string, compute: () => T): T {
   if (!known.has(name)) known.set(name, compute());
   return known.get(name) as T;
@@ -21,7 +22,7 @@ const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 vi.mock('@scure/bip39', async (original) => ({
   ...(await original<typeof bip39>()),
-  // The same function, as the platform has it: 2048 rounds take no time.
+  // The same function through Node's native PBKDF2, which makes its 2048 rounds fast.
   mnemonicToSeedSync: (mnemonic: string, passphrase = '') =>
     new Uint8Array(
       pbkdf2Sync(mnemonic.normalize('NFKD'), `mnemonic${passphrase.normalize('NFKD')}`, 2048, 64, 'sha512'),
@@ -29,7 +30,7 @@ vi.mock('@scure/bip39', async (original) => ({
 }));
 
 vi.mock('../../src/protocol/local/dry-run-secrets.js', async (original) => {
-  const actual = await original<typeof rehearsal>();
+  const actual = await original<typeof secrets>();
   const { BankSecrets } = await import('../../src/crypto/keys/keys.js');
   const known = new Map<string, unknown>();
   return {
@@ -81,7 +82,7 @@ vi.mock('../../src/protocol/local/memoised-suite.js', async (original) => {
   const known = new WeakMap<Bls, Suite>();
   return {
     ...actual,
-    // One memory for all simulations of a file, where there is one for each.
+    // All simulations of a file share one cache, instead of having one each.
     memoisedSuite: (suite: Suite): Suite => {
       const memoised = known.get(suite.bls) ?? actual.memoisedSuite(signsOnce(suite));
       known.set(suite.bls, memoised);

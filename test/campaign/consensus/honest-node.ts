@@ -63,7 +63,7 @@ export type ConsensusMessage = MessageOf<'new-view' | 'proposal-notice' | 'vote'
 export class ConsensusCore implements ConsensusApplication {
   readonly #outbox = new Outbox();
   readonly #courier: MessageSender;
-  readonly #journal: WriteAheadLog;
+  readonly #wal: WriteAheadLog;
   readonly #detector: StatementDetector;
   readonly #agreement: EpochConsensus;
   readonly #proposals: ProposalTracker;
@@ -85,7 +85,7 @@ export class ConsensusCore implements ConsensusApplication {
     this.#early = new EarlyMessages();
     this.#courier = new MessageSender(manifest.size, index, this.#outbox);
     this.#detector = statementDetector(manifest, suite);
-    this.#journal = new WriteAheadLog({
+    this.#wal = new WriteAheadLog({
       banks: manifest.size,
       consortiumId: manifest.consortiumId,
       secrets,
@@ -94,10 +94,10 @@ export class ConsensusCore implements ConsensusApplication {
     });
     const observe = this.#observe.bind(this);
     this.#proposals = new ProposalTracker({ manifest, suite, chain: this.#chain, observe });
-    const safety = new Safety(0, manifest.size, this.#journal);
+    const safety = new Safety(0, manifest.size, this.#wal);
     const codec = logEntryCodec(manifest.size);
     for (const entry of log.map((each) => decode(codec, each) as LogEntry)) {
-      this.#journal.restore(entry);
+      this.#wal.restore(entry);
       safety.restore(entry);
     }
     this.#agreement = new Consensus({
@@ -107,7 +107,7 @@ export class ConsensusCore implements ConsensusApplication {
       self: index,
       sender: consensusSender(this.#courier, (view) => this.#proposals.last(view)),
       timers: this.#outbox,
-      wal: this.#journal,
+      wal: this.#wal,
       safety,
       application: this,
     });
@@ -179,7 +179,7 @@ export class ConsensusCore implements ConsensusApplication {
     const slot = { view, index: this.#nextIndex++ };
     const subject = this.#agreement.justification?.certificate?.value ?? value();
     this.#outbox.timer(REDRAFT_TIMER, attestationTimeout(manifest.parameters.delta));
-    const signature = this.#journal.sign(proposalStatement(0, slot, subject));
+    const signature = this.#wal.sign(proposalStatement(0, slot, subject));
     this.#agreement.proposeValue(slot, subject);
     this.#courier.broadcast({ type: 'proposal-notice', epoch: 0, slot, subject, signature });
   }

@@ -227,7 +227,7 @@ class ConsensusRun {
       instances === 1 || !this.#honest.has(other) || this.#sidesOf(view)[other] === instance;
     // A message between Byzantine banks names the instance that sent it, so that each twin hears only its own
     // side.
-    const tagged = (instance: number, send: readonly OutgoingMessage[]): OutgoingMessage[] =>
+    const withInstance = (instance: number, send: readonly OutgoingMessage[]): OutgoingMessage[] =>
       send.map(({ to, bytes }) => ({
         to,
         bytes: this.#honest.has(to)
@@ -238,7 +238,7 @@ class ConsensusRun {
       const send = effects.send.filter(({ to }) => talks(instance, to));
       const timers = effects.timers.map(({ id, after }) => ({ id: `${instance}/${id}`, after }));
       const said = lies ? lie(this.#coalition, bank, this.#leader, heard, send) : send;
-      return { send: tagged(instance, said), timers };
+      return { send: withInstance(instance, said), timers };
     };
     let losses = strategy === 'amnesia' ? MOST_LOSSES : 0;
     const forget = (): NodeEffects => {

@@ -15,19 +15,19 @@ import type { Suite } from '../../../src/protocol/signing/suite.js';
  */
 export function simulatedSuite(): Suite {
   const secrets = new Map<string, Uint8Array>();
-  const tag = (secret: Uint8Array, message: Uint8Array): Uint8Array => sha256(concatBytes(secret, message));
-  const tagUnder = (key: Uint8Array, message: Uint8Array): Uint8Array | null => {
+  const mac = (secret: Uint8Array, message: Uint8Array): Uint8Array => sha256(concatBytes(secret, message));
+  const macUnder = (key: Uint8Array, message: Uint8Array): Uint8Array | null => {
     const secret = secrets.get(toHex(key));
-    return secret ? tag(secret, message) : null;
+    return secret ? mac(secret, message) : null;
   };
   const holds = (
     keys: readonly ProvenKey[],
     messages: readonly Uint8Array[],
     signature: Uint8Array,
   ): boolean => {
-    const tags = keys.map((key, i) => tagUnder(key.bytes, messages[i]!));
-    if (tags.length === 0 || tags.includes(null) || keys.length !== messages.length) return false;
-    return equalBytes(padded(xor(tags as Uint8Array[]), 96), signature);
+    const macs = keys.map((key, i) => macUnder(key.bytes, messages[i]!));
+    if (macs.length === 0 || macs.includes(null) || keys.length !== messages.length) return false;
+    return equalBytes(padded(xor(macs as Uint8Array[]), 96), signature);
   };
   const publicKeys = new Map<string, Uint8Array>();
   const proven = new Map<string, ProvenKey>();
@@ -42,7 +42,7 @@ export function simulatedSuite(): Suite {
       secrets.set(toHex(key), secret.slice());
       return key;
     },
-    sign: (secret: Uint8Array, message: Uint8Array) => padded(tag(secret, message), 96),
+    sign: (secret: Uint8Array, message: Uint8Array) => padded(mac(secret, message), 96),
     provePossession: (secret: Uint8Array) => {
       const name = toHex(secret);
       const possession = possessions.get(name) ?? nobleBls.provePossession(reduced(secret));
@@ -78,9 +78,9 @@ export function simulatedSuite(): Suite {
       secrets.set(toHex(key), secret);
       return key;
     },
-    sign: (secret: Uint8Array, message: Uint8Array) => padded(tag(secret, message), 64),
+    sign: (secret: Uint8Array, message: Uint8Array) => padded(mac(secret, message), 64),
     verify: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => {
-      const expected = tagUnder(key, message);
+      const expected = macUnder(key, message);
       return expected !== null && equalBytes(padded(expected, 64), signature);
     },
   };

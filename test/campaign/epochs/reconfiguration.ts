@@ -68,10 +68,10 @@ export class ReconfigurationRun {
    */
   agree(): { readonly term: Configuration | null; readonly faults: readonly string[] } {
     const { simulation } = this;
-    const lineage = this.#historyOf(this.#honest[0]!);
-    const { epoch } = lineage.chain;
+    const history = this.#historyOf(this.#honest[0]!);
+    const { epoch } = history.chain;
     const faults = this.#honest
-      .filter((bank) => !isSame(simulation.chainOf(bank), lineage.chain))
+      .filter((bank) => !isSame(simulation.chainOf(bank), history.chain))
       .map((bank) => `agreement: bank-${bank} goes on elsewhere than its sealed epochs lead`);
     const signatures = this.#honest.flatMap((bank) => this.#requestSignature(bank, this.#successor, epoch));
     if (this.#honest.some((bank) => this.#requestSignature(bank, this.#rival, epoch).length > 0))
@@ -83,8 +83,8 @@ export class ReconfigurationRun {
     this.#reconfiguration = this.#assembled(this.#successor, epoch, signers);
     if (!this.#reconfiguration)
       return { term: null, faults: [...faults, 'termination: no quorum for a successor'] };
-    lineage.reconfigure(this.#reconfiguration);
-    return { term: { ...this.#next, chain: lineage.chain }, faults };
+    history.reconfigure(this.#reconfiguration);
+    return { term: { ...this.#next, chain: history.chain }, faults };
   }
 
   /**
@@ -118,13 +118,13 @@ export class ReconfigurationRun {
    * existing banks.
    */
   follow(next: Simulation): string[] {
-    const lineage = this.#historyOf(this.#honest[0]!);
-    lineage.reconfigure(this.#reconfiguration!);
+    const history = this.#historyOf(this.#honest[0]!);
+    history.reconfigure(this.#reconfiguration!);
     const { scenario } = this.#next;
     const [teller, ...others] = honestOf(scenario.banks, scenario.byzantine);
-    this.#sealAll(lineage, next, teller!);
+    this.#sealAll(history, next, teller!);
     return [teller!, ...others]
-      .filter((bank) => !isSame(next.chainOf(bank), lineage.chain))
+      .filter((bank) => !isSame(next.chainOf(bank), history.chain))
       .map((bank) => `agreement: ${this.#next.ids[bank]} goes on elsewhere than the line of manifests leads`);
   }
 
@@ -208,14 +208,14 @@ export class ReconfigurationRun {
 
   /** Replays, from genesis, all epochs that the bank's host has stored. */
   #historyOf(bank: number): ConfigurationHistory {
-    const lineage = new ConfigurationHistory(this.#old, this.suite);
-    this.#sealAll(lineage, this.simulation, bank);
-    return lineage;
+    const history = new ConfigurationHistory(this.#old, this.suite);
+    this.#sealAll(history, this.simulation, bank);
+    return history;
   }
 
-  #sealAll(lineage: ConfigurationHistory, simulation: Simulation, bank: number): void {
+  #sealAll(history: ConfigurationHistory, simulation: Simulation, bank: number): void {
     const codec = sealedEpochCodec(simulation.consortium.manifest.size);
-    for (const epoch of simulation.sealedEpochs(bank)) lineage.addEpoch(decode(codec, epoch));
+    for (const epoch of simulation.sealedEpochs(bank)) history.addEpoch(decode(codec, epoch));
   }
 }
 

@@ -9,7 +9,10 @@ import { Folder } from '../folder.js';
 
 const suite = defaultSuite(await loadBls());
 
-/** What examples/breaks.mjs prints, and leaves under `o`. Needs the build. */
+/**
+ * Runs examples/breaks.mjs, which writes to the subfolder `o`, and returns the folder and the output. Needs
+ * the build.
+ */
 export function worked() {
   const folder = new Folder();
   return {
@@ -21,7 +24,7 @@ export function worked() {
   };
 }
 
-/** The ledger of the node of this configuration. */
+/** Opens the break ledger of the node with this configuration file. */
 export function ledgerAt(file: string) {
   const config = readConfig(file).orThrow();
   return ledgerOf(config, genesisConfiguration(readManifestFile(config.manifest, suite)), suite).refresh();

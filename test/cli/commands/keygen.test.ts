@@ -120,8 +120,8 @@ describe('keygen', () => {
       crypto: { kdf: { params: { n: number } } };
     };
     keystore.crypto.kdf.params.n = 2 ** 20;
-    const file = folder.write('dear.keystore.json', JSON.stringify(keystore));
-    const ran = await concordat('keygen', '--keystore', file, '--id', 'dear');
+    const file = folder.write('costly.keystore.json', JSON.stringify(keystore));
+    const ran = await concordat('keygen', '--keystore', file, '--id', 'costly');
     expect(ran).toMatchObject({ code: 2, stdout: '' });
     expect(ran.stderr).toMatch(/takes 1048576 steps of scrypt, and no more than 2\^18 are allowed\n$/);
     keystore.crypto.kdf.params.n = 2 ** 10;

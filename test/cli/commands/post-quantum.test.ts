@@ -152,8 +152,8 @@ describe('post-quantum keys', () => {
 });
 
 describe('co-signatures', () => {
-  const refused = (change: object, on = seal, founding?: Manifest, under = manifest) =>
-    codeOf(() => checkCosignatures(under, on, { ...world.json(fileOf('a')), ...change }, scheme, founding));
+  const refused = (change: object, on = seal, genesis?: Manifest, under = manifest) =>
+    codeOf(() => checkCosignatures(under, on, { ...world.json(fileOf('a')), ...change }, scheme, genesis));
   const zeros = new Uint8Array(32);
 
   it('are named by verify', async () => {

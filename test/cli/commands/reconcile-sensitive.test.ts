@@ -8,7 +8,7 @@ import { BANKS, founded, KEYS, World } from '../../node/service/world.js';
 import { concordat } from '../built.js';
 
 /** In every sensitive value, and in the differences between amounts; no hex or base64 has them. */
-const PLANTED = /Qz!|éQz|\.7391|1931-0/;
+const CANARY = /Qz!|éQz|\.7391|1931-0/;
 const schemaOf = (sensitive: boolean) => ({
   name: 'x',
   version: 1,
@@ -55,7 +55,7 @@ const filesIn = (path: string) =>
   Object.fromEntries(readdirSync(world.at(path)).map((name) => [name, world.text(`${path}/${name}`)]));
 const leaking = (texts: Record<string, string>) =>
   Object.keys(texts)
-    .filter((name) => PLANTED.test(texts[name]!))
+    .filter((name) => CANARY.test(texts[name]!))
     .sort();
 const said = async (...args: string[]) => Object.values(await concordat(world.path, ...args)).join('\n');
 
@@ -75,7 +75,7 @@ async function outputs(sensitive: boolean, ...flags: string[]): Promise<Record<s
   };
 }
 
-describe('planted values', () => {
+describe('canary values', () => {
   it('are found in every output for people where no field is sensitive', async () => {
     expect(leaking(await outputs(false))).toEqual(
       expect.arrayContaining([

@@ -104,7 +104,7 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
   });
   it('an unknown adversary, with those there are', async () =>
     expect(await refused('--adversary', 'bank-2=gremlin')).toMatch(/"gremlin".*falsify/));
-  it('more faults than the files bear', async () =>
+  it('more faults than the number of files tolerates', async () =>
     expect(await refused('--faults', '2')).toBe(
       '4 files for 2 Byzantine banks: tolerating F of them takes 3F + 1 files, here 7',
     ));

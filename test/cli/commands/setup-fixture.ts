@@ -15,7 +15,7 @@ export const password = 'correct horse battery';
 export const all = (kind: string, of: readonly string[] = banks): string[] =>
   of.map((bank) => `${bank}.${kind}.json`);
 
-/** What a consortium has on its shared folder once everything went well; tests alter copies of it. */
+/** The consortium's shared folder after a successful setup. Tests alter copies of it. */
 export let complete: Folder;
 const SHARED = ['--profile', 'shared'];
 
@@ -47,7 +47,8 @@ export function withConsortium(): void {
     vi.stubEnv('CONCORDAT_PASSWORD', password);
     complete = new Folder();
     complete.write('schema.json', schema);
-    // One command has a process of its own, as all have with a consortium; the others need not load the program again.
+    // One command runs in its own process, as all do in practice. The others run in this one, to save loading
+    // the program.
     const must = async (bank: string, ...args: string[]): Promise<Run> => {
       const isApart = bank === 'bank-a' && args[0] === 'sign';
       const ran = isApart ? spawned(complete.path, ...args) : await inProcess(complete.path, ...args);

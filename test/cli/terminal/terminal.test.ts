@@ -404,8 +404,13 @@ describe('the summary', () => {
     for (const type of STATEMENT_TYPES)
       if (!REPEATABLE.has(type)) {
         const statement = { type, epoch: 0, slot: null, body: new Uint8Array() };
-        const testimony = { statement, signature: new Uint8Array() };
-        const kind = evidenceName({ kind: 'equivocation', accused: 0, first: testimony, second: testimony });
+        const signedStatement = { statement, signature: new Uint8Array() };
+        const kind = evidenceName({
+          kind: 'equivocation',
+          accused: 0,
+          first: signedStatement,
+          second: signedStatement,
+        });
         expect(evidenceInWords(kind)).toMatch(/^signed two different/);
       }
     for (const kind of ['bad-shares', 'bad-slices', 'false-attestation'])

@@ -8,13 +8,13 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { LEDGER, sampleDataset } from '../../protocol/fixtures/network.js';
 
 const KEY = new Uint8Array(32).fill(1);
-const witnessOf = (digest: Uint8Array) => hash('simulation', digest);
+const elementOf = (digest: Uint8Array) => hash('simulation', digest);
 const code = (name: string) => expect.objectContaining({ code: name });
 function filledCache(plainDataset: Dataset, cache = new OprfElementCache(KEY)): OprfElementCache {
   const { digests } = cache.missing(plainDataset);
   for (let at = 0; at < digests.length; at += 32) {
     const digest = digests.subarray(at, at + 32);
-    cache.add(digest, witnessOf(digest));
+    cache.add(digest, elementOf(digest));
   }
   return cache;
 }
@@ -31,7 +31,7 @@ describe('a cache of OPRF elements', () => {
     for (const { keyDigest, digest, bytes } of large.entries)
       writer.add(wordsOf(concatBytes(keyDigest, digest, new Uint8Array(16))), 0, bytes);
     const expected = large.entries
-      .map((entry) => oprfEntry(entry, concatBytes(witnessOf(entry.keyDigest), witnessOf(entry.digest))))
+      .map((entry) => oprfEntry(entry, concatBytes(elementOf(entry.keyDigest), elementOf(entry.digest))))
       .sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
     for (const each of [large, Dataset.sorted(LEDGER, writer.end(LEDGER))])
       expect(filledCache(each).withOprfOutputs(each).entries).toEqual(expected);

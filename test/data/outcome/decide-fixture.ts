@@ -30,7 +30,7 @@ export const row = (
   note: string | null = null,
 ): Row => [1n, owner, amount, rating, note];
 
-/** One key, which these banks hold like this (null: not at all). */
+/** Returns a request for one key, given each bank's record, or null for a bank that lacks it. */
 export const requestFor = (
   held: readonly (Row | null)[],
   options: {
@@ -53,13 +53,13 @@ export const decide = (given: DecideKey, request = requestFor(split)): Outcome =
 
 export const valuesOf = (outcome: Outcome) => outcome.rows[0]?.values;
 
-/** Why fields are open, by field. */
+/** Returns the reason for which each field is unresolved. */
 export const reasonsOf = (outcome: Outcome) =>
   Object.fromEntries(
     outcome.breaks.flatMap(({ field, state, reason }) => (state === 'divergent' ? [] : [[field, reason]])),
   );
 
-/** As a caller without types sees it. */
+/** Removes `readonly` at every depth, as a JavaScript caller sees the value. */
 export type Mutable<T> = T extends object ? { -readonly [K in keyof T]: Mutable<T[K]> } : T;
 
 export const OUTSIDE_KEY = ['owner', 'amount', 'rating', 'note'];

@@ -8,7 +8,7 @@ import { ABSTAIN, account, rowsWith, VOTE } from './outcome-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
 
 /** Four to seven datasets that differ at random. */
-const anyBooks = fc
+const anyDatasets = fc
   .record({
     banks: fc.integer({ min: 4, max: 7 }),
     absence: fc.constantFrom('vote' as const, 'abstain' as const),
@@ -37,7 +37,7 @@ const anyBooks = fc
 describe('the result', () => {
   it('is the same whoever computes it, whatever records of its own that bank has', () => {
     fc.assert(
-      fc.property(anyBooks, ({ schema, faults, tables, hidden, shut }) => {
+      fc.property(anyDatasets, ({ schema, faults, tables, hidden, shut }) => {
         const opened = (_: unknown, version: number) => version > hidden;
         const closed = (row: { readonly id: Uint8Array }) => row.id[0]! % shut === 1;
         const outcomes = tables.map((_, self) =>
@@ -57,7 +57,7 @@ describe('the result', () => {
 
   it('accounts for every key of the union: a row or a break for each, and totals that add up', () => {
     fc.assert(
-      fc.property(anyBooks, ({ schema, faults, tables, hidden, shut }) => {
+      fc.property(anyDatasets, ({ schema, faults, tables, hidden, shut }) => {
         const opened = (_: unknown, version: number) => version > hidden;
         const closed = (row: { readonly id: Uint8Array }) => row.id[0]! % shut === 1;
         const outcome = reconcileOutcome(requestOf(schema, faults, tables, { opened, closed }));
@@ -75,7 +75,7 @@ describe('the result', () => {
 
   it('never has a value that no input claims', () => {
     fc.assert(
-      fc.property(anyBooks, ({ schema, faults, tables }) => {
+      fc.property(anyDatasets, ({ schema, faults, tables }) => {
         const outcome = reconcileOutcome(requestOf(schema, faults, tables, { opened: () => true }));
         for (const { values } of outcome.rows)
           expect(tables.flat().some((row) => row[0] === values[0] && row[1] === (values[1] ?? row[1]))).toBe(

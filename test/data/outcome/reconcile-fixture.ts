@@ -12,9 +12,9 @@ const VIEW_KEY = new Uint8Array(32).fill(5);
 const KEY = new SketchKey(VIEW_KEY);
 
 /**
- * What bank `self` would compute the result of these inputs from: the records all have alike, the conflict table of the
- * rest, winners of settled keys, and all versions of a disputed key for which `opened` holds. Rows are closed where
- * `closed` holds.
+ * Builds the request from which bank `self` computes the result of these inputs. It holds the common set, the
+ * conflict table, the winners of settled keys, and the versions of disputed keys that `opened` selects. The
+ * rows that `closed` selects are closed.
  */
 export function requestOf(
   schema: Schema,

@@ -121,7 +121,7 @@ describe('Dataset.fromObjects', () => {
 });
 
 describe('Dataset.build', () => {
-  it('leaves out a row whose fault the reader bears', () => {
+  it('leaves out a row whose fault the reader tolerates', () => {
     const dataset = Dataset.build(accounts, (add) => {
       add(row(1));
       expect(() => add([null, null, null, null])).toThrow(expect.objectContaining({ code: 'VALUE_INVALID' }));

@@ -1,7 +1,7 @@
 import type { FieldClaim, ResolveContext, Resolver } from '../../../src/data/resolve/resolve.js';
 import type { Value } from '../../../src/data/schema/value.js';
 
-/** Claims of banks 0, 1, … in this order. */
+/** Returns the claims of banks 0, 1, …, one for each value. */
 export const claim = (...values: Value[]): FieldClaim[] =>
   values.map((value, bank) => ({ value, banks: [bank] }));
 

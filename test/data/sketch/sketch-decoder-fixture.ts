@@ -13,7 +13,10 @@ export const failureOf = (action: () => unknown): unknown => {
   return null;
 };
 
-/** Decodes as the protocol does: first symbols, then one request for the rest, a sixteenth more at least. */
+/**
+ * Decodes as the protocol does: the first symbols, then one request for the rest, which adds at least a
+ * sixteenth.
+ */
 export function exchange(remote: Sketch, local: Sketch): SketchDecoder {
   const decoder = new SketchDecoder(local);
   decoder.add(remote.symbols(0, FIRST_SYMBOLS));
@@ -23,7 +26,9 @@ export function exchange(remote: Sketch, local: Sketch): SketchDecoder {
   return decoder;
 }
 
-/** Decodes however many symbols it takes: one request in a thousand is not enough. */
+/**
+ * Decodes with as many symbols as it takes. In about one case in a thousand, a single request is not enough.
+ */
 export function decodeAll(remote: Sketch, local: Sketch): SketchDecoder {
   const decoder = exchange(remote, local);
   while (!decoder.complete) decoder.add(remote.symbols(decoder.received, 50));

@@ -4,12 +4,12 @@ import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { type DigestPair, SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 
-/** 32 bytes that depend on a name and a number. */
+/** Returns 32 bytes that depend on a name and a number. */
 export const digest = (name: string, i: number): Uint8Array => sha256(concatBytes(utf8(name), uint64(i)));
 
 export const key = (i: number): SketchKey => new SketchKey(digest('view', i));
 
-/** Record i of a made-up dataset, in its version `version`. */
+/** Returns the digests of one version of record i in a made-up dataset. */
 export const record = (i: number, version = 0): DigestPair => ({
   keyDigest: digest('key', i),
   digest: digest(`record ${i}`, version),
@@ -21,7 +21,7 @@ export const records = (from: number, to: number, version = 0): DigestPair[] =>
 export const sketch = (under: SketchKey, of: readonly DigestPair[]): Sketch =>
   new Sketch(SketchItems.fromRecords(under, of));
 
-/** Items in hex, sorted: sets to compare. */
+/** Returns the items in hex and sorted, so that they can be compared as sets. */
 export const hexes = (items: readonly Uint8Array[]): string[] => items.map(toHex).sort();
 
 export const itemsOf = (under: SketchKey, of: readonly DigestPair[]): string[] =>

@@ -59,13 +59,13 @@ describe('a Byzantine bank that does not attest', () => {
   it('is taken in by its inclusion request, and holds nobody up whatever it acknowledges', () => {
     const leader = leaderOf(four);
     const attacker = others(four, leader)[0]!;
-    const witness = others(four, leader, attacker)[0]!;
+    const observer = others(four, leader, attacker)[0]!;
     const dealers = (list: readonly number[]) => ({
       holdings: list.map((dealer) => ({ dealer, root: new Uint8Array(32) })),
     });
     const lies: Record<string, (letter: Letter) => Letter[]> = {
       nothing: () => [],
-      'to one bank only': (letter) => (letter.to === witness ? [letter] : []),
+      'to one bank only': (letter) => (letter.to === observer ? [letter] : []),
       'to all but the leader': (letter) => (letter.to === leader ? [] : [letter]),
       'a list of made-up roots': (letter) => [resaid(four, letter, dealers([0, 1, 2, 3]))],
       'another list to everybody': (letter) => [resaid(four, letter, dealers([letter.to]))],
@@ -90,14 +90,14 @@ describe('a Byzantine bank that does not attest', () => {
 
   it('costs an honest leader no more time than the others do together, on links that all but break Δ', () => {
     const leader = leaderOf(seven);
-    const [left, mute, witness] = others(seven, leader) as [number, number, number];
+    const [left, mute, observer] = others(seven, leader) as [number, number, number];
     // One is left out and objects to one bank, the other attests nothing and acknowledges to one bank: each just in time.
     const late = (letter: Letter): Letter[] => {
       const { type } = letter.message;
       if (letter.from === left && type === 'commitment') return [];
       if (letter.from === mute && isAttestation(letter)) return [];
       if (type === 'inclusion-request' || type === 'acknowledgement')
-        return letter.to === witness ? [letter] : [];
+        return letter.to === observer ? [letter] : [];
       return [letter];
     };
     let decided = 0;
@@ -108,8 +108,8 @@ describe('a Byzantine bank that does not attest', () => {
       },
       byzantine: { [left]: late, [mute]: late },
     });
-    const drafts = net.letters('draft').filter(({ to }) => to === witness);
-    const proposals = net.letters('proposal').filter(({ to }) => to === witness);
+    const drafts = net.letters('draft').filter(({ to }) => to === observer);
+    const proposals = net.letters('proposal').filter(({ to }) => to === observer);
     expect(drafts.map(({ message }) => message.draft.header.includedByRequest)).toEqual([[], [left]]);
     for (const { message } of proposals)
       expect(message.attestations.nonAttesters.map(({ bank }) => bank)).toEqual([mute]);

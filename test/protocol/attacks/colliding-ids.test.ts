@@ -97,7 +97,7 @@ describe('two records of one bank with one id', () => {
   });
 
   it.each(['first', 'second'] as const)(
-    'leave their bank an input, by its amendment, when the others have the %s',
+    'leave their bank an input, by its inclusion request, when the others have the %s',
     (held) => {
       collide();
       const leader = new Net(fixture).leader(0);

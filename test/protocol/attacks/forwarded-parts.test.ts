@@ -42,7 +42,7 @@ function spoiled(change: (forward: Forward) => Forward) {
     },
   };
   const net: Net = new Net(four, options);
-  return { net, leader, liar: attacker, honest: others(four, attacker) };
+  return { net, leader, attacker, honest: others(four, attacker) };
 }
 
 describe("a Byzantine bank that passes on an honest leader's draft with other parts before the draft comes", () => {

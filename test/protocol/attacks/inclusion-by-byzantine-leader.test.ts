@@ -169,7 +169,7 @@ function scripted(twoOpens = false, late = false) {
     draft,
     post,
     attesters,
-    amend: requestInclusion,
+    requestInclusion,
     same,
     open,
     mine,
@@ -211,11 +211,11 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     const without = draft(0, [leader, h1, h2]);
     post([victim], other);
     net.run(500);
-    const testimony = ({ draft: { header }, signature }: MessageOf<'draft'>) => ({
+    const signedStatement = ({ draft: { header }, signature }: MessageOf<'draft'>) => ({
       statement: proposalStatement(0, header.slot, draftDigest(header)),
       signature,
     });
-    const [first, second] = [testimony(other), testimony(without)];
+    const [first, second] = [signedStatement(other), signedStatement(without)];
     const evidence = { kind: 'equivocation', accused: leader, first, second } as const;
     const shown = (from: number, message: Message) =>
       net
@@ -254,7 +254,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
   });
 
   it('cannot have it spent by leaving itself out and telling it alone so', () => {
-    const { net, leader, honest, draft, post, attesters, amend: requestInclusion } = scripted();
+    const { net, leader, honest, draft, post, attesters, requestInclusion } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     post([h1, h2, victim], draft(0, [h1, h2, victim]));
     post([victim], requestInclusion(0));
@@ -279,7 +279,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
   });
 
   it('cannot have its refusal come before the draft that it is of', () => {
-    const { net, leader, honest, draft, post, attesters, amend: requestInclusion } = scripted();
+    const { net, leader, honest, draft, post, attesters, requestInclusion } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     const back = draft(0, [h1, h2, victim]);
     post([victim], back);
@@ -344,7 +344,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
   });
 
   it('cannot have it refuse for a bank that the others take for spent', () => {
-    const { net, leader, honest, draft, post, attesters, amend: requestInclusion } = scripted();
+    const { net, leader, honest, draft, post, attesters, requestInclusion } = scripted();
     const [h1, h2] = honest as [number, number, number];
     post(honest, draft(0, honest));
     post(honest, requestInclusion(0));

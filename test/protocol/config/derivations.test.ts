@@ -27,12 +27,12 @@ interface Use {
 }
 
 /** All that one bank derives from its secrets in one use of them, by name: hex, or decimal of a scalar. */
-function derived({ fixture, dataset: book, epoch }: Use): Map<string, string> {
+function derived({ fixture, dataset, epoch }: Use): Map<string, string> {
   const { manifest, secrets, suite } = fixture;
   const all = new Map<string, string>();
   const note = (name: string, value: Uint8Array | bigint) =>
     all.set(name, value instanceof Uint8Array ? toHex(value) : String(value));
-  const own = new OwnData(book, secrets[BANK]!.vault, placeOf(fixture, BANK, epoch));
+  const own = new OwnData(dataset, secrets[BANK]!.vault, placeOf(fixture, BANK, epoch));
   note('data root', own.dataRoot());
   for (const mode of STATISTICS_MODES) {
     note(`blinding ${mode}`, own.statistics(mode).blinding);
@@ -57,7 +57,7 @@ function derived({ fixture, dataset: book, epoch }: Use): Map<string, string> {
     bank: BANK,
     epoch,
     dataRoot: own.dataRoot(),
-    records: book.size,
+    records: dataset.size,
     statistics: own.statisticsCommitment(mode),
   };
   note('commitment', fixture.sign(BANK, commitmentStatement(commitment)));
@@ -92,13 +92,13 @@ const banksOf = (
 
 it('nothing that a vault derives repeats in another consortium, epoch, mode or dataset', async () => {
   const one = await banksOf('one');
-  const book = sampleDataset({ 3: -5000 });
+  const dataset = sampleDataset({ 3: -5000 });
   const uses: Use[] = [
-    { fixture: one, dataset: book, epoch: 0 },
-    { fixture: one, dataset: book, epoch: 1 },
+    { fixture: one, dataset, epoch: 0 },
+    { fixture: one, dataset, epoch: 1 },
     { fixture: one, dataset: sampleDataset({ 3: -5001 }), epoch: 0 },
-    { fixture: await banksOf('two'), dataset: book, epoch: 0 },
-    { fixture: await banksOf('one', 'open'), dataset: book, epoch: 0 },
+    { fixture: await banksOf('two'), dataset, epoch: 0 },
+    { fixture: await banksOf('one', 'open'), dataset, epoch: 0 },
   ];
   const where = new Map<string, string>();
   for (const [i, use] of uses.entries())

@@ -86,7 +86,7 @@ it('no manifest is private with f = 0', () => {
 });
 
 it.each([1, 2, 255, 256, 100_000, 1_000_000_000])(
-  'the allowance for %i records tags them all and fits a manifest',
+  'the allowance for %i records covers them all and fits a manifest',
   (records) => {
     const { allowance } = oprfLimitsFor(records);
     expect(allowance).toBeGreaterThanOrEqual(oprfCost(2 * records));

@@ -25,7 +25,7 @@ function rowOf(mode: StatisticsMode, report: SimulationReport): string {
 }
 
 /** Four banks with 200 records, one of which lies; the seed decides who leads first. */
-const withLiar = (adversary: string, seed: number): Promise<SimulationReport> =>
+const withAdversary = (adversary: string, seed: number): Promise<SimulationReport> =>
   simulate({ banks: 4, records: 200, adversaries: [adversary], seed });
 
 describe('the figures of docs/complexity.md', () => {
@@ -38,20 +38,20 @@ describe('the figures of docs/complexity.md', () => {
   });
 
   it('are those of runs whose first leader is silent, or leaves a bank out, and of one whose Byzantine bank does not lead', async () => {
-    const silent = await withLiar('silent', 2);
+    const silent = await withAdversary('silent', 2);
     const { timeout, forward, 'release-request': missing } = silent.messages.byStep;
     expect(prose).toContain(
       `first leader: ${silent.rounds} delays, ${silent.views} views, ${timeout} timeouts,`,
     );
     expect([forward, missing]).toEqual([3, 2]);
 
-    const leading = await withLiar('censor', 2);
+    const leading = await withAdversary('censor', 2);
     const request =
       leading.bytes.byStep['inclusion-request']! / leading.messages.byStep['inclusion-request']!;
     expect(prose).toContain(`3 inclusion requests of ${(request / 1000).toFixed(1)} kB each, 2 refusals`);
     expect(prose).toContain(`${leading.rounds} delays, ${figure(leading.bytes.total)} bytes.`);
 
-    const following = await withLiar('censor', 4);
+    const following = await withAdversary('censor', 4);
     expect(prose).toContain(`it is ${following.rounds} delays and ${figure(following.bytes.total)} bytes.`);
   });
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { consortium, DELTA, type Letter, Net, others } from '../fixtures/network.js';
 
 /** Gives timeouts to the others only, so that they run ahead of the bank that is cut off. */
-const LIAR = 3;
+const BYZANTINE = 3;
 const CUT_OFF = 2;
 const HONEST = [0, 1, CUT_OFF];
 
@@ -14,7 +14,7 @@ it('all honest banks are in one view within 15 Δ after the network has healed, 
       delay: ({ from, to }: Letter, now: number) =>
         now < healed && (from === CUT_OFF || to === CUT_OFF) ? null : DELTA / 10,
       byzantine: {
-        [LIAR]: (letter: Letter) =>
+        [BYZANTINE]: (letter: Letter) =>
           letter.message.type === 'timeout' && letter.to !== CUT_OFF ? [letter] : [],
       },
     });

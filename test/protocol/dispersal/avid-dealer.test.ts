@@ -18,10 +18,10 @@ import {
 } from '../../../src/protocol/dispersal/slice-header.js';
 import {
   accepted,
-  bookOf,
   checkFragment,
   commitmentOf,
   DRAFT,
+  datasetOf,
   dealers,
   dealt,
   EPOCH,
@@ -137,7 +137,7 @@ describe('a dealer', () => {
     const scalars = statistics!.recover(shares.slice(4))!;
     expect(pedersen.verify(dealing.commitment.statistics, scalars.slice(0, -1), scalars.at(-1)!)).toBe(true);
     const opened = scalarsToStatistics(scalars.slice(0, -1));
-    expect(opened).toEqual(columnStatistics(bookOf(1)));
+    expect(opened).toEqual(columnStatistics(datasetOf(1)));
     expect(opened.some((figure) => figure < 0n)).toBe(true);
   });
 
@@ -152,7 +152,7 @@ describe('a dealer', () => {
       ),
     }));
     const totals = scalarsToStatistics(sum.recover(shares)!.slice(0, -1));
-    const [a, b] = [columnStatistics(bookOf(1)), columnStatistics(bookOf(2))];
+    const [a, b] = [columnStatistics(datasetOf(1)), columnStatistics(datasetOf(2))];
     expect(totals).toEqual(a.map((figure, i) => figure + b[i]!));
   });
 
@@ -179,10 +179,10 @@ describe('a dealer', () => {
     const own = ownData(fixture, 1);
     const commitment = commitmentOf(fixture, 1);
     for (const other of [
-      { own: new OwnData(bookOf(2), fixture.secrets[1]!.vault, placeOf(fixture, 1)), commitment },
-      { own: new OwnData(bookOf(1), fixture.secrets[2]!.vault, placeOf(fixture, 1)), commitment },
+      { own: new OwnData(datasetOf(2), fixture.secrets[1]!.vault, placeOf(fixture, 1)), commitment },
+      { own: new OwnData(datasetOf(1), fixture.secrets[2]!.vault, placeOf(fixture, 1)), commitment },
       {
-        own: new OwnData(bookOf(1), fixture.secrets[1]!.vault, placeOf(fixture, 1, EPOCH + 1)),
+        own: new OwnData(datasetOf(1), fixture.secrets[1]!.vault, placeOf(fixture, 1, EPOCH + 1)),
         commitment,
       },
       { own, commitment: { ...commitment, dataRoot: commitmentOf(fixture, 2).dataRoot } },
@@ -196,7 +196,7 @@ describe('a dealer', () => {
     /** A bank with records as long as any, of which it opens `count`. */
     class Hoard extends OwnData {
       constructor(private readonly count: number) {
-        super(bookOf(1), fixture.secrets[1]!.vault, placeOf(fixture, 1));
+        super(datasetOf(1), fixture.secrets[1]!.vault, placeOf(fixture, 1));
       }
       override openings(): RecordOpenings {
         const record = new Uint8Array(MAX_RECORD_BYTES);

@@ -58,7 +58,7 @@ import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { everyType, everyTypeJson } from '../../data/schema/schemas.js';
 import type { Corpus } from './hostile.js';
 import { mutate } from './mutation.js';
-import { tagTargets } from './tag-targets.js';
+import { oprfTargets } from './oprf-targets.js';
 import { bytewise, CHEAP, coded, json, SCRYPT, SIGNED, type Target } from './target.js';
 
 /** The readers of what comes to a reconciling bank from a peer, a file or the network. */
@@ -75,7 +75,7 @@ export function fuzzTargets(corpus: Corpus, suite: Suite): readonly Target[] {
     ...manifests(corpus, suite),
     ...tables(),
     keystore(suite),
-    ...tagTargets(fixture.manifest.schema, suite),
+    ...oprfTargets(fixture.manifest.schema, suite),
   ];
 }
 
@@ -225,7 +225,9 @@ function manifests({ fixture }: Corpus, suite: Suite): Target[] {
     bank,
     signature: fixture.sign(bank, reconfigurationStatement(2, manifest)),
   }));
-  const succession = encodeReconfiguration(assembleReconfiguration(manifest, manifest, 2, signed, suite));
+  const reconfiguration = encodeReconfiguration(
+    assembleReconfiguration(manifest, manifest, 2, signed, suite),
+  );
   return [
     bytewise({
       name: 'manifest',
@@ -234,9 +236,9 @@ function manifests({ fixture }: Corpus, suite: Suite): Target[] {
       read: (bytes) => Manifest.decode(bytes, suite),
     }),
     bytewise({
-      name: 'succession',
+      name: 'reconfiguration',
       weight: SIGNED,
-      samples: [succession],
+      samples: [reconfiguration],
       read: (bytes) => decodeReconfiguration(bytes, suite),
     }),
     json(

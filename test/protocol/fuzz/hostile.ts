@@ -44,13 +44,13 @@ export interface Life {
   readonly inputs: readonly Input[];
 }
 
-/** What was said in epochs of four banks in which much went wrong: what liars make their messages from. */
+/** The messages of faulty epochs of four banks, from which Byzantine banks derive theirs. */
 export interface Corpus {
   readonly fixture: Fixture;
   /** The first of the epochs. */
   readonly net: Net;
   readonly lives: readonly Life[];
-  /** Letters by type: a liar picks among types, not among the many votes. */
+  /** Messages by type. A Byzantine bank picks a type first, so that the many votes do not dominate. */
   readonly byType: readonly (readonly Letter[])[];
   /** Log entries of all banks. */
   readonly log: readonly Uint8Array[];
@@ -117,7 +117,7 @@ const EXPECTED: readonly MessageType[] = [
 const leaderOf = (fixture: Fixture): number => new Net(fixture).leader(0);
 
 const EPOCHS: readonly ((fixture: Fixture) => NetOptions)[] = [
-  // A bank is left out, amends, is brought back; slices and releases are lost.
+  // A bank is omitted, requests inclusion and is included. Slices and releases are lost.
   (fixture) => {
     const leader = leaderOf(fixture);
     const [left, unlucky] = others(fixture, leader) as [number, number];
@@ -164,16 +164,16 @@ const EPOCHS: readonly ((fixture: Fixture) => NetOptions)[] = [
   },
   // A dealer whose slices are bad.
   (fixture) => {
-    const liar = others(fixture, leaderOf(fixture))[0]!;
+    const attacker = others(fixture, leaderOf(fixture))[0]!;
     return {
       byzantine: {
-        [liar]: (letter, net) => {
+        [attacker]: (letter, net) => {
           const { message } = letter;
           if (message.type !== 'slices' || !message.envelope.slice) return [letter];
           const { slice } = message.envelope;
           const fragment = slice.fragment.map((byte) => byte ^ 1);
           const envelope = { ...message.envelope, slice: { ...slice, fragment } };
-          return [{ ...letter, message: resigned(fixture, net, { ...message, envelope }, liar) }];
+          return [{ ...letter, message: resigned(fixture, net, { ...message, envelope }, attacker) }];
         },
       },
     };

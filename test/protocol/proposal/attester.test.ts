@@ -44,7 +44,7 @@ function scene(fixture: Fixture, bank: number) {
   const slices = new SliceStore(context);
   const attester = new Attester(context, consensus, new DraftStore(), slices, 0);
   return {
-    desks: members,
+    members,
     attesting: attester,
     votes,
     slots: () => votes.map(({ ballot }) => ballot.slot.index),
@@ -110,9 +110,9 @@ describe('a bank with a draft that it found right', () => {
   });
 
   it('refuses, once, a partial draft that wrongly leaves a bank out, and shows the leader why', () => {
-    const { see, attesting: attester, slots, sent, requestOf: amends } = scene(bare, 1);
+    const { see, attesting: attester, slots, sent, requestOf } = scene(bare, 1);
     see(0, THREE);
-    const request = amends(0, THREE);
+    const request = requestOf(0, THREE);
     attester.onInclusionRequest(request);
     for (let i = 0; i < 3; i++) attester.onTimer(INCLUSION_TIMER);
     expect(slots()).toEqual([]);
@@ -161,7 +161,7 @@ describe('a bank that a draft takes in by its inclusion request', () => {
   it('does not attest it: deals, shows it to who has not dealt, and two delays later says what it holds, to everybody', () => {
     const member = scene(dealing, 3);
     member.see(1, ALL, [member.requestOf(0, THREE)]);
-    const sent = member.desks[3]!.sent();
+    const sent = member.members[3]!.sent();
     const to = (type: string) => sent.filter(({ message }) => message.type === type).map((each) => each.to);
     expect(to('slices').sort()).toEqual(ALL);
     expect(to('forward').sort()).toEqual(ALL); // its own slices loop back later
@@ -178,7 +178,7 @@ describe('a bank that a draft takes in by its inclusion request', () => {
     for (let i = 0; i < 2; i++) member.attesting.onTimer(SLICES_TIMER);
     expect(member.slots()).toEqual([4]);
     member.see(1, ALL, [member.requestOf(0, THREE)]);
-    member.desks[3]!.sent();
+    member.members[3]!.sent();
     member.attesting.onTimer(`${ACKNOWLEDGE_TIMER}1`);
     expect(acknowledged(member)).toHaveLength(4);
   });
@@ -240,7 +240,7 @@ describe('a proposal of the agreed slices', () => {
   });
 
   it('is not held up by what is no acknowledgement of the draft', () => {
-    const { voted, attesting: attester, said, read, desks: members } = proposed([]);
+    const { voted, attesting: attester, said, read, members } = proposed([]);
     const signed = (change: object) => {
       const changed = { ...said, ...change };
       return { ...changed, signature: dealing.sign(changed.bank, acknowledgementStatement(changed)) };
@@ -269,7 +269,7 @@ describe('a proposal of the agreed slices', () => {
   it('counts an acknowledgement that came before the draft', () => {
     const member = scene(dealing, 1);
     const requests = [member.requestOf(0, THREE)];
-    const { read } = draftOf(dealing, member.desks, ALL, 1, requests);
+    const { read } = draftOf(dealing, member.members, ALL, 1, requests);
     const said = acknowledgement(dealing, 3, read.draft.header);
     expect(member.attesting.onAcknowledgement(said)).toBeNull();
     expect(member.attesting.acknowledgements.received(read.draft.header)).toEqual([]);

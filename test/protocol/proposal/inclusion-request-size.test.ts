@@ -37,7 +37,7 @@ function scene(own: Dataset) {
     const padded = { ...request, symbols: sketch.symbols(0, count) };
     return decodeInclusionRequest(context, read, commonSketch(context, read), padded) !== null;
   };
-  return { read, amendment: request, formed, count: symbolCounts(request.symbols, true)!.length };
+  return { read, request, formed, count: symbolCounts(request.symbols, true)!.length };
 }
 
 const errors = (count: number): Record<number, number> =>
@@ -101,16 +101,16 @@ describe('the symbols of an inclusion request', () => {
     const { read } = draftOf(fixture, members, [0, 1, 2]);
     const request = makeInclusionRequest(members[OUT]!.context, read, members[OUT]!.commitment)!;
     const { read: again } = draftOf(fixture, members, [0, 1, 2, 3], 1);
-    const amended = {
+    const withRequest = {
       ...again,
       draft: { ...again.draft, header: { ...again.draft.header, includedByRequest: [OUT] } },
     };
     const bounded = (change: object): boolean =>
-      areInclusionRequestsBounded(amended, [{ ...request, ...change }]);
+      areInclusionRequestsBounded(withRequest, [{ ...request, ...change }]);
     expect(bounded({})).toBe(true);
     expect(bounded({ symbols: new Uint8Array(40 * symbolsForBound(1)) })).toBe(false);
     expect(bounded({ rows: new Array(302).fill(new Uint8Array(24)) })).toBe(false);
-    expect(areInclusionRequestsBounded(amended, [])).toBe(false);
+    expect(areInclusionRequestsBounded(withRequest, [])).toBe(false);
     expect(areInclusionRequestsBounded(again, [request])).toBe(
       again.draft.header.includedByRequest.length === 1,
     );

@@ -41,7 +41,7 @@ function scene(
     const { context } = members[bank]!;
     return decodeInclusionRequest(context, of, commonSketch(context, of), changed);
   };
-  return { desks: members, read, amendment: request, readBy };
+  return { members, read, request, readBy };
 }
 
 /** What bank 3 holds under a key id, by what another bank makes of its inclusion request. */
@@ -74,7 +74,7 @@ describe('an inclusion request', () => {
       [sampleDataset(), sampleDataset(), sampleDataset(), sampleDataset({}, 4)],
       [sampleDataset(), sampleDataset(), sampleDataset({}, 20), sampleDataset({ 1: 1, 2: 2, 22: 3 }, 40)],
     ]) {
-      const { desks: members, read, readBy } = scene(datasets);
+      const { members, read, readBy } = scene(datasets);
       const own = members[OUT]!.context.own.keyed(read.newView.sketchKey);
       const ids = new Set(members.flatMap(({ context }) => context.own.keyed(read.newView.sketchKey).ids));
       const truth = new Map(
@@ -89,7 +89,7 @@ describe('an inclusion request', () => {
   });
 
   it('is not well-formed with fewer symbols than list all differences, or none, or parts of one', () => {
-    const { amendment: request, readBy } = scene([
+    const { request, readBy } = scene([
       sampleDataset(),
       sampleDataset(),
       sampleDataset(),
@@ -103,7 +103,7 @@ describe('an inclusion request', () => {
   });
 
   it('is not well-formed when it counts more records than its commitment', () => {
-    const { amendment: request, readBy } = scene();
+    const { request, readBy } = scene();
     for (const change of [-1, -2, -RECORDS]) {
       const commitment = { ...request.commitment, records: RECORDS + change };
       for (const bank of [0, 1, 2]) expect(readBy(bank, { ...request, commitment })).toBeNull();
@@ -128,7 +128,7 @@ describe('an inclusion request', () => {
 
   it('is not well-formed when it shows two versions of one key', () => {
     // Two sketches added up: that of the sender's records and one symbol stream of a second version of record 5.
-    const { desks: members, read } = scene();
+    const { members, read } = scene();
     const { newView: opened } = read;
     const two = testBankOf(fixture, OUT, sampleDataset({ 3: 7 }));
     const entry = sampleDataset({ 5: 1 }).entries.find(({ values }) => values[0] === 5n)!;
@@ -150,7 +150,7 @@ describe('an inclusion request', () => {
   });
 
   it('is made of a draft whose symbols are anything at all', () => {
-    const { desks: members, read } = scene();
+    const { members, read } = scene();
     for (const symbols of [
       new Uint8Array(0),
       new Uint8Array(5),
@@ -169,13 +169,13 @@ describe('an inclusion request', () => {
 
 describe('a draft that takes a bank in', () => {
   function back() {
-    const { desks: members, amendment: request } = scene();
+    const { members, request } = scene();
     const { read: again, forward } = draftOf(fixture, members, [0, 1, 2, 3], 1);
     const fits = (of: DecodedDraft, bank = 0): boolean => {
       const { context } = members[bank]!;
       return matchesInclusionRequest(context, of, commonSketch(context, of), request);
     };
-    return { desks: members, again, forward, fits };
+    return { members, again, forward, fits };
   }
 
   it('fits its inclusion request when it lists the bank as that says', () => {
@@ -194,7 +194,7 @@ describe('a draft that takes a bank in', () => {
   });
 
   it('does not fit when it lists the bank with records it does not have, or lacks a row of its differences', () => {
-    const { desks: members, fits } = back();
+    const { members, fits } = back();
     for (const dataset of [
       sampleDataset(),
       sampleDataset({ 3: 7 }, 23),
@@ -217,7 +217,7 @@ describe('a draft that takes a bank in', () => {
 
 describe('the digest of all records in an inclusion request', () => {
   it('is what its rows and symbols must come to: with any other it is not well-formed, and no draft fits it', () => {
-    const { desks: members, read, amendment: request, readBy } = scene();
+    const { members, read, request, readBy } = scene();
     const { read: again } = draftOf(fixture, members, [0, 1, 2, 3], 1);
     const { context } = members[0]!;
     const records = request.records.map((byte, i) => (i === 7 ? byte ^ 1 : byte));
@@ -229,7 +229,7 @@ describe('the digest of all records in an inclusion request', () => {
   });
 
   it('does not help who names rows otherwise than it holds them', () => {
-    const { amendment: request, readBy } = scene();
+    const { request, readBy } = scene();
     const { rows } = request;
     const bent = rows.map((row, i) => (i === 0 ? row.map((byte, at) => (at === 20 ? byte ^ 1 : byte)) : row));
     for (const changed of [

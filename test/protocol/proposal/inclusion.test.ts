@@ -18,11 +18,11 @@ beforeAll(async () => {
   fixture = await consortium(N, 2);
 });
 
-const bookOf = (bank: number): Dataset => sampleDataset({ [bank]: 7 });
+const datasetOf = (bank: number): Dataset => sampleDataset({ [bank]: 7 });
 
 /** Bank 0 judges; bank X is left out of the draft of slot 0. */
 function scene(faults: Partial<Record<number, Dataset>> = {}) {
-  const members: TestBank[] = WITH.map((bank) => testBankOf(fixture, bank, faults[bank] ?? bookOf(bank)));
+  const members: TestBank[] = WITH.map((bank) => testBankOf(fixture, bank, faults[bank] ?? datasetOf(bank)));
   const judge = members[0]!;
   const inclusion = new InclusionTracker(judge.context);
   const draft = (index: number, inputs: readonly number[]) => draftOf(fixture, members, inputs, index);
@@ -42,12 +42,12 @@ function scene(faults: Partial<Record<number, Dataset>> = {}) {
     signature: fixture.sign(request.commitment.bank, inclusionRequestStatement(request)),
   });
   const wronged = (): number[] => inclusion.wronglyLeftOut().map(({ request }) => request.commitment.bank);
-  return { desks: members, judge, inclusion, draft, see, amends: requestOf, resigned, wronged };
+  return { members, judge, inclusion, draft, see, requestOf, resigned, wronged };
 }
 
 describe('a bank that a partial draft leaves out', () => {
   it('is shown the draft, and is wrongly left out once its inclusion request of it is here', () => {
-    const { judge, inclusion, see, amends: requestOf, wronged } = scene();
+    const { judge, inclusion, see, requestOf, wronged } = scene();
     expect(inclusion.onRequest(requestOf(0))).toBeNull();
     see(0, WITHOUT);
     const shown = judge.sent().filter(({ message }) => message.type === 'forward');
@@ -58,7 +58,7 @@ describe('a bank that a partial draft leaves out', () => {
   });
 
   it('answers whoever shows it a draft, once a slot and always the same, whatever slot it has seen before', () => {
-    const { desks: members, draft } = scene();
+    const { members, draft } = scene();
     const { context, commitment } = members[X]!;
     const own = new InclusionTracker(context);
     const signatures = new Set<string>();
@@ -82,7 +82,7 @@ describe('a bank that a partial draft leaves out', () => {
   });
 
   it('answers nobody about a draft that has it, or has enough without it', async () => {
-    const { desks: members, draft } = scene();
+    const { members, draft } = scene();
     new InclusionTracker(members[X]!.context).answer(0, draft(0, WITH).read, members[X]!.commitment);
     expect(members[X]!.sent()).toEqual([]);
   });
@@ -107,7 +107,7 @@ describe('a bank that a partial draft leaves out', () => {
   });
 
   it('is not wrongly left out of a draft of another slot than it speaks of', () => {
-    const { inclusion, see, amends: requestOf, wronged } = scene();
+    const { inclusion, see, requestOf, wronged } = scene();
     see(1, WITHOUT);
     inclusion.onRequest(requestOf(0));
     expect(wronged()).toEqual([]);
@@ -120,7 +120,7 @@ describe('a bank that a partial draft leaves out', () => {
 
 describe('an inclusion request', () => {
   it('is refused unless its bank signed all of it, for this epoch', () => {
-    const { desks: members, inclusion, see, amends: requestOf, resigned, wronged } = scene();
+    const { members, inclusion, see, requestOf, resigned, wronged } = scene();
     see(0, WITHOUT);
     const good = requestOf(0);
     const recommitted = (change: object): InclusionRequest => {
@@ -149,7 +149,7 @@ describe('an inclusion request', () => {
   });
 
   it('that is not well-formed wrongs nobody, and two of one slot prove their bank faulty', () => {
-    const { judge, inclusion, see, amends: requestOf, resigned, wronged } = scene();
+    const { judge, inclusion, see, requestOf, resigned, wronged } = scene();
     see(0, WITHOUT);
     const good = requestOf(0);
     const cut = resigned({ ...good, symbols: good.symbols.subarray(0, 64) });
@@ -161,11 +161,11 @@ describe('an inclusion request', () => {
   });
 
   it('with another commitment than the bank made proves it faulty', () => {
-    const { judge, inclusion, see, amends: requestOf } = scene();
+    const { judge, inclusion, see, requestOf } = scene();
     see(0, WITHOUT);
     inclusion.onRequest(requestOf(0));
     const other = testBankOf(fixture, X, sampleDataset({ 9: 9 }));
-    const { read } = draftOf(fixture, scene().desks, WITHOUT, 1);
+    const { read } = draftOf(fixture, scene().members, WITHOUT, 1);
     see(1, WITHOUT);
     expect(inclusion.onRequest(makeInclusionRequest(other.context, read, other.commitment)!)).toBeNull();
     expect(judge.evidence.map(({ accused }) => accused)).toEqual([X]);
@@ -174,7 +174,7 @@ describe('an inclusion request', () => {
 
 describe('a draft that takes a bank in by its inclusion request', () => {
   it('is shown to the bank, and fits with that inclusion request and no other', () => {
-    const { desks: members, judge, inclusion, amends: requestOf, resigned } = scene();
+    const { members, judge, inclusion, requestOf, resigned } = scene();
     const good = requestOf(0);
     const { read, forward } = draftOf(fixture, members, WITH, 1, [good]);
     inclusion.forward(read, forward);
@@ -198,7 +198,7 @@ describe('a draft that takes a bank in by its inclusion request', () => {
   });
 
   it('fits in later slots with the same inclusion request, with rows that came since and without rows that went', () => {
-    const { desks: members, inclusion, amends: requestOf } = scene();
+    const { members, inclusion, requestOf } = scene();
     const good = requestOf(0, [0, 1, 2, 3, 4]);
     for (const inputs of [WITH, [0, 1, 2, 3, 6], [1, 2, 3, 4, 5, 6]]) {
       const { read } = draftOf(fixture, members, inputs, 3, [good]);

@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 
 /** Datasets of 2,400 records, in each of which so many others are wrong. */
-const books = (wrong: number): Dataset[] =>
+const datasetsWith = (wrong: number): Dataset[] =>
   others(four).map((bank) =>
     sampleDataset(Object.fromEntries(Array.from({ length: wrong }, (_, i) => [4 * i + bank, 1])), 2400),
   );
@@ -30,25 +30,25 @@ function epoch(net: Net, datasets: readonly Dataset[]) {
 describe('the first sketch', () => {
   it('shrinks and grows with the differences of the epoch before, and a wrong guess costs a request', () => {
     const net = new Net(four);
-    expect(epoch(net, books(1))).toEqual({ first: [256], asked: 0 });
-    expect(epoch(net, books(1))).toEqual({ first: [32], asked: 0 });
-    expect(epoch(net, books(80))).toEqual({ first: [32], asked: 3 });
-    expect(epoch(net, books(80))).toEqual({ first: [540], asked: 0 });
+    expect(epoch(net, datasetsWith(1))).toEqual({ first: [256], asked: 0 });
+    expect(epoch(net, datasetsWith(1))).toEqual({ first: [32], asked: 0 });
+    expect(epoch(net, datasetsWith(80))).toEqual({ first: [32], asked: 3 });
+    expect(epoch(net, datasetsWith(80))).toEqual({ first: [540], asked: 0 });
   });
 
   it('is taken by a leader that does not know why it is so long', () => {
     const net = new Net(four);
-    epoch(net, books(80));
+    epoch(net, datasetsWith(80));
     const chain = net.banks[0]!.next;
     const index = chain.schedule[0]!;
     net.banks[index] = new Bank({ ...four, index, secrets: four.secrets[index]!, chain });
-    expect(epoch(net, books(160))).toEqual({ first: [540], asked: 3 });
+    expect(epoch(net, datasetsWith(160))).toEqual({ first: [540], asked: 3 });
   });
 
   it('has a symbol for four records at most, however much the leader differed before', () => {
     const net = new Net(four);
-    epoch(net, books(300));
-    expect(epoch(net, books(1)).first).toEqual([600]);
+    epoch(net, datasetsWith(300));
+    expect(epoch(net, datasetsWith(1)).first).toEqual([600]);
   });
 
   it('is not signed again in another length after a restart', () => {
@@ -64,7 +64,7 @@ describe('the first sketch', () => {
 
 describe('a bank that has far fewer records than the leader', () => {
   const small = () => new Net(four).leader(1);
-  const uneven = () => books(0).with(small(), sampleDataset({}, 20));
+  const uneven = () => datasetsWith(0).with(small(), sampleDataset({}, 20));
 
   it('lists its items, where symbols would be more', () => {
     const net = new Net(four);

@@ -160,7 +160,7 @@ describe('a bank that lost its log', () => {
   it('has no part in a seal of the epoch in which a successor begins that it had signed', () => {
     const begins = 1;
     const net = new Net(old);
-    // Two honest banks and the liar, bank 3, have signed; one of the two then lost its log. The liar goes on regardless.
+    // Two honest banks and Byzantine bank 3 have signed, and one of the two then lost its log. Bank 3 goes on regardless.
     expect(
       codeOf(() =>
         assemble(

@@ -29,7 +29,7 @@ let real: Fixture;
 let dry: Fixture;
 beforeAll(async () => {
   real = await consortium(4, 1, options);
-  dry = await consortium(4, 1, { ...options, rehearsal: true });
+  dry = await consortium(4, 1, { ...options, dryRun: true });
 });
 const both = (): readonly (readonly [Fixture, boolean])[] => [
   [real, false],
@@ -114,7 +114,7 @@ describe('a reconfiguration', () => {
 
   it('goes on within dry runs and within setups, and never from one to the other', async () => {
     const named = { ...options, name: 'next' };
-    const next = [await consortium(5, 1, named), await consortium(5, 1, { ...named, rehearsal: true })];
+    const next = [await consortium(5, 1, named), await consortium(5, 1, { ...named, dryRun: true })];
     for (const [i, [old, dryRun]] of both().entries()) {
       const [same, across] = [next[i]!.manifest, next[1 - i]!.manifest];
       expect(codeOf(() => succeed(old, same))).toBe('none');
@@ -138,7 +138,7 @@ describe('a reconfiguration', () => {
 
   it('across the mark is signed by no bank, which may sign another then', async () => {
     const named = { ...options, name: 'next' };
-    const next = [await consortium(5, 1, named), await consortium(5, 1, { ...named, rehearsal: true })];
+    const next = [await consortium(5, 1, named), await consortium(5, 1, { ...named, dryRun: true })];
     for (const [i, [{ manifest, secrets, suite }]] of both().entries()) {
       const chain = genesisChain(manifest);
       const bank = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain });

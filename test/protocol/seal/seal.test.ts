@@ -150,8 +150,8 @@ describe('a seal', () => {
 
   it('needs a quorum of inputs and a quorum that decided them', () => {
     const executors = executorsOf(seal.header, 4).sort((a, b) => a - b);
-    const thin = { ...seal.header, inputs: [0, 1, 2] };
-    expect(codeOf(resealed(thin, [0, 1, 2, 3], executors))).toBe('SEAL_HEADER_INVALID');
+    const partial = { ...seal.header, inputs: [0, 1, 2] };
+    expect(codeOf(resealed(partial, [0, 1, 2, 3], executors))).toBe('SEAL_HEADER_INVALID');
     expect(codeOf(resealed(seal.header, [0, 1, 2], executors))).toBe('SEAL_COMMIT_INVALID');
   });
 

@@ -5,16 +5,16 @@ import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { developmentTerms, type ProofTerms } from '../../../src/protocol/config/proof-terms.js';
 import { consortium } from '../fixtures/network.js';
 
-/** Four banks that require proofs, under development keys. */
+/** Creates a consortium of four banks that requires proofs, under the development key. */
 export const proving = (terms: Partial<ProofTerms> = {}, more: Parameters<typeof consortium>[2] = {}) =>
   consortium(4, 1, {
     parameters: { statistics: 'aggregate' },
-    rehearsal: true,
+    dryRun: true,
     proofs: { ...developmentTerms(), provingTime: 5000, ...terms },
     ...more,
   });
 
-/** A well-formed key that is not the development key. No proving key goes with it. */
+/** Returns a well-formed verification key other than the development key. No proving key matches it. */
 export const otherKey = (): Uint8Array =>
   joinBytes([
     encodeG1(bn254.G1.Point.BASE),

@@ -27,7 +27,7 @@ it('a bank signs no other keys than a finished ceremony among the proposal’s b
   const answers = (other: object) =>
     vi.mocked(verifyCeremony).mockResolvedValue({ ...status, ...other } as never);
   answers({});
-  const { manifest, suite } = await proving(await ceremonyKeys('c', []), { rehearsal: false });
+  const { manifest, suite } = await proving(await ceremonyKeys('c', []), { dryRun: false });
   const proposal = proposeManifest({ ...manifest.body, profile: 'shared' }, suite.bls);
   expect(readSetupDocument(proposalDocument(proposal))).toMatchObject({
     proposal: { proofs: manifest.proofs },

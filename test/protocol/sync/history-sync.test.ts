@@ -29,7 +29,7 @@ let sealed: SealedEpoch[];
 let pages: Uint8Array[];
 /** The chain before each epoch, and after the last. */
 let chains: ChainState[];
-/** Epochs of a consortium of the same banks, founded anew. */
+/** Epochs of a consortium of the same banks, created again. */
 let foreign: SealedEpoch[];
 
 function epochsOf(of: Fixture, count: number): SealedEpoch[] {

@@ -94,16 +94,16 @@ beforeAll(async () => {
     slot: { view: 0, index: 0 },
     body: new Uint8Array(80),
   } as const;
-  const testimony = (body: Uint8Array) => ({
+  const signedStatement = (body: Uint8Array) => ({
     statement: { ...statement, body },
     signature: fixture.sign(1, { ...statement, body }),
   });
-  const first64 = testimony(new Uint8Array(80));
+  const first64 = signedStatement(new Uint8Array(80));
   const evidence = {
     kind: 'equivocation',
     accused: 1,
     first: first64,
-    second: testimony(new Uint8Array(79)),
+    second: signedStatement(new Uint8Array(79)),
   } as const;
   samples.push({ type: 'evidence', evidence });
   samples.push({

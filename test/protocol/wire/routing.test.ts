@@ -193,7 +193,7 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
   };
   const draft = { draft: contents.draft, inclusionRequests: [], signature };
   const statement = { type: 'slices', epoch, slot, body: junk(32) } as const;
-  const testimony = { statement, signature };
+  const signedStatement = { statement, signature };
   const recall = { epoch: 7, incarnation: junk(16) };
   return {
     'new-view': { message: open, refusal: 'not-the-leader' },
@@ -238,7 +238,7 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       message: { epoch, slot, subject: junk(32), signature },
       refusal: 'proposal-notice-invalid',
     },
-    'signed-statement': { message: { bank: PEER, signed: testimony }, refusal: 'statement-unsigned' },
+    'signed-statement': { message: { bank: PEER, signed: signedStatement }, refusal: 'statement-unsigned' },
     vote: { message: { ...sent('vote'), slot: noSlot }, consumer: [Consensus, 'counts'] },
     certificate: { message: { certificate: forged }, refusal: 'certificate-invalid' },
     timeout: {
@@ -274,7 +274,9 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       consumer: [SealBuilder, 'completeSeal'],
     },
     evidence: {
-      message: { evidence: { kind: 'equivocation', accused: PEER, first: testimony, second: testimony } },
+      message: {
+        evidence: { kind: 'equivocation', accused: PEER, first: signedStatement, second: signedStatement },
+      },
       consumer: [EvidencePool, 'onEvidence'],
     },
     'history-request': { message: recall, consumer: [EpochSync, 'onHistoryRequest'] },

@@ -52,7 +52,7 @@ describe('the published cases', () => {
     ['10 nodes commit with 7 ready', 'aaaaaaaoo-', 'approved', 7],
     ['and not with 6', 'aaaaaa----', 'timeout', 7],
     ['4 tenants decide with one absent', 'aaa-', 'approved', 3],
-    ['a schema migration is blocked, mended and approved', 'aaaarrr aaaaaaa', 'approved', 5],
+    ['a schema migration is blocked, fixed and approved', 'aaaarrr aaaaaaa', 'approved', 5],
     ['a rejection by 5 of 7 is final', 'rrrrraa aaaaaaa', 'rejected', 5],
     ['abstentions decide nothing', 'oooo', 'undecided', 3],
     ['f = 0', 'a', 'approved', 1],

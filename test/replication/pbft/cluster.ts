@@ -76,20 +76,20 @@ export class Cluster {
   /** The first byte of each payload that each replica has committed since its start; 0 for a null request. */
   get orders(): string[] {
     return this.engines.map((_, i) =>
-      this.told(i, 'committed')
+      this.outputsOf(i, 'committed')
         .map(({ payload }) => payload[0] ?? 0)
         .join(''),
     );
   }
 
-  told<K extends EngineOutput['type']>(replica: number, type: K): Extract<EngineOutput, { type: K }>[] {
+  outputsOf<K extends EngineOutput['type']>(replica: number, type: K): Extract<EngineOutput, { type: K }>[] {
     return this.outputs[replica]!.filter(
       (each): each is Extract<EngineOutput, { type: K }> => each.type === type,
     );
   }
 
   refusals(replica: number): string[] {
-    return this.told(replica, 'refused').map(({ code }) => code);
+    return this.outputsOf(replica, 'refused').map(({ code }) => code);
   }
 
   restart(index: number, log: readonly Uint8Array[] = this.logs[index]!): void {

@@ -78,7 +78,7 @@ describe('checkpoints of PBFT', () => {
     expect(c.engines[0]!.status).toMatchObject({ committed: 2, stable: 0, accepts: false });
     made(c, 2, 2);
     expect(c.engines.map(({ status }) => status.stable)).toEqual([2, 2, 2, 0]);
-    expect(c.told(3, 'suspected')).toMatchObject([{ replica: 3, reason: 'other-state' }]);
+    expect(c.outputsOf(3, 'suspected')).toMatchObject([{ replica: 3, reason: 'other-state' }]);
     expect(c.engines[0]!.status.accepts).toBe(true);
     expect(c.engines[0]!.compact()).toHaveLength(2);
   });
@@ -88,7 +88,7 @@ describe('checkpoints of PBFT', () => {
     c.propose(0, ...Array(11).fill(A));
     for (let index = 1; index <= 10; index++) made(c, index, 0, 1, 2, 3);
     c.tick(2);
-    expect(c.told(0, 'stable').map(({ checkpoint }) => checkpoint.index)).toEqual([1, 8, 9, 10]);
+    expect(c.outputsOf(0, 'stable').map(({ checkpoint }) => checkpoint.index)).toEqual([1, 8, 9, 10]);
   });
 
   it.each([100, 0])(
@@ -100,7 +100,7 @@ describe('checkpoints of PBFT', () => {
       made(c, 2, 0, 1, 2);
       c.heal();
       c.tick(8);
-      for (const { checkpoint } of c.told(3, 'behind')) c.step(3, { type: 'restored', checkpoint });
+      for (const { checkpoint } of c.outputsOf(3, 'behind')) c.step(3, { type: 'restored', checkpoint });
       expect(c.orders[3]).toBe(kept ? '112' : '2');
     },
   );
@@ -178,9 +178,9 @@ describe('proofs of PBFT', () => {
     c.prePrepare(0, 1, 1, A);
     c.prePrepare(0, 2, 1, B);
     for (const i of [1, 2, 3])
-      expect(c.told(i, 'proven').map(({ proof }) => verifyPbftProof(proof, c.members[3]!.keys))).toEqual([
-        { replica: 0, fault: 'two-prepares', view: 0, index: 1 },
-      ]);
+      expect(c.outputsOf(i, 'proven').map(({ proof }) => verifyPbftProof(proof, c.members[3]!.keys))).toEqual(
+        [{ replica: 0, fault: 'two-prepares', view: 0, index: 1 }],
+      );
     expect(c.views).toEqual([0, 1, 1, 1]);
   });
 

@@ -111,7 +111,7 @@ describe('a view change of PBFT', () => {
       return c.timers[1]!.get('pbft/phase');
     });
     expect(times).toEqual([30, 20, 10]);
-    expect(c.told(1, 'suspected').map(({ reason }) => reason)).toEqual([
+    expect(c.outputsOf(1, 'suspected').map(({ reason }) => reason)).toEqual([
       'pre-prepare-timeout',
       'prepare-timeout',
       'commit-timeout',

@@ -75,7 +75,7 @@ describe('the files of a node’s outcome', () => {
   });
 
   it('are written beside what is there, all or none, and leave signals to their host', () => {
-    writeFileSync(join(directory, 'manifest.json'), 'the founding’s');
+    writeFileSync(join(directory, 'manifest.json'), 'the genesis manifest');
     const heard = process.listenerCount('SIGTERM');
     const paths = writeOutcome(directory, own);
     expect(paths.map((path) => readFileSync(path, 'utf8').length > 0)).toEqual(paths.map(() => true));

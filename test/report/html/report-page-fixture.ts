@@ -48,5 +48,5 @@ const SCRIPT = /<script([^>]*)>([\s\S]*?)<\/script>/g;
 /** The script elements as a browser finds them: each ends at the first end tag. */
 export const scripts = (markup: string) =>
   [...markup.matchAll(SCRIPT)].map(([, attributes, text]) => ({ attributes: attributes!, text: text! }));
-/** The page without the text of its scripts. */
+/** Returns the page without the text of its scripts. */
 export const outside = (markup: string): string => markup.replace(SCRIPT, '<script$1></script>');

@@ -14,7 +14,7 @@ const attacker = schedule[2]!;
 
 /** What honest banks and the Byzantine bank send in an epoch with this strategy, or none, in bytes; by the Byzantine bank also by type. */
 function sentBeside(strategy: string | null) {
-  const byLiar = new Map<string, number>();
+  const byAttacker = new Map<string, number>();
   let honest = 0;
   const { record, simulation } = run(datasets, {
     parameters: PARAMETERS,
@@ -22,11 +22,11 @@ function sentBeside(strategy: string | null) {
     onSend: (from, _, encoded) => {
       const type = messageTypeOf(encoded);
       if (from !== attacker) honest += encoded.length;
-      else byLiar.set(type, (byLiar.get(type) ?? 0) + encoded.length);
+      else byAttacker.set(type, (byAttacker.get(type) ?? 0) + encoded.length);
     },
   });
   expect([record.complete, simulation.checker.violations]).toEqual([true, []]);
-  return { honest, byLiar, evidence: record.evidence.filter((_, bank) => bank !== attacker).flat() };
+  return { honest, byAttacker, evidence: record.evidence.filter((_, bank) => bank !== attacker).flat() };
 }
 
 const usual = sentBeside(null).honest;
@@ -39,8 +39,8 @@ describe('what a Byzantine bank sends once, and others would pass on or answer i
     ['long-sketch', 'commitment', 100_000],
     ['straggler', 'fetch', 5000],
   ])('%s has honest banks send less than five times what they do without it', (strategy, type, sent) => {
-    const { honest, byLiar } = sentBeside(strategy);
-    expect(byLiar.get(type)).toBeGreaterThan(sent);
+    const { honest, byAttacker } = sentBeside(strategy);
+    expect(byAttacker.get(type)).toBeGreaterThan(sent);
     expect(honest).toBeLessThan(5 * usual);
   });
 

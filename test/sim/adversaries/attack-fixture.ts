@@ -44,7 +44,7 @@ export function simulation(
   });
 }
 
-/** All that was sent in an epoch of honest banks. */
+/** All messages that were sent in an epoch of honest banks. */
 export const honest: { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[] = [];
 const run = simulation(new Map(), (from, to, bytes) => honest.push({ from, to, bytes }));
 run.runEpoch();
@@ -56,7 +56,10 @@ export const follower = leaderOf(chain, 2);
 export const sentBy = (bank: number, ...types: MessageType[]): AdversarialSend[] =>
   honest.filter(({ from, bytes }) => from === bank && types.includes(messageTypeOf(bytes) as MessageType));
 
-/** What an attack of `index` sees; its memory is new, and kept over calls with the same object. */
+/**
+ * Returns a new attack context for bank `index`. Its memory starts empty, and persists over calls that use
+ * the same object.
+ */
 export function contextOf(index: number, seed = 1, changes: Partial<AttackContext> = {}): AttackContext {
   return {
     bank: { chain } as Bank,

@@ -18,12 +18,12 @@ import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/draft
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { expectGuarantees } from '../guarantees/guarantees.js';
 import { sealedBy } from '../guarantees/guarantees-facts.js';
-import { type Attacker, type Cell, runCell, type Seen, suite } from '../guarantees/guarantees-run.js';
+import { type Attacker, type Cell, type ObservedRun, runCell, suite } from '../guarantees/guarantees-run.js';
 
 function run(strategy: string, change: Partial<Cell> = {}) {
   const seen = runCell({ banks: 4, seed: 1, mix: [strategy], statistics: 'none', leads: false, ...change });
   expectGuarantees(seen);
-  return { seen, liar: seen.byzantine[0]! };
+  return { seen, attacker: seen.byzantine[0]! };
 }
 
 const sentOf = <T extends Message['type']>({ sent }: Attacker, type: T) =>
@@ -38,7 +38,7 @@ function receivedDraft({ received, context }: Attacker): DecodedDraft {
 }
 
 /** What each bank was dealt, as it would judge it. */
-function judged({ manifest }: Seen, attacker: Attacker) {
+function judged({ manifest }: ObservedRun, attacker: Attacker) {
   const read = receivedDraft(attacker);
   return sentOf(attacker, 'slices').map(({ to, message }) => {
     const header = headerOf(read, attacker.bank, message.dispersal);
@@ -57,7 +57,7 @@ function judged({ manifest }: Seen, attacker: Attacker) {
 
 describe('withhold-slices', () => {
   it('sends no slices and no release, and all else', () => {
-    const { liar: attacker } = run('withhold-slices');
+    const { attacker } = run('withhold-slices');
     expect(sentOf(attacker, 'slices')).toEqual([]);
     expect(sentOf(attacker, 'release')).toEqual([]);
     expect(sentOf(attacker, 'commitment')).toHaveLength(1);
@@ -67,7 +67,7 @@ describe('withhold-slices', () => {
 
 describe('corrupt-slices', () => {
   it('deals slices that every bank accepts, and that open to no codeword', () => {
-    const { seen, liar: attacker } = run('corrupt-slices');
+    const { seen, attacker } = run('corrupt-slices');
     const dealt = judged(seen, attacker);
     expect(dealt.map(({ verdict }) => verdict)).toEqual(['valid', 'valid', 'valid']);
     expect(new Set(dealt.map(({ root }) => root)).size).toBe(1);
@@ -79,7 +79,7 @@ describe('corrupt-slices', () => {
 
 describe('split-slices', () => {
   it('deals twice, each dealing in order, and gives nobody both', () => {
-    const { seen, liar: attacker } = run('split-slices');
+    const { seen, attacker } = run('split-slices');
     const dealt = judged(seen, attacker);
     expect(dealt.map(({ to }) => to).sort()).toEqual([...seen.honest]);
     expect(dealt.every(({ verdict }) => verdict === 'valid')).toBe(true);
@@ -89,14 +89,14 @@ describe('split-slices', () => {
 
 describe('bad-shares', () => {
   it('deals once, with wrong shares for some banks and right ones for others', () => {
-    const { seen, liar: attacker } = run('bad-shares');
+    const { seen, attacker } = run('bad-shares');
     const dealt = judged(seen, attacker);
     expect(new Set(dealt.map(({ root }) => root)).size).toBe(1);
     expect(new Set(dealt.map(({ verdict }) => verdict))).toEqual(new Set(['valid', 'wrong-slice']));
   });
 
   it('has wrong shares of statistics where they are shared', () => {
-    const { seen, liar: attacker } = run('bad-shares', { statistics: 'aggregate' });
+    const { seen, attacker } = run('bad-shares', { statistics: 'aggregate' });
     const shares = sentOf(attacker, 'slices').map(({ message }) => message.envelope.share);
     expect(shares.every((share) => share !== null)).toBe(true);
     expect(judged(seen, attacker).some(({ verdict }) => verdict !== 'valid')).toBe(true);
@@ -134,7 +134,7 @@ describe('false-attestation', () => {
 
 describe('censor', () => {
   it('leaves honest banks out of the first draft when it leads, and is undone', () => {
-    const { seen, liar: attacker } = run('censor', { leads: true });
+    const { seen, attacker } = run('censor', { leads: true });
     const [draft] = sentOf(attacker, 'draft');
     const { inputs } = draft!.message.draft.header;
     expect(seen.honest.filter((bank) => !inputs.includes(bank))).toHaveLength(1);
@@ -142,7 +142,7 @@ describe('censor', () => {
   });
 
   it('changes nothing when it does not lead', () => {
-    const { seen, liar: attacker } = run('censor');
+    const { seen, attacker } = run('censor');
     expect(leaderOf(attacker.context!.bank.chain, 0)).not.toBe(attacker.bank);
     expect([seen.record.views, seen.record.slots]).toEqual([1, 1]);
   });
@@ -150,7 +150,7 @@ describe('censor', () => {
 
 describe('late-inclusion', () => {
   it('never commits in time, and speaks to one bank only', () => {
-    const { seen, liar: attacker } = run('late-inclusion');
+    const { seen, attacker } = run('late-inclusion');
     expect(sentOf(attacker, 'commitment')).toEqual([]);
     const told = [...sentOf(attacker, 'inclusion-request'), ...sentOf(attacker, 'acknowledgement')].map(
       ({ to }) => to,
@@ -163,7 +163,7 @@ describe('late-inclusion', () => {
 
 describe('reticent', () => {
   it('attests nothing, tells one bank what it holds, and is an input all the same', () => {
-    const { seen, liar: attacker } = run('reticent', { statistics: 'aggregate' });
+    const { seen, attacker } = run('reticent', { statistics: 'aggregate' });
     expect(sentOf(attacker, 'vote').every(({ message }) => message.electorate === null)).toBe(true);
     const told = sentOf(attacker, 'acknowledgement').map(({ to }) => to);
     expect(told.length).toBeGreaterThan(0);
@@ -175,7 +175,7 @@ describe('reticent', () => {
 
 describe('copycat', () => {
   it('gets a draft agreed that has it in the version of an honest bank, and leaves no proof', () => {
-    const { seen, liar: attacker } = run('copycat', { leads: true });
+    const { seen, attacker } = run('copycat', { leads: true });
     const [draft] = sentOf(attacker, 'draft');
     const { seal, inputs } = sealedBy(seen);
     expect(toHex(seal.header.table)).toBe(toHex(draft!.message.draft.header.table));
@@ -197,7 +197,7 @@ describe('copycat', () => {
 
 describe('feigned-lack', () => {
   it('commits to about half of its records and asks everybody for every row of the table', () => {
-    const { seen, liar: attacker } = run('feigned-lack');
+    const { seen, attacker } = run('feigned-lack');
     const { size } = attacker.context!.dataset;
     expect(size).toBeGreaterThan(15);
     expect(size).toBeLessThan(45);
@@ -209,7 +209,7 @@ describe('feigned-lack', () => {
 
 describe('forge-stats', () => {
   it('gives back a share of the sum that is none, and is suspected of it or not needed', () => {
-    const { seen, liar: attacker } = run('forge-stats', { statistics: 'aggregate' });
+    const { seen, attacker } = run('forge-stats', { statistics: 'aggregate' });
     const shares = sentOf(attacker, 'release').flatMap(({ message }) =>
       message.share ? [message.share] : [],
     );

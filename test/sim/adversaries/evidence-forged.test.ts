@@ -15,13 +15,13 @@ import { claimsOf, commitmentIn } from '../../../src/protocol/proposal/decoded-d
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { flipBit, otherScalar } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
-import { type Attacker, runCell, type Seen, suite } from '../guarantees/guarantees-run.js';
+import { type Attacker, type ObservedRun, runCell, suite } from '../guarantees/guarantees-run.js';
 
-const run = (strategy: string): Seen =>
+const run = (strategy: string): ObservedRun =>
   runCell({ banks: 4, seed: 1, mix: [strategy], statistics: 'none', leads: false });
 
 /** Why evidence is refused, `accepted` when it is not. */
-function verdict({ manifest }: Seen, evidence: Evidence): string {
+function verdict({ manifest }: ObservedRun, evidence: Evidence): string {
   try {
     verifyEvidence(manifest, evidence, suite);
     return 'accepted';

@@ -25,7 +25,7 @@ function greedy(seed: number) {
     byzantine: { [attacker]: 'greedy-leader' },
     onSend: (from, to, bytes) => sent.push({ from, to, message: decode(codec, bytes) }),
   });
-  return { ...ran, liar: attacker, sent };
+  return { ...ran, attacker, sent };
 }
 
 describe('a greedy leader', () => {
@@ -33,7 +33,7 @@ describe('a greedy leader', () => {
     const suspected = new Set<string>();
     let [given, shown, rounds] = [0, 0, 0];
     for (let seed = 1; seed <= 4; seed++) {
-      const { simulation, record, liar: attacker, sent, outputs } = greedy(seed);
+      const { simulation, record, attacker, sent, outputs } = greedy(seed);
       expect([record.complete, simulation.checker.violations]).toEqual([true, []]);
       for (const { from, message } of sent) {
         if (message.type === 'sketch-request' && from === attacker) rounds = Math.max(rounds, message.part);
@@ -63,7 +63,7 @@ describe('a greedy leader', () => {
     const alarms: string[] = [];
     const facts = { ids: ['a', 'b'], faults: 0, honest: [1] } as never;
     const checker = new SketchChecker(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
-    const { sent, liar: attacker } = greedy(1);
+    const { sent, attacker } = greedy(1);
     const commitment = sent.find(({ message }) => message.type === 'commitment')!.message;
     const request = sent.find(
       ({ from, message }) => from === attacker && message.type === 'sketch-request',

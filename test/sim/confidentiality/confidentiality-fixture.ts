@@ -30,7 +30,10 @@ interface Sent {
   readonly to: number;
   readonly bytes: Uint8Array;
   readonly message: Message | null;
-  /** Whether a commit certificate was in the world: a Byzantine bank's core, too, says that it saw one only if it did. */
+  /**
+   * Set if a commit certificate existed when the message was sent. Even a Byzantine bank's core reports one
+   * only if it saw one.
+   */
   readonly afterCommit: boolean;
 }
 
@@ -48,27 +51,28 @@ export interface Transcript {
   readonly inputs: readonly number[];
   readonly requests: ReadonlyMap<number, ReconcileRequest>;
   readonly sent: readonly Sent[];
-  /** Banks that run the protocol unaltered, or are said to. */
+  /** The banks that run the protocol unaltered, or are treated as if they did. */
   readonly trusted: readonly number[];
   readonly violations: readonly string[];
 }
 
 /**
- * Runs an epoch and keeps all that is sent.
- * @param said banks whose adversary does not excuse them: what they leak counts
+ * Runs an epoch and records every message.
+ *
+ * @param treatedAsHonest Byzantine banks whose leaks count, as an honest bank's would
  */
 export function transcriptOf(
-  books: readonly Dataset[],
+  datasets: readonly Dataset[],
   setup: Setup = {},
-  said: readonly number[] = [],
+  treatedAsHonest: readonly number[] = [],
 ): Transcript {
-  const trusted = books
+  const trusted = datasets
     .map((_, bank) => bank)
-    .filter((bank) => !setup.byzantine?.[bank] || said.includes(bank));
-  const read = createMessageReader(books.length);
+    .filter((bank) => !setup.byzantine?.[bank] || treatedAsHonest.includes(bank));
+  const read = createMessageReader(datasets.length);
   const sent: Sent[] = [];
   let afterCommit = false;
-  const { simulation, record, outputs } = run(books, {
+  const { simulation, record, outputs } = run(datasets, {
     ...setup,
     oprf: setup.oprf && {
       ...setup.oprf,
@@ -91,21 +95,21 @@ export function transcriptOf(
   };
 }
 
-/** All sets of `size` of these. */
+/** Returns all subsets of the given size. */
 export function subsets<T>(of: readonly T[], size: number): T[][] {
   if (size === 0) return [[]];
   return of.flatMap((first, i) => subsets(of.slice(i + 1), size - 1).map((rest) => [first, ...rest]));
 }
 
-/** A dealer's slices under one draft, with everything but secrets that it takes to open them. */
+/** A dealer's slices under one draft, with all the public data that is needed to open them. */
 interface Dealing {
   readonly dealer: number;
   readonly accepted: AcceptedSlices;
-  /** By receiver: what it was dealt. */
+  /** The message that each receiver was dealt. */
   readonly dealt: ReadonlyMap<number, SlicesMessage>;
 }
 
-/** A search through an epoch for what any coalition of f banks can read and should not. */
+/** Searches an epoch for anything that a coalition of f banks can read and should not. */
 export class CoalitionSearch {
   readonly #search: LeakSearch;
   readonly #hits = new WeakMap<Uint8Array, readonly Secret[]>();
@@ -115,20 +119,23 @@ export class CoalitionSearch {
   readonly #disclosed: ReadonlySet<string>;
 
   constructor(private readonly transcript: Transcript) {
-    const { datasets: books, trusted } = transcript;
-    this.#search = new LeakSearch(secretsIn(trusted.map((bank) => books[bank]!)).values());
-    this.#own = books.map((dataset) => new Set(secretsIn([dataset]).keys()));
+    const { datasets, trusted } = transcript;
+    this.#search = new LeakSearch(secretsIn(trusted.map((bank) => datasets[bank]!)).values());
+    this.#own = datasets.map((dataset) => new Set(secretsIn([dataset]).keys()));
     this.#dealings = dealingsOf(transcript);
     this.#disclosed = disclosedIn(transcript);
   }
 
-  /** How many dealings there were, and of how many bytes of messages. */
+  /** The number of dispersals, and the total bytes of all messages. */
   get size(): { readonly dealings: number; readonly bytes: number } {
     const bytes = this.transcript.sent.reduce((sum, each) => sum + each.bytes.length, 0);
     return { dealings: this.#dealings.length, bytes };
   }
 
-  /** What these banks can read together, of what they got, sent, and can decrypt of it. */
+  /**
+   * Returns the secrets that these banks can read together, in the messages that they sent or received, or by
+   * decrypting those.
+   */
   leaksTo(coalition: readonly number[]): Leak[] {
     return (['before commit', 'after commit'] as const).flatMap((phase) => {
       const known = this.transcript.sent.filter(
@@ -155,7 +162,7 @@ export class CoalitionSearch {
     return hits;
   }
 
-  /** The payloads of all dealings that these slices open. */
+  /** Returns the secrets in all payloads that the coalition's slices can open. */
   #decrypt(coalition: readonly number[], known: readonly Sent[]): Secret[] {
     return this.#dealings.flatMap((each, i) => {
       const { dispersal: dealing } = each.accepted;
@@ -172,7 +179,10 @@ export class CoalitionSearch {
     });
   }
 
-  /** Keys of trusted banks' dealings before commit, and their own statistics at any time, if f + 1 shares are there. */
+  /**
+   * Names what the coalition recovers if it has f + 1 shares: a trusted dealer's key before the commit, or
+   * its own statistics at any time.
+   */
   #keys(coalition: readonly number[], known: readonly Sent[], phase: Leak['phase']): string[] {
     return this.#dealings.flatMap((each) => {
       const { dealer, accepted, dealt } = each;
@@ -195,7 +205,7 @@ export class CoalitionSearch {
   }
 }
 
-/** What a coalition has of a dealing: its own slices, and those that were given back. */
+/** Returns the slices of a dispersal that a coalition has: its own, and those that were released to it. */
 function slicesOf({ dealer, dealt }: Dealing, coalition: readonly number[], known: readonly Sent[]): Slice[] {
   const own = coalition.flatMap((bank) => dealt.get(bank)?.envelope.slice ?? []);
   const released = known.flatMap(({ message }) =>
@@ -206,9 +216,9 @@ function slicesOf({ dealer, dealt }: Dealing, coalition: readonly number[], know
   return [...own, ...released];
 }
 
-/** Every dealing of the epoch, under every draft that was sent. */
-function dealingsOf({ manifest, sent, datasets: books }: Transcript): Dealing[] {
-  // Reading a draft takes no more of the context than this.
+/** Returns every dispersal of the epoch, under every draft that was sent. */
+function dealingsOf({ manifest, sent, datasets }: Transcript): Dealing[] {
+  // Decoding a draft needs only these members of the context.
   const context = { manifest, suite, chain: genesisChain(manifest) } as unknown as EpochContext;
   const drafts = new Map<string, DecodedDraft>();
   const dealings = new Map<string, Dealing & { dealt: Map<number, SlicesMessage> }>();
@@ -217,7 +227,7 @@ function dealingsOf({ manifest, sent, datasets: books }: Transcript): Dealing[] 
       message?.type === 'draft' ? message.draft : message?.type === 'forward' ? message.draft.draft : null;
     const opened = draft && verifyDraftProofs(context, draft);
     if (!opened || drafts.has(toHex(draftDigest(draft.header)))) continue;
-    const own = new OwnData(books[to]!, new Uint8Array(32), {
+    const own = new OwnData(datasets[to]!, new Uint8Array(32), {
       consortiumId: manifest.consortiumId,
       bank: to,
       epoch: 0,
@@ -254,8 +264,11 @@ function dealingsOf({ manifest, sent, datasets: books }: Transcript): Dealing[] 
   return [...dealings.values()];
 }
 
-/** Names of all that the agreed table lets out: winners of settled keys, and versions of disputed ones, within the rate limit. */
-function disclosedIn({ manifest, datasets: books, inputs, requests, trusted }: Transcript): Set<string> {
+/**
+ * Returns the names of the secrets that the agreed table discloses: winners of settled keys and versions of
+ * disputed ones, within the rate limit.
+ */
+function disclosedIn({ manifest, datasets, inputs, requests, trusted }: Transcript): Set<string> {
   const facts = {
     ids: manifest.banks.map(({ id }) => id),
     faults: manifest.faults,
@@ -265,7 +278,7 @@ function disclosedIn({ manifest, datasets: books, inputs, requests, trusted }: T
     timely: true,
   };
   const disclosed = new Set<string>();
-  for (const key of new GroundTruth(facts, { datasets: books, inputs, requests }).keys.values())
+  for (const key of new GroundTruth(facts, { datasets, inputs, requests }).keys.values())
     for (const [digest, entry] of key.entries)
       if (!key.closed && (key.class === 'disputed' || key.winner === digest))
         for (const { name } of secretsOf(entry)) disclosed.add(name);

@@ -98,7 +98,7 @@ describe('what any f banks can read', () => {
         Array.from({ length: faultsOf(banks) }, (_, i) => [banks - 1 - i, name]),
       );
       const transcript = transcriptOf(datasetsFor(banks), {
-        byzantine: byzantine,
+        byzantine,
         parameters: { statistics },
       });
       expect(transcript.violations).toEqual([]);
@@ -138,20 +138,20 @@ function remember({ memory }: AttackContext, dealer: number, slice: Slice | null
 
 const LEAKER = 2;
 const ACCOMPLICE = 0;
-const BOOKS = datasetsFor(4);
+const DATASETS = datasetsFor(4);
 /** A record that the leaker alone holds. */
-const PRIVATE = BOOKS[LEAKER]!.entries.find(({ keyDigest }) =>
-  BOOKS.every((dataset, bank) => bank === LEAKER || !dataset.get(keyDigest)),
+const PRIVATE = DATASETS[LEAKER]!.entries.find(({ keyDigest }) =>
+  DATASETS.every((dataset, bank) => bank === LEAKER || !dataset.get(keyDigest)),
 )!;
 /** A version of a disputed key that the leaker alone holds: it is let out after commit, and not before. */
-const DISPUTED = BOOKS[LEAKER]!.entries.find(
+const DISPUTED = DATASETS[LEAKER]!.entries.find(
   ({ keyDigest, values }) =>
-    (values[AMOUNT] as bigint) > 2n ** 64n && BOOKS.every((dataset) => dataset.get(keyDigest)),
+    (values[AMOUNT] as bigint) > 2n ** 64n && DATASETS.every((dataset) => dataset.get(keyDigest)),
 )!;
 
 /** What the leaker's accomplice can read, though the leaker is said to be honest. */
-function planted(leaker: Adversary, setup: Setup = {}): Leak[] {
-  const transcript = transcriptOf(BOOKS, { ...setup, byzantine: { [LEAKER]: leaker } }, [LEAKER]);
+function leaksWith(leaker: Adversary, setup: Setup = {}): Leak[] {
+  const transcript = transcriptOf(DATASETS, { ...setup, byzantine: { [LEAKER]: leaker } }, [LEAKER]);
   return leaksOf(transcript, [[ACCOMPLICE]]);
 }
 const FORGED: QuorumCertificate = {
@@ -180,17 +180,17 @@ describe('the search rings', () => {
     ]);
 
   it('when a record leaves before commit, though it may leave after', () => {
-    expect(planted(records(DISPUTED))).toEqual(at('before commit', 'record', 'text', 'number'));
+    expect(leaksWith(records(DISPUTED))).toEqual(at('before commit', 'record', 'text', 'number'));
   });
 
   it('when a record leaves that nobody may have', () => {
-    const leaks = planted(records(PRIVATE));
+    const leaks = leaksWith(records(PRIVATE));
     expect(leaks).toEqual(expect.arrayContaining(at('before commit', 'record', 'text', 'number')));
     expect(leaks).toEqual(expect.arrayContaining(at('after commit', 'record', 'text', 'number')));
   });
 
   it('when a record hides in bytes that are no message', () => {
-    const leaks = planted(
+    const leaks = leaksWith(
       when('draft', () => [{ to: ACCOMPLICE, bytes: concatBytes(Uint8Array.of(255, 7, 1), PRIVATE.bytes) }]),
     );
     expect(leaks).toEqual(expect.arrayContaining(at('before commit', 'record')));
@@ -198,13 +198,13 @@ describe('the search rings', () => {
 
   it('when one value of a record stands somewhere', () => {
     const value = new TextEncoder().encode(`see ${PRIVATE.values[CUSTOMER]}!`);
-    const leaks = planted(when('draft', () => [{ to: ACCOMPLICE, bytes: value }]));
+    const leaks = leaksWith(when('draft', () => [{ to: ACCOMPLICE, bytes: value }]));
     expect(leaks).toEqual([...at('before commit', 'text'), ...at('after commit', 'text')]);
   });
 
   it.each(['digest', 'keyDigest'] as const)('when the unsalted %s of a record stands in a field', (what) => {
     const name = what === 'digest' ? 'record digest' : 'key digest';
-    const leaks = planted(
+    const leaks = leaksWith(
       when('draft', ({ encode }) => [
         {
           to: ACCOMPLICE,
@@ -223,7 +223,7 @@ describe('the search rings', () => {
       const release = { type: 'release', certificate: commit, slices, share: null } as const;
       return [{ to: ACCOMPLICE, bytes: encode(release) }];
     });
-    const leaks = planted(early);
+    const leaks = leaksWith(early);
     expect(leaks).toEqual(
       expect.arrayContaining(at('before commit', 'record', 'text', 'number', 'key of a dealing')),
     );
@@ -233,7 +233,7 @@ describe('the search rings', () => {
 
   it("when a bank hands on its shares of another's statistics", () => {
     // As if they were of a sum: the bank's own share and the accomplice's are f + 1.
-    const leaks = planted(
+    const leaks = leaksWith(
       when('slices', ({ encode }, message) => {
         const { share } = (message as Extract<Message, { type: 'slices' }>).envelope;
         return [
@@ -251,7 +251,7 @@ describe('the search rings', () => {
   });
 
   it('for nothing, when nobody leaks', () => {
-    expect(planted(when('draft', () => []))).toEqual([]);
+    expect(leaksWith(when('draft', () => []))).toEqual([]);
   });
 });
 

@@ -25,8 +25,8 @@ export function secretsOf({ bytes, keyDigest, digest, values, oprfElements: elem
   const secrets = [secret('record', bytes), secret('key digest', keyDigest), secret('record digest', digest)];
   if (elements)
     secrets.push(
-      secret('key witness', elements.subarray(0, OPRF_ELEMENT_LENGTH)),
-      secret('record witness', elements.subarray(OPRF_ELEMENT_LENGTH)),
+      secret('key element', elements.subarray(0, OPRF_ELEMENT_LENGTH)),
+      secret('record element', elements.subarray(OPRF_ELEMENT_LENGTH)),
     );
   for (const value of values) {
     if (typeof value === 'string') secrets.push(secret('text', utf8(value)));

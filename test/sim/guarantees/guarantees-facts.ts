@@ -5,19 +5,24 @@ import { claimsOf } from '../../../src/protocol/proposal/decoded-draft.js';
 import { classRule } from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
-import type { Attacker, Seen } from './guarantees-run.js';
+import type { Attacker, ObservedRun } from './guarantees-run.js';
 
-/** What a strategy may be proven to have done, and whether in a given run it must be, by what it did in it. */
+/**
+ * The kinds of evidence that a strategy can leave, and whether its actions in a given run must leave some.
+ */
 export interface Provable {
   readonly kinds: readonly string[];
-  readonly must: (attacker: Attacker, seen: Seen) => boolean;
+  readonly must: (attacker: Attacker, seen: ObservedRun) => boolean;
 }
 
-/** What honest banks sealed: the same for all, as the invariant checker has checked. */
-export const sealedBy = ({ record, honest }: Seen) => record.sealed[honest[0]!]!;
+/**
+ * Returns the epoch that the honest banks sealed. The invariant checker has verified that they all sealed the
+ * same.
+ */
+export const sealedBy = ({ record, honest }: ObservedRun) => record.sealed[honest[0]!]!;
 
-/** What it dealt to honest banks under the draft that was agreed. */
-function dealtInAgreed({ sent }: Attacker, seen: Seen): MessageOf<'slices'>[] {
+/** Returns the slices that the attacker dealt to honest banks under the agreed draft. */
+function dealtInAgreed({ sent }: Attacker, seen: ObservedRun): MessageOf<'slices'>[] {
   const { slot } = sealedBy(seen).seal.header;
   return sent.flatMap(({ to, message }) => {
     if (message.type !== 'slices' || !seen.honest.includes(to)) return [];
@@ -25,15 +30,18 @@ function dealtInAgreed({ sent }: Attacker, seen: Seen): MessageOf<'slices'>[] {
   });
 }
 
-/** Whether it dealt a payload that was agreed to be put together. */
-function wasOpened(attacker: Attacker, seen: Seen): boolean {
+/**
+ * Returns whether the attacker dealt a payload that is among the agreed slices, and is therefore
+ * reconstructed.
+ */
+function wasOpened(attacker: Attacker, seen: ObservedRun): boolean {
   const { holdings } = sealedBy(seen).seal.agreed;
   const dealt = dealtInAgreed(attacker, seen).some(({ envelope }) => envelope.slice !== null);
   return dealt && holdings.some(({ dealer }) => dealer === attacker.bank);
 }
 
-/** Whether one of the versions that it had to open is not the one under its data root. */
-function misclaims({ context, bank, sent, received }: Attacker, seen: Seen): boolean {
+/** Returns whether a version that the attacker had to open differs from the one under its data root. */
+function misclaims({ context, bank, sent, received }: Attacker, seen: ObservedRun): boolean {
   const { seal, table } = sealedBy(seen);
   const { saltProof } = [...sent, ...received].flatMap(({ message }) =>
     message.type === 'new-view' && message.view === seal.header.slot.view ? [message] : [],
@@ -56,7 +64,7 @@ function misclaims({ context, bank, sent, received }: Attacker, seen: Seen): boo
 
 const always = (): boolean => true;
 
-/** By strategy. Of one that is not here nothing can be proven. */
+/** The evidence that each strategy can leave. A strategy that is not listed leaves none. */
 export const PROVABLE: Readonly<Record<string, Provable>> = {
   equivocate: { kinds: ['two-commitments', 'two-proposals', 'two-prepares', 'two-commits'], must: always },
   'double-vote': { kinds: ['two-prepares', 'two-commits'], must: always },

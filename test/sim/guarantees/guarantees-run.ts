@@ -16,35 +16,35 @@ import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
 
-/** Shares no memory with the suite that the banks of a simulation use. */
+/** A suite for verifying evidence, which shares no cache with the one that the simulated banks use. */
 export const suite = defaultSuite(await loadRememberingBls());
 
 /** One run of the matrix. */
 export interface Cell {
   readonly banks: number;
-  /** Decides the datasets, and which banks lie. */
+  /** The seed that decides the datasets, and which banks are Byzantine. */
   readonly seed: number;
-  /** Names of strategies, for the Byzantine banks in turn. */
+  /** The names of the strategies, assigned to the Byzantine banks in turn. */
   readonly mix: readonly string[];
   readonly statistics: StatisticsMode;
-  /** Whether the bank that leads the first view is a Byzantine bank, and has the first strategy. */
+  /** Set if the leader of the first view is Byzantine. It then has the first strategy. */
   readonly leads: boolean;
 }
 
-/** What a Byzantine bank did, as seen from outside. */
+/** The observed behaviour of one Byzantine bank. */
 export interface Attacker {
   readonly bank: number;
   readonly adversary: string;
   readonly sent: readonly { readonly to: number; readonly message: Message }[];
   readonly received: readonly { readonly from: number; readonly message: Message }[];
-  /** What it saw when it last did anything. */
+  /** The context of the bank's last step. */
   readonly context: AttackContext | null;
-  /** Whether anything that it held, received or sent was not what an honest bank's would have been. */
+  /** Set if anything that the bank held, received or sent differed from an honest bank's. */
   readonly deviated: boolean;
 }
 
-/** What a run left. */
-export interface Seen {
+/** The observations of one run. */
+export interface ObservedRun {
   readonly cell: Cell;
   readonly faults: number;
   readonly manifest: Manifest;
@@ -52,17 +52,23 @@ export interface Seen {
   readonly byzantine: readonly Attacker[];
   readonly violations: readonly string[];
   readonly record: EpochRecord;
-  /** What any honest bank has proof of. */
+  /** The evidence that honest banks hold, one item for each accused bank. */
   readonly evidence: readonly Evidence[];
 }
 
 const RECORDS = 60;
-/** Decides keys, network and the Byzantine banks' choices: one for all cells, since making keys takes longer than an epoch. */
+/**
+ * The seed of the keys, the network and the Byzantine banks' choices. All cells share it, because making keys
+ * takes longer than an epoch.
+ */
 const CONSORTIUM_SEED = 1;
 const schedules = new Map<string, readonly number[]>();
 
-/** Runs one epoch on datasets of which every tenth key is disputed, under the most faults that so many banks tolerate. */
-export function runCell(cell: Cell): Seen {
+/**
+ * Runs one epoch in which every tenth key is disputed, with as many Byzantine banks as the consortium
+ * tolerates.
+ */
+export function runCell(cell: Cell): ObservedRun {
   const { banks, seed, mix, statistics } = cell;
   const faults = maxFaults(banks);
   const network = networkPreset('synchronous', { banks });
@@ -77,12 +83,12 @@ export function runCell(cell: Cell): Seen {
     random: random.fork('data'),
     honest,
   });
-  const liars = places.map((bank, i) => spied(bank, resolveAdversary(mix[i % mix.length]!)));
+  const attackers = places.map((bank, i) => observed(bank, resolveAdversary(mix[i % mix.length]!)));
   const simulation = new Simulation({
     schema,
     banks: datasets.map((dataset, i) => ({ id: idOf(i), dataset })),
     faults,
-    adversaries: new Map(liars.map(({ bank, strategy }) => [bank, strategy])),
+    adversaries: new Map(attackers.map(({ bank, strategy }) => [bank, strategy])),
     network,
     suite,
     seed: CONSORTIUM_SEED,
@@ -95,7 +101,7 @@ export function runCell(cell: Cell): Seen {
     faults,
     manifest: simulation.consortium.manifest,
     honest,
-    byzantine: liars.map(({ seen }) => seen),
+    byzantine: attackers.map(({ seen }) => seen),
     violations: simulation.checker.violations,
     record,
     evidence: [...held.values()],
@@ -104,7 +110,9 @@ export function runCell(cell: Cell): Seen {
 
 const idOf = (bank: number): string => `bank-${bank}`;
 
-/** The Byzantine banks' places: who leads first is one if the cell says so, and is none otherwise. */
+/**
+ * Draws the indices of the Byzantine banks. The first leader is among them exactly if `cell.leads` is set.
+ */
 function byzantineIndicesOf(cell: Cell, random: Random): number[] {
   const [first, ...others] = scheduleOf(cell);
   const drawn = random.shuffle(others);
@@ -112,7 +120,7 @@ function byzantineIndicesOf(cell: Cell, random: Random): number[] {
   return cell.leads ? [first!, ...drawn.slice(0, faults - 1)] : drawn.slice(0, faults);
 }
 
-/** The order of leaders, which keys and seed decide and adversaries do not. */
+/** Returns the leader schedule, which depends on the keys and the seed, but not on the adversaries. */
 function scheduleOf({ banks, statistics }: Cell): readonly number[] {
   const name = `${banks}/${statistics}`;
   const known = schedules.get(name);
@@ -132,15 +140,15 @@ function scheduleOf({ banks, statistics }: Cell): readonly number[] {
   return schedule;
 }
 
-function spied(bank: number, adversary: Adversary) {
+function observed(bank: number, adversary: Adversary) {
   const sent: { to: number; message: Message }[] = [];
-  const heard: { from: number; message: Message }[] = [];
+  const received: { from: number; message: Message }[] = [];
   const decoded = new Map<Uint8Array, Message>();
   const seen: { -readonly [K in keyof Attacker]: Attacker[K] } = {
     bank,
     adversary: adversary.name,
     sent,
-    received: heard,
+    received,
     context: null,
     deviated: false,
   };
@@ -163,7 +171,7 @@ function spied(bank: number, adversary: Adversary) {
     attack: (outgoing, context) => {
       seen.context = context;
       if (context.received && context.input.type === 'message')
-        heard.push({ from: context.input.from, message: context.received });
+        received.push({ from: context.input.from, message: context.received });
       const stop = (): void => {
         seen.deviated = true;
         context.stop();
@@ -191,6 +199,6 @@ const sameSends = (honest: readonly AdversarialSend[], sent: readonly Adversaria
     return to === other.to && after === (other.after ?? 0) && equalBytes(bytes, other.bytes);
   });
 
-/** One line that says which run this was. */
+/** Returns a one-line description that identifies a run. */
 export const nameOf = ({ banks, seed, mix, statistics, leads }: Cell): string =>
   `${mix.join('+')} n=${banks} seed=${seed} statistics=${statistics} ${leads ? 'leads' : 'follows'}`;

@@ -3,9 +3,12 @@ import { evidenceName, verifyEvidence } from '../../../src/protocol/evidence/evi
 import { bankStates } from '../../../src/report/model/bank-state.js';
 import type { BankState } from '../../../src/report/model/report.js';
 import { PROVABLE, sealedBy } from './guarantees-facts.js';
-import { type Attacker, type Cell, nameOf, runCell, type Seen, suite } from './guarantees-run.js';
+import { type Attacker, type Cell, nameOf, type ObservedRun, runCell, suite } from './guarantees-run.js';
 
-/** What honest banks may see of a bank that is not proven faulty; `agreed`, where nothing stands here. */
+/**
+ * The states in which honest banks may see a bank that is not proven Byzantine, by strategy. The default is
+ * `agreed`.
+ */
 const STATES: Readonly<Record<string, readonly BankState[]>> = {
   silent: ['silent'],
   crash: ['silent', 'behind', 'agreed'],
@@ -14,18 +17,18 @@ const STATES: Readonly<Record<string, readonly BankState[]>> = {
   'false-attestation': ['divergent', 'agreed'],
   'feigned-lack': ['divergent', 'agreed', 'behind'],
   delay: ['agreed', 'behind', 'silent'],
-  // It may not get to hear what its own core would have to know.
+  // The bank's own core may miss messages that it needs.
   copycat: ['agreed', 'behind', 'silent'],
   'garbage-sketch': ['agreed', 'behind', 'silent'],
   'withhold-slices': ['agreed', 'behind'],
-  // What its core holds of its own slices is not what it dealt.
+  // The slices that the bank's core holds differ from those that it dealt.
   'corrupt-slices': ['agreed', 'behind'],
   'split-slices': ['agreed', 'behind'],
   'forge-stats': ['agreed', 'behind'],
 };
 
-/** Everything that must hold of a run with at most f Byzantine banks, whatever they do. */
-export function expectGuarantees(seen: Seen): void {
+/** Asserts everything that must hold in a run with at most f Byzantine banks, whatever they do. */
+export function expectGuarantees(seen: ObservedRun): void {
   const { record, honest, faults, manifest, byzantine } = seen;
   expect(seen.violations).toEqual([]);
   expect(record.complete).toBe(true);
@@ -46,8 +49,8 @@ export function expectGuarantees(seen: Seen): void {
   for (const attacker of byzantine) expectAttacker(attacker, seen, states[attacker.bank]!);
 }
 
-/** Proven to have done what it did, if that can be proven, and nothing else. */
-function expectAttacker(attacker: Attacker, seen: Seen, state: BankState): void {
+/** Asserts that there is evidence of the attacker's provable faults, and of nothing else. */
+function expectAttacker(attacker: Attacker, seen: ObservedRun, state: BankState): void {
   const { bank, adversary } = attacker;
   const names = seen.evidence.filter(({ accused }) => accused === bank).map(evidenceName);
   const provable = PROVABLE[adversary];
@@ -60,17 +63,17 @@ function expectAttacker(attacker: Attacker, seen: Seen, state: BankState): void 
 type Place = Omit<Cell, 'mix'>;
 
 const MODES = ['none', 'aggregate', 'open'] as const;
-/** What only a bank that leads does, so that it is run in no other. */
+/** The strategies that act only as leader, and are therefore always run as one. */
 const LEADERS = new Set(['lying-leader', 'censor', 'copycat']);
-/** What is done to a leader. */
+/** The strategies that attack a leader, and are therefore always run as followers. */
 const FOLLOWERS = new Set(['late-inclusion', 'garbage-sketch']);
-/** What is done to what a bank deals, which is always something where statistics are dealt. */
+/** The strategies that alter a dispersal. They run with statistics on, so that there always is one. */
 const ON_STATISTICS = new Set(['forge-stats', 'corrupt-slices', 'bad-shares']);
 
 /**
- * Three sizes: 4 and 7, which tolerate one Byzantine bank and two and no bank could be spared, and 5 and 6 by turns between them. The
- * strategy that comes in place `turn` leads first and does not, by turns, in every statistics mode by turns: so each
- * leads and follows, in each mode that there is for it.
+ * Returns three configurations for a strategy: 4 and 7 banks, the fewest that tolerate one and two Byzantine
+ * banks, and alternately 5 or 6. Leading and the statistics mode rotate with `turn`, the strategy's index, so
+ * that the strategies run as leader and as follower, in the modes that apply to them.
  */
 function smallPlaces(strategy: string, turn: number): Place[] {
   return [4, 5 + (turn % 2), 7].map((banks, i) => {
@@ -80,15 +83,18 @@ function smallPlaces(strategy: string, turn: number): Place[] {
   });
 }
 
-/** One more, for those who are stronger the more of them there are. */
+/** A larger configuration, for strategies that gain from having more accomplices. */
 export const LARGE: readonly Place[] = [{ banks: 10, seed: 5, statistics: 'none', leads: true }];
 
-/** The guarantees under each of these mixes, in four small places when none are named. */
+/**
+ * Declares the tests of the guarantees under each mix of strategies, by default in three small
+ * configurations.
+ */
 export function describeGuarantees(mixes: readonly string[], places?: readonly Place[]): void {
   for (const [turn, mix] of mixes.entries())
     describe(`under ${mix}`, () => {
       for (const place of places ?? smallPlaces(mix, turn))
-        it(`${place.banks} banks agree, take in whom they must, and accuse the guilty only`, () => {
+        it(`${place.banks} banks agree, include the banks that they must, and accuse only the guilty`, () => {
           const named = { ...place, mix: mix.split(',') };
           const seen = runCell(named);
           expect(seen.byzantine[0]!.adversary, nameOf(named)).toBe(named.mix[0]);
@@ -98,8 +104,8 @@ export function describeGuarantees(mixes: readonly string[], places?: readonly P
     });
 }
 
-/** A strategy that did nothing in a run would pass it without being seen. */
-function expectDeviations({ byzantine, cell }: Seen): void {
+/** Asserts that each strategy deviated from the protocol. One that did nothing would pass trivially. */
+function expectDeviations({ byzantine, cell }: ObservedRun): void {
   for (const strategy of new Set(byzantine.map(({ adversary }) => adversary))) {
     const did = byzantine.some(({ adversary, deviated }) => adversary === strategy && deviated);
     expect(did, `${strategy} in ${nameOf(cell)}`).toBe(true);

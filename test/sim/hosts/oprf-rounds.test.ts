@@ -395,8 +395,8 @@ describe('the search for leaks under the private profile', () => {
     });
     expect(leaky.leaksTo([1]).map(({ what }) => what)).toEqual([
       'record digest',
-      'key witness',
-      'record witness',
+      'key element',
+      'record element',
     ]);
   });
 });

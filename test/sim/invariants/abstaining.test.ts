@@ -23,7 +23,7 @@ const schema = defineSchema({
 const truthOf = (i: number): Value[] => [BigInt(i), `+49 ${i}`, BigInt(i) * 100n, `City ${i}`];
 
 /** Datasets of banks that each know some fields of each record, as `knows` says. */
-const booksOf = (banks: number, knows: (i: number, bank: number, f: number) => boolean): Dataset[] =>
+const datasetsKnowing = (banks: number, knows: (i: number, bank: number, f: number) => boolean): Dataset[] =>
   Array.from({ length: banks }, (_, bank) =>
     Dataset.fromRecords(
       schema,
@@ -33,7 +33,7 @@ const booksOf = (banks: number, knows: (i: number, bank: number, f: number) => b
     ),
   );
 /** Three of seven know each phone and three each amount: never a majority, always more than 2f. */
-const some = booksOf(7, (i, bank, f) => (bank + i * f) % 7 < 3);
+const some = datasetsKnowing(7, (i, bank, f) => (bank + i * f) % 7 < 3);
 const resultOf = ({ record, honest }: ReturnType<typeof run>) => record.sealed[honest[0]!]!.outcome!;
 const byKey = (rows: readonly { readonly values: readonly (Value | undefined)[] }[]) =>
   new Map(rows.map(({ values }) => [values[0], values]));
@@ -67,7 +67,7 @@ describe('sources that each know a part', () => {
   );
 
   it('cannot be told from Byzantine banks where only f know it: no value is made up, and none is lost silently', () => {
-    const alone = booksOf(7, (i, bank) => bank === i % 7);
+    const alone = datasetsKnowing(7, (i, bank) => bank === i % 7);
     const ran = run(alone, { faults: 1 });
     expect(ran.simulation.checker.violations).toEqual([]);
     const outcome = resultOf(ran);

@@ -62,9 +62,9 @@ describe('the breaks that a bank tells', () => {
     const { breaks } = outcomes.get(0)!;
     expect(breaks.length).toBeGreaterThan(4);
     for (const left of breaks) {
-      const isOfLiarAlone = left.dissenters.every((bank) => bank === 'west') && left.about === 'field';
+      const isOnlyByzantine = left.dissenters.every((bank) => bank === 'west') && left.about === 'field';
       const found = judge(0, (right) => right.filter((each) => each !== left));
-      expect([left.reason, isOfLiarAlone || found.length > 0]).toEqual([left.reason, true]);
+      expect([left.reason, isOnlyByzantine || found.length > 0]).toEqual([left.reason, true]);
     }
   });
 

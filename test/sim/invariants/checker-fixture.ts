@@ -11,7 +11,7 @@ import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
 import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
 
-/** A field for each rule. */
+/** A schema with one field for each resolution rule. */
 export const LEDGER: Schema = defineSchema({
   name: 'ledger',
   version: 1,
@@ -37,7 +37,10 @@ export const FACTS: CheckerFacts = {
   timely: true,
 };
 
-/** What bank `bank` is to reconcile, had all of these datasets been inputs of a draft under which everything opens. */
+/**
+ * Builds a bank's reconcile request for a draft that has all these datasets as inputs, with every dispersal
+ * opened.
+ */
 export function requestOf(facts: CheckerFacts, datasets: readonly Dataset[], bank: number): ReconcileRequest {
   const { faults, rateLimit, ids, schema } = facts;
   const keys = new Map<string, Entry>();
@@ -87,24 +90,23 @@ export function requestOf(facts: CheckerFacts, datasets: readonly Dataset[], ban
 
 export const bytes = (n: number): Uint8Array => new Uint8Array(32).fill(n);
 
-/** An epoch in which all is as it should be, but for what is said here. */
+/** A fabricated epoch, which is correct except for the deviations given here. */
 export interface Fabricated {
   readonly facts?: Partial<CheckerFacts>;
   readonly datasets: readonly Dataset[];
-  /** Makes a false request of a right one. */
+  /** Turns the correct request into a false one. */
   readonly request?: (right: ReconcileRequest, bank: number) => ReconcileRequest;
   /** The decided rows of a bank. */
   readonly rows: (
     bank: number,
   ) => readonly { readonly keyDigest: Uint8Array; readonly values: readonly unknown[] }[];
-  /** Before anything is agreed. */
+  /** Runs before anything is agreed. */
   readonly early?: (checker: InvariantChecker) => void;
-  /** After it is agreed, before anybody seals. */
+  /** Runs after consensus, before any bank seals. */
   readonly late?: (checker: InvariantChecker) => void;
 }
 
-/** As much of a seal as the invariant checker reads. */
-/** What the order of the next leaders follows from. */
+/** The parts of a draft header from which the next leader schedule follows. */
 export const HEADER = {
   commitments: new Uint8Array(32),
   epoch: 0,
@@ -115,6 +117,7 @@ export const HEADER = {
   includedByRequest: [],
 };
 
+/** The parts of a seal that the invariant checker reads. */
 export const SEAL = {
   header: HEADER,
   root: bytes(1),
@@ -124,7 +127,7 @@ export const SEAL = {
   commit: { signers: [0, 1, 2] },
 };
 
-/** The violations that the invariant checker finds in a fabricated epoch of four inputs. */
+/** Returns the violations that the invariant checker finds in a fabricated epoch of four inputs. */
 export function violationsIn({ facts, datasets, request, rows, early, late }: Fabricated): string[] {
   const all = { ...FACTS, ...facts };
   const checker = new InvariantChecker(all);
@@ -141,11 +144,11 @@ export function violationsIn({ facts, datasets, request, rows, early, late }: Fa
     checker.onOutput(bank, sealed as unknown as Output);
   }
   checker.endEpoch();
-  // Rows are made up here without the breaks that belong to them: breaks.test.ts judges those.
+  // These rows are made up without their breaks. breaks.test.ts tests the checks on breaks.
   return checker.violations.filter((violation) => !violation.startsWith('breaks:'));
 }
 
-/** What a decided row differs in from a bank's own record. */
+/** Returns a decided row that equals a bank's record except in one field. */
 export const withValue = (entry: Entry, field: string, value: Value | undefined) => ({
   keyDigest: entry.keyDigest,
   values: entry.values.map((own, f) => (LEDGER.fields[f]!.name === field ? value : own)),

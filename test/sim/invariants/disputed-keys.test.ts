@@ -12,14 +12,14 @@ type Row = readonly [id: bigint, text: string, amount: bigint, rate: bigint, own
 const dataset = (...rows: readonly Row[]): Dataset => Dataset.fromRecords(LEDGER, rows);
 /** Key 1 is unanimous; key 2 is disputed, three honest banks and a Byzantine bank with four versions of it. */
 const COMMON: Row = [1n, 'a', 1n, 1n, 'o', 1n];
-const BOOKS = [
+const DATASETS = [
   dataset(COMMON, [2n, 'x', 100n, 10n, 'north', 1000n]),
   dataset(COMMON, [2n, 'x', 104n, 12n, 'east', 2000n]),
   dataset(COMMON, [2n, 'x', 110n, 14n, 'south', 3000n]),
   dataset(COMMON, [2n, 'y', 999n, 99n, 'west', 9000n]),
 ];
 const entry = (bank: number, id: bigint): Entry =>
-  BOOKS[bank]!.entries.find(({ values }) => values[0] === id)!;
+  DATASETS[bank]!.entries.find(({ values }) => values[0] === id)!;
 const UNANIMOUS = entry(0, 1n);
 /** Every rule's own value: the text of three, the lower middle amount, the mean of the middle two, east's owner. */
 const DECIDED = {
@@ -29,7 +29,7 @@ const DECIDED = {
 const keyName = `key ${toHex(DECIDED.keyDigest).slice(0, 8)}`;
 
 const judge = (deviation: Partial<Fabricated> = {}): string[] =>
-  judgeAll({ datasets: BOOKS, rows: () => [UNANIMOUS, DECIDED], ...deviation });
+  judgeAll({ datasets: DATASETS, rows: () => [UNANIMOUS, DECIDED], ...deviation });
 const decided = (field: string, value: Value | undefined): string[] =>
   judge({
     rows: () => [UNANIMOUS, withValue({ ...entry(0, 2n), values: DECIDED.values as Value[] }, field, value)],
@@ -71,12 +71,12 @@ describe('a disputed key', () => {
   });
 
   it('may be decided as a Byzantine bank says who is trusted', () => {
-    const datasets = [...BOOKS.slice(0, 1), dataset(COMMON), ...BOOKS.slice(2)];
+    const datasets = [...DATASETS.slice(0, 1), dataset(COMMON), ...DATASETS.slice(2)];
     const rows = () => [
       UNANIMOUS,
       withValue({ ...entry(0, 2n), values: DECIDED.values as Value[] }, 'owner', 'west'),
     ];
-    expect(judge({ datasets: datasets, rows })).toEqual([]);
+    expect(judge({ datasets, rows })).toEqual([]);
   });
 
   it('must have what honest holders say who outvote all others', () => {
@@ -252,13 +252,13 @@ describe('opening', () => {
   });
 
   it('is a leak by the third holder of a version, where two suffice', () => {
-    const datasets = [...BOOKS.slice(0, 1), BOOKS[0]!, BOOKS[0]!, BOOKS[3]!];
-    const alike = [...datasets.slice(0, 1), dataset(COMMON), BOOKS[0]!, BOOKS[3]!];
+    const datasets = [...DATASETS.slice(0, 1), DATASETS[0]!, DATASETS[0]!, DATASETS[3]!];
+    const alike = [...datasets.slice(0, 1), dataset(COMMON), DATASETS[0]!, DATASETS[3]!];
     const rows = () => [UNANIMOUS, entry(0, 2n)];
     // Three of four settle it: nobody opens anything.
-    expect(
-      judge({ datasets: datasets, rows, late: (checker) => checker.onOutput(0, disclosed(0, 2n)) }),
-    ).toHaveLength(1);
+    expect(judge({ datasets, rows, late: (checker) => checker.onOutput(0, disclosed(0, 2n)) })).toHaveLength(
+      1,
+    );
     expect(
       judge({ datasets: alike, rows, late: (checker) => checker.onOutput(2, disclosed(0, 2n)) }),
     ).toEqual([]);
@@ -347,7 +347,7 @@ describe('slots', () => {
 
 describe('statistics', () => {
   const figures = (bank: number): bigint[] => {
-    const numbers = (f: number) => BOOKS[bank]!.entries.map(({ values }) => values[f] as bigint);
+    const numbers = (f: number) => DATASETS[bank]!.entries.map(({ values }) => values[f] as bigint);
     const sum = (all: readonly bigint[]) => all.reduce((a, b) => a + b, 0n);
     return [2, 3].flatMap((f) => [2n, sum(numbers(f)), sum(numbers(f).map((x) => x * x))]);
   };

@@ -53,11 +53,11 @@ interface Sealed {
   readonly value?: number;
   readonly rows?: readonly Pick<Entry, 'keyDigest' | 'values'>[] | null;
   readonly inputs?: readonly number[];
-  /** Who signed the result, and who decided the inputs. */
+  /** The banks that signed the result. `signers` are those that signed the commit certificate. */
   readonly executors?: readonly number[];
   readonly signers?: readonly number[];
 }
-/** A `sealed` output with as much of a seal as the invariant checker reads. */
+/** Returns a `sealed` output with the parts of a seal that the invariant checker reads. */
 export function sealed({
   epoch = 0,
   root = 1,
@@ -82,19 +82,19 @@ export function sealed({
     inputs,
   } as unknown as Output;
 }
-/** What a run may differ in from one in which nothing is wrong. */
+/** The ways in which a fabricated epoch deviates from a correct one. */
 interface Deviation {
   readonly facts?: Partial<CheckerFacts>;
   readonly datasets?: readonly Dataset[];
   readonly sealed?: Readonly<Record<number, Sealed | null>>;
   readonly all?: Sealed;
-  /** Before anything is agreed. */
+  /** Runs before anything is agreed. */
   readonly early?: (checker: InvariantChecker) => void;
-  /** After it is agreed, before anybody seals. */
+  /** Runs after consensus, before any bank seals. */
   readonly late?: (checker: InvariantChecker) => void;
 }
 
-/** The violations that the invariant checker finds in a fabricated epoch. */
+/** Returns the violations that the invariant checker finds in a fabricated epoch. */
 export function judge(deviation: Deviation = {}): string[] {
   const checker = new InvariantChecker({ ...FACTS, ...deviation.facts });
   checker.beginEpoch(0, deviation.datasets ?? DATASETS);

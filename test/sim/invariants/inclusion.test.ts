@@ -5,7 +5,7 @@ import { createMessageReader } from '../../../src/sim/network/message-reader.js'
 import { CUSTOMER, datasetsOf, requestOf, run, type Setup, simulationOf } from '../run/disputed-fixture.js';
 
 /** Datasets of which some keys are disputed, and on some one bank errs. */
-const booksFor = (banks: number): Dataset[] =>
+const datasetsFor = (banks: number): Dataset[] =>
   datasetsOf(banks, 24, (truth, i, bank) => {
     const differs = i < 8 ? (i + bank) % 2 === 0 : i < 16 && i % banks === bank;
     return differs ? truth.with(CUSTOMER, `${truth[CUSTOMER]}, or ${i < 8 ? 'not' : bank}`) : truth;
@@ -15,7 +15,7 @@ const schedules = new Map<string, readonly number[]>();
 /** The banks that lead the first views, in order. */
 function schedule(banks: number, seed: number): readonly number[] {
   const name = `${banks}/${seed}`;
-  const made = () => genesisChain(simulationOf(booksFor(banks), { seed }).consortium.manifest).schedule;
+  const made = () => genesisChain(simulationOf(datasetsFor(banks), { seed }).consortium.manifest).schedule;
   const order = schedules.get(name) ?? made();
   schedules.set(name, order);
   return order;
@@ -37,8 +37,8 @@ function led(
   );
   const read = createMessageReader(banks);
   const used = new Map<string, Set<number>>();
-  const ran = run(booksFor(banks), {
-    byzantine: byzantine,
+  const ran = run(datasetsFor(banks), {
+    byzantine,
     seed,
     parameters,
     onSend: (from, _, bytes) => {

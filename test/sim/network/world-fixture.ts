@@ -31,7 +31,7 @@ export const node = (behaviour: Partial<SimNode> = {}): SimNode => ({
   ...behaviour,
 });
 
-/** A world with a log of what happened in it. */
+/** Creates a world, and a log of its trace events. */
 export function world(
   nodes: SimNode[],
   options: Partial<WorldOptions> = {},

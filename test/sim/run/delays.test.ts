@@ -31,9 +31,9 @@ interface Course {
 
 function epoch(
   { banks, statistics, disputed = 0, votes = 'leader', adversary }: Setting,
-  liar?: number,
+  attacker?: number,
 ): Course {
-  const honest = Array.from({ length: banks }, (_, i) => i).filter((i) => i !== liar);
+  const honest = Array.from({ length: banks }, (_, i) => i).filter((i) => i !== attacker);
   const faults = maxFaults(banks);
   const random = new Random(1);
   const { schema, datasets } = generate({
@@ -49,7 +49,7 @@ function epoch(
     schema,
     banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults,
-    adversaries: new Map(liar === undefined || !adversary ? [] : [[liar, adversary]]),
+    adversaries: new Map(attacker === undefined || !adversary ? [] : [[attacker, adversary]]),
     network: networkPreset('synchronous', { banks }),
     suite,
     seed: 1,
@@ -80,7 +80,7 @@ const withholding = (name: string, keeps: (message: Message, to: number) => bool
 const inOneSlot = (delays: number) => ({ delays, views: 1, slots: 1 });
 
 describe('message delays from the Open to agreement, with votes to all', () => {
-  it('are five where nothing is sliced, six with slices, and one more where the draft is thin', () => {
+  it('are five where nothing is sliced, six with slices, and one more where the draft is partial', () => {
     const setting = { banks: 7, statistics: 'none', votes: 'all' } as const;
     expect(course(setting)).toEqual(inOneSlot(5));
     expect(course({ ...setting, statistics: 'aggregate' })).toEqual(inOneSlot(6));
@@ -135,7 +135,7 @@ describe('message delays from the Open to agreement, with votes to the leader', 
     }
   });
 
-  it('are four more when a bank that was left out of a thin draft shows its amendment, and is taken in', () => {
+  it('are four more when a bank that was left out of a partial draft requests inclusion, and is included', () => {
     const adversary = withholding('late', ({ type }) => type === 'commitment');
     for (const banks of [4, 7]) {
       expect(course({ banks, statistics: 'none', adversary })).toEqual({ delays: 11, views: 1, slots: 2 });
@@ -145,7 +145,7 @@ describe('message delays from the Open to agreement, with votes to the leader', 
         slots: 2,
       });
     }
-    // Five of six are no thin draft.
+    // Five of six are not a partial draft.
     expect(course({ banks: 6, statistics: 'none', adversary })).toEqual(inOneSlot(7));
   });
 });

@@ -16,7 +16,7 @@ import { loadRememberingBls, Simulation } from '../remembered.js';
 
 export const suite = defaultSuite(await loadRememberingBls(), await loadRistretto());
 
-/** Positions of customers: text by majority, numbers by their median. */
+/** A schema of customers' positions. Text is resolved by majority, and numbers by their median. */
 export const POSITIONS: Schema = defineSchema({
   name: 'positions',
   version: 1,
@@ -30,12 +30,17 @@ export const POSITIONS: Schema = defineSchema({
   },
 });
 
-/** Places of the fields. */
-export const [CUSTOMER, REFERENCE, AMOUNT] = [1, 2, 3] as const;
+// The indices of the fields.
+export const CUSTOMER = 1;
+export const REFERENCE = 2;
+export const AMOUNT = 3;
 
 const FIRST = 7_310_000_000_000_000_001n;
 
-/** Record `i` as it should be. Its texts are long enough to be found in any bytes, and to be guessed by nobody. */
+/**
+ * Returns the true values of record `i`. Its texts are long enough that a search of raw bytes finds them, and
+ * that nobody guesses them.
+ */
 export const truthOf = (i: number): readonly Value[] => [
   FIRST + BigInt(i * 977),
   `Customer ${(i * 2_654_435_761) >>> 0} of Harbour Street`,
@@ -43,10 +48,10 @@ export const truthOf = (i: number): readonly Value[] => [
   BigInt(100_000 + ((i * 48_271) % 900_000)),
 ];
 
-/** How bank `bank` alters record `i`; null leaves it out. */
+/** Returns a bank's version of record `i`, or null to leave the record out. */
 export type Alteration = (truth: readonly Value[], i: number, bank: number) => readonly Value[] | null;
 
-/** Books of `banks` banks over `records` records, each altered. */
+/** Returns a dataset for each bank, made by altering the true records. */
 export const datasetsOf = (banks: number, records: number, alter: Alteration): Dataset[] =>
   Array.from({ length: banks }, (_, bank) =>
     Dataset.fromRecords(
@@ -60,7 +65,7 @@ export const datasetsOf = (banks: number, records: number, alter: Alteration): D
 /** A run's options beyond its datasets. */
 export interface Setup {
   readonly faults?: number;
-  /** Adversaries by bank: their names, or what they are. */
+  /** The adversary of each Byzantine bank, by name or as an object. */
   readonly byzantine?: Readonly<Record<number, string | Adversary>>;
   readonly seed?: number;
   readonly parameters?: Partial<ProtocolParameters>;
@@ -72,7 +77,7 @@ export interface Setup {
   readonly onOutput?: (bank: number, output: Output) => void;
 }
 
-/** A simulation of these datasets, with the most faults that so many banks tolerate. */
+/** Creates a simulation of these datasets, by default with the largest f that the number of banks allows. */
 export function simulationOf(
   datasets: readonly Dataset[],
   setup: Setup = {},
@@ -90,9 +95,9 @@ export function simulationOf(
     banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults,
     adversaries: new Map(
-      Object.entries(byzantine).map(([bank, liar]) => [
+      Object.entries(byzantine).map(([bank, adversary]) => [
         Number(bank),
-        typeof liar === 'string' ? resolveAdversary(liar) : liar,
+        typeof adversary === 'string' ? resolveAdversary(adversary) : adversary,
       ]),
     ),
     network: network ?? networkPreset('synchronous', { banks: datasets.length }),
@@ -107,12 +112,12 @@ export function simulationOf(
   });
 }
 
-/** One epoch, in which nothing may be violated. */
+/** The results of one simulated epoch. */
 export interface Ran {
   readonly simulation: InstanceType<typeof Simulation>;
   readonly record: EpochRecord;
   readonly honest: readonly number[];
-  /** What honest banks and Byzantine banks reported, by bank. */
+  /** The outputs of each bank, honest or Byzantine. */
   readonly outputs: readonly (readonly Output[])[];
 }
 
@@ -131,7 +136,7 @@ export function run(datasets: readonly Dataset[], setup: Setup = {}): Ran {
   return { simulation, record, honest, outputs };
 }
 
-/** What a bank was to reconcile. */
+/** Returns the reconcile request among a bank's outputs. */
 export function requestOf(outputs: readonly Output[]) {
   for (const output of outputs) if (output.type === 'reconcile') return output.request;
   throw new Error('nothing to reconcile');

@@ -49,16 +49,16 @@ function compare(expected: Cells, { rows }: ReconcileOutcome): { wrong: string[]
   return { wrong, open };
 }
 
-const rehearsed = new Map<string, ReturnType<typeof rehearsal>>();
-/** A {@link rehearsal}, run once. */
-function rehearse(lies: Readonly<Record<string, string>>, seed = 1) {
+const dryRuns = new Map<string, ReturnType<typeof dryRun>>();
+/** A {@link dryRun}, run once. */
+function cachedDryRun(lies: Readonly<Record<string, string>>, seed = 1) {
   const name = JSON.stringify([lies, seed]);
-  const known = rehearsed.get(name) ?? rehearsal(lies, seed);
-  rehearsed.set(name, known);
+  const known = dryRuns.get(name) ?? dryRun(lies, seed);
+  dryRuns.set(name, known);
   return known;
 }
 
-async function rehearsal(lies: Readonly<Record<string, string>>, seed: number) {
+async function dryRun(lies: Readonly<Record<string, string>>, seed: number) {
   const outcome = await simulateDatasets({ schema, datasets: copies, adversaries: lies, seed });
   const { report, breaks } = outcome;
   expect([report.agreement, report.violations]).toEqual([true, []]);
@@ -79,28 +79,28 @@ async function rehearsal(lies: Readonly<Record<string, string>>, seed: number) {
 describeWithExternalData('the ten real copies of the failed-banks list', () => {
   it('come out, cell by cell, as most of the nine others have them, whatever the tenth lies', async () => {
     for (const seed of [1, 2]) {
-      const { outcome, wrong, open } = await rehearse({ 'bank-05': 'falsify' }, seed);
+      const { outcome, wrong, open } = await cachedDryRun({ 'bank-05': 'falsify' }, seed);
       expect({ wrong, open }).toEqual({ wrong: [], open: [] });
       expect(outcome.report.keys.total).toBe(569);
     }
   });
 
   it('come out so, whichever copy is the one that lies', async () => {
-    for (const liar of ['bank-01', 'bank-10']) {
-      const { wrong, open } = await rehearse({ [liar]: 'falsify' });
+    for (const attacker of ['bank-01', 'bank-10']) {
+      const { wrong, open } = await cachedDryRun({ [attacker]: 'falsify' });
       expect({ wrong, open }).toEqual({ wrong: [], open: [] });
     }
   });
 
   it('come out so when two tell one lie', async () => {
-    const { wrong, open } = await rehearse({ 'bank-05': 'collude', 'bank-08': 'collude' });
+    const { wrong, open } = await cachedDryRun({ 'bank-05': 'collude', 'bank-08': 'collude' });
     expect({ wrong, open }).toEqual({ wrong: [], open: [] });
   });
 
-  it('are never decided against the honest ones by three liars: what they can reach is an open key, reported', async () => {
+  it('are never decided against the honest ones by three Byzantine banks: what they can reach is an open key, reported', async () => {
     for (const strategy of ['falsify', 'collude']) {
       const lies = { 'bank-02': strategy, 'bank-05': strategy, 'bank-08': strategy };
-      const { outcome, wrong, open } = await rehearse(lies);
+      const { outcome, wrong, open } = await cachedDryRun(lies);
       expect(wrong).toEqual([]);
       const keys = new Map(
         copies.flatMap(({ dataset }) =>
@@ -120,7 +120,7 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
   });
 
   it('name what is broken: a key that too few hold by its id alone, every other by its number', async () => {
-    const { outcome } = await rehearse({ 'bank-05': 'falsify' });
+    const { outcome } = await cachedDryRun({ 'bank-05': 'falsify' });
     const of = (state: string) => outcome.breaks.filter((each) => each.state === state);
     expect(of('unvouched')).toHaveLength(outcome.report.keys.unvouched);
     expect(of('unvouched').length).toBeGreaterThan(0);
@@ -148,7 +148,7 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
   });
 
   it('send a fraction of what naive broadcast sends', async () => {
-    const { outcome } = await rehearse({});
+    const { outcome } = await cachedDryRun({});
     expect(outcome.report.bytes.total).toBeLessThan(outcome.report.naive!.bytes / 10);
   });
 });
@@ -179,7 +179,7 @@ describe('reconcile', () => {
     });
   });
 
-  it('refuses more faults than ten banks bear, and a seed that is no whole number', async () => {
+  it('refuses more faults than ten banks tolerate, and a seed that is no whole number', async () => {
     expect(await failure({ faults: 4 })).toMatchObject({ code: 'TOO_MANY_FAULTS' });
     for (const seed of [-1, 0.5, Number.NaN])
       expect(await failure({ seed })).toMatchObject({ code: 'OPTION_INVALID', option: 'seed' });

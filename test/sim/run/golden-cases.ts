@@ -12,41 +12,41 @@ import {
 } from '../../protocol/fixtures/network.js';
 import { GoldenTrace } from './golden-trace.js';
 
-/** An epoch that is written down. */
+/** An epoch that is recorded as a golden trace. */
 export interface GoldenCase {
   readonly name: string;
   readonly happens: string;
   readonly interesting: string;
-  /** Runs it, and gives its lines. */
+  /** Runs the epoch and returns its trace. */
   run(): Promise<string>;
 }
 
-/** What a case is made of; banks are places in the schedule of leaders. */
+/** The definition of a case. A bank is named by its place in the leader schedule. */
 interface Script {
   readonly name: string;
   readonly happens: string;
   readonly interesting: string;
   readonly banks?: number;
   readonly parameters?: Partial<ProtocolParameters>;
-  /** `leader` when left out: the traces are shorter. */
+  /** The recipients of votes. The default is `leader`, which gives shorter traces. */
   readonly votes?: VoteRoute;
   readonly initialSymbols?: number;
-  /** Records by place; nobody has any when left out. */
-  readonly books?: (place: number) => ReturnType<typeof sampleDataset>;
-  readonly options?: (cast: Cast) => Omit<NetOptions, 'onStep' | 'datasets'>;
-  /** What is done to the banks while it runs. */
-  readonly play?: (trace: GoldenTrace, cast: Cast) => void;
+  /** Returns the dataset of the bank at a place. By default all datasets are empty. */
+  readonly datasetAt?: (place: number) => ReturnType<typeof sampleDataset>;
+  readonly options?: (places: Places) => Omit<NetOptions, 'onStep' | 'datasets'>;
+  /** Drives the run, for cases that start, crash or restart banks themselves. */
+  readonly play?: (trace: GoldenTrace, places: Places) => void;
 }
 
-/** Which bank is who: `cast.bank(0)` leads view 0. */
-interface Cast {
+/** Maps places in the leader schedule to banks: `bank(0)` leads view 0. */
+interface Places {
   readonly fixture: Fixture;
   bank(place: number): number;
-  /** Whether the letter goes from one to another of these places. */
+  /** Returns whether a message goes from the first of these places to the second. */
   goes(letter: Letter, from: number, to: number): boolean;
 }
 
-/** Milliseconds that a message takes: Δ/10. */
+/** The latency of a message in milliseconds, which is Δ/10. */
 const LATENCY = 100;
 const NONE = { statistics: 'none' } as const;
 const isDraft = ({ type }: Message): boolean => type === 'draft';
@@ -54,48 +54,48 @@ const isDraft = ({ type }: Message): boolean => type === 'draft';
 const SCRIPTS: readonly Script[] = [
   {
     name: 'fault-free',
-    happens: 'All banks are honest, their books are the same, statistics are off.',
+    happens: 'All banks are honest, their datasets are the same, statistics are off.',
     interesting: `Agreement takes seven delays, and every message goes to or from the leader A: eight for each other
 bank, and the results.`,
     parameters: NONE,
   },
   {
     name: 'votes-to-all',
-    happens: 'All banks are honest, their books are the same, statistics are off. Votes go to all.',
-    interesting: `Every bank makes both certificates itself: five delays. A's certificates come too late to matter, and are for
-whoever missed a vote; each tells A of its decision, since a liar might have voted to it alone.`,
+    happens: 'All banks are honest, their datasets are the same, statistics are off. Votes go to all.',
+    interesting: `Every bank forms both certificates itself, which takes five delays. A's certificates come too late to matter, and
+      serve banks that missed a vote. Each bank tells A of its decision, since a Byzantine bank might have voted to it alone.`,
     parameters: NONE,
     votes: 'all',
   },
   {
     name: 'fault-free-with-slices',
-    happens: 'All banks are honest, their books are the same, totals of the columns are opened.',
+    happens: 'All banks are honest, their datasets are the same, totals of the columns are opened.',
     interesting: `Every bank deals shares of its statistics to every other before it attests: one delay more, and all to
 all. Nobody gives back a share before it has seen the commit certificate.`,
   },
   {
     name: 'disputed-keys',
     happens: 'Two banks have one amount of a record, two another. Statistics are off.',
-    interesting: `No version has a majority that liars could not have made: the key is disputed, and all four deal their
-version. What is dealt can be read only after agreement, by k = 2 slices of each. Two against two, the schema's rule, a
-majority, does not decide it either: it stays unresolved, and everybody has both versions.`,
+    interesting: `No version has a majority that Byzantine banks could not have made, so the key is disputed and all four disperse
+      their version. A dispersal can be read only after consensus, from k = 2 of its slices. The schema's majority rule cannot
+      decide two against two, so the key stays unresolved and every bank has both versions.`,
     parameters: NONE,
-    books: (place) => sampleDataset({ 1: place % 2 }, 2),
+    datasetAt: (place) => sampleDataset({ 1: place % 2 }, 2),
   },
   {
     name: 'symbols-asked',
-    happens: 'C has ten records that no other bank has. Eight symbols travel with a Commitment.',
+    happens: 'C has ten records that no other bank has. Eight symbols travel with a commitment.',
     interesting: `Ten differences do not decode from eight symbols: the leader asks once for as many more as it estimates,
 which is two delays. Records that one bank alone has never leave it.`,
     parameters: NONE,
     initialSymbols: 8,
-    books: (place) => sampleDataset({}, place === 2 ? 12 : 2),
+    datasetAt: (place) => sampleDataset({}, place === 2 ? 12 : 2),
   },
   {
     name: 'silent-leader',
     happens: 'A, which leads view 0, never says anything.',
-    interesting: `The others give up on it after 3 Δ and B leads. Its draft leaves A out, so it is thin: each shows it to
-A, and waits 2 Δ for an amendment that does not come.`,
+    interesting: `The others give up on it after 3 Δ and B leads. Its draft omits A, so it is partial: each bank forwards it to
+      A, and waits 2 Δ for an inclusion request that does not come.`,
     parameters: NONE,
     options: ({ bank }) => ({ absent: [bank(0)] }),
   },
@@ -136,53 +136,53 @@ both halves make a certificate together, all enter view 1 at once, and B decides
     },
   },
   {
-    name: 'thin-draft-amended',
-    happens: "C's Commitment never reaches the leader. Totals are opened.",
-    interesting: `With n = 3f + 1 a draft without C is thin: B and D show it to C, which amends it, and refuse to attest.
-The leader drafts again with C taken in as its amendment says; C itself need not attest, and acknowledges what it holds.`,
-    options: (cast) => ({
-      delay: (letter) => (cast.goes(letter, 2, 0) && letter.message.type === 'commitment' ? null : LATENCY),
+    name: 'inclusion-request',
+    happens: "C's commitment never reaches the leader. Totals are opened.",
+    interesting: `With n = 3f + 1 a draft without C is partial. B and D forward it to C, which requests inclusion, and they refuse
+      to attest. The leader drafts again and includes C as its request says. C need not attest, and acknowledges the slices that it holds.`,
+    options: (places) => ({
+      delay: (letter) => (places.goes(letter, 2, 0) && letter.message.type === 'commitment' ? null : LATENCY),
     }),
   },
   {
     name: 'different-slices',
     happens: 'What B deals never reaches D. Totals are opened.',
-    interesting: `D waits, shows B the draft, waits again, and attests without B's slices. The lists differ, so the leader
-proposes W, what q banks hold, in a slot of its own: two delays more. B is in W, so D lacks a summand of the totals. It cannot give
-its share to A, which is due to have it from D, and 3 Δ after agreement both ask others.`,
-    options: (cast) => ({
-      delay: (letter) => (cast.goes(letter, 1, 3) && letter.message.type === 'slices' ? null : LATENCY),
+    interesting: `D waits, forwards the draft to B, waits again, and attests without B's slices. The lists differ, so the leader
+      proposes the slices that a quorum holds in a slot of its own, which takes two more delays. B's slices are agreed, so D lacks
+      a summand of the totals. It cannot give A the share that A expects from it, and 3 Δ after consensus both ask other banks.`,
+    options: (places) => ({
+      delay: (letter) => (places.goes(letter, 1, 3) && letter.message.type === 'slices' ? null : LATENCY),
     }),
   },
   {
     name: 'acknowledgement-omitted',
-    happens: `The leader A does not hear C, and has to take it in. A keeps its own slices from D, so that lists differ, and
-proposes W without C's acknowledgement. Then it says nothing more in that view.`,
-    interesting: `W must count what C holds, or a leader could have opened less than it should. Whoever has the
-acknowledgement refuses to vote, and sends it to the leader, which has no excuse then. A does not propose again, so the
-view ends, and B drafts with all four.`,
-    options: (cast) => ({
+    happens: `The leader A does not hear from C, and has to include it by request. A withholds its own slices from D, so that the
+      lists differ, and proposes the attestations without C's acknowledgement. Then it is silent for the rest of the view.`,
+    interesting: `The agreed slices must count those that C holds, or a leader could open less than it should. A bank that has the
+      acknowledgement refuses to vote and sends it to the leader, which then has no excuse. A does not propose again, so the
+      view ends, and B drafts with all four.`,
+    options: (places) => ({
       delay: (letter) =>
-        (cast.goes(letter, 2, 0) && letter.message.type === 'commitment') ||
-        (cast.goes(letter, 0, 3) && letter.message.type === 'slices' && letter.message.slot.view === 0)
+        (places.goes(letter, 2, 0) && letter.message.type === 'commitment') ||
+        (places.goes(letter, 0, 3) && letter.message.type === 'slices' && letter.message.slot.view === 0)
           ? null
           : LATENCY,
       byzantine: {
-        [cast.bank(0)]: (letter) =>
+        [places.bank(0)]: (letter) =>
           letter.message.type === 'timeout'
             ? []
-            : [{ ...letter, message: withoutAcknowledgements(cast, letter.message) }],
+            : [{ ...letter, message: withoutAcknowledgements(places, letter.message) }],
       },
     }),
   },
   {
     name: 'late-joiner',
     happens: 'D begins the epoch when the others have sealed, and has two of their four records only.',
-    interesting: `It is no input: its amendment comes too late. What reached it before it began it has kept, so it knows at
-once what was agreed and what the result is. What it does not have is the data: it asks A for symbols of the records that the
-inputs hold alike, finds the two that it lacks, fetches them, and comes to the same root.`,
+    interesting: `D is not an input, because its inclusion request comes too late. It has buffered the messages that arrived before
+      it began, so it knows the agreed value and the result at once. It lacks only the data: it asks A for symbols of the common
+      set, finds the two records that it lacks, fetches them, and computes the same root.`,
     parameters: NONE,
-    books: (place) => sampleDataset({}, place === 3 ? 2 : 4),
+    datasetAt: (place) => sampleDataset({}, place === 3 ? 2 : 4),
     play: ({ net }, { fixture, bank }) => {
       const late = bank(3);
       for (const each of fixture.secrets.keys())
@@ -220,11 +220,11 @@ silent from then on. B, the next leader, is silent from the start.`,
     interesting: `C, D and E are locked on the draft: it may be decided somewhere. Each timeout certificate names it, so the
 first honest leader C must repeat it, collects nothing, and it is decided five delays later.`,
     parameters: NONE,
-    options: (cast) => ({
-      absent: [cast.bank(1)],
+    options: (places) => ({
+      absent: [places.bank(1)],
       byzantine: {
-        [cast.bank(0)]: (letter) => {
-          const shown = [2, 3, 4].map((place) => cast.bank(place));
+        [places.bank(0)]: (letter) => {
+          const shown = [2, 3, 4].map((place) => places.bank(place));
           if (letter.message.type === 'certificate')
             return letter.message.certificate.phase === 'prepare' && shown.includes(letter.to)
               ? [letter]
@@ -236,8 +236,8 @@ first honest leader C must repeat it, collects nothing, and it is decided five d
   },
 ];
 
-/** The leader's W as if nobody had acknowledged anything, signed. */
-function withoutAcknowledgements({ fixture, bank }: Cast, message: Message): Message {
+/** Removes all acknowledgements from the leader's proposal, and signs it again. */
+function withoutAcknowledgements({ fixture, bank }: Places, message: Message): Message {
   if (message.type !== 'proposal') return message;
   const attestations = { ...message.attestations, acknowledged: [] };
   const verified = verifyAttestations(fixture.manifest, fixture.suite, message.header, attestations);
@@ -249,7 +249,7 @@ function withoutAcknowledgements({ fixture, bank }: Cast, message: Message): Mes
 
 const fixtures = new Map<string, Promise<Fixture>>();
 
-/** Making keys takes longer than an epoch: consortia are made once. */
+/** Returns a cached consortium, because making its keys takes longer than an epoch. */
 function fixtureOf({
   banks = 4,
   parameters = {},
@@ -264,29 +264,29 @@ function fixtureOf({
   return made;
 }
 
-/** The epochs, in the order in which to read them. */
+/** The epochs, in reading order. */
 export const goldenCases: readonly GoldenCase[] = SCRIPTS.map((script) => ({
   name: script.name,
   happens: script.happens,
   interesting: script.interesting,
   run: async () => {
-    const { books = () => sampleDataset({}, 0), play } = script;
+    const { datasetAt = () => sampleDataset({}, 0), play } = script;
     const fixture = await fixtureOf(script);
     const { schedule } = new GoldenTrace(fixture, {}).net.banks[0]!.chain;
-    const cast: Cast = {
+    const places: Places = {
       fixture,
       bank: (place) => schedule[place]!,
       goes: ({ from, to }, sender, receiver) => from === schedule[sender] && to === schedule[receiver],
     };
-    const datasets = schedule.map((_, bank) => books(schedule.indexOf(bank)));
-    const trace = new GoldenTrace(fixture, { ...script.options?.(cast), datasets });
-    if (play) play(trace, cast);
+    const datasets = schedule.map((_, bank) => datasetAt(schedule.indexOf(bank)));
+    const trace = new GoldenTrace(fixture, { ...script.options?.(places), datasets });
+    if (play) play(trace, places);
     else trace.net.start().run();
     return trace.text;
   },
 }));
 
-/** The file of a case: what it shows, and what happened. */
+/** Returns the contents of a case's golden file: its description, then its trace. */
 export const goldenText = (golden: GoldenCase, lines: string): string =>
   `${wrapped(`What happens: ${golden.happens}`)}
 
@@ -298,7 +298,7 @@ Time is in Δ, a message takes a tenth of it. A leads view 0, B view 1, and so o
 ${lines}
 `;
 
-/** The words of a text in lines of at most 110 characters. */
+/** Wraps a text into lines of at most 110 characters. */
 function wrapped(text: string): string {
   const lines = [''];
   for (const word of text.split(/\s+/)) {

@@ -8,23 +8,23 @@ import type { Effects, Input, Output } from '../../../src/protocol/wire/effects.
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { DELTA, type Fixture, type Letter, Net, type NetOptions } from '../../protocol/fixtures/network.js';
 
-/** One thing that happened, to one bank or at several alike. */
+/** One line of a trace: an event at one bank, or the same event at several. */
 interface Event {
   readonly at: number;
-  /** Who did it, as a letter; none for what happens at `to` itself. */
+  /** The letters of the senders. The set is empty for a local event at `to`. */
   readonly from: Set<string>;
   readonly to: Set<string>;
   readonly arrow: string;
   readonly text: string;
 }
 
-/** Outputs of the core that a trace has no line for: the host's business, and what each draws from the rest. */
+/** The outputs that a trace leaves out, because they concern only the host or follow from the rest. */
 const QUIET: ReadonlySet<Output['type']> = new Set(['reconcile', 'disclosed', 'history-request']);
 
 /**
- * Writes down what happens in an epoch, for people. Banks are letters, in the order in which they lead views: A leads view
- * 0. Values are #1, #2 … in the order in which they first appear. Messages are noted when they arrive, or when they are
- * sent if they never do; equal ones of one moment share a line.
+ * Records an epoch in a readable form. Banks are letters in the order in which they lead, so A leads view 0.
+ * Values are #1, #2 … in order of first appearance. A message is recorded when it arrives, or when it is sent
+ * if it is lost. Equal messages at the same time share a line.
  */
 export class GoldenTrace {
   readonly net: Net;
@@ -33,7 +33,7 @@ export class GoldenTrace {
   readonly #values = new Map<string, string>();
   readonly #started = new Set<number>();
 
-  /** @param options `onStep` is the trace's own */
+  /** @param options the network's options, except `onStep`, which the trace sets itself */
   constructor(
     private readonly fixture: Fixture,
     options: Omit<NetOptions, 'onStep'>,
@@ -43,7 +43,7 @@ export class GoldenTrace {
       ...options,
       delay: (letter, now) => {
         const took = delay ? delay(letter, now) : 100;
-        if (took === null) this.#note(now, letter, '×');
+        if (took === null) this.#recordMessage(now, letter, '×');
         return took;
       },
       onStep: (bank, input, effects) => this.#onStep(bank, input, effects),
@@ -52,7 +52,7 @@ export class GoldenTrace {
     this.#letters = fixture.secrets.map((_, bank) => String.fromCharCode(65 + schedule.indexOf(bank)));
   }
 
-  /** Something that the script does to a bank. */
+  /** Records something that happens at a bank, such as a crash. */
   mark(bank: number, text: string): void {
     this.#add({ at: this.net.now, from: null, to: this.#name(bank), arrow: '', text });
   }
@@ -66,16 +66,16 @@ export class GoldenTrace {
     const { now } = this.net;
     if (input.type === 'message') {
       const message = this.fixture.decode(input.bytes);
-      this.#note(now, { from: input.from, to: bank, message }, '→');
+      this.#recordMessage(now, { from: input.from, to: bank, message }, '→');
     } else if (input.type === 'start' && !this.#started.has(bank)) {
       this.#started.add(bank);
       this.mark(bank, `starts, with ${count(input.dataset.size, 'record')}`);
     } else if (input.type === 'timer' && effects.send.length + effects.output.length > 0)
       this.mark(bank, `timer ${input.id.slice(input.id.indexOf('/') + 1)}`);
-    for (const output of effects.output) this.#noteOutput(bank, output);
+    for (const output of effects.output) this.#recordOutput(bank, output);
   }
 
-  #noteOutput(bank: number, output: Output): void {
+  #recordOutput(bank: number, output: Output): void {
     if (QUIET.has(output.type)) return;
     switch (output.type) {
       case 'view':
@@ -105,8 +105,8 @@ export class GoldenTrace {
     }
   }
 
-  #note(at: number, { from, to, message }: Letter, arrow: string): void {
-    const facts = this.#facts(message);
+  #recordMessage(at: number, { from, to, message }: Letter, arrow: string): void {
+    const facts = this.#summary(message);
     const text = facts === '' ? message.type : `${message.type.padEnd(12)} ${facts}`;
     this.#add({ at, from: this.#name(from), to: this.#name(to), arrow, text });
   }
@@ -124,8 +124,8 @@ export class GoldenTrace {
     else this.#events.push({ at, from: new Set(from ?? []), to: new Set(to), arrow, text });
   }
 
-  /** What the message says, in a few words. */
-  #facts(message: Message): string {
+  /** Summarises a message in a few words. */
+  #summary(message: Message): string {
     switch (message.type) {
       case 'new-view': {
         const { view, justification } = message;
@@ -156,9 +156,9 @@ export class GoldenTrace {
         return `${slotName(message.slot)}, holds ${this.#holdings(message.holdings)}`;
       case 'proposal': {
         const { nonAttesters: silent, acknowledged } = message.attestations;
-        const unheard = silent.length > 0 ? `, without ${this.#banks(silent.map(({ bank }) => bank))}` : '';
+        const without = silent.length > 0 ? `, without ${this.#banks(silent.map(({ bank }) => bank))}` : '';
         const by = this.#banks(acknowledged.map(({ bank }) => bank));
-        return `${slotName(message.slot)}, W of draft ${slotName(message.header.slot)}${unheard}, acknowledged by ${by}`;
+        return `${slotName(message.slot)}, attestations of draft ${slotName(message.header.slot)}${without}, acknowledged by ${by}`;
       }
       case 'reproposal':
         return `${slotName(message.slot)}, draft ${slotName(message.contents.draft.header.slot)}`;
@@ -198,19 +198,19 @@ export class GoldenTrace {
   }
 
   #draft(header: Extract<Message, { type: 'draft' }>['draft']['header']): string {
-    const thin = isPartial(this.fixture.manifest, header.inputs) ? ', thin' : '';
-    const amended =
+    const partial = isPartial(this.fixture.manifest, header.inputs) ? ', partial' : '';
+    const electorate =
       header.includedByRequest.length > 0 ? `, attested by ${this.#banks(electorateOf(header))}` : '';
-    return `${slotName(header.slot)}, inputs ${this.#banks(header.inputs)}${amended}${thin}`;
+    return `${slotName(header.slot)}, inputs ${this.#banks(header.inputs)}${electorate}${partial}`;
   }
 
   #reason({
-    inclusionRequests: amendments,
+    inclusionRequests,
     acknowledgements,
     certificate,
   }: Extract<Message, { type: 'refusal' }>): string {
-    if (amendments.length > 0)
-      return `the amendment of ${this.#banks(amendments.map(({ commitment }) => commitment.bank))}`;
+    if (inclusionRequests.length > 0)
+      return `the inclusion request of ${this.#banks(inclusionRequests.map(({ commitment }) => commitment.bank))}`;
     if (acknowledgements.length > 0)
       return `the acknowledgement of ${this.#banks(acknowledgements.map(({ bank }) => bank))}`;
     return certificate ? `the certificate of ${slotName(certificate.slot)}` : 'nothing';
@@ -244,7 +244,7 @@ export class GoldenTrace {
 const slotName = ({ view, index }: Slot): string => `${view}.${index}`;
 const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;
 
-/** Messages that several banks sent to the same at one moment, with the same facts, on one line. */
+/** Merges equal messages that several banks sent to the same receivers at the same time. */
 function mergeSenders(events: readonly Event[]): Event[] {
   const merged: Event[] = [];
   for (const event of events) {
@@ -264,7 +264,7 @@ function mergeSenders(events: readonly Event[]): Event[] {
 
 const names = (banks: ReadonlySet<string>): string => [...banks].sort().join('');
 
-/** `0.3  A → BCD   draft 0.0, inputs ABCD`; time in Δ. */
+/** Formats an event, as in `0.3  A → BCD   draft 0.0, inputs ABCD`. The time is in Δ. */
 function formatted({ at, from, to, arrow, text }: Event): string {
   const time = String(Number((at / DELTA).toFixed(3))).padStart(6);
   const who = arrow === '' ? names(to) : `${names(from)} ${arrow} ${names(to)}`;

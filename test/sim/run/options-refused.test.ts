@@ -12,8 +12,8 @@ const schema = defineSchema({
   fields: { account: { type: 'integer' }, opened: { type: 'date' } },
 });
 const rows = [{ account: 1, opened: '2024-12-31' }];
-const book = Dataset.fromObjects(schema, rows);
-const four = { a: book, b: book, c: book, d: book };
+const dataset = Dataset.fromObjects(schema, rows);
+const four = { a: dataset, b: dataset, c: dataset, d: dataset };
 /** As whoever writes JavaScript may: no compiler has looked at it. */
 const reconciling = (options: object): Promise<unknown> => reconcile(options as never);
 

@@ -3,22 +3,22 @@ import { Sign1 } from '@auth0/cose';
 import { RFC9162 } from '@transmute/rfc9162';
 import { decode } from 'cborg';
 import { describe, expect, it } from 'vitest';
-import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.js';
+import { fromHex, toHex } from '../../../../src/crypto/encoding/bytes.js';
+import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { reconcileOutcome } from '../../../../src/data/outcome/outcome.js';
+import { defineSchema } from '../../../../src/data/schema/schema-json.js';
+import { checkReceipt } from '../../../../src/protocol/seal/receipts/check-receipt.js';
 import {
   type CoseReceipt,
   decodeCose,
   encodeCose,
   signRoot,
-} from '../../../src/protocol/seal/receipts/cose.js';
-import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
-import { digestOfKey, type ReceiptDocument } from '../../../src/protocol/seal/receipts/receipt.js';
-import type { Seal } from '../../../src/protocol/seal/seal.js';
-import { requestOf } from '../../data/outcome/reconcile-fixture.js';
-import { consortium } from '../fixtures/network.js';
+} from '../../../../src/protocol/seal/receipts/cose.js';
+import { ReceiptIssuer } from '../../../../src/protocol/seal/receipts/issuer.js';
+import { digestOfKey, type ReceiptDocument } from '../../../../src/protocol/seal/receipts/receipt.js';
+import type { Seal } from '../../../../src/protocol/seal/seal.js';
+import { requestOf } from '../../../data/outcome/reconcile-fixture.js';
+import { consortium } from '../../fixtures/network.js';
 
 const schema = defineSchema({
   name: 'accounts',

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { countedAuthenticator } from '../../src/replication/engine/authenticator.js';
-import type { ReplicaOutput, ReplicaStatus } from '../../src/replication/log/replica.js';
-import { healthOf, ReplicationMetrics } from '../../src/replication/monitor/metrics.js';
-import { AUTHENTICATORS } from './operations-fixture.js';
+import { countedAuthenticator } from '../../../src/replication/engine/authenticator.js';
+import type { ReplicaOutput, ReplicaStatus } from '../../../src/replication/log/replica.js';
+import { healthOf, ReplicationMetrics } from '../../../src/replication/monitor/metrics.js';
+import { AUTHENTICATORS } from '../operations-fixture.js';
 
 const STATUS: ReplicaStatus = {
   role: 'leader',

@@ -14,10 +14,10 @@ import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 
 const filled = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
 const INPUT = filled(77);
-const [CLIENT, LIAR] = [0, 3];
+const [CLIENT, BYZANTINE] = [0, 3];
 
-/** Four banks that have made a key of tags. */
-function found(schema: Schema, suite: protocol.Suite) {
+/** Four banks that have made an OPRF key. */
+function createConsortium(schema: Schema, suite: protocol.Suite) {
   const members = [...'abcd'].map((id, i) => ({
     id,
     secrets: dryRunSecrets(filled(i)),
@@ -28,10 +28,10 @@ function found(schema: Schema, suite: protocol.Suite) {
     ...protocol.setupKeys(suite.bls, member.secrets, member.id, filled(0)),
     keyOffer: protocol.createDkgOffer(member.id, member, null, member.secrets, suite.identity),
   }));
-  const guessing = { version: 1, budget: 10, allowance: 0 };
+  const oprf = { version: 1, budget: 10, allowance: 0 };
   const parameters = protocol.DEFAULT_PARAMETERS;
   const proposal = protocol.proposeManifest(
-    { name: 'tags', faults: 1, schema, parameters, banks, oprf: guessing },
+    { name: 'tags', faults: 1, schema, parameters, banks, oprf },
     suite.bls,
   );
   const reveals = members.map((member, i) =>
@@ -46,12 +46,12 @@ function found(schema: Schema, suite: protocol.Suite) {
   return { members, proposal, reveals, shares, manifest: protocol.assembleManifest(body, signatures, suite) };
 }
 
-type Founded = ReturnType<typeof found>;
+type OprfConsortium = ReturnType<typeof createConsortium>;
 
-/** Readers of tags and of their key. A liar signs its mutants, so that they get past the signature. */
-export function tagTargets(schema: Schema, suite: protocol.Suite): Target[] {
-  const founded = found(schema, suite);
-  return [...asking(founded, suite), ...dealing(founded, suite)];
+/** Returns the targets for the OPRF and its DKG. A Byzantine bank signs the mutants, so that they pass the signature check. */
+export function oprfTargets(schema: Schema, suite: protocol.Suite): Target[] {
+  const consortium = createConsortium(schema, suite);
+  return [...evaluationTargets(consortium, suite), ...dealing(consortium, suite)];
 }
 
 /** These effects, and those of the jobs among them. */
@@ -66,7 +66,7 @@ function worked(
   return effects;
 }
 
-/** For what must succeed whatever the liar sent: not even a typed refusal may leave it. */
+/** Runs code that must succeed whatever the Byzantine bank sent. Even a typed error counts as a failure. */
 function unthrowing<T>(step: () => T): T {
   try {
     return step();
@@ -75,7 +75,10 @@ function unthrowing<T>(step: () => T): T {
   }
 }
 
-function asking({ manifest, members, shares }: Founded, { identity, ristretto }: protocol.Suite): Target[] {
+function evaluationTargets(
+  { manifest, members, shares }: OprfConsortium,
+  { identity, ristretto }: protocol.Suite,
+): Target[] {
   const party = (bank: number) => ({ manifest, bank, secrets: members[bank]!.secrets, identity, now: 0 });
   const sent = (effects: readonly protocol.OprfEffect[]) =>
     effects.filter((effect) => effect.type === 'send');
@@ -90,11 +93,11 @@ function asking({ manifest, members, shares }: Founded, { identity, ristretto }:
   const requests = ask().requests.sort((a, b) => a.to - b.to);
   const answers = requests.map(({ to, bytes }) => serve(to, bytes)[0]!.bytes);
   const bodyOf = (message: Uint8Array): OprfMessageBody => decode(oprfMessageCodec, message).body;
-  /** What the client makes of the liar's reply, which comes first, and the answers of all others. */
+  /** Returns the client's result when the Byzantine bank replies first, and then all others answer. */
   const hear = (reply: OprfMessageBody) => {
     const { client } = ask();
-    const replies = answers.with(LIAR, signOprfMessage(party(LIAR), reply));
-    const effects = [LIAR, 0, 1, 2].flatMap((from) =>
+    const replies = answers.with(BYZANTINE, signOprfMessage(party(BYZANTINE), reply));
+    const effects = [BYZANTINE, 0, 1, 2].flatMap((from) =>
       worked(ristretto, client, client.receive(from, replies[from]!)),
     );
     return {
@@ -102,65 +105,72 @@ function asking({ manifest, members, shares }: Founded, { identity, ristretto }:
       evidence: effects.filter((effect) => effect.type === 'evidence'),
     };
   };
-  const right = bodyOf(answers[LIAR]!) as OprfMessageBody & { type: 'answer' };
+  const right = bodyOf(answers[BYZANTINE]!) as OprfMessageBody & { type: 'answer' };
   const transcript = hear(right).transcript!;
-  const { oprfOutput: tag } = protocol.verifyOprfTranscript(manifest, transcript);
+  const { oprfOutput } = protocol.verifyOprfTranscript(manifest, transcript);
   const lies = [{ proof: new Uint8Array() }, { evaluated: manifest.oprf!.commitments[0]! }];
   const refusal = { ...right, type: 'refusal', reason: 'stale', sequence: 7 } as const;
   return [
-    coded('tag message', oprfMessageCodec, [requests[0]!.bytes, ...answers], { weight: CHEAP }),
-    coded('tag request, served', oprfMessageCodec, [requests[1]!.bytes], {
+    coded('OPRF message', oprfMessageCodec, [requests[0]!.bytes, ...answers], { weight: CHEAP }),
+    coded('OPRF request, served', oprfMessageCodec, [requests[1]!.bytes], {
       weight: SIGNED,
       check: ({ body }) => unthrowing(() => serve(1, signOprfMessage(party(CLIENT), body))),
     }),
-    coded('tag reply, heard', oprfMessageCodec, [answers[LIAR]!, signOprfMessage(party(LIAR), refusal)], {
-      weight: SIGNED,
-      check: ({ body }) =>
-        unthrowing(() => {
-          const heard = hear(body);
-          if (!equalBytes(protocol.verifyOprfTranscript(manifest, heard.transcript!).oprfOutput, tag))
-            throw new Error('another tag');
-          for (const { evidence } of heard.evidence)
-            if (protocol.verifyOprfEvidence(manifest, evidence, ristretto).server !== LIAR)
-              throw new Error('slander');
-        }),
-    }),
+    coded(
+      'OPRF reply, received',
+      oprfMessageCodec,
+      [answers[BYZANTINE]!, signOprfMessage(party(BYZANTINE), refusal)],
+      {
+        weight: SIGNED,
+        check: ({ body }) =>
+          unthrowing(() => {
+            const heard = hear(body);
+            if (
+              !equalBytes(protocol.verifyOprfTranscript(manifest, heard.transcript!).oprfOutput, oprfOutput)
+            )
+              throw new Error('another OPRF output');
+            for (const { evidence } of heard.evidence)
+              if (protocol.verifyOprfEvidence(manifest, evidence, ristretto).server !== BYZANTINE)
+                throw new Error('slander');
+          }),
+      },
+    ),
     bytewise({
-      name: 'tag evidence',
+      name: 'OPRF evidence',
       weight: SIGNED,
       samples: lies.map((lie) => hear({ ...right, ...lie }).evidence[0]!.evidence),
       read: (bytes) => {
-        if (protocol.verifyOprfEvidence(manifest, bytes, ristretto).server !== LIAR)
+        if (protocol.verifyOprfEvidence(manifest, bytes, ristretto).server !== BYZANTINE)
           throw new Error('slander');
       },
     }),
     bytewise({
-      name: 'tag transcript',
+      name: 'OPRF transcript',
       weight: SIGNED,
       samples: [transcript],
       read: (bytes) => {
         const proven = protocol.verifyOprfTranscript(manifest, bytes);
-        if (!equalBytes(proven.input, INPUT) || !equalBytes(proven.oprfOutput, tag))
-          throw new Error('a forged tag');
+        if (!equalBytes(proven.input, INPUT) || !equalBytes(proven.oprfOutput, oprfOutput))
+          throw new Error('a forged OPRF output');
       },
     }),
   ];
 }
 
-function dealing({ members, proposal, reveals }: Founded, { identity }: protocol.Suite): Target[] {
+function dealing({ members, proposal, reveals }: OprfConsortium, { identity }: protocol.Suite): Target[] {
   const generation = dkgOf(proposal)!;
   const dealings = reveals.map((reveal) => reveal.dealing!);
-  const honest = dealings[LIAR]!.subarray(0, -64);
+  const honest = dealings[BYZANTINE]!.subarray(0, -64);
   const judge = (evidence: Uint8Array): void => {
-    if (protocol.Dkg.verifyEvidence(evidence, proposal.banks, identity).accused !== members[LIAR]!.id)
+    if (protocol.Dkg.verifyEvidence(evidence, proposal.banks, identity).accused !== members[BYZANTINE]!.id)
       throw new Error('slander');
   };
   /** The evidence against a dealing, if an honest bank finds any. */
   const complaintOf = (body: Uint8Array): Uint8Array | null => {
-    const digest = generation.dealingDigest(LIAR, body);
-    const signature = members[LIAR]!.secrets.use('identity', (key) => identity.sign(key, digest));
+    const digest = generation.dealingDigest(BYZANTINE, body);
+    const signature = members[BYZANTINE]!.secrets.use('identity', (key) => identity.sign(key, digest));
     try {
-      const sharing = generation.combine(dealings.with(LIAR, joinBytes([body, signature])));
+      const sharing = generation.combine(dealings.with(BYZANTINE, joinBytes([body, signature])));
       for (const bank of [0, 1, 2]) sharing.receive(bank, members[bank]!.oneTime);
       return null;
     } catch (error) {

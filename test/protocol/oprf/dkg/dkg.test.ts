@@ -1,13 +1,13 @@
 import { ristretto255 } from '@noble/curves/ed25519.js';
 import { describe, expect, it } from 'vitest';
-import { loadBls } from '../../../src/crypto/bls/load.js';
-import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
-import { BankSecrets } from '../../../src/crypto/keys/keys.js';
-import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
-import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import * as protocol from '../../../src/protocol/index.js';
-import { dkgAttacks } from '../../mutation/attacks/dkg.js';
-import { LEDGER } from '../fixtures/network.js';
+import { loadBls } from '../../../../src/crypto/bls/load.js';
+import { equalBytes } from '../../../../src/crypto/encoding/bytes.js';
+import { BankSecrets } from '../../../../src/crypto/keys/keys.js';
+import { lagrange } from '../../../../src/crypto/oprf/interpolation.js';
+import { loadRistretto } from '../../../../src/crypto/oprf/ristretto-load.js';
+import * as protocol from '../../../../src/protocol/index.js';
+import { dkgAttacks } from '../../../mutation/attacks/dkg.js';
+import { LEDGER } from '../../fixtures/network.js';
 
 const attacks = await dkgAttacks();
 const suite = protocol.defaultSuite(await loadBls(), await loadRistretto());

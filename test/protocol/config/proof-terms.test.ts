@@ -6,7 +6,7 @@ import { manifestDocument, readManifest } from '../../../src/protocol/seal/docum
 import { totalsWithheldByProofs } from '../../../src/report/model/proofs-report.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { LEDGER } from '../fixtures/network.js';
-import { otherKey, proving } from './proving-fixture.js';
+import { otherKey, proving } from '../statistics/proving-fixture.js';
 
 const real = {
   key: otherKey(),
@@ -18,7 +18,7 @@ const real = {
 };
 
 it('terms of proofs are signed with the manifest, and read back', async () => {
-  const { manifest, suite } = await proving(real, { rehearsal: false });
+  const { manifest, suite } = await proving(real, { dryRun: false });
   expect(readManifest(manifestDocument(manifest), suite).proofs).toEqual(manifest.proofs);
   for (const proofs of [undefined, { ...manifest.proofs!, maxRows: 7 }])
     expect(() => Manifest.assemble({ ...manifest.body, proofs }, manifest.signatures, suite)).toThrow(
@@ -55,7 +55,7 @@ it.each<[RegExp, Partial<ProofTerms>]>([
   [/maxRows/, { maxRows: 0 }],
   [/provingTime/, { provingTime: 0 }],
 ])('a manifest in earnest is refused: %s (%#)', (reason, terms) =>
-  expect(proving({ ...real, ...terms }, { rehearsal: false })).rejects.toThrow(reason),
+  expect(proving({ ...real, ...terms }, { dryRun: false })).rejects.toThrow(reason),
 );
 
 it.each([{ statistics: 'open' }, { statistics: 'none' }] as const)(

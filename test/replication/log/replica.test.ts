@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { EngineInput, EngineOutput } from '../../src/replication/engine/engine.js';
+import type { EngineInput, EngineOutput } from '../../../src/replication/engine/engine.js';
 import {
   type ClientReply,
   decodePeerFrame,
@@ -7,15 +7,19 @@ import {
   encodeRequest,
   frameLogMessage,
   type LogMessage,
-} from '../../src/replication/log/messages.js';
-import { Replica, type ReplicaInput, type ReplicaOutput } from '../../src/replication/log/replica.js';
-import { decodeEntry, encodeEntry } from '../../src/replication/operations/entry.js';
-import type { Executor } from '../../src/replication/operations/executor.js';
-import { BATCH_WINDOW, batchDigest, type SignedBatch } from '../../src/replication/operations/operation.js';
-import { MemoryStore } from '../../src/replication/state/store.js';
-import { PAYMENT_MACHINE, payment, tally } from '../../src/sim/replication/payments.js';
-import { AUTHENTICATORS, CONSORTIUM, entry, executorOn, signed } from './operations-fixture.js';
-import { ScriptedEngine } from './scripted-engine.js';
+} from '../../../src/replication/log/messages.js';
+import { Replica, type ReplicaInput, type ReplicaOutput } from '../../../src/replication/log/replica.js';
+import { decodeEntry, encodeEntry } from '../../../src/replication/operations/entry.js';
+import type { Executor } from '../../../src/replication/operations/executor.js';
+import {
+  BATCH_WINDOW,
+  batchDigest,
+  type SignedBatch,
+} from '../../../src/replication/operations/operation.js';
+import { MemoryStore } from '../../../src/replication/state/store.js';
+import { PAYMENT_MACHINE, payment, tally } from '../../../src/sim/replication/payments.js';
+import { AUTHENTICATORS, CONSORTIUM, entry, executorOn, signed } from '../operations-fixture.js';
+import { ScriptedEngine } from '../scripted-engine.js';
 
 /** Replica 0 of four on a scripted engine, whose tasks are performed at once. */
 class Harness {

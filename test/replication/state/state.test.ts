@@ -1,15 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { toHex, utf8 } from '../../src/crypto/encoding/bytes.js';
-import { headerRoot, type StoredHeader } from '../../src/replication/state/layout.js';
+import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
+import { headerRoot, type StoredHeader } from '../../../src/replication/state/layout.js';
 import {
   HEADER_POSITION,
   readSnapshotParts,
   SnapshotInstaller,
-} from '../../src/replication/state/snapshot.js';
-import { MemoryStore } from '../../src/replication/state/store.js';
-import { StateTree, type TreeRoot } from '../../src/replication/state/tree.js';
-import { codeOf } from '../code-of.js';
+} from '../../../src/replication/state/snapshot.js';
+import { MemoryStore } from '../../../src/replication/state/store.js';
+import { StateTree, type TreeRoot } from '../../../src/replication/state/tree.js';
+import { codeOf } from '../../code-of.js';
 
 type Write = readonly [key: number, value: number | null];
 const writes = fc.array(

@@ -1,17 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { toHex } from '../../src/crypto/encoding/bytes.js';
-import { decode, u53 } from '../../src/crypto/encoding/encoding.js';
-import type { Role } from '../../src/protocol/config/roles.js';
-import { decodeAudit, emptyAudit, verifyAudit } from '../../src/replication/operations/audit.js';
-import type { Executor } from '../../src/replication/operations/executor.js';
-import { BATCH_WINDOW } from '../../src/replication/operations/operation.js';
-import { executeBatch } from '../../src/replication/operations/outcome.js';
-import { failOperation, type StateMachine } from '../../src/replication/operations/state-machine.js';
-import { MemoryStore } from '../../src/replication/state/store.js';
-import { PAYMENT_MACHINE, payment, tally } from '../../src/sim/replication/payments.js';
-import { codeOf } from '../code-of.js';
-import { CONSORTIUM, entry, executorOn, signed, told } from './operations-fixture.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode, u53 } from '../../../src/crypto/encoding/encoding.js';
+import type { Role } from '../../../src/protocol/config/roles.js';
+import { decodeAudit, emptyAudit, verifyAudit } from '../../../src/replication/operations/audit.js';
+import type { Executor } from '../../../src/replication/operations/executor.js';
+import { BATCH_WINDOW } from '../../../src/replication/operations/operation.js';
+import { executeBatch } from '../../../src/replication/operations/outcome.js';
+import { failOperation, type StateMachine } from '../../../src/replication/operations/state-machine.js';
+import { MemoryStore } from '../../../src/replication/state/store.js';
+import { PAYMENT_MACHINE, payment, tally } from '../../../src/sim/replication/payments.js';
+import { codeOf } from '../../code-of.js';
+import { CONSORTIUM, entry, executorOn, outcomesOf, signed } from '../operations-fixture.js';
 
 const numberAt = (executor: Executor, key: string): number | null => {
   const value = executor.get(key);
@@ -23,7 +23,7 @@ describe('the executor', () => {
   it('does an atomic batch whole or not at all, and tells which operation was in the way', () => {
     const executor = executorOn();
     const { results } = entry(executor, signed([pay('a', 'b', 60), pay('a', 'c', 60), tally('x')]));
-    expect(told(results[0]!)).toEqual([
+    expect(outcomesOf(results[0]!)).toEqual([
       'rolled-back: overdrawn',
       'failed: overdrawn',
       'rolled-back: overdrawn',
@@ -39,7 +39,7 @@ describe('the executor', () => {
   it('does operations that stand alone each for itself', () => {
     const executor = executorOn();
     const batch = signed([pay('a', 'b', 60), pay('a', 'c', 60), tally('x')], { atomic: false });
-    expect(told(entry(executor, batch).results[0]!)).toEqual(['done', 'failed: overdrawn', 'done']);
+    expect(outcomesOf(entry(executor, batch).results[0]!)).toEqual(['done', 'failed: overdrawn', 'done']);
     expect([numberAt(executor, 'account/a'), numberAt(executor, 'account/c')]).toEqual([40, null]);
   });
 
@@ -61,7 +61,7 @@ describe('the executor', () => {
       signed([tally('z'), gift], { bank: 1 }),
       signed([gift], { bank: 2, atomic: false }),
     );
-    expect(results.map(told)).toEqual([
+    expect(results.map(outcomesOf)).toEqual([
       ['done'],
       ['rolled-back: money was made', 'rolled-back: money was made'],
       ['failed: money was made'],
@@ -83,7 +83,7 @@ describe('the executor', () => {
           // The slot of a number may have gone to one that is a whole window later: then nobody knows any more.
           const later = done.has(number + BATCH_WINDOW);
           expect(result!.status).toBe(later ? 'expired' : done.has(number) ? 'repeated' : 'executed');
-          expect(told(result!)).toEqual(later ? null : ['done']);
+          expect(outcomesOf(result!)).toEqual(later ? null : ['done']);
           if (!later) done.add(number);
         }
         for (const number of done) expect(numberAt(executor, `tally/${number}`)).toBe(1);
@@ -124,7 +124,7 @@ describe('the executor', () => {
   it('turns whatever a state machine throws or returns into a failure that all replicas tell alike', () => {
     const tellBy = (execute: StateMachine['execute']): readonly string[] | null => {
       const executor = executorOn({ machine: { kinds: { tally: [1] }, execute } });
-      return told(entry(executor, signed([tally('x')])).results[0]!);
+      return outcomesOf(entry(executor, signed([tally('x')])).results[0]!);
     };
     expect(tellBy(() => new Uint8Array(129))).toEqual(['failed: result-out-of-bounds']);
     expect(tellBy(() => JSON.parse('{'))).toEqual(['failed: exception']);
@@ -181,7 +181,7 @@ describe('roles', () => {
     ...changes,
   });
   const by = (roles: readonly Role[] | null, demands: object): readonly string[] | null =>
-    told(entry(executorOn({ roles }), signed([{ ...tally('x'), ...demands }])).results[0]!);
+    outcomesOf(entry(executorOn({ roles }), signed([{ ...tally('x'), ...demands }])).results[0]!);
 
   it('let a bank do what one of them covers whole, and nothing else', () => {
     expect(by(null, { classification: 'restricted', compliance: ['gdpr'] })).toEqual(['done']);

@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
-import { Client, type ClientOptions, type ClientOutput } from '../../src/replication/client/client.js';
+import { Client, type ClientOptions, type ClientOutput } from '../../../src/replication/client/client.js';
 import {
   type ClientRequest,
   decodeRequest,
   encodeReply,
   type ReplyAnswer,
-} from '../../src/replication/log/messages.js';
+} from '../../../src/replication/log/messages.js';
 import {
   BATCH_SIZE,
   BATCH_WINDOW,
   batchDigest,
   type SignedBatch,
-} from '../../src/replication/operations/operation.js';
-import { encodeOutcomes, type OperationOutcome } from '../../src/replication/operations/outcome.js';
-import { tally } from '../../src/sim/replication/payments.js';
-import { codeOf } from '../code-of.js';
-import { AUTHENTICATORS } from './operations-fixture.js';
+} from '../../../src/replication/operations/operation.js';
+import { encodeOutcomes, type OperationOutcome } from '../../../src/replication/operations/outcome.js';
+import { tally } from '../../../src/sim/replication/payments.js';
+import { codeOf } from '../../code-of.js';
+import { AUTHENTICATORS } from '../operations-fixture.js';
 
 const DONE: OperationOutcome = { type: 'done', value: new Uint8Array(0) };
 const FAILED: OperationOutcome = { type: 'failed', code: 'overdrawn' };
@@ -24,7 +24,7 @@ const FAILED: OperationOutcome = { type: 'failed', code: 'overdrawn' };
 class Harness {
   readonly log: Uint8Array[] = [];
   readonly sent: { readonly to: number; readonly request: ClientRequest }[] = [];
-  readonly told: ClientOutput[] = [];
+  readonly outputs: ClientOutput[] = [];
   client: Client;
 
   constructor(private readonly options: Partial<ClientOptions> = {}) {
@@ -41,7 +41,7 @@ class Harness {
     const { persist, send, output } = this.client.step(input);
     this.log.push(...persist);
     for (const { to, bytes } of send) this.sent.push({ to, request: decodeRequest(bytes) });
-    this.told.push(...output);
+    this.outputs.push(...output);
     return this;
   }
 
@@ -76,17 +76,17 @@ describe('a client', () => {
   it('believes what f + 1 replicas say alike, and no one of them alone, however often it says it', () => {
     const harness = new Harness().submit(7);
     harness.executed(0, [FAILED]).executed(0, [FAILED]).executed(0, [FAILED]).executed(1, [DONE]);
-    expect(harness.told).toEqual([]);
+    expect(harness.outputs).toEqual([]);
     harness.executed(3, [DONE]);
-    expect(harness.told).toEqual([{ type: 'executed', ticket: 7, outcomes: [DONE] }]);
-    expect(harness.executed(2, [DONE]).told).toHaveLength(1);
+    expect(harness.outputs).toEqual([{ type: 'executed', ticket: 7, outcomes: [DONE] }]);
+    expect(harness.executed(2, [DONE]).outputs).toHaveLength(1);
   });
 
   it('believes its own replica alone', () => {
     const harness = new Harness({ home: 3 }).submit(7);
     expect(harness.sent.map(({ to }) => to)).toEqual([3]);
-    expect(harness.executed(1, [FAILED]).told).toEqual([]);
-    expect(harness.executed(3, [DONE]).told).toHaveLength(1);
+    expect(harness.executed(1, [FAILED]).outputs).toEqual([]);
+    expect(harness.executed(3, [DONE]).outputs).toHaveLength(1);
   });
 
   it('sends to one and asks f more, then to all, and learns who leads', () => {
@@ -118,7 +118,7 @@ describe('a client', () => {
   it('says so when its number was used for something else', () => {
     const harness = new Harness().submit(1);
     harness.executed(1, [DONE], new Uint8Array(32)).executed(2, [DONE], new Uint8Array(32));
-    expect(harness.told).toEqual([{ type: 'number-taken', ticket: 1 }]);
+    expect(harness.outputs).toEqual([{ type: 'number-taken', ticket: 1 }]);
     expect(new Harness({ after: 41 }).submit(1).batch.batch.number).toBe(42);
   });
 
@@ -126,9 +126,9 @@ describe('a client', () => {
     const harness = new Harness().submit(1);
     const refused = { type: 'refused', code: 'unknown-schema' } as const;
     harness.answer(1, refused).answer(2, refused);
-    expect(harness.told).toEqual([]);
+    expect(harness.outputs).toEqual([]);
     expect(harness.batch.batch).toMatchObject({ number: 1, operations: [] });
-    expect(harness.restart().executed(1, []).executed(2, []).told).toEqual([
+    expect(harness.restart().executed(1, []).executed(2, []).outputs).toEqual([
       { type: 'refused', ticket: 1, code: 'unknown-schema' },
     ]);
   });
@@ -136,10 +136,10 @@ describe('a client', () => {
   it('waits for who is busy, and sends no more than a window at once', () => {
     const harness = new Harness().submit(1);
     for (const from of [0, 1, 2, 3]) harness.answer(from, { type: 'refused', code: 'busy' });
-    expect(harness.told).toEqual([]);
+    expect(harness.outputs).toEqual([]);
     for (let ticket = 2; ticket <= 2 * BATCH_WINDOW; ticket++) harness.submit(ticket);
     expect(harness.batch.batch.number).toBe(BATCH_WINDOW);
-    expect(harness.submit(999).told).toEqual([{ type: 'refused', ticket: 999, code: 'busy' }]);
+    expect(harness.submit(999).outputs).toEqual([{ type: 'refused', ticket: 999, code: 'busy' }]);
   });
 
   it('puts what stands alone into one batch, and gives each submission its own outcomes', () => {
@@ -148,7 +148,7 @@ describe('a client', () => {
     harness.step({ type: 'timer', id: 'client/delay' });
     expect(harness.batch.batch.operations).toHaveLength(3);
     harness.executed(1, [DONE, FAILED, DONE]).executed(2, [DONE, FAILED, DONE]);
-    expect(harness.told.map((event) => (event.type === 'executed' ? event.outcomes : null))).toEqual([
+    expect(harness.outputs.map((event) => (event.type === 'executed' ? event.outcomes : null))).toEqual([
       [DONE, FAILED],
       [DONE],
     ]);
@@ -164,6 +164,6 @@ describe('a client', () => {
     harness.submit(2);
     for (const bytes of [new Uint8Array(0), Uint8Array.of(255), new Uint8Array(1000)])
       harness.step({ type: 'reply', from: 1, bytes });
-    expect(harness.told).toEqual([]);
+    expect(harness.outputs).toEqual([]);
   });
 });

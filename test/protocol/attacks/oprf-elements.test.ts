@@ -30,7 +30,7 @@ const { manifest, run, withOutputs, transcript } = under(5n);
 const requestOprfTranscript = vi.hoisted(() => vi.fn());
 vi.mock('../../../src/node/operator/client.js', () => ({ requestOprfTranscript }));
 
-describe('an epoch under tags', () => {
+describe('an epoch with OPRF outputs', () => {
   it.each(Object.keys(attacks))('withstands the attack: %s', (name) => expect(attacks[name]!()).toEqual([]));
 
   it('is sealed after as many delays as one without', async () => {
@@ -90,7 +90,7 @@ describe('an epoch under tags', () => {
     expect(made.map(({ parameters }) => parameters.statistics)).toEqual(['none', 'none', 'none', 'open']);
   });
 
-  it('has evidence against a dealer of other witnesses than it claims, and none against an honest one', async () => {
+  it('has evidence against a dealer of other OPRF elements than it claims, and none against an honest one', async () => {
     const fixture = await consortium(4, 1, {
       guessing: manifest.oprf!,
       parameters: { statistics: 'none' },
@@ -108,11 +108,7 @@ describe('an epoch under tags', () => {
     const commitment = { ...said, signature: sign(0, commitmentStatement(said)) };
     const ids = [fromHex(own.keyed(key).ids[0]!)];
     const evidence = () => {
-      const {
-        header,
-        claims,
-        fragments: parcels,
-      } = dealSlices({
+      const { header, claims, fragments } = dealSlices({
         manifest: terms,
         own,
         commitment,
@@ -126,7 +122,7 @@ describe('an epoch under tags', () => {
         accepted,
         sign(0, slicesStatement(header)),
         claims,
-        parcels.map(({ slice }) => slice!),
+        fragments.map(({ slice }) => slice!),
       );
     };
     expect(evidence()).toBeNull();
