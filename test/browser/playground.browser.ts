@@ -47,11 +47,11 @@ describe('the playground, in one visit by keyboard', () => {
   });
 
   it('writes a number in digits, however it was typed and whenever it came within bounds', async () => {
-    await page.fill('[name=liars]', '4.0');
+    await page.fill('[name=byzantine]', '4.0');
     await page.fill('[name=banks]', '1e1');
     await page.press('#share', 'Enter');
-    await shows('#shared', /#banks=10&liars=4$/);
-    await page.fill('[name=liars]', '0');
+    await shows('#shared', /#banks=10&byzantine=4$/);
+    await page.fill('[name=byzantine]', '0');
   });
 
   it('puts the form into the link, and can be stopped in a large run', async () => {
@@ -88,7 +88,7 @@ describe('the playground, in one visit by keyboard', () => {
     await page.keyboard.press('Space');
     await shows('#play', 'Play');
     await page.press('#position', 'End');
-    expect(await page.locator('.liar.caught, .done').count()).toBe(4);
+    expect(await page.locator('.byzantine.caught, .done').count()).toBe(4);
   });
 
   it.each([

@@ -91,7 +91,7 @@ async function tasksDuring(page, action) {
 
 async function frames(page) {
   await page.emulateMedia({ reducedMotion: 'reduce' });
-  await compute(page, 'banks=10&liars=3&strategy=collude');
+  await compute(page, 'banks=10&byzantine=3&strategy=collude');
   const session = await page.context().newCDPSession(page);
   await session.send('Performance.enable');
   const threadTime = async () =>

@@ -17,9 +17,13 @@ const storyOf = ({ story }: RecordedTrace): string => story.map(({ text }) => te
 describe('a link', () => {
   it('carries the whole scenario', () => {
     const fragment =
-      'banks=31&liars=30&strategy=flood&second=silent&lead=last&records=2000&errors=20&disputes=10&statistics=aggregate&network=wan&latency=10&fault=forgery&seed=0';
+      'banks=31&byzantine=30&strategy=flood&second=silent&lead=last&records=2000&errors=20&disputes=10&statistics=aggregate&network=wan&latency=10&fault=forgery&seed=0';
     expect(fragmentOf(read(fragment))).toBe(fragment);
     expect(read('')).toEqual(DEFAULT_SCENARIO);
+  });
+
+  it('may use the former name of `byzantine`', () => {
+    expect(read('banks=7&liars=2')).toEqual(read('banks=7&byzantine=2'));
   });
 
   it.each([
@@ -30,7 +34,7 @@ describe('a link', () => {
     'seed=',
     'seed=-1',
     'records=2001',
-    'liars=4',
+    'byzantine=4',
     'banks=4&banks=5',
     '__proto__=1',
     'strategy=constructor',
@@ -73,7 +77,7 @@ describe('the gallery says what happens', () => {
   });
 
   it('and too many Byzantine banks are not called a success', () => {
-    const [trace] = play(read('liars=3&strategy=collude&records=40'), bls);
+    const [trace] = play(read('byzantine=3&strategy=collude&records=40'), bls);
     expect(trace!.sound).toBe(false);
     expect(trace!.findings.join()).not.toContain('100.0 %');
   });

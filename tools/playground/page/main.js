@@ -54,9 +54,9 @@ function explainForm() {
   $('#shared').textContent = '';
   if (!fields.banks.validity.valid) return;
   const banks = fields.banks.valueAsNumber;
-  fields.liars.max = banks - 1;
-  $('#bearable').textContent =
-    `${banks} banks bear ${counted(maxFaults(banks), 'liar')}. With more, nothing is promised: try it.`;
+  fields.byzantine.max = banks - 1;
+  $('#tolerated').textContent =
+    `${banks} banks tolerate ${counted(maxFaults(banks), 'Byzantine bank')}. With more, nothing is promised: try it.`;
 }
 
 function fillForm(scenario) {
@@ -97,7 +97,7 @@ function run() {
     const scenario = read(location.hash.slice(1));
     const title = $('.gallery [aria-current=true] strong')?.textContent;
     $('#title').textContent =
-      `${title ? `${title}: ` : ''}${scenario.banks} banks, ${scenario.liars > 0 ? counted(scenario.liars, 'liar') : 'all honest'}`;
+      `${title ? `${title}: ` : ''}${scenario.banks} banks, ${scenario.byzantine > 0 ? counted(scenario.byzantine, 'Byzantine bank') : 'all honest'}`;
     fillForm(scenario);
     compute(scenario);
   } catch (error) {

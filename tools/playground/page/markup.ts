@@ -40,16 +40,16 @@ const choice = (name: Choice, label: string): Html =>
   )}</select></label><p class="hint" id="hint-${name}"></p>`;
 
 const PROTOCOLS = [
-  ['concordat', 'Concordat', 'Finds where the books differ, agrees on that, and seals one result.'],
+  ['concordat', 'Concordat', 'Finds where the datasets differ, agrees on that, and seals one result.'],
   [
     'naive',
     'Naive',
-    'Everybody sends everything, unsigned and uncompressed. Same books and network; its liars only falsify books or keep silent.',
+    'Everybody sends everything, unsigned and uncompressed. Same datasets and network; its Byzantine banks only falsify records or keep silent.',
   ],
   [
     'pbft',
     'PBFT',
-    'The classic protocol against liars. It does another job: it puts transfers in one order, and compares no books.',
+    'The classic protocol against Byzantine faults. It does another job: it puts transfers in one order, and compares no datasets.',
   ],
   [
     'raft',
@@ -69,8 +69,8 @@ export const BODY = html`
 <header>
 <p class="brand">Concordat playground</p>
 <h1>Can banks agree when some of them lie?</h1>
-<p class="lead">Each bank keeps its own book of the same payments, and the books differ a little. The banks need one version, nobody is in charge,
-and some may cheat. This is called <em>Byzantine agreement</em>. It works while fewer than a third lie. Watch it happen, then try to break it.</p>
+<p class="lead">Each bank keeps its own records of the same payments, and these datasets differ a little. The banks need one version, nobody is in charge,
+and some may cheat. A bank that lies, or breaks the rules in any other way, is called <em>Byzantine</em>. Agreement is possible while fewer than a third are Byzantine. Watch it happen, then try to break it.</p>
 <noscript><p>The simulator runs in your browser, and needs JavaScript.</p></noscript>
 </header>
 <main>
@@ -99,7 +99,7 @@ and some may cheat. This is called <em>Byzantine agreement</em>. It works while 
 </div>
 <div><p id="about" class="soft"></p><h3>What happens</h3><ol id="story"></ol>
 <div class="outcome"><h3>How it ends: <span id="verdict"></span></h3><p id="findings"></p></div>
-<p class="hint">Each dot is one message: the larger, the more bytes; its colour is that of its kind, below. The leader has a ring. Liars are square: you can see that, the banks cannot.</p></div>
+<p class="hint">Each dot is one message: the larger, the more bytes; its colour is that of its kind, below. The leader has a ring. Byzantine banks are square: you can see that, the banks cannot.</p></div>
 </div>
 </section>
 <div class="split panels" data-trace hidden>
@@ -108,17 +108,17 @@ and some may cheat. This is called <em>Byzantine agreement</em>. It works while 
 </div>
 <section><h2>Make your own</h2>
 <form><div class="fields">
-<fieldset><legend>Banks</legend>${number('banks', 'Banks')}${number('liars', 'Liars among them')}<p class="hint" id="bearable"></p>${choice('lead', 'Liars get to lead')}</fieldset>
-<fieldset><legend>Lies</legend>${choice('strategy', 'Strategy')}${choice('second', 'Every second liar')}${choice('fault', 'In PBFT and Raft')}</fieldset>
-<fieldset><legend>Data</legend>${number('records', 'Payments a book')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Secret totals')}<p class="hint">Runs use the profile “shared”, in which liars can obtain any record.</p></fieldset>
+<fieldset><legend>Banks</legend>${number('banks', 'Banks')}${number('byzantine', 'Byzantine banks')}<p class="hint" id="tolerated"></p>${choice('lead', 'Byzantine banks lead')}</fieldset>
+<fieldset><legend>Attack</legend>${choice('strategy', 'Strategy')}${choice('second', 'Every second Byzantine bank')}${choice('fault', 'In PBFT and Raft')}</fieldset>
+<fieldset><legend>Data</legend>${number('records', 'Payments per bank')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Secret totals')}<p class="hint">Runs use the profile “shared”, in which Byzantine banks can obtain any record.</p></fieldset>
 <fieldset><legend>Network</legend>${choice('network', 'Links')}${number('latency', 'Delay in ms')}${number('seed', 'Seed of chance')}</fieldset>
 </div><div class="controls"><button class="primary">Run</button><button type="button" id="share">Copy link</button><span id="shared" class="hint" role="status"></span></div></form>
 </section>
 <section><h2>Against naive broadcast, PBFT and Raft</h2>
 <div class="scroll" tabindex="0" role="group" aria-label="Comparison"><table id="comparison"><thead><tr><th>Protocol</th><th>Outcome</th><th>Bytes sent</th><th>Messages</th><th>Records shown to others</th></tr></thead>
-${rows('Reconciling the same books', PROTOCOLS.slice(0, 2))}${rows('Another job: putting transfers in order', PROTOCOLS.slice(2))}</table></div>
+${rows('Reconciling the same datasets', PROTOCOLS.slice(0, 2))}${rows('Another job: putting transfers in order', PROTOCOLS.slice(2))}</table></div>
 <p class="hint">All four are run here; no figure comes from a formula. Compare within a pair, not across. PBFT and Raft, in this project’s implementations, order as many small
-transfers as a book has payments, among as many banks, on links of 50 ms of their own, with their clients’ messages left out. They do not meet your liars, but a fault of their own: <strong id="fault"></strong>.</p>
+transfers as a dataset has payments, among as many banks, on links of 50 ms of their own, with their clients’ messages left out. They do not meet your Byzantine banks, but a fault of their own: <strong id="fault"></strong>.</p>
 </section>
 <section><h2>What is real here</h2><ul class="notes">
 <li><strong>Real:</strong> the code of a bank, every byte of every message, and all signatures. Nothing stands in for the cryptography; it runs in plain JavaScript, so 31 banks can take minutes.</li>

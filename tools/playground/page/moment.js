@@ -27,7 +27,7 @@ export function momentOf(trace, time) {
   for (const [index, bank] of banks.entries())
     bank.roles = [
       index === leader && 'leader',
-      trace.byzantine.includes(index) && 'liar',
+      trace.byzantine.includes(index) && 'byzantine',
       bank.proven && 'caught',
       bank.done && 'done',
       bank.state === 'crashed' && 'crashed',

@@ -45,13 +45,13 @@ export function holdingsPanel(trace) {
   );
   $('#holdings-note').textContent =
     trace.own[0].length > 0
-      ? 'The entries on which the books differ most. A version that lacks a majority is underlined; one that the result replaces is struck out. Of a liar only the book is shown.'
+      ? 'The entries on which the datasets differ most. A version that lacks a majority is underlined; one that the result replaces is struck out. For a Byzantine bank, only its dataset is shown.'
       : 'The first batches that each bank has taken as final. Two fingerprints in one column mean that banks disagree.';
   const cellOf = (own, decided, column) => {
     if (!own) return [decided ?? '–'];
     if (decided) return [own === decided ? '' : element('del', {}, own), element('ins', {}, decided)];
     return [
-      2 * trace.own.filter((book) => book[column] === own).length > trace.banks
+      2 * trace.own.filter((dataset) => dataset[column] === own).length > trace.banks
         ? own
         : element('mark', {}, own),
     ];

@@ -15,12 +15,12 @@ export const GALLERY: Readonly<Record<string, GalleryEntry>> = {
   Equivocation: {
     attack: 'A bank tells half of the others one thing and the rest another.',
     defence: 'It signed both, so the two messages together prove that it lied.',
-    scenario: { liars: 1, strategy: 'equivocate', fault: 'equivocation' },
+    scenario: { byzantine: 1, strategy: 'equivocate', fault: 'equivocation' },
   },
   'Lying leader': {
     attack: 'The bank that chairs the round misreports who holds what.',
-    defence: 'The others check its draft against their own books, and the next bank takes over.',
-    scenario: { liars: 1, strategy: 'lying-leader', fault: 'forgery' },
+    defence: 'The others check its draft against their own records, and the next bank takes over.',
+    scenario: { byzantine: 1, strategy: 'lying-leader', fault: 'forgery' },
   },
   Partition: {
     attack: 'The network tears in two, and neither half hears the other.',
@@ -28,18 +28,18 @@ export const GALLERY: Readonly<Record<string, GalleryEntry>> = {
     scenario: { network: 'partition', fault: 'partition' },
   },
   Collusion: {
-    attack: 'Two of seven banks write the same false entries into their books.',
+    attack: 'Two of seven banks write the same false entries into their datasets.',
     defence: 'They are outvoted entry by entry, and none of their lies reaches the result.',
-    scenario: { banks: 7, liars: 2, strategy: 'collude', lead: 'last' },
+    scenario: { banks: 7, byzantine: 2, strategy: 'collude', lead: 'last' },
   },
   'Withheld slices': {
     attack: 'Disputed records travel in locked pieces, called slices, and one bank keeps its pieces back.',
     defence: 'The pieces of the others are enough to open their records and finish without it.',
-    scenario: { liars: 1, strategy: 'withhold-slices', lead: 'last', disputes: 1 },
+    scenario: { byzantine: 1, strategy: 'withhold-slices', lead: 'last', disputes: 1 },
   },
   'Forged statistics': {
     attack: 'The banks add up their totals in secret, and one hands in a forged share of the sum.',
     defence: 'It does not fit what was promised before, and the right sum comes from the other shares.',
-    scenario: { liars: 1, strategy: 'forge-stats', lead: 'last', statistics: 'aggregate' },
+    scenario: { byzantine: 1, strategy: 'forge-stats', lead: 'last', statistics: 'aggregate' },
   },
 };

@@ -42,7 +42,7 @@ export function* play(
   bls: Bls,
   onProgress: (text: string) => void = () => {},
 ): Generator<RecordedTrace> {
-  const { banks, liars, records, seed, strategy, second, statistics } = scenario;
+  const { banks, records, seed, strategy, second, statistics } = scenario;
   const all = Array.from({ length: banks }, (_, bank) => bank);
   const keys = all.map((bank) => {
     onProgress(`making the keys of bank ${bank + 1}`);
@@ -63,7 +63,10 @@ export function* play(
   };
   const consortium = createConsortium({ ...setup, parameters: { delta: network.deltaMs, statistics } });
   const { schedule } = genesisChain(consortium.manifest);
-  const byzantine = (scenario.lead === 'first' ? schedule : schedule.toReversed()).slice(0, liars);
+  const byzantine = (scenario.lead === 'first' ? schedule : schedule.toReversed()).slice(
+    0,
+    scenario.byzantine,
+  );
   const adversaries = new Map(
     byzantine.map((bank, i) => [
       bank,

@@ -64,7 +64,7 @@ export function recordEngine(
 ): RecordedTrace {
   const runs = new EngineRuns(engine, consortium, suite, { operations: records, batch: BATCH_SIZE });
   const { leader } = runs;
-  const { description, adversary: lie, cutOffMs } = FAULTS[fault]!;
+  const { description, adversary, cutOffMs } = FAULTS[fault]!;
   const recorder = new TraceRecorder(LATENCY_MS, (label) => STEPS[label] ?? OTHER);
   const logs = Array.from({ length: banks }, (): string[] => []);
   let now = 0;
@@ -110,7 +110,7 @@ export function recordEngine(
       : row.agreement
         ? row.promised
           ? 'A guarantee is broken'
-          : 'Misled by the liar'
+          : 'Misled by the Byzantine bank'
         : 'Honest banks disagree',
     findings: [
       `${grouped(row.answered)} of ${counted(records, 'transfer')} were answered.`,
@@ -119,13 +119,13 @@ export function recordEngine(
           (violation) => ALARMS[violation.split(':')[0]!] ?? `The referee found: ${violation}.`,
         ),
       ),
-      ...(row.promised ? [] : ['Raft is made for crashes, and promises nothing against a liar.']),
+      ...(row.promised ? [] : ['Raft is made for crashes, and promises nothing against a Byzantine bank.']),
     ],
     messages: row.messages,
     bytes: row.bytes,
     shown: 'every transfer',
     banks,
-    byzantine: lie ? [leader] : [],
+    byzantine: adversary ? [leader] : [],
     partitions: cutOffMs
       ? [
           {

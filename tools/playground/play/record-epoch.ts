@@ -27,12 +27,12 @@ export interface PreparedScenario {
   readonly seed: number;
 }
 
-const TOO_MANY_FAULTS_VERDICT = 'Agreement, but with too many liars to trust it';
+const TOO_MANY_FAULTS_VERDICT = 'Agreement, but with too many Byzantine banks to trust it';
 
 /** The sentence that is narrated when the first message of a type is sent. */
 const FIRST_MESSAGE_NARRATION: Readonly<Record<string, string>> = {
-  commitment: 'Banks send the leader a short fingerprint of their books, not the books themselves.',
-  draft: 'From the fingerprints the leader drafts a list of where the books differ.',
+  commitment: 'Banks send the leader a short fingerprint of their datasets, not the datasets themselves.',
+  draft: 'From the fingerprints the leader drafts a list of where the datasets differ.',
   refusal: 'A bank checks the draft and refuses to sign it.',
   slices: 'Banks hand out slices: locked pieces of disputed records or totals. One alone opens nothing.',
   proposal: 'Not all slices have come. The leader proposes to go on with those that have.',
@@ -46,7 +46,7 @@ const FIRST_MESSAGE_NARRATION: Readonly<Record<string, string>> = {
 /** Descriptions of messages for readers who do not know the protocol. They replace those of the report. */
 const PLAIN_MEANINGS: Readonly<Record<string, string>> = {
   'new-view': 'the leader starts a round',
-  commitment: 'the fingerprint of a book',
+  commitment: 'the fingerprint of a dataset',
   'sketch-request': 'asks for a longer fingerprint',
   sketch: 'the rest of a fingerprint',
   draft: 'the list of differences',
@@ -59,7 +59,7 @@ const PLAIN_MEANINGS: Readonly<Record<string, string>> = {
 };
 
 const accuracyInWords = (accuracy: number | null): string =>
-  `${percent(accuracy ?? 0)} of the values match the true books, which only the simulator knows; an undecided value counts as wrong.`;
+  `${percent(accuracy ?? 0)} of the values match the true records, which only the simulator knows; an undecided value counts as wrong.`;
 
 function narrateOutput(recorder: TraceRecorder, at: number, output: Output, { manifest }: Consortium): void {
   if (output.type === 'view') {
@@ -129,13 +129,13 @@ export function recordEpoch(
   const record = simulation.runEpoch();
   const { valuesIn, ...sample } = sampleOf(data.truth, record.datasets);
   for (const { at, bank, output } of outputs) {
-    if (output.type === 'view') recorder.change(at, bank, { state: 'its own book' });
+    if (output.type === 'view') recorder.change(at, bank, { state: 'its own data' });
     if (output.type === 'agreed') recorder.change(at, bank, { state: 'the agreed draft' });
     if (output.type !== 'sealed') continue;
     const { seal, outcome } = output;
     const absent = [...manifest.banks.keys()].filter((each) => !seal.header.inputs.includes(each));
     if (absent.length > 0)
-      recorder.narrate(at, `It was reached without the book of ${absent.map(bankName).join(', ')}.`);
+      recorder.narrate(at, `It was reached without the dataset of ${absent.map(bankName).join(', ')}.`);
     recorder.change(
       at,
       bank,
@@ -151,7 +151,7 @@ export function recordEpoch(
   });
   const { violations } = simulation.checker;
   const isBeyond = adversaries.size > manifest.faults;
-  const broken = isBeyond ? 'Too many liars: the guarantees fail' : 'A guarantee is broken';
+  const broken = isBeyond ? 'Too many Byzantine banks: the guarantees fail' : 'A guarantee is broken';
   const total = statistics?.fields.find(({ field }) => field === 'amount');
   const trace = recorder.finish({
     protocol: 'concordat',
@@ -165,7 +165,7 @@ export function recordEpoch(
           : 'All honest banks agree',
     findings: [
       isBeyond &&
-        `${manifest.size} banks bear ${counted(manifest.faults, 'liar')}; with ${adversaries.size} nothing is promised.`,
+        `${manifest.size} banks tolerate ${counted(manifest.faults, 'Byzantine bank')}; with ${adversaries.size} nothing is promised.`,
       agreement &&
         `Of ${counted(keys.total, 'payment')}, ${grouped(keys.unanimous)} matched, ${grouped(keys.settled)} had a clear majority, ${grouped(keys.disputed)} were in dispute and ${grouped(keys.unvouched)} were held by too few banks.`,
       agreement && accuracyInWords(accuracy),
@@ -198,8 +198,8 @@ export function recordNaive(
   const silent = [...adversaries.keys()].filter((bank) => traffic.sent[bank]!.messages === 0);
   const senders = datasets.map((_, bank) => new Set([bank]));
   const lastAt = datasets.map(() => 0);
-  for (const bank of honest) recorder.change(0, bank, { state: 'its own book' });
-  recorder.narrate(0, 'Every bank sends its whole book to every other.');
+  for (const bank of honest) recorder.change(0, bank, { state: 'its own data' });
+  recorder.narrate(0, 'Every bank sends its whole dataset to every other.');
   const result = runNaive({
     datasets,
     faults: consortium.manifest.faults,
@@ -212,7 +212,10 @@ export function recordNaive(
       recorder.deliver(event);
       lastAt[to] = at;
       if (label === 'digest')
-        recorder.narrate(sentAt, 'Each merges the books and tells the others a fingerprint of what it got.');
+        recorder.narrate(
+          sentAt,
+          'Each merges the datasets and tells the others a fingerprint of what it got.',
+        );
       else if (!adversaries.has(to))
         recorder.change(at, to, { state: `records of ${senders[to]!.add(from).size} banks` });
     },

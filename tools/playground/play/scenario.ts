@@ -7,7 +7,7 @@ import type { NetworkPreset } from '../../../src/sim/network/presets.js';
  */
 export const BOUNDS = {
   banks: [4, 31],
-  liars: [0, 30],
+  byzantine: [0, 30],
   records: [10, 2000],
   errors: [0, 20],
   disputes: [0, 10],
@@ -35,7 +35,7 @@ export type Choice = Exclude<keyof Scenario, keyof typeof BOUNDS>;
 /** The values of the settings that a link leaves out. Saved links depend on them. */
 export const DEFAULT_SCENARIO: Scenario = {
   banks: 4,
-  liars: 0,
+  byzantine: 0,
   strategy: 'equivocate',
   second: 'same',
   lead: 'first',
@@ -64,7 +64,8 @@ function refuse(reason: string): never {
 export function readScenario(fragment: string, offered: (choice: Choice) => readonly string[]): Scenario {
   if (fragment.length > MAX_FRAGMENT) refuse(`the link has more than ${MAX_FRAGMENT} characters of settings`);
   const given: Record<string, string | number> = {};
-  for (const [name, text] of new URLSearchParams(fragment)) {
+  // Older links name the number of Byzantine banks `liars`.
+  for (const [name, text] of new URLSearchParams(fragment.replace(/(^|&)liars=/, '$1byzantine='))) {
     if (!Object.hasOwn(DEFAULT_SCENARIO, name)) refuse('the link has a setting that this page does not know');
     if (Object.hasOwn(given, name)) refuse(`“${name}” is given twice`);
     if (Object.hasOwn(BOUNDS, name)) {
@@ -76,7 +77,7 @@ export function readScenario(fragment: string, offered: (choice: Choice) => read
     else refuse(`“${name}” is none of those on offer`);
   }
   const scenario = { ...DEFAULT_SCENARIO, ...given };
-  if (scenario.liars >= scenario.banks) refuse('there must be fewer liars than banks');
+  if (scenario.byzantine >= scenario.banks) refuse('at least one bank must be honest');
   return scenario;
 }
 
