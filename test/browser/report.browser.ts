@@ -120,7 +120,7 @@ describe('in a browser the page', () => {
     return complaints.filter((text) => !text.endsWith(`/${file}`));
   }
 
-  /** How many colours a figure has: one that is not drawn has none but transparent. */
+  /** Counts the colours in a figure. A figure that is not drawn has only the transparent one. */
   const coloursOf = (page: Page, name: string): Promise<number> =>
     page.evaluate((figure) => {
       const scope = globalThis as unknown as {

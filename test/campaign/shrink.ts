@@ -79,7 +79,7 @@ export function* smallerConsensusScenarios(scenario: ConsensusScenario): Generat
   yield* withFewerBanks(scenario);
 }
 
-/** What both kinds of scenarios have. */
+/** The faults that both kinds of scenario have. */
 type Faults = Pick<
   Scenario & ConsensusScenario,
   'banks' | 'faults' | 'loss' | 'duplicate' | 'reorder' | 'partitions' | 'unstable' | 'crashes'

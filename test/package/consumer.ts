@@ -3,7 +3,7 @@ import ts from 'typescript';
 import type { Snippet } from './documents.js';
 import { type Installed, PACKAGE } from './installed.js';
 
-/** How a strict project of somebody else resolves and checks; their declarations are checked too. */
+/** The compiler options of a strict project that uses the package. Declaration files are checked too. */
 const STRICT: ts.CompilerOptions = {
   strict: true,
   exactOptionalPropertyTypes: true,
@@ -43,14 +43,14 @@ export const CONSUMERS: Readonly<Record<string, Consumer>> = {
   },
 };
 
-/** What the compiler says of a file, at a line from 1. */
+/** A compiler error in a file. Lines count from 1. */
 export interface Complaint {
   readonly file: string;
   readonly line: number;
   readonly text: string;
 }
 
-/** What the compiler says of these files and all that they import. */
+/** Returns the compiler's errors in these files and everything that they import. */
 export function typeErrors(project: Installed, files: readonly string[], { options }: Consumer): Complaint[] {
   const typeRoots = [`${project.directory}/node_modules/@types`];
   // The compiler's own library is read, and not checked itself.
@@ -77,7 +77,7 @@ declare const console: { log(...what: unknown[]): void };
 declare const crypto: { getRandomValues<T extends Uint8Array>(into: T): T };
 `;
 
-/** What a reader of a fragment has at hand, and the documentation need not repeat each time. */
+/** The declarations that a code fragment in the documentation may assume. */
 const GIVEN = `
 import { ConcordatError, reconcile, type ReconcileOptions } from 'concordat';
 import { bls, keys } from 'concordat/crypto';
@@ -96,7 +96,7 @@ declare function setOrClear(timer: string, after: number | null): void;
 declare function onOutput(event: Output): Promise<void>;
 `;
 
-/** What the reader of a fragment about `concordat/node` has besides. */
+/** The further declarations that a fragment about `concordat/node` may assume. */
 const GIVEN_ON_NODE = `
 import { Dataset } from 'concordat';
 import { Node, type Transport } from 'concordat/node';

@@ -18,10 +18,10 @@ export const textOf = (file: string): string => readFileSync(join(ROOT, file), '
 export interface Block {
   /** The first word after the fence. */
   readonly language: string;
-  /** What follows it: the name of a file, or nothing. */
+  /** The text after the language: a file name, or nothing. */
   readonly title: string;
   readonly code: string;
-  /** Of the fence, from 1. */
+  /** The line of the opening fence, counted from 1. */
   readonly line: number;
 }
 
@@ -37,7 +37,7 @@ export function blocksOf(markdown: string): Block[] {
 
 /** A piece of TypeScript that the documentation shows. */
 export interface Snippet {
-  /** Where it stands, as `file:line`. */
+  /** The location, as `file:line`. */
   readonly place: string;
   readonly code: string;
 }

@@ -29,7 +29,10 @@ export const PACKAGE = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8
   readonly bin: Readonly<Record<string, string>>;
 };
 
-/** What `npm install` puts beside the package for those who embed it, by its place: from the lock file. */
+/**
+ * Returns the packages that `npm install` adds for a user of this package, by path, according to the lock
+ * file.
+ */
 export function runtimePackages(): ReadonlyMap<string, LockEntry> {
   const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')) as {
     readonly packages: Readonly<Record<string, LockEntry>>;
@@ -39,7 +42,7 @@ export function runtimePackages(): ReadonlyMap<string, LockEntry> {
   );
 }
 
-/** What a project on Node has of its own. */
+/** The packages that a project on Node installs itself. */
 const BESIDE = ['node_modules/@types/node', 'node_modules/undici-types'];
 
 /** A project in which the packed package is installed, and of the others only what the package declares. */
@@ -47,7 +50,7 @@ export class Installed {
   readonly directory = mkdtempSync(join(tmpdir(), 'concordat-installed-'));
   /** Files of the package, as packed. */
   readonly files: readonly string[];
-  /** Its bytes, unpacked. */
+  /** The unpacked size in bytes. */
   readonly unpackedSize: number;
   readonly tarball: string;
 

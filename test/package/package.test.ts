@@ -166,7 +166,7 @@ describe('the examples of the README', () => {
   });
 });
 
-/** What an example prints by its own comments: `console.log(…); // this`. */
+/** Returns the output that an example's comments promise, as in `console.log(…); // this`. */
 const printedBy = (code: string): string[] =>
   [...code.matchAll(/^console\.log\(.*\); \/\/ (.+)$/gm)].map(([, printed]) => printed!);
 

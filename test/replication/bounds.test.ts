@@ -28,7 +28,10 @@ describe('a transfer among seven replicas', () => {
   const positions = ['0', '1'];
   const [TRUE, FALSE] = [Uint8Array.of(1), Uint8Array.of(0)];
 
-  /** Who is asked, twelve times at most, and whether the checkpoint is given up. */
+  /**
+   * Runs a state transfer of at most twelve requests, and reports which replicas were asked and whether the
+   * checkpoint was given up.
+   */
   function transfer(answer: (source: number) => Uint8Array[] | null) {
     const asked: { to: number; requestId: number }[] = [];
     let givenUp = false;

@@ -82,7 +82,10 @@ export const storedType = ({ type, text }: Case): string => (text?.endsWith(':60
 /** A workbook's times have no zone. */
 export const IN_UTC = defineDialect({ zone: 'Z' });
 
-/** What became of each value on its way to a field and back to text: `exact`, `refused`, or what it is instead. */
+/**
+ * Converts each value to a field and back to text, and returns `exact`, `refused`, or the text that it
+ * became.
+ */
 export function verdicts(row: SourceRow, dialect = defineDialect({})): string[] {
   return CASES.map(({ field: declared, text }, column) => {
     const fields = { id: { type: 'integer' }, value: { ...declared, optional: true } };
@@ -110,7 +113,10 @@ export const code = (text: string | null): string =>
         .replace('\ufeff', '\\ufeff')
         .replace(/^"(\S+)"$/, '$1')}\``;
 
-/** What a package gave, or `same`: a float counts as the same if its shortest text is that number. */
+/**
+ * Returns `same`, or else the value that a package gave. A float counts as the same if its shortest text is
+ * the expected number.
+ */
 export function plainVerdict({ type, text }: Case, value: unknown): string {
   if (value instanceof Error) return 'throws';
   const got = plainText(type, value);

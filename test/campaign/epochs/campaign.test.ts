@@ -97,7 +97,7 @@ describe('agreement alone', () => {
     expect(share(runs, ({ torn }) => torn > 0)).toBeGreaterThan(0.05);
   }, 240_000);
 
-  /** With more than f Byzantine banks, of four banks. */
+  /** Returns a scenario of four banks, of which more than f are Byzantine. */
   const overrun = (seed: number, strategy: ConsensusStrategy): ConsensusScenario => {
     const calm = {
       loss: 0,

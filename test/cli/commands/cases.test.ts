@@ -18,7 +18,7 @@ afterEach(() => {
 interface Result {
   readonly run: Run;
   readonly rows: readonly string[][];
-  /** By column name, in the order of the file. */
+  /** The breaks in the order of the file, each by column name. */
   readonly breaks: readonly Readonly<Record<string, string>>[];
 }
 

@@ -41,7 +41,7 @@ function run(line: string | undefined, bank = 'bank-a') {
   return concordat(folder.path, ...words.flatMap((word) => (word[0] === '*' ? named(word.slice(1)) : word)));
 }
 
-/** What the last of these banks is told, in one line. */
+/** Runs a command at each of these banks, and returns the last bank's output on one line. */
 async function all(line: string | undefined, among = banks): Promise<string> {
   let told = '';
   for (const bank of /^manifest|install/.test(line!) ? among.slice(0, 1) : among) {

@@ -35,7 +35,7 @@ async function records(name: string, text: string) {
 }
 const bare = (entry: string, closing = 'C260302EUR1,') =>
   `:20:X\n:25:1\n:28C:1\n:60F:C260301EUR0,\n:61:${entry}\n:62F:${closing}\n`;
-/** Of an account that is swept, so that its balances show nothing. */
+/** Returns a bank statement of an account that is swept, so that its balances reveal nothing. */
 const swept = (number: string, day: string, [opens, closes] = 'FF') =>
   `:20:X\n:25:1\n:28C:${number}\n:60${opens}:C26${day}EUR0,\n:61:26${day}${day}C5,NTRFX\n:61:26${day}${day}D5,NCMZY\n:62${closes}:C26${day}EUR0,\n`;
 const paged = (text: string, page: number, isLast: boolean) =>

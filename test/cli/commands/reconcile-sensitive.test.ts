@@ -7,7 +7,7 @@ import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { BANKS, founded, KEYS, World } from '../../node/service/world.js';
 import { concordat } from '../built.js';
 
-/** In every sensitive value, and in the differences between amounts; no hex or base64 has them. */
+/** Matches every sensitive value and the differences between amounts, but no hex or base64 text. */
 const CANARY = /Qz!|éQz|\.7391|1931-0/;
 const schemaOf = (sensitive: boolean) => ({
   name: 'x',

@@ -58,7 +58,10 @@ const put = (name: string, content: unknown): string => {
 };
 const verify = (manifestFile: string, sealFile: string, ...options: string[]) =>
   concordat(cwd, 'verify', '--manifest', manifestFile, sealFile, ...options);
-/** As the command checks it, under a manifest that is read once: refused with an error that makes it end with 1. */
+/**
+ * Asserts that the command's check refuses a document with an error that gives exit code 1. The manifest is
+ * read only once.
+ */
 function expectRefused(document: unknown): void {
   let found: unknown = null;
   try {

@@ -239,7 +239,7 @@ describe('the bytes of a table', () => {
 });
 
 describe('an input that checks its column', () => {
-  /** What bank `input` says of a table, if it holds these versions by key. */
+  /** Checks the column of bank `input` in a table, given the version that the bank holds for each key. */
   const check = (table: ConflictTable, input: number, own: Record<number, number>) =>
     checkColumn(table, input, (key) => {
       const number = own[Number(`0x${toHex(key)}`)];

@@ -249,7 +249,7 @@ describe('a plan', () => {
 });
 
 describe('a bank that has used up its rate limit', () => {
-  /** What comes of rows under a rate limit of one record, of which these inputs owe it. */
+  /** Plans the disclosure of rows under a rate limit of one record, with a penalty for the given inputs. */
   const planOf = (
     columns: readonly (readonly number[])[],
     owed: readonly number[],

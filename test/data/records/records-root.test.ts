@@ -18,7 +18,7 @@ const datasetOf = (length: number) =>
     Array.from({ length }, (_, i) => [BigInt(i), 0n]),
   );
 
-/** As docs/protocol.md words it. */
+/** Computes the root as docs/protocol.md specifies it. */
 function specified(entries: Parameters<typeof entriesRoot>[0]): Uint8Array {
   let count = 1;
   while (entries.length > 8 * count) count *= 2;

@@ -9,7 +9,7 @@ import { readCell } from '../../../src/sources/table/cell.js';
 
 const GUIDE = new URL('../../../docs/guides/schema.md', import.meta.url);
 
-/** What the dialects of the table's columns declare. */
+/** The dialect of each column of the table. */
 const DECLARED: Readonly<Record<string, object>> = {
   plain: {},
   german: { decimal: ',', thousands: '.' },

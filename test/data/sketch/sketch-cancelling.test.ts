@@ -56,7 +56,7 @@ describe('records chosen to cancel under a known key', () => {
     return [...lanes, itemHash[0]!].reduce((bits, lane) => (bits << 32n) | BigInt(lane), 1n);
   };
 
-  /** By elimination, an even set of records whose items and checksums XOR to zero. */
+  /** Finds, by Gaussian elimination, an even number of records whose items and checksums XOR to zero. */
   const cancelling = (under: SketchKey): number[] => {
     const pivots = new Map<number, { vector: bigint; set: bigint }>();
     const lonely: number[] = [];

@@ -51,7 +51,7 @@ const setsOf = (chosen: readonly [number, number][]) => ({
   ofA: [...chosen.map(([a]) => record(a)), ...common],
   ofB: [...chosen.map(([, b]) => record(b)), ...common],
 });
-/** What B's first symbols tell A under a key. */
+/** Returns A's decoder after it has received B's first symbols under a sketch key. */
 function decoded(under: SketchKey, { ofA, ofB }: ReturnType<typeof setsOf>, symbols: number): SketchDecoder {
   const decoder = new SketchDecoder(sketch(under, ofA));
   decoder.add(sketch(under, ofB).symbols(0, symbols));

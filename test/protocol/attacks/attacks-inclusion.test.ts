@@ -42,7 +42,7 @@ function expectEnded(fixture: Fixture, attackers: readonly number[], options: Ne
 
 describe('a Byzantine bank that does not attest', () => {
   const mute = (letter: Letter): boolean => isAttestation(letter);
-  /** What it acknowledges under a draft that takes it in, signed. */
+  /** Alters an acknowledgement and signs it again. */
   const resaid = (fixture: Fixture, letter: Letter, change: object): Letter => {
     const said = { ...(letter.message as MessageOf<'acknowledgement'>), ...change };
     const signature = fixture.sign(letter.from, acknowledgementStatement(said));
@@ -121,7 +121,9 @@ describe('a Byzantine bank that does not attest', () => {
 });
 
 describe('a Byzantine bank that has an honest leader propose two things at once', () => {
-  /** What a bank that was left out says to the leader, later than the leader can object to its own draft. */
+  /**
+   * Returns an omitted bank's refusal, which reaches the leader too late for it to object to its own draft.
+   */
   const refusalWith = (net: Net, attacker: number, leader: number): Letter[] => {
     const request = kept.get(net)?.message as MessageOf<'inclusion-request'> | undefined;
     if (!request) return [];

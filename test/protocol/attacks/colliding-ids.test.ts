@@ -36,7 +36,7 @@ const dataset = (...more: ('first' | 'second')[]): Dataset => {
 
 afterEach(() => vi.restoreAllMocks());
 
-/** From now on `second` has the id of `first` under the key of view 0. */
+/** Gives `second` the id of `first` under the sketch key of view 0. */
 function collide(): void {
   const { keyId, itemLanes } = SketchKey.prototype;
   const id = new SketchKey(key).keyId(first!.keyDigest);

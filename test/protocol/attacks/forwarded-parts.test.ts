@@ -3,8 +3,8 @@ import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, Net, type NetOptions, others } from '../fixtures/network.js';
 
 /**
- * What the leader signed of a draft is its header. Its parts, and the inclusion requests that come with it, are not under that
- * signature: whoever passes a draft on can change them.
+ * The leader signs only a draft's header. The signature does not cover the draft's parts or its inclusion
+ * requests, so a bank that forwards a draft can change them.
  */
 let four: Fixture;
 beforeAll(async () => {

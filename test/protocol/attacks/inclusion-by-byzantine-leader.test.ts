@@ -34,7 +34,7 @@ import { placeOf } from '../fixtures/slice-fixture.js';
 const fixture: Fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { manifest, suite, secrets } = fixture;
 
-/** What a bank may refuse in these scripts: what they do on purpose. */
+/** The refusals that these scripts provoke on purpose. */
 const EXPECTED_REFUSALS = new Set(['second-proposal', 'wrong-vrf-proof', 'column-wrong']);
 
 /** A leader that is a script: everybody has the same records, so every draft has an empty table. */

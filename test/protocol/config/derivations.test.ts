@@ -26,7 +26,10 @@ interface Use {
   readonly epoch: number;
 }
 
-/** All that one bank derives from its secrets in one use of them, by name: hex, or decimal of a scalar. */
+/**
+ * Returns every value that a bank derives from its secrets in one use, by name. Scalars are decimal, and
+ * bytes are hex.
+ */
 function derived({ fixture, dataset, epoch }: Use): Map<string, string> {
   const { manifest, secrets, suite } = fixture;
   const all = new Map<string, string>();

@@ -276,7 +276,7 @@ describe('any sequence of calls and restarts', () => {
   const slot = fc.record({ view: fc.nat(2), index: fc.nat(2) });
   const value = fc.constantFrom(A, B);
   const high = fc.option(slot);
-  /** What the certificate of a slot is for: two quorums share an honest bank, so there is one value a slot. */
+  /** The certified value of each slot. There is only one, because two quorums share an honest bank. */
   const certified = fc.array(value, { minLength: 9, maxLength: 9 });
   const call = fc.oneof(
     fc.record({ call: fc.constant('prepare' as const), slot, value, attested: fc.boolean(), high }),

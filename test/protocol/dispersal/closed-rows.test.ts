@@ -4,7 +4,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 
-/** What a bank does not hold says nothing: so two of four banks settle a key that the others lack. */
+/** Absence is an abstention here, so two of four banks settle a key that the others lack. */
 const schema = defineSchema({
   name: 'ledger',
   version: 1,

@@ -17,7 +17,7 @@ import {
   signHeader,
 } from '../fixtures/slice-fixture.js';
 
-/** Everything that an honest bank signs, in the hands of those who would have it look faulty. */
+/** These tests give everything that an honest bank signs to an attacker who tries to frame it. */
 describe('an honest dealer', () => {
   it('cannot be accused with what it dealt', async () => {
     for (const mode of ['none', 'aggregate', 'open'] as const)

@@ -79,7 +79,7 @@ export function fuzzTargets(corpus: Corpus, suite: Suite): readonly Target[] {
   ];
 }
 
-/** So many of the items, from all over the list. */
+/** Picks `count` items, spread over the whole list. */
 const spread = <T>(items: readonly T[], count: number): T[] =>
   items.filter(
     (_, i) => Math.floor((i * count) / items.length) !== Math.floor(((i - 1) * count) / items.length),

@@ -13,7 +13,7 @@ import { reproduction, type Target } from './target.js';
 /** Milliseconds of the processor that anything may take, whatever it is given. A clock would count others' work. */
 export const MOST_MS = 1000;
 
-/** What became of the inputs of one target. */
+/** The counts of one target's inputs, by outcome. */
 export interface TargetTally {
   inputs: number;
   accepted: number;
@@ -73,7 +73,7 @@ function millisecondsSince(before: NodeJS.CpuUsage): number {
   return (user + system) / 1000;
 }
 
-/** What banks were given, and what they made of it. */
+/** The counts of the inputs that banks were given, and of their outcomes. */
 export interface LifeTally {
   /** Hostile messages. */
   hostile: number;

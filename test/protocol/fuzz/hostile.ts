@@ -38,7 +38,7 @@ import { draftIn, headerUnder } from '../fixtures/signed.js';
 /** The life that banks are in who ask what was sealed. */
 export const INCARNATION = new Uint8Array(16).fill(5);
 
-/** What one bank was fed in an epoch, in order. */
+/** The inputs of one bank in an epoch, in order. */
 export interface Life {
   readonly bank: number;
   readonly inputs: readonly Input[];
@@ -180,7 +180,7 @@ const EPOCHS: readonly ((fixture: Fixture) => NetOptions)[] = [
   },
 ];
 
-/** What a bank that was away asks, and is told. */
+/** Returns the messages of history sync: the requests of a bank that was down, and the responses. */
 function history(fixture: Fixture, net: Net): Letter[] {
   const epochs = [0].flatMap((bank) =>
     net.output(bank, 'sealed').map((sealed) => encodeSealedEpoch(fixture.manifest, sealed)),

@@ -7,9 +7,12 @@ import { mutate, mutateBytes } from './mutation.js';
 /** A reader of bytes that anybody may have made. */
 export interface Target {
   readonly name: string;
-  /** How many of the inputs it gets, against others. Readers that check signatures take a thousand times as long. */
+  /**
+   * The target's relative share of the inputs. Readers that check signatures are a thousand times slower than
+   * the others.
+   */
   readonly weight: number;
-  /** What it takes as it is. */
+  /** Valid inputs, which the target accepts unchanged. */
   readonly samples: readonly Uint8Array[];
   /** @throws what the reader does; a plain `Error` when it took what it must not */
   read(bytes: Uint8Array): void;
@@ -84,6 +87,6 @@ export function json(
   };
 }
 
-/** For a report: what identifies an input. */
+/** Returns the command-line arguments that reproduce an input. */
 export const reproduction = (target: Target, bytes: Uint8Array): string =>
   `--target '${target.name}' --hex ${toHex(bytes)}`;

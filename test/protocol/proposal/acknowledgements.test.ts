@@ -34,7 +34,10 @@ function taking() {
 }
 
 describe('a bundle of attestations', () => {
-  /** Of which bank 2 lists less than the others; the acknowledgement of bank 3 is in it. */
+  /**
+   * Returns attestations in which bank 2 lists fewer slices than the others, together with bank 3's
+   * acknowledgement.
+   */
   function bundle() {
     const { header } = taking().read.draft;
     const list = [{ dealer: TAKEN_IN, root: new Uint8Array(32).fill(1) }];

@@ -49,7 +49,7 @@ const consistent = (draft: DraftProposal, header: Partial<DraftHeader> = {}): Dr
   },
 });
 
-/** What honest banks say to a draft that their leader sends in place of an honest one. */
+/** Returns the honest banks' refusals and votes when their leader sends an altered draft. */
 function answers(alter: (draft: DraftProposal) => DraftProposal): { codes: Set<string>; votes: Set<number> } {
   const digests: Uint8Array[] = [];
   const attests = ({ value, holdings }: MessageOf<'vote'>): boolean =>

@@ -44,7 +44,7 @@ function scene(
   return { members, read, request, readBy };
 }
 
-/** What bank 3 holds under a key id, by what another bank makes of its inclusion request. */
+/** Returns bank 3's version for each key id, as another bank reads it from the inclusion request. */
 function versionsBy(
   member: TestBank,
   read: DecodedDraft,

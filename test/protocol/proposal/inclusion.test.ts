@@ -32,7 +32,7 @@ function scene(faults: Partial<Record<number, Dataset>> = {}) {
     inclusion.expect(read);
     return read;
   };
-  /** What X says to the draft of a slot that leaves it out. */
+  /** Returns X's inclusion request for the draft of a slot that omits it. */
   const requestOf = (index: number, inputs = WITHOUT): InclusionRequest => {
     const { read } = draft(index, inputs);
     return makeInclusionRequest(members[X]!.context, read, members[X]!.commitment)!;

@@ -46,7 +46,7 @@ beforeAll(async () => {
   silent = standing(0);
 });
 
-/** What a leader shows for the silent bank, having collected its sketch. */
+/** Returns the entry that a leader presents for the non-attesting bank, after collecting its sketch. */
 function standing(leader: number): NonAttester {
   const { opened } = openView(fixture);
   const own = members[leader]!.context.own.keyed(opened.sketchKey);

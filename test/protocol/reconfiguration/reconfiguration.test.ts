@@ -17,7 +17,7 @@ import { recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { codeOf } from '../../code-of.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 
-/** From this epoch on a fifth bank belongs to it. */
+/** The first epoch in which the consortium has a fifth bank. */
 const CHANGE = 2;
 let old: Fixture;
 let next: Fixture;

@@ -18,7 +18,7 @@ let fixture: Fixture;
 let manifest: ManifestDocument;
 let seal: SealDocument;
 let original: Json;
-/** What a file of the document gives back. */
+/** Returns a document as it reads back from a JSON file. */
 const reread = (document: object): Json => JSON.parse(JSON.stringify(document)) as Json;
 beforeAll(async () => {
   fixture = await consortium(4, 1);

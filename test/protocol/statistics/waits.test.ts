@@ -6,7 +6,7 @@ import type { ProofAnswer, ProofRequest } from '../../../src/protocol/wire/proof
 import { DELTA, type Fixture, Net, type NetOptions, others, sampleDataset } from '../fixtures/network.js';
 import { proving } from './proving-fixture.js';
 
-/** So long that no number of Δ-sized waits in these tests adds up to it. */
+/** A proving time longer than all the waits in these tests together. */
 const PROVING_TIME = 100 * DELTA;
 
 let fixture: Fixture;

@@ -34,7 +34,10 @@ describe('a bank that restarts from its log', () => {
     let stops = 0;
     for (const bank of [leader, others(fixture, leader)[0]!]) {
       const own = steps[bank]!;
-      /** What it signed in messages that left while its log had at most so many entries. */
+      /**
+       * The statements that the bank signed in each message, with the length of its log when the message
+       * left.
+       */
       const sent: { entries: number; signed: Signed[] }[] = [];
       let entries = 0;
       for (const { effects } of own) {

@@ -23,7 +23,9 @@ const shown = (epoch: number, slot: Slot): MessageOf<'forward'> => {
 };
 const at = (view: number, index: number): Slot => ({ view, index });
 
-/** What is left of these forwards of one bank once the epoch begins. */
+/**
+ * Returns the slots of those of one bank's forwarded drafts that are still buffered when the epoch begins.
+ */
 function left(forwards: readonly (readonly [number, Slot])[], epoch: number): Slot[] {
   const chain = genesisChain(fixture.manifest);
   const kept = new EarlyMessages();

@@ -66,7 +66,7 @@ class Harness {
     return this.step({ type: 'message', from, bytes: frameLogMessage(message) });
   }
 
-  /** What the engine was told last of the batch that waits longest. */
+  /** The oldest waiting batch, as it was last reported to the engine. */
   get waiting(): Uint8Array | null | undefined {
     const isWaiting = (input: EngineInput) => input.type === 'waiting';
     return (this.engine.heard.findLast(isWaiting) as { operation: Uint8Array | null } | undefined)?.operation;

@@ -16,7 +16,7 @@ interface Mail {
   readonly bytes: Uint8Array;
 }
 
-/** What a script tells of a replica: role, term, last entry, committed. */
+/** A summary of a replica: its role, term, last entry and commit index. */
 export type RaftSummary = readonly [
   role: EngineStatus['role'],
   term: number,
@@ -54,7 +54,7 @@ export class RaftCluster {
     for (const [i, own] of records.entries()) this.start(i + 1, own.map(encodeRecord));
   }
 
-  /** So many replicas that all begin after the same entry, of term 1 if there is one. */
+  /** Creates `size` replicas that all start after the same entry, which has term 1 if it exists. */
   static of(size: number, start = 0, settings: Partial<RaftSettings> = {}): RaftCluster {
     const last = { index: start, term: start > 0 ? 1 : 0 };
     const records: RaftRecord[] = start > 0 ? [{ type: 'checkpoint', last, root: ROOT }] : [];
@@ -142,7 +142,7 @@ export class RaftCluster {
     return this;
   }
 
-  /** So many proposals, one after the other. */
+  /** Makes `count` proposals in a row. */
   propose(id: number, count = 1): this {
     for (let i = 0; i < count; i++) this.step(id, { type: 'propose', payload: Uint8Array.of(id, i) });
     return this;
@@ -221,7 +221,10 @@ export class RaftCluster {
     });
   }
 
-  /** What a leader knows of the others: how it sends, and up to where their logs are equal. */
+  /**
+   * Returns a leader's progress for each follower: its sending state, and the index up to which their logs
+   * match.
+   */
   progress(id: number): readonly (readonly [state: string, match: number])[] {
     return [...this.#replicas.keys()]
       .filter((other) => other !== id)

@@ -3,7 +3,7 @@ import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import type { RaftRecord } from '../../../src/replication/raft/wal.js';
 import { RaftCluster } from './cluster.js';
 
-/** What a replica has on its disk that has entries of these terms. */
+/** Returns the write-ahead log of a replica whose entries have these terms. */
 const withTerms = (...terms: readonly number[]): RaftRecord[] => [
   { type: 'hard-state', term: terms.at(-1) ?? 0, vote: null },
   { type: 'entries', previous: 0, entries: terms.map((term) => ({ term, payload: utf8('x') })) },

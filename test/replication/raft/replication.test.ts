@@ -8,7 +8,7 @@ const followers = (size: number, status: RaftSummary): readonly RaftSummary[] =>
   Array.from({ length: size }, () => status);
 const entriesOf = (...terms: readonly number[]) =>
   terms.map((term) => ({ term, payload: Uint8Array.of(term) }));
-/** What a replica answers to a message of another one. */
+/** Returns a replica's answers to a message from another. */
 const answersOf = (
   cluster: RaftCluster,
   id: number,

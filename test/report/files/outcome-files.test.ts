@@ -12,7 +12,7 @@ import { consortium, type Fixture, Net, sampleDataset } from '../../protocol/fix
 
 let directory: string;
 let fixture: Fixture;
-/** What bank 3 holds, whose record 4 is wrong, and what bank 1 does. */
+/** The results of bank 3, whose record 4 is wrong, and of bank 1. */
 let own: BankResult;
 let other: BankResult;
 beforeAll(async () => {

@@ -25,7 +25,7 @@ const datasetOf = (...rows: [bigint, bigint | null, bigint][]): Dataset =>
 const report = (opened: OpenedStatistics | null, statistics: StatisticsMode = 'open') =>
   statisticsReport({ schema, parameters: { ...DEFAULT_PARAMETERS, statistics } }, opened);
 
-/** What is opened of these datasets, bank by bank. */
+/** Returns the opened statistics of these datasets, bank by bank. */
 function opened(...datasets: Dataset[]): OpenedStatistics {
   const each = datasets.map(columnStatistics);
   return {

@@ -12,7 +12,10 @@ const PARAMETERS = { statistics: 'none' } as const;
 const { schedule } = run(datasets, { parameters: PARAMETERS }).record.sealed[0]!.seal.header;
 const attacker = schedule[2]!;
 
-/** What honest banks and the Byzantine bank send in an epoch with this strategy, or none, in bytes; by the Byzantine bank also by type. */
+/**
+ * Returns the bytes sent in an epoch with this strategy, or with none: by the honest banks, and by the
+ * Byzantine bank for each message type.
+ */
 function sentBeside(strategy: string | null) {
   const byAttacker = new Map<string, number>();
   let honest = 0;

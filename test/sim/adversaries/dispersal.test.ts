@@ -37,7 +37,7 @@ function receivedDraft({ received, context }: Attacker): DecodedDraft {
   return decodeDraft(context!, draft)!;
 }
 
-/** What each bank was dealt, as it would judge it. */
+/** Returns each bank's verdict on the slice that it was dealt. */
 function judged({ manifest }: ObservedRun, attacker: Attacker) {
   const read = receivedDraft(attacker);
   return sentOf(attacker, 'slices').map(({ to, message }) => {

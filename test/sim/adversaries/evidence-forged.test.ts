@@ -45,7 +45,7 @@ const read = decodeDraft(attacker.context!, heardOf(attacker, 'draft')[0]!.messa
 const dealt = heardOf(attacker, 'slices').filter(({ from }) => honest.includes(from));
 const [{ from: victim, message: dealing }, { from: other }] = [dealt[0]!, dealt.at(-1)!];
 
-/** What every proof against a dealer rests on, here of an honest one. */
+/** Returns the signed data on which any evidence against a dealer rests, here for an honest dealer. */
 const proofOf = (bank: number) => {
   const { message } = dealt.find(({ from }) => from === bank)!;
   const slices = { header: headerOf(read, bank, message.dispersal), signature: message.dispersal.signature };

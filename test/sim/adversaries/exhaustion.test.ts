@@ -3,7 +3,10 @@ import { MAX_EARLY_BYTES } from '../../../src/protocol/wire/early-messages.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { follower, named, simulation } from './attack-fixture.js';
 
-/** What is sent in an epoch beside this strategy, or none: by honest banks in bytes, by the Byzantine bank in messages of a type. */
+/**
+ * Returns the traffic of an epoch with this strategy, or with none: the honest banks' bytes, and the
+ * Byzantine bank's messages by type.
+ */
 function sentBeside(strategy: string | null) {
   const counts = new Map<string, number>();
   let total = 0;

@@ -149,7 +149,7 @@ const DISPUTED = DATASETS[LEAKER]!.entries.find(
     (values[AMOUNT] as bigint) > 2n ** 64n && DATASETS.every((dataset) => dataset.get(keyDigest)),
 )!;
 
-/** What the leaker's accomplice can read, though the leaker is said to be honest. */
+/** Returns the secrets that the leaker's accomplice can read, with the leaker treated as honest. */
 function leaksWith(leaker: Adversary, setup: Setup = {}): Leak[] {
   const transcript = transcriptOf(DATASETS, { ...setup, byzantine: { [LEAKER]: leaker } }, [LEAKER]);
   return leaksOf(transcript, [[ACCOMPLICE]]);

@@ -72,7 +72,7 @@ function consortium({ profile, own, strategy, parameters = {} }: Setup) {
       while (!banks.every((bank) => leaders().includes(bank))) runEpoch();
       runEpoch();
     },
-    /** Which of these records a bank was given in clear, in any epoch. */
+    /** Returns those of these records that a bank received in clear, in any epoch. */
     readBy(bank: number, secrets: readonly Row[]): Row[] {
       const given = epochs.flatMap(({ record }) =>
         [...(record.requests[bank]?.versions.values() ?? [])].flat(),

@@ -52,7 +52,7 @@ function through(points: readonly (readonly [x: bigint, y: bigint])[]): bigint[]
 /** One bank's sharing of its statistics under one draft: a polynomial for each figure, and last that of the blinding. */
 interface Sharing {
   readonly polynomials: readonly Polynomial[];
-  /** What all see. */
+  /** The commitments, which every bank sees. */
   readonly commitments: readonly string[];
 }
 
@@ -117,8 +117,9 @@ function epoch(banks: number, faults: number, attacker: number) {
 type Epoch = ReturnType<typeof epoch>;
 
 /**
- * What the victim and another bank would have shared, had the victim had these figures and the other one those that leave
- * the totals alone: for each draft, polynomials with the same shares for the coalition.
+ * Returns the sharings that the victim and another bank would have dealt, if the victim had these figures and
+ * the other bank had figures that keep the totals unchanged. For each draft, the polynomials give the
+ * coalition the same shares.
  */
 function alternative(
   of: Epoch,

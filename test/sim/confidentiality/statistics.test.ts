@@ -17,7 +17,7 @@ function figures({ entries }: Dataset): bigint[] {
   return [BigInt(amounts.length), sum(amounts), sum(amounts.map((amount) => amount * amount))];
 }
 
-/** What the honest banks of a run saw of the statistics, all the same; and what each bank's are. */
+/** Runs an epoch, and returns the statistics that all honest banks saw, and each bank's own. */
 function opened(banks: number, setup: Setup) {
   const { simulation, record, honest, outputs } = run(datasets(banks), setup);
   expect(simulation.checker.violations).toEqual([]);

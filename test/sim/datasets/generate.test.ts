@@ -13,7 +13,7 @@ const make = (changes: Partial<GenerateOptions> = {}): GeneratedDatasets =>
 
 const digests = ({ entries }: Dataset): string => entries.map((entry) => toHex(entry.digest)).join();
 
-/** Where a data set departs from the truth: keys altered, missing and extra. */
+/** Returns the keys in which a dataset differs from the truth: altered, missing and extra. */
 function slips(dataset: Dataset, truth: Dataset): { altered: string[]; missing: string[]; extra: string[] } {
   const altered: string[] = [];
   const extra: string[] = [];
@@ -120,7 +120,7 @@ describe('generate', () => {
     expect(make({ records: 1, divergence: 0.1 }).datasets[0]!.size).toBe(1);
   });
 
-  /** How many banks hold each version of a key. */
+  /** Counts the banks that hold each version of a key. */
   const support = ({ datasets }: GeneratedDatasets, key: Uint8Array): number[] => {
     const versions = new Map<string, number>();
     for (const dataset of datasets) {

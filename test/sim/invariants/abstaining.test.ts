@@ -80,7 +80,10 @@ describe('sources that each know a part', () => {
 describe('the invariant checker', () => {
   const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
   const facts = { ids, faults: 1, schema, rateLimit: 100, honest: [0, 1, 2, 3, 4, 5], timely: true };
-  /** What the invariant checker says of a decided phone, where these are the phones of six honest banks and a Byzantine bank's is unknown. */
+  /**
+   * Returns the violations for a decided phone number, given the numbers of six honest banks. The Byzantine
+   * bank's number is unknown.
+   */
   const judged = (phones: readonly (string | null)[], phone: Value | undefined): string[] => {
     const entries = Dataset.fromRecords(
       schema,

@@ -52,7 +52,7 @@ function led(
   return { ...ran, slots: Math.max(0, ...[...used.values()].map((indices) => indices.size)) };
 }
 
-/** What inclusion promises, said without the invariant checker: it is asked as well. */
+/** Asserts the guarantee of inclusion directly, and also that the invariant checker found nothing. */
 function expectIncluded({ simulation, record, honest, outputs }: ReturnType<typeof led>): void {
   expect(simulation.checker.violations).toEqual([]);
   expect(record.complete).toBe(true);

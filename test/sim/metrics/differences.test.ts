@@ -25,7 +25,7 @@ function epoch(keys: Readonly<Record<number, number>>, setup: Setup = {}) {
   return { record, report, violations: simulation.checker.violations };
 }
 
-/** Which bank leads the first view, whatever the datasets: the seed decides it. */
+/** The leader of the first view, which depends on the seed and not on the datasets. */
 const leader = epoch({}).record.sealed[0]!.seal.header.schedule[0]!;
 const [other, third] = [0, 1, 2, 3].filter((bank) => bank !== leader) as [number, number];
 

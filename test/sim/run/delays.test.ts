@@ -17,11 +17,14 @@ interface Setting {
   readonly statistics: StatisticsMode;
   readonly disputed?: number;
   readonly votes?: 'all' | 'leader';
-  /** What one bank does that does not lead. */
+  /** The strategy of one bank that does not lead. */
   readonly adversary?: Adversary;
 }
 
-/** What an epoch took: delays from the first Open to the last honest bank's commit certificate, views and slots. */
+/**
+ * The cost of an epoch: its views, its slots, and the delays from the first new-view message until the last
+ * honest bank has the commit certificate.
+ */
 interface Course {
   readonly delays: number;
   readonly views: number;

@@ -68,7 +68,10 @@ function expectDisclosed({ simulation, record, honest, outputs }: Ran): void {
   }
 }
 
-/** Of the cells of these records, the share that is decided as the truth has it, or within a number's tolerance of it. */
+/**
+ * Returns the share of these records' cells that are decided, that equal the truth, and that are within a
+ * number's tolerance of it.
+ */
 function accuracy({ record, honest }: Ran, records: number): Record<'decided' | 'exact' | 'near', number[]> {
   const rows = new Map(
     record.sealed[honest[0]!]!.outcome!.rows.map(({ keyDigest, values }) => [toHex(keyDigest), values]),
@@ -89,7 +92,7 @@ function accuracy({ record, honest }: Ran, records: number): Record<'decided' | 
   return count;
 }
 
-/** How far a bank's amount may be from the truth, in cents; the schema's tolerance is 5. */
+/** The largest error in a bank's amount, in cents. The schema's tolerance is 5. */
 const NOISE = 5n;
 
 /** Every second bank calls the customer otherwise, so that no version has the support that settles a key. */

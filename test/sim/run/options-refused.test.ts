@@ -14,7 +14,7 @@ const schema = defineSchema({
 const rows = [{ account: 1, opened: '2024-12-31' }];
 const dataset = Dataset.fromObjects(schema, rows);
 const four = { a: dataset, b: dataset, c: dataset, d: dataset };
-/** As whoever writes JavaScript may: no compiler has looked at it. */
+/** Calls `reconcile` with options that no compiler has checked, as a JavaScript caller may. */
 const reconciling = (options: object): Promise<unknown> => reconcile(options as never);
 
 describe('what is refused before anything runs', () => {

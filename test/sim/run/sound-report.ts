@@ -2,7 +2,10 @@ import { expect } from 'vitest';
 import type { Report } from '../../../src/report/model/report.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 
-/** What every report of a run with at most f Byzantine banks must say: all guarantees held, and for whom. */
+/**
+ * Asserts that a report says that all guarantees held, and for which banks, as it must with at most f
+ * Byzantine banks.
+ */
 export function expectSound(report: Report): void {
   expect(report.violations).toEqual([]);
   expect(report.agreement).toBe(true);

@@ -21,7 +21,7 @@ const read = (name: string, dialect = defineDialect(json(`${name}.dialect.json`)
     skipBadRows: true,
     dialect,
   });
-/** What a table says, by reference. */
+/** Returns a table's records as text, ordered by reference. */
 const records = ({ dataset }: ReadTable): string[][] =>
   dataset.entries
     .map(({ values }) => schema.fields.map((field, i) => formatValue(field, values[i]!)))
@@ -45,7 +45,7 @@ describe('exports of the same two payments by sixteen systems', () => {
     expect(['', 'Jörg Weiß']).toContain(second![4]);
   });
 
-  /** What a person is told of each who has declared nothing. */
+  /** The hint that each export produces when no dialect is declared. */
   const HINTS: Readonly<Record<string, RegExp>> = {
     'data-vendor': /looks like the header: declare "skipLines": 3/,
     'db2-export': /looks like a record: where a file has no header, declare its "columns"/,

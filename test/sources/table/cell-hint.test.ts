@@ -23,7 +23,10 @@ const schema = defineSchema({
 type Type = 'integer' | 'decimal' | 'date' | 'timestamp' | 'boolean' | 'string';
 const fieldOf = (type: Type) => schema.fields.find(({ name }) => name === type)!;
 
-/** What is said after why the text is refused; empty when nothing, null when it is not refused. */
+/**
+ * Returns the hint that follows the reason for refusing a text. It is empty if there is no hint, and null if
+ * the text is accepted.
+ */
 function remedy(type: Type, text: string, dialect: Dialect = PLAIN_DIALECT): string | null {
   try {
     readCell(fieldOf(type), text, dialect);
