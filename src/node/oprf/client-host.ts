@@ -53,9 +53,9 @@ export class OprfClientHost {
   }
 
   /** Obtains the evaluations that a dataset lacks, superseding the current task. */
-  async evaluate(book: Dataset): Promise<OprfEvaluationResult> {
-    const { end, obtained } = await this.#begin(book, (task) => {
-      const { digests, total } = this.file.cache.missing(book);
+  async evaluate(dataset: Dataset): Promise<OprfEvaluationResult> {
+    const { end, obtained } = await this.#begin(dataset, (task) => {
+      const { digests, total } = this.file.cache.missing(dataset);
       task.total = total;
       if (total === 0) return [];
       this.context.emit({ type: 'progress', done: 0, total });
@@ -91,16 +91,16 @@ export class OprfClientHost {
     this.#task?.reject(failure);
   }
 
-  #begin(book: Dataset | null, ask: (task: ClientTask) => OprfEffect[]) {
+  #begin(dataset: Dataset | null, ask: (task: ClientTask) => OprfEffect[]) {
     return new Promise<Parameters<ClientTask['resolve']>[0]>((resolve, reject) => {
       this.#step(() => {
-        if (this.#task && !book) {
+        if (this.#task && !dataset) {
           reject(oprfHostError('OPRF_UNAVAILABLE', 'another request is in progress'));
           return [];
         }
         this.#end('superseded');
         this.#task = {
-          dataset: book,
+          dataset,
           resolve,
           reject,
           total: 0,

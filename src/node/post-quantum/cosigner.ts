@@ -57,7 +57,7 @@ export class Cosigner {
     const task = {
       ...locateScheme(own.scheme),
       key: own.key,
-      digest: cosignedDigest({ manifest, seal, genesisId: genesisId }),
+      digest: cosignedDigest({ manifest, seal, genesisId }),
     };
     const seed = postQuantumSeed(this.secrets, own.scheme);
     this.#thread = new Thread(THREAD, {

@@ -57,7 +57,7 @@ export type ReplicaHostError =
   /** The replicas refuse the operations, for this reason. */
   | { readonly code: 'SUBMISSION_REFUSED'; readonly reason: string }
   /**
-   * It is unknown whether the operations were executed, because their batch number was used for something
+   * The operations may or may not have been executed, because their batch number was used for something
    * else.
    */
   | { readonly code: 'SUBMISSION_UNKNOWN' }

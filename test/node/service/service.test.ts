@@ -166,7 +166,7 @@ describe('nodes in service', () => {
     for (const bank of 'abc') world.write(`${bank}/successors/1.manifest.json`, manifestDocument(successor));
     await world.said('a', 'successor not taken');
     expect(existsSync(world.at('b/successors/1.succession.json'))).toBe(false);
-    expect(await mistakesOf('a', { thorough: true })).toMatch(/successors.*not those of a/);
+    expect(await mistakesOf('a', { thorough: true })).toMatch(/successors.*do not belong to a/);
     const from = world.lines.length;
     world.secret('a/successors/1.keystore.json', fresh.keystore);
     await world.said('abc', 'in service', from);
@@ -308,7 +308,7 @@ describe('node check', () => {
     expect(await mistakes()).toEqual(
       like(
         '^1 directory .*no log',
-        '^2 keys.keystore .*not those of a',
+        '^2 keys.keystore .*do not belong to a',
         '^2 keys.passwordFile .*640',
         '^3 listen',
         '^3 one',

@@ -16,7 +16,7 @@ function impostor({ banks: { manifest, successor, secrets } }: Harness): Partial
 
 /** The cases about authentication and resistance to outsiders. */
 export const ADMISSION: ConformanceCases = {
-  async "a caller with a stranger's key neither speaks nor hears"(harness) {
+  async "a caller with a stranger's key neither sends nor receives"(harness) {
     const b = await harness.bank('b');
     b.send(0, 'secret');
     const stranger = await harness.bank('a', { ...impostor(harness), peers: { b: b.address } });

@@ -120,7 +120,7 @@ export const DELIVERY: ConformanceCases = {
     await harness.expectTexts(b, ['0:36', '0:37', '0:38', '0:39']);
   },
 
-  async 'pauses between dials grow, and dialling goes on'(harness) {
+  async 'pauses between dials grow, and dialing continues'(harness) {
     const relay = await harness.relay(null);
     const b = await harness.bank('b');
     const a = await harness.bank('a', { limits: { minBackoffMs: 10, maxBackoffMs: 320 } });
