@@ -139,7 +139,7 @@ describe('a ceremony', () => {
     [
       'one key under two names',
       () => ({ banks: [...transcript.banks, { ...transcript.banks[0]!, id: 'z' }] }),
-      /one identity/,
+      /the same identity/,
     ],
     [
       'another beacon than was applied',

@@ -19,7 +19,7 @@ import {
   type WireCombination,
 } from '../tools/compile.js';
 import { headerOf, readBounded } from '../tools/formats.js';
-import { inPackage } from '../tools/peers.js';
+import { inPackage, peerFolder } from '../tools/peers.js';
 import { withFile, zkError } from '../tools/zk-error.js';
 
 const { Fp, Fr } = bn254.fields;
@@ -28,16 +28,18 @@ const cachedFile = (): string => join(cacheFolder(), `development-${CIRCUIT_DIGE
 
 /**
  * Returns the path of the compressed development proving key: the repository's copy, or else the one in the cache.
- * @throws `ZK_DEVELOPMENT_KEY_MISSING`
+ * @throws `ZK_DEVELOPMENT_KEY_MISSING`, `ZK_PACKAGE_MISSING`
  */
 export function developmentZkeyFile(): string {
+  const file = [inPackage('circuits/development.zkey.br'), cachedFile()].find((path) => existsSync(path));
+  if (file) return file;
+  // Generating the key needs the optional packages, so report their absence first.
+  peerFolder('snarkjs');
+  peerFolder('circom2');
   const command = 'npx concordat ceremony development-key';
-  return (
-    [inPackage('circuits/development.zkey.br'), cachedFile()].find((file) => existsSync(file)) ??
-    zkError(
-      { code: 'ZK_DEVELOPMENT_KEY_MISSING', command },
-      `the development proving key is not part of the package; generate it once with: ${command}`,
-    )
+  return zkError(
+    { code: 'ZK_DEVELOPMENT_KEY_MISSING', command },
+    `the development proving key is not part of the package; generate it once with: ${command}`,
   );
 }
 
