@@ -9,7 +9,7 @@ import type { ProcessIdentity } from '../../src/node/storage/processes.js';
 import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
-import type { Fixture, Letter } from '../protocol/fixtures/network.js';
+import type { Fixture, Packet } from '../protocol/fixtures/network.js';
 
 /** What a message takes. */
 const LATENCY = 50;
@@ -23,9 +23,9 @@ interface Event {
 export class Cluster {
   readonly nodes: (Node | null)[];
   readonly outputs: Output[][];
-  readonly letters: Letter[] = [];
+  readonly letters: Packet[] = [];
   /** Sees each message before it leaves; returns what leaves in its place. */
-  tamper: (letter: Letter) => Letter | null = (letter) => letter;
+  tamper: (letter: Packet) => Packet | null = (letter) => letter;
   now = 0;
   #events: Event[] = [];
   readonly #receivers = new Map<number, (from: number, bytes: Uint8Array) => void>();

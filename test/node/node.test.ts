@@ -15,7 +15,7 @@ import {
 import { REPEATABLE } from '../../src/protocol/signing/statement.js';
 import type { SealedOutput } from '../../src/protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/write-ahead-log.js';
-import { consortium, type Fixture, type Letter, sampleDataset } from '../protocol/fixtures/network.js';
+import { consortium, type Fixture, type Packet, sampleDataset } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';
 import { Cluster } from './cluster.js';
 import { Disk, systemError } from './storage/disk.js';
@@ -38,7 +38,7 @@ async function inMemory(): Promise<{ cluster: Cluster; disks: Disk[] }> {
 }
 
 /** Who can be proven faulty by all that was sent. */
-function proven(letters: readonly Letter[]): number[] {
+function proven(letters: readonly Packet[]): number[] {
   const detector = statementDetector(fixture.manifest, fixture.suite);
   for (const { from, message } of letters)
     for (const testimony of signedIn(fixture, from, message, () => undefined))

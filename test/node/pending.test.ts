@@ -48,7 +48,7 @@ it('a node begins no epoch that its host did not ask for', async () => {
   );
   await calm();
   for (const type of ['new-view', 'draft'] as const) {
-    const letter = net.letters(type).find(({ to }) => to === self)!;
+    const letter = net.packets(type).find(({ to }) => to === self)!;
     receive(leader, fixture.encode(letter.message));
     await calm();
   }

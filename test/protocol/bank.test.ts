@@ -123,9 +123,19 @@ describe('a bank', () => {
   it('never throws, whatever reaches it in whatever order', () => {
     const recorded: { bank: number; input: Input }[] = [];
     const net = eventful({ onStep: (bank, input) => recorded.push({ bank, input }) });
-    const letters = net.sent.map((letter) => fixture.encode(letter.message));
+    const packets = net.sent.map((packet) => fixture.encode(packet.message));
     const { manifest, secrets, suite } = fixture;
-    const names = ['view', 'collect', 'attest', 'slices', 'thin', 'spent/0', 'spent/3', 'spent/', 'spent/99'];
+    const names = [
+      'view',
+      'collect',
+      'attest',
+      'slices',
+      'inclusion',
+      'spent/0',
+      'spent/3',
+      'spent/',
+      'spent/99',
+    ];
     const late = ['want', 'fetch', 'missing', 'catch-up', 'collector'];
     const timers = [...names, ...late].map((name) => `0/${name}`);
     const action = fc.oneof(
@@ -156,7 +166,7 @@ describe('a bank', () => {
           if ('timer' in each) subject.step({ type: 'timer', id: each.timer });
           else if ('bytes' in each) subject.step({ type: 'message', from: each.from, bytes: each.bytes });
           else {
-            const bytes = letters[each.which % letters.length]!.slice();
+            const bytes = packets[each.which % packets.length]!.slice();
             for (const [at, value] of each.edits) bytes[at % bytes.length] = value;
             subject.step({ type: 'message', from: each.from, bytes });
           }

@@ -6,7 +6,7 @@ import type { FileSystem } from '../../../src/node/storage/file-system.js';
 import { BankStore } from '../../../src/node/storage/store.js';
 import { type ChainState, genesisChain } from '../../../src/protocol/config/chain.js';
 import type { Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
-import { consortium, type Fixture, type Letter, Net } from '../../protocol/fixtures/network.js';
+import { consortium, type Fixture, Net, type Packet } from '../../protocol/fixtures/network.js';
 import { Disk } from './disk.js';
 
 let fixture: Fixture;
@@ -21,14 +21,14 @@ beforeAll(async () => {
 interface Host {
   readonly node: Node;
   readonly outputs: Output[];
-  readonly sent: Letter[];
+  readonly sent: Packet[];
   deliver(from: number, bytes: Uint8Array): void;
 }
 
 async function host(options: { fileSystem?: FileSystem; chain?: ChainState } = {}): Promise<Host> {
   const { manifest, secrets, suite } = fixture;
   const outputs: Output[] = [];
-  const sent: Letter[] = [];
+  const sent: Packet[] = [];
   let deliver: Host['deliver'] = () => expect.unreachable();
   const { fileSystem = new Disk() } = options;
   const node = await Node.open({

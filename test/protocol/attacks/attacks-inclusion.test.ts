@@ -7,10 +7,10 @@ import {
   consortium,
   DELTA,
   type Fixture,
-  type Letter,
   Net,
   type NetOptions,
   others,
+  type Packet,
   sampleDataset,
 } from '../fixtures/network.js';
 
@@ -22,8 +22,8 @@ beforeAll(async () => {
 });
 
 const leaderOf = (fixture: Fixture): number => new Net(fixture).leader(0);
-const isAttestation = ({ message }: Letter): boolean => message.type === 'vote' && message.holdings !== null;
-const slotOf = (letter: Letter): number => (letter.message.type === 'vote' ? letter.message.slot.index : -1);
+const isAttestation = ({ message }: Packet): boolean => message.type === 'vote' && message.holdings !== null;
+const slotOf = (packet: Packet): number => (packet.message.type === 'vote' ? packet.message.slot.index : -1);
 
 /** Runs an epoch in which these banks lie, and expects the honest leader of view 0 to end it in that view. */
 function expectEnded(fixture: Fixture, attackers: readonly number[], options: NetOptions): Net {
@@ -41,17 +41,17 @@ function expectEnded(fixture: Fixture, attackers: readonly number[], options: Ne
 }
 
 describe('a Byzantine bank that does not attest', () => {
-  const mute = (letter: Letter): boolean => isAttestation(letter);
+  const mute = (packet: Packet): boolean => isAttestation(packet);
   /** Alters an acknowledgement and signs it again. */
-  const resaid = (fixture: Fixture, letter: Letter, change: object): Letter => {
-    const said = { ...(letter.message as MessageOf<'acknowledgement'>), ...change };
-    const signature = fixture.sign(letter.from, acknowledgementStatement(said));
-    return { ...letter, message: { ...said, signature } };
+  const resaid = (fixture: Fixture, packet: Packet, change: object): Packet => {
+    const said = { ...(packet.message as MessageOf<'acknowledgement'>), ...change };
+    const signature = fixture.sign(packet.from, acknowledgementStatement(said));
+    return { ...packet, message: { ...said, signature } };
   };
   /** The slices of one honest bank never reach another, so that attestations differ and the agreed slices are proposed. */
   const lossy =
     (fixture: Fixture, attacker: number) =>
-    ({ from, to, message }: Letter): number | null => {
+    ({ from, to, message }: Packet): number | null => {
       const [dealer, lacking] = others(fixture, leaderOf(fixture), attacker) as [number, number];
       return message.type === 'slices' && from === dealer && to === lacking ? null : 100;
     };
@@ -63,26 +63,26 @@ describe('a Byzantine bank that does not attest', () => {
     const dealers = (list: readonly number[]) => ({
       holdings: list.map((dealer) => ({ dealer, root: new Uint8Array(32) })),
     });
-    const lies: Record<string, (letter: Letter) => Letter[]> = {
+    const lies: Record<string, (packet: Packet) => Packet[]> = {
       nothing: () => [],
-      'to one bank only': (letter) => (letter.to === observer ? [letter] : []),
-      'to all but the leader': (letter) => (letter.to === leader ? [] : [letter]),
-      'a list of made-up roots': (letter) => [resaid(four, letter, dealers([0, 1, 2, 3]))],
-      'another list to everybody': (letter) => [resaid(four, letter, dealers([letter.to]))],
-      'another draft to the leader': (letter) =>
-        letter.to === leader ? [resaid(four, letter, { draft: new Uint8Array(32) })] : [letter],
+      'to one bank only': (packet) => (packet.to === observer ? [packet] : []),
+      'to all but the leader': (packet) => (packet.to === leader ? [] : [packet]),
+      'a list of made-up roots': (packet) => [resaid(four, packet, dealers([0, 1, 2, 3]))],
+      'another list to everybody': (packet) => [resaid(four, packet, dealers([packet.to]))],
+      'another draft to the leader': (packet) =>
+        packet.to === leader ? [resaid(four, packet, { draft: new Uint8Array(32) })] : [packet],
     };
     for (const lie of Object.values(lies)) {
       const net = expectEnded(four, [attacker], {
         delay: lossy(four, attacker),
         byzantine: {
-          [attacker]: (letter) => {
-            if (mute(letter)) return [];
-            return letter.message.type === 'acknowledgement' ? lie(letter) : [letter];
+          [attacker]: (packet) => {
+            if (mute(packet)) return [];
+            return packet.message.type === 'acknowledgement' ? lie(packet) : [packet];
           },
         },
       });
-      expect(net.letters('proposal').length).toBeGreaterThan(0);
+      expect(net.packets('proposal').length).toBeGreaterThan(0);
       const { inputs } = net.output(leader, 'sealed')[0]!;
       expect(inputs).toEqual([0, 1, 2, 3]);
     }
@@ -92,13 +92,13 @@ describe('a Byzantine bank that does not attest', () => {
     const leader = leaderOf(seven);
     const [left, mute, observer] = others(seven, leader) as [number, number, number];
     // One is left out and objects to one bank, the other attests nothing and acknowledges to one bank: each just in time.
-    const late = (letter: Letter): Letter[] => {
-      const { type } = letter.message;
-      if (letter.from === left && type === 'commitment') return [];
-      if (letter.from === mute && isAttestation(letter)) return [];
+    const late = (packet: Packet): Packet[] => {
+      const { type } = packet.message;
+      if (packet.from === left && type === 'commitment') return [];
+      if (packet.from === mute && isAttestation(packet)) return [];
       if (type === 'inclusion-request' || type === 'acknowledgement')
-        return letter.to === observer ? [letter] : [];
-      return [letter];
+        return packet.to === observer ? [packet] : [];
+      return [packet];
     };
     let decided = 0;
     const net = expectEnded(seven, [left, mute], {
@@ -108,8 +108,8 @@ describe('a Byzantine bank that does not attest', () => {
       },
       byzantine: { [left]: late, [mute]: late },
     });
-    const drafts = net.letters('draft').filter(({ to }) => to === observer);
-    const proposals = net.letters('proposal').filter(({ to }) => to === observer);
+    const drafts = net.packets('draft').filter(({ to }) => to === observer);
+    const proposals = net.packets('proposal').filter(({ to }) => to === observer);
     expect(drafts.map(({ message }) => message.draft.header.includedByRequest)).toEqual([[], [left]]);
     for (const { message } of proposals)
       expect(message.attestations.nonAttesters.map(({ bank }) => bank)).toEqual([mute]);
@@ -124,7 +124,7 @@ describe('a Byzantine bank that has an honest leader propose two things at once'
   /**
    * Returns an omitted bank's refusal, which reaches the leader too late for it to object to its own draft.
    */
-  const refusalWith = (net: Net, attacker: number, leader: number): Letter[] => {
+  const refusalWith = (net: Net, attacker: number, leader: number): Packet[] => {
     const request = kept.get(net)?.message as MessageOf<'inclusion-request'> | undefined;
     if (!request) return [];
     const { slot } = request;
@@ -132,11 +132,11 @@ describe('a Byzantine bank that has an honest leader propose two things at once'
     const message = { type: 'refusal', epoch: 0, slot, ...nothing, inclusionRequests: [request] } as const;
     return [{ from: attacker, to: leader, message }];
   };
-  const kept = new Map<Net, Letter>();
+  const kept = new Map<Net, Packet>();
   /** Says nothing while it is asked, and keeps its inclusion request. */
-  const leftOut = (letter: Letter, net: Net): Letter[] | null => {
-    if (letter.message.type === 'inclusion-request') kept.set(net, letter);
-    return ['inclusion-request', 'commitment'].includes(letter.message.type) ? [] : null;
+  const leftOut = (packet: Packet, net: Net): Packet[] | null => {
+    if (packet.message.type === 'inclusion-request') kept.set(net, packet);
+    return ['inclusion-request', 'commitment'].includes(packet.message.type) ? [] : null;
   };
 
   it('by objecting to a draft that all have attested, ends its view no later', () => {
@@ -146,10 +146,10 @@ describe('a Byzantine bank that has an honest leader propose two things at once'
       // The others hear of the certificate after the next draft, should there be one.
       delay: ({ to, message }) => (message.type === 'certificate' && to !== attacker ? DELTA - 1 : 1),
       byzantine: {
-        [attacker]: (letter, net) => {
-          const { message } = letter;
+        [attacker]: (packet, net) => {
+          const { message } = packet;
           if (message.type === 'proposal-notice') return refusalWith(net, attacker, leader);
-          return leftOut(letter, net) ?? [letter];
+          return leftOut(packet, net) ?? [packet];
         },
       },
     });
@@ -158,42 +158,42 @@ describe('a Byzantine bank that has an honest leader propose two things at once'
   it('by attesting a draft when the next one is there, ends its view no later', () => {
     const leader = leaderOf(seven);
     const [left, late, far] = others(seven, leader) as [number, number, number];
-    let first: Letter | null = null;
+    let first: Packet | null = null;
     const net = expectEnded(seven, [left, late], {
       delay: ({ to, message }) => (message.type === 'certificate' && to !== far ? DELTA - 1 : 1),
       byzantine: {
-        [left]: (letter, each) => {
-          if (each.now > 3 * DELTA && isAttestation(letter)) return [];
-          return leftOut(letter, each) ?? [letter];
+        [left]: (packet, each) => {
+          if (each.now > 3 * DELTA && isAttestation(packet)) return [];
+          return leftOut(packet, each) ?? [packet];
         },
-        [late]: (letter, each) => {
-          if (letter.message.type === 'slices' && letter.message.slot.index === 1 && first) {
+        [late]: (packet, each) => {
+          if (packet.message.type === 'slices' && packet.message.slot.index === 1 && first) {
             const held = first;
             first = null;
-            return [held, letter];
+            return [held, packet];
           }
-          if (!isAttestation(letter)) return [letter];
-          if (slotOf(letter) > 0) return [];
-          first = letter;
+          if (!isAttestation(packet)) return [packet];
+          if (slotOf(packet) > 0) return [];
+          first = packet;
           return refusalWith(each, left, leader);
         },
       },
     });
-    expect(net.letters('draft').some(({ message }) => message.draft.header.slot.index === 1)).toBe(true);
+    expect(net.packets('draft').some(({ message }) => message.draft.header.slot.index === 1)).toBe(true);
   });
 });
 
 describe('Byzantine banks that vote for nothing and show late which slices they hold', () => {
   /** Each shows it to the leader alone, in a refusal. */
-  const refusing = (letter: Letter, leader: number): Letter[] => {
-    const { message } = letter;
+  const refusing = (packet: Packet, leader: number): Packet[] => {
+    const { message } = packet;
     if (message.type === 'vote' && message.phase === 'prepare') return [];
-    if (message.type !== 'acknowledgement') return [letter];
-    if (letter.to !== leader) return [];
+    if (message.type !== 'acknowledgement') return [packet];
+    if (packet.to !== leader) return [];
     const nothing = { certificate: null, inclusionRequests: [] };
     const { epoch, slot } = message;
     return [
-      { ...letter, message: { type: 'refusal', epoch, slot, ...nothing, acknowledgements: [message] } },
+      { ...packet, message: { type: 'refusal', epoch, slot, ...nothing, acknowledgements: [message] } },
     ];
   };
 
@@ -210,8 +210,8 @@ describe('Byzantine banks that vote for nothing and show late which slices they 
         return DELTA - 1;
       },
       byzantine: {
-        [first]: (letter) => refusing(letter, leader),
-        [second]: (letter) => refusing(letter, leader),
+        [first]: (packet) => refusing(packet, leader),
+        [second]: (packet) => refusing(packet, leader),
       },
     });
     expect(proposed.length).toBe(2);
@@ -226,17 +226,17 @@ describe('Byzantine banks that vote for nothing and show late which slices they 
           ? DELTA - 1
           : 1,
       byzantine: {
-        [first]: (letter) => refusing(letter, leader),
-        [second]: (letter) => refusing(letter, leader).filter(({ message }) => message.type !== 'refusal'),
+        [first]: (packet) => refusing(packet, leader),
+        [second]: (packet) => refusing(packet, leader).filter(({ message }) => message.type !== 'refusal'),
       },
     });
-    expect(net.letters('proposal').filter(({ to }) => to === slow).length).toBe(2);
+    expect(net.packets('proposal').filter(({ to }) => to === slow).length).toBe(2);
   });
 });
 
 describe('a Byzantine bank that refuses', () => {
   /** Two votes for two values, which prove their bank faulty. */
-  const contradictions = (fixture: Fixture, bank: number, to: number): Letter[] =>
+  const contradictions = (fixture: Fixture, bank: number, to: number): Packet[] =>
     [1, 2].map((fill) => {
       const ballot = {
         phase: 'commit',
@@ -248,9 +248,9 @@ describe('a Byzantine bank that refuses', () => {
       const signature = fixture.sign(bank, ballotStatement(ballot, fixture.manifest.size));
       return { from: bank, to, message: { type: 'vote', ...ballot, holdings: null, signature } };
     });
-  const refusal = (vote: Letter, net: Net, about: number): Letter => {
+  const refusal = (vote: Packet, net: Net, about: number): Packet => {
     const { slot } = vote.message as MessageOf<'vote'>;
-    const { commitment } = net.letters('commitment').find(({ from }) => from === about)!.message;
+    const { commitment } = net.packets('commitment').find(({ from }) => from === about)!.message;
     const signature = new Uint8Array(64);
     const request = {
       epoch: 0,
@@ -279,12 +279,12 @@ describe('a Byzantine bank that refuses', () => {
     const attacker = others(four, leader)[0]!;
     const net = expectEnded(four, [attacker], {
       byzantine: {
-        [attacker]: (letter, each) =>
-          isAttestation(letter) && letter.to === leader
-            ? [...contradictions(four, attacker, leader), refusal(letter, each, attacker)]
-            : isAttestation(letter)
+        [attacker]: (packet, each) =>
+          isAttestation(packet) && packet.to === leader
+            ? [...contradictions(four, attacker, leader), refusal(packet, each, attacker)]
+            : isAttestation(packet)
               ? []
-              : [letter],
+              : [packet],
       },
     });
     expect(net.output(leader, 'evidence').map(({ evidence }) => evidence.accused)).toEqual([attacker]);
@@ -295,12 +295,12 @@ describe('a Byzantine bank that refuses', () => {
     const [first, second] = others(seven, leader) as [number, number];
     const net = expectEnded(seven, [first, second], {
       byzantine: {
-        [first]: (letter) =>
-          isAttestation(letter) && letter.to === leader && slotOf(letter) === 0
-            ? [...contradictions(seven, first, leader), letter]
-            : [letter],
-        [second]: (letter, each) =>
-          isAttestation(letter) ? (letter.to === leader ? [refusal(letter, each, first)] : []) : [letter],
+        [first]: (packet) =>
+          isAttestation(packet) && packet.to === leader && slotOf(packet) === 0
+            ? [...contradictions(seven, first, leader), packet]
+            : [packet],
+        [second]: (packet, each) =>
+          isAttestation(packet) ? (packet.to === leader ? [refusal(packet, each, first)] : []) : [packet],
       },
     });
     expect(net.output(leader, 'evidence').map(({ evidence }) => evidence.accused)).toEqual([first]);

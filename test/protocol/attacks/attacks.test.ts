@@ -19,9 +19,9 @@ import {
   consortium,
   DELTA,
   type Fixture,
-  type Letter,
   Net,
   others,
+  type Packet,
   sampleDataset,
 } from '../fixtures/network.js';
 
@@ -77,22 +77,22 @@ describe('a Byzantine leader', () => {
         delay: ({ message }) =>
           view === 1 && message.type === 'vote' && message.slot.view === 0 ? null : 100,
         byzantine: {
-          [attacker]: (letter) => {
-            const { message } = letter;
-            if (message.type !== 'draft' || message.draft.header.slot.view !== view) return [letter];
+          [attacker]: (packet) => {
+            const { message } = packet;
+            if (message.type !== 'draft' || message.draft.header.slot.view !== view) return [packet];
             const lie = forged(message.draft, 0);
             lies.push(
               toHex(draftDigest(lie.header)),
               toHex(agreedValue(draftDigest(lie.header), NOTHING_DEALT)),
             );
-            return [{ ...letter, message: repeatOf(four, lie) }];
+            return [{ ...packet, message: repeatOf(four, lie) }];
           },
         },
       });
       net.start().run(8 * viewMs(1));
       expect(lies.length).toBeGreaterThan(0);
-      for (const letter of net.letters('vote'))
-        if (letter.from !== attacker) expect(lies).not.toContain(toHex(letter.message.value));
+      for (const packet of net.packets('vote'))
+        if (packet.from !== attacker) expect(lies).not.toContain(toHex(packet.message.value));
       for (const bank of others(four, attacker)) {
         expect(net.output(bank, 'sealed')).toHaveLength(1);
         expect(lies).not.toContain(toHex(net.output(bank, 'agreed')[0]!.value));
@@ -107,14 +107,14 @@ describe('a Byzantine leader', () => {
     const victim = others(four, attacker)[0]!;
     const net = new Net(four, {
       byzantine: {
-        [attacker]: (letter) => {
-          if (letter.message.type !== 'draft' || letter.to !== victim) return [letter];
-          const { draft } = letter.message;
-          const flood = Array.from({ length: 20 }, (_, i): Letter => {
+        [attacker]: (packet) => {
+          if (packet.message.type !== 'draft' || packet.to !== victim) return [packet];
+          const { draft } = packet.message;
+          const flood = Array.from({ length: 20 }, (_, i): Packet => {
             const lie = forged(draft, i + 1);
             const statement = proposalStatement(0, draft.header.slot, draftDigest(lie.header));
             return {
-              ...letter,
+              ...packet,
               message: {
                 type: 'draft',
                 draft: lie,
@@ -123,7 +123,7 @@ describe('a Byzantine leader', () => {
               },
             };
           });
-          return [letter, ...flood];
+          return [packet, ...flood];
         },
       },
     });
@@ -229,7 +229,7 @@ describe('a Byzantine leader', () => {
       ask(17);
       ask(18);
     }
-    const bodies = net.letters('sketch').filter((l) => l.from === victim && l.message.epoch === 0);
+    const bodies = net.packets('sketch').filter((l) => l.from === victim && l.message.epoch === 0);
     const distinct = new Set(bodies.map((l) => toHex(l.message.signature)));
     expect(distinct.size).toBeLessThanOrEqual(1);
   });
@@ -240,8 +240,8 @@ describe('a Byzantine leader', () => {
     const early = honest[0]!;
     const net = new Net(seven, {
       byzantine: {
-        [first]: (letter) => (letter.to === second && letter.message.type === 'timeout' ? [letter] : []),
-        [second]: (letter) => (letter.to === early && letter.message.type === 'new-view' ? [letter] : []),
+        [first]: (packet) => (packet.to === second && packet.message.type === 'timeout' ? [packet] : []),
+        [second]: (packet) => (packet.to === early && packet.message.type === 'new-view' ? [packet] : []),
       },
       // The bank that is let in hears of the others' timeouts only afterwards.
       delay: ({ from, to, message }) =>
@@ -261,11 +261,11 @@ describe('a Byzantine leader', () => {
     const [shown, third] = others(four, attacker, next) as [number, number];
     const net = new Net(four, {
       byzantine: {
-        [attacker]: (letter) => {
-          const { message } = letter;
-          if (message.type !== 'timeout') return [letter];
+        [attacker]: (packet) => {
+          const { message } = packet;
+          if (message.type !== 'timeout') return [packet];
           const signature = four.sign(attacker, timeoutStatement(0, message.view, null));
-          return [{ ...letter, message: { ...message, certificate: null, signature } }];
+          return [{ ...packet, message: { ...message, certificate: null, signature } }];
         },
       },
       delay: ({ from, to, message }, now) => {
@@ -279,7 +279,7 @@ describe('a Byzantine leader', () => {
     });
     const honest = [next, shown, third];
     net.start().run(viewMs(0) + viewMs(1), () => net.sealed(honest));
-    const justified = net.letters('new-view').find(({ message }) => message.view === 1)!
+    const justified = net.packets('new-view').find(({ message }) => message.view === 1)!
       .message.justification;
     expect(justified!.certificate).toBeNull();
     expect(net.sealed(honest)).toBe(true);
@@ -322,9 +322,9 @@ describe('a Byzantine bank', () => {
           return from === silent && now < viewMs(0) ? null : 100;
         },
         byzantine: {
-          [attacker]: (letter) => {
-            const { message } = letter;
-            if (message.type !== 'timeout') return [letter];
+          [attacker]: (packet) => {
+            const { message } = packet;
+            if (message.type !== 'timeout') return [packet];
             if (message.view > 0) return []; // a later one would take the place of the first
             const slot = { view: message.view, index: 3 };
             const certificate = {
@@ -337,7 +337,7 @@ describe('a Byzantine bank', () => {
               signature: message.signature,
             } as const;
             const signature = four.sign(attacker, timeoutStatement(0, message.view, slot));
-            return [{ ...letter, message: { ...message, certificate, signature } }];
+            return [{ ...packet, message: { ...message, certificate, signature } }];
           },
         },
       });
@@ -352,14 +352,14 @@ describe('a Byzantine bank', () => {
     const net = new Net(four).start().run();
     const [asker, holder] = [0, 1] as const;
     const value = net.output(holder, 'agreed')[0]!.value;
-    const before = net.letters('draft-copy').length;
+    const before = net.packets('draft-copy').length;
     for (let i = 0; i < 50; i++) {
       const want = { epoch: 0, value };
       const signature = four.sign(asker, wantStatement(want));
       net.post({ from: asker, to: holder, message: { type: 'want', ...want, signature } });
     }
     net.run(300);
-    expect(net.letters('draft-copy').length - before).toBe(2);
+    expect(net.packets('draft-copy').length - before).toBe(2);
   });
 });
 
@@ -367,16 +367,16 @@ describe('a slow network', () => {
   it('does not lose a draft that comes after the certificate that decides it', () => {
     const leader = leaderOf(four, 0);
     const [slow, silent] = others(four, leader) as [number, number];
-    const late = ({ to, message }: Letter): boolean =>
+    const late = ({ to, message }: Packet): boolean =>
       to === slow && (message.type === 'draft' || message.type === 'draft-copy');
     const net = new Net(four, {
       // With one bank's result missing, the slow one's is needed.
-      delay: (letter) => {
-        const { from, message } = letter;
+      delay: (packet) => {
+        const { from, message } = packet;
         if (from === silent && (message.type === 'result' || ['seal', 'compact-seal'].includes(message.type)))
           return null;
         if (from === slow && message.type === 'commitment') return null; // left out: the others decide without it
-        return late(letter) ? 900 : 100;
+        return late(packet) ? 900 : 100;
       },
       datasets: [0, 1, 2, 3].map(() => sampleDataset()),
     });
@@ -414,7 +414,7 @@ describe('a slow network', () => {
       datasets: [0, 1, 2, 3].map(() => sampleDataset()),
     });
     net.start().run();
-    const { message } = net.letters('draft')[0]!;
+    const { message } = net.packets('draft')[0]!;
     for (const bank of net.banks.keys()) net.input(bank, { type: 'start', dataset: net.dataset(bank) });
     const bytes = four.encode({
       type: 'draft-copy',

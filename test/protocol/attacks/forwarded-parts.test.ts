@@ -21,7 +21,7 @@ function changed(forward: Forward, parts: object): Forward {
   return { ...forward, draft: { ...forward.draft, draft: { ...forward.draft.draft, ...parts } } };
 }
 
-/** A Byzantine bank that shows every draft at once to all but its leader, its parts changed; all within Δ, its own letters fastest. */
+/** A Byzantine bank that shows every draft at once to all but its leader, its parts changed; all within Δ, its own messages fastest. */
 function spoiled(change: (forward: Forward) => Forward) {
   const leader = new Net(four).leader(0);
   const attacker = others(four, leader)[0]!;
@@ -38,7 +38,7 @@ function spoiled(change: (forward: Forward) => Forward) {
       for (const to of others(four, attacker, input.from)) net.post({ from: attacker, to, message: forward });
     },
     byzantine: {
-      [attacker]: (letter) => (['new-view', 'draft'].includes(letter.message.type) ? [] : [letter]),
+      [attacker]: (packet) => (['new-view', 'draft'].includes(packet.message.type) ? [] : [packet]),
     },
   };
   const net: Net = new Net(four, options);
@@ -64,11 +64,11 @@ describe('a leader that shows a bank it takes in the draft without its inclusion
       delay: ({ from, to, message }) =>
         from === victim && to === leader && message.type === 'commitment' ? null : 100,
       byzantine: {
-        [leader]: (letter) => {
-          const { message } = letter;
-          if (message.type !== 'draft' || letter.to !== victim || message.inclusionRequests.length === 0)
-            return [letter];
-          return [{ ...letter, message: { ...message, inclusionRequests: [] } }];
+        [leader]: (packet) => {
+          const { message } = packet;
+          if (message.type !== 'draft' || packet.to !== victim || message.inclusionRequests.length === 0)
+            return [packet];
+          return [{ ...packet, message: { ...message, inclusionRequests: [] } }];
         },
       },
     }).start();

@@ -89,7 +89,7 @@ function scripted(twoOpens = false, late = false) {
   }
   net.run(late ? 150 : 1000);
   const commitments = new Map<number, SignedCommitment>([[leader, mine]]);
-  for (const { from, message } of net.letters('commitment')) commitments.set(from, message.commitment);
+  for (const { from, message } of net.packets('commitment')) commitments.set(from, message.commitment);
   const draft = (
     index: number,
     inputs: readonly number[],
@@ -142,7 +142,7 @@ function scripted(twoOpens = false, late = false) {
     expect(codes.filter((code) => !EXPECTED_REFUSALS.has(code))).toEqual([]);
     const value = agreedValue(draftDigest(message.draft.header), agreedUnanimously(manifest, []));
     const votes = net
-      .letters('vote')
+      .packets('vote')
       .filter(({ message: vote }) => vote.phase === 'prepare' && Buffer.from(vote.value).equals(value));
     return [...new Set(votes.map(({ from }) => from))];
   };
@@ -189,7 +189,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     const without = draft(0, [leader, h1, h2]);
     post([h1, h2], without);
     net.run(8000);
-    expect(net.letters('inclusion-request').length).toBeGreaterThan(0);
+    expect(net.packets('inclusion-request').length).toBeGreaterThan(0);
     expect(attesters(without)).toEqual([]);
   });
 
@@ -225,7 +225,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     const forward = {
       type: 'forward',
       wantsAcknowledgement: false,
-      newView: (({ type: _, ...rest }) => rest)(net.letters('new-view')[0]!.message),
+      newView: (({ type: _, ...rest }) => rest)(net.packets('new-view')[0]!.message),
       draft: (({ type: _, ...rest }) => rest)(without),
     } as const;
     expect(shown(h1, forward)).toContainEqual({ to: h1, type: 'evidence' });

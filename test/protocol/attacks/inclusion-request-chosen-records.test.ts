@@ -46,10 +46,10 @@ it('no two keys that a leader lacks make an honest inclusion request unreadable'
   for (const to of [first, second])
     net.post({ from: leader, to, message: { type: 'draft', ...forward.draft } });
   net.run(8000);
-  expect(net.letters('inclusion-request').length).toBe(2);
-  for (const { message } of net.letters('inclusion-request'))
+  expect(net.packets('inclusion-request').length).toBe(2);
+  for (const { message } of net.packets('inclusion-request'))
     expect(message.symbols.length).toBeLessThanOrEqual(sharedSymbols * MIN_SYMBOL_LENGTH);
-  const attesters = net.letters('vote').filter(({ message }) => message.phase === 'prepare');
+  const attesters = net.packets('vote').filter(({ message }) => message.phase === 'prepare');
   expect(attesters.map(({ from }) => from)).toEqual([]);
-  expect(net.letters('refusal').length).toBe(2);
+  expect(net.packets('refusal').length).toBe(2);
 }, 120_000);

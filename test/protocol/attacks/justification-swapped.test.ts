@@ -23,20 +23,20 @@ it('nobody but the leader of a view says what justifies it', async () => {
     },
     byzantine: {
       // One bank alone gets the prepare certificate of view 0, and nobody the Byzantine bank's timeout.
-      [attacker]: (letter) => {
-        const { message, to } = letter;
+      [attacker]: (packet) => {
+        const { message, to } = packet;
         if (message.type === 'draft') draft = message;
         if (message.type === 'certificate')
-          return to === locked && message.certificate.phase === 'prepare' ? [letter] : [];
+          return to === locked && message.certificate.phase === 'prepare' ? [packet] : [];
         gaveUp ||= message.type === 'timeout';
-        return gaveUp ? [] : [letter];
+        return gaveUp ? [] : [packet];
       },
     },
   }).start();
   net.run(60_000, () => open !== null);
   // Another quorum of the same timeouts, which knows of no certificate.
   const collector = new TimeoutCollector(manifest, suite, 0);
-  for (const { from, message } of net.letters('timeout')) if (from !== locked) collector.add(from, message);
+  for (const { from, message } of net.packets('timeout')) if (from !== locked) collector.add(from, message);
   const signature = fixture.sign(attacker, timeoutStatement(0, 0, null));
   const own = { epoch: 0, view: 0, certificate: null, proposal: null, justification: null, signature };
   collector.add(attacker, own);
@@ -78,18 +78,18 @@ async function overtaken(known: boolean) {
       return to !== leader && ['timeout', 'new-view'].includes(message.type) ? 900 : 100;
     },
     byzantine: {
-      [attacker]: (letter) => {
-        if (known && letter.message.type === 'commitment') return [letter];
-        if (letter.message.type !== 'certificate') return prepared ? [] : [letter];
-        prepared ??= letter.message.certificate;
-        return known && letter.to === leader ? [letter] : [];
+      [attacker]: (packet) => {
+        if (known && packet.message.type === 'commitment') return [packet];
+        if (packet.message.type !== 'certificate') return prepared ? [] : [packet];
+        prepared ??= packet.message.certificate;
+        return known && packet.to === leader ? [packet] : [];
       },
     },
   }).start();
-  const open = () => net.letters('new-view').find(({ message }) => message.view === 1)?.message;
+  const open = () => net.packets('new-view').find(({ message }) => message.view === 1)?.message;
   net.run(60_000, () => open() !== undefined);
   const timeouts = new TimeoutCollector(fixture.manifest, fixture.suite, 0);
-  for (const { from, message } of net.letters('timeout')) if (from !== leader) timeouts.add(from, message);
+  for (const { from, message } of net.packets('timeout')) if (from !== leader) timeouts.add(from, message);
   const certificate = known ? null : prepared!;
   const signature = fixture.sign(attacker, timeoutStatement(0, 0, certificate?.slot ?? null));
   timeouts.add(attacker, { epoch: 0, view: 0, certificate, justification: null, signature });
@@ -98,7 +98,7 @@ async function overtaken(known: boolean) {
     known,
     !known,
   ]);
-  const { message } = net.letters('draft')[0]!;
+  const { message } = net.packets('draft')[0]!;
   const header = { ...message.draft.header, slot: { view: 1, index: 0 } };
   const draft = { ...message, draft: { ...message.draft, header } };
   // Its own core is told the same, so that the leader hears from all.
@@ -121,7 +121,7 @@ async function overtaken(known: boolean) {
 it('a bank that was told first that a value must be repeated commits all the same, and shows the true proof', async () => {
   const { net, victim, seal } = await overtaken(false);
   expect([seal.header.slot.view, seal.commit.slot.view]).toEqual([1, 1]);
-  const shown = net.letters('forward').filter(({ from }) => from === victim);
+  const shown = net.packets('forward').filter(({ from }) => from === victim);
   expect(shown.map(({ message }) => message.newView.justification!.certificate)).toEqual([null]);
 });
 

@@ -36,8 +36,8 @@ beforeAll(async () => {
   );
   const net = new Net(fixture, { datasets }).start().run();
   [seal, outcome] = [net.output(0, 'sealed')[0]!.seal, net.output(0, 'sealed')[0]!.outcome!];
-  open = net.letters('new-view')[0]!.message;
-  draft = net.letters('draft')[0]!.message.draft;
+  open = net.packets('new-view')[0]!.message;
+  draft = net.packets('draft')[0]!.message.draft;
   guesses = Array.from({ length: 20 }, (_, i) => sampleDataset({ 5: 40 + i }, 12));
 });
 

@@ -34,17 +34,17 @@ it('what a bank dealt to others before they had the new-view message is not lost
     delay: ({ to, message }) => (to === leader ? 1 : message.type === 'forward' ? 900 : 50),
     byzantine: {
       // Collects and does nothing else, so that its view runs out.
-      [first]: (letter) => (['new-view', 'commitment'].includes(letter.message.type) ? [letter] : []),
-      [leader]: (letter) => {
-        if (letter.message.type === 'new-view') {
-          open = letter.message;
-          return [dealer, first].includes(letter.to) ? [letter] : [];
+      [first]: (packet) => (['new-view', 'commitment'].includes(packet.message.type) ? [packet] : []),
+      [leader]: (packet) => {
+        if (packet.message.type === 'new-view') {
+          open = packet.message;
+          return [dealer, first].includes(packet.to) ? [packet] : [];
         }
-        return letter.message.type === 'commitment' ? [letter] : [];
+        return packet.message.type === 'commitment' ? [packet] : [];
       },
     },
   }).start();
-  net.run(60_000, () => net.letters('commitment').some(({ from, to }) => from === first && to === leader));
+  net.run(60_000, () => net.packets('commitment').some(({ from, to }) => from === first && to === leader));
   const { chain } = net.banks[0]!;
   const { proof, saltProof } = open!;
   const salt = draftSalt(saltProof);
@@ -54,7 +54,7 @@ it('what a bank dealt to others before they had the new-view message is not lost
   );
   const own = new OwnData(same, secrets[leader]!.vault, placeOf(fixture, leader, 0));
   const commitments = new Map<number, SignedCommitment>();
-  for (const { from, message } of net.letters('commitment')) commitments.set(from, message.commitment);
+  for (const { from, message } of net.packets('commitment')) commitments.set(from, message.commitment);
   const all = [0, 1, 2, 3, 4, 5, 6];
   const draft = (index: number, inputs: readonly number[]): MessageOf<'draft'> => {
     const rule = classRule(manifest);
@@ -103,14 +103,14 @@ it('what a bank dealt to others before they had the new-view message is not lost
     ),
   );
   net.run(150);
-  expect(net.letters('slices').filter(({ from }) => from === dealer)).toHaveLength(12);
+  expect(net.packets('slices').filter(({ from }) => from === dealer)).toHaveLength(12);
   post(rest, open!);
   post(rest, taken);
   net.run(8000);
   const codes = honest.flatMap((bank) => net.output(bank, 'refused').map(({ code }) => code));
   expect(codes).toEqual([]);
   const attestations = net
-    .letters('vote')
+    .packets('vote')
     .filter(({ message: { slot, holdings } }) => slot.view === 1 && slot.index === 1 && holdings !== null);
   expect(attestations.map(({ from }) => from).sort()).toEqual([...honest].sort());
   for (const { message } of attestations)

@@ -10,13 +10,13 @@ it.each(['none', 'aggregate'] as const)(
     const honest = others(fixture, leader);
     const net = new Net(fixture, {
       byzantine: {
-        [leader]: (letter) => {
-          const { message } = letter;
-          if (message.type !== 'draft' || letter.to !== honest[0]) return [letter];
+        [leader]: (packet) => {
+          const { message } = packet;
+          if (message.type !== 'draft' || packet.to !== honest[0]) return [packet];
           const commonRoot = message.draft.header.commonRoot.map((byte) => byte ^ 1);
           const header = { ...message.draft.header, commonRoot };
           const signature = fixture.sign(leader, proposalStatement(0, header.slot, draftDigest(header)));
-          return [{ ...letter, message: { ...message, draft: { ...message.draft, header }, signature } }];
+          return [{ ...packet, message: { ...message, draft: { ...message.draft, header }, signature } }];
         },
       },
     }).start();

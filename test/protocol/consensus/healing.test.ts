@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { consortium, DELTA, type Letter, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, Net, others, type Packet } from '../fixtures/network.js';
 
 /** Gives timeouts to the others only, so that they run ahead of the bank that is cut off. */
 const BYZANTINE = 3;
@@ -11,11 +11,11 @@ it('all honest banks are in one view within 15 Δ after the network has healed, 
   for (const length of [100, 400, 1600, 6400]) {
     const healed = length * DELTA;
     const net = new Net(fixture, {
-      delay: ({ from, to }: Letter, now: number) =>
+      delay: ({ from, to }: Packet, now: number) =>
         now < healed && (from === CUT_OFF || to === CUT_OFF) ? null : DELTA / 10,
       byzantine: {
-        [BYZANTINE]: (letter: Letter) =>
-          letter.message.type === 'timeout' && letter.to !== CUT_OFF ? [letter] : [],
+        [BYZANTINE]: (packet: Packet) =>
+          packet.message.type === 'timeout' && packet.to !== CUT_OFF ? [packet] : [],
       },
     });
     const viewOf = (bank: number): number => net.output(bank, 'view').at(-1)?.view ?? 0;

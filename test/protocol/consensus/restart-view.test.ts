@@ -13,7 +13,7 @@ it('a bank that restarts after it gave up on a view that the others have not see
     delay: ({ from }) => (isCut && from === ahead ? null : DELTA / 10),
   }).start();
   net.run(1_000_000, () =>
-    net.letters('timeout').some(({ from, message }) => from === ahead && message.view === 1),
+    net.packets('timeout').some(({ from, message }) => from === ahead && message.view === 1),
   );
   const views = others(fixture, first).map((bank) =>
     Math.max(...net.output(bank, 'view').map(({ view }) => view)),

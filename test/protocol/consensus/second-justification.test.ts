@@ -12,24 +12,24 @@ it('a bank takes the proof that its leader shows for the end of a view in place 
     delay: ({ from, to, message }) =>
       message.type === 'timeout' && from === locked && to === leader ? 900 : 100,
     byzantine: {
-      [attacker]: (letter) => {
-        const { message, to } = letter;
+      [attacker]: (packet) => {
+        const { message, to } = packet;
         if (message.type === 'timeout') {
           const signature = fixture.sign(attacker, timeoutStatement(0, message.view, null));
           const said = { ...message, certificate: null, proposal: null, justification: null, signature };
-          return message.view === 0 && to === leader ? [{ ...letter, message: said }] : [];
+          return message.view === 0 && to === leader ? [{ ...packet, message: said }] : [];
         }
         if (message.type === 'vote') return [];
-        if (message.type !== 'certificate') return [letter];
-        return to === locked && message.certificate.phase === 'prepare' ? [letter] : [];
+        if (message.type !== 'certificate') return [packet];
+        return to === locked && message.certificate.phase === 'prepare' ? [packet] : [];
       },
     },
   }).start();
   net.run(400 * DELTA, () => net.sealed([locked, leader, other]));
   expect(net.sealed([locked, leader, other])).toBe(true);
-  const shown = net.letters('new-view').find(({ message }) => message.view === 1)!.message.justification!;
+  const shown = net.packets('new-view').find(({ message }) => message.view === 1)!.message.justification!;
   expect(shown.certificate).toBeNull();
-  const reports = net.letters('timeout').filter(({ from, message }) => from === locked && message.view === 0);
+  const reports = net.packets('timeout').filter(({ from, message }) => from === locked && message.view === 0);
   expect(reports[0]!.message.certificate).not.toBeNull();
   for (const bank of [locked, leader, other]) expect(net.output(bank, 'agreed')[0]!.slot.view).toBe(1);
 });

@@ -21,8 +21,8 @@ describe('a view whose leader is silent', () => {
     const honest = others(four, silent);
     expect(net.sealed(honest)).toBe(true);
     for (const bank of honest) expect(viewOf(net, bank)).toBe(1);
-    expect(net.letters('timeout').length).toBeGreaterThanOrEqual(9);
-    expect(net.letters('timeout')[0]!.message.view).toBe(0);
+    expect(net.packets('timeout').length).toBeGreaterThanOrEqual(9);
+    expect(net.packets('timeout')[0]!.message.view).toBe(0);
   });
 
   it('is one of at most f in a row', () => {
@@ -49,7 +49,7 @@ describe('a value that was prepared', () => {
         return message.type === 'timeout' ? null : 100;
       },
     });
-    net.start().run(3_000_000, () => net.letters('certificate').length > 0);
+    net.start().run(3_000_000, () => net.packets('certificate').length > 0);
     net.crash(leader);
     return net.run();
   }
@@ -60,11 +60,11 @@ describe('a value that was prepared', () => {
       const net = prepared(fixture, () => true);
       const honest = others(fixture, leader);
       expect(net.sealed(honest)).toBe(true);
-      const first = toHex(net.letters('certificate')[0]!.message.certificate.value);
+      const first = toHex(net.packets('certificate')[0]!.message.certificate.value);
       expect([...valuesOf(net, honest)]).toEqual([first]);
-      expect(net.letters('reproposal').length).toBeGreaterThan(0);
+      expect(net.packets('reproposal').length).toBeGreaterThan(0);
       for (const bank of honest) expect(viewOf(net, bank)).toBe(1);
-      const views = new Set(net.letters('draft').map(({ message }) => message.draft.header.slot.view));
+      const views = new Set(net.packets('draft').map(({ message }) => message.draft.header.slot.view));
       expect([...views]).toEqual([0]);
     }
   });
@@ -92,7 +92,7 @@ describe('a value that was prepared', () => {
     });
     net.start().run();
     expect(net.sealed([0, 1, 2, 3])).toBe(true);
-    expect(net.letters('draft-copy').some(({ to }) => to === next)).toBe(true);
+    expect(net.packets('draft-copy').some(({ to }) => to === next)).toBe(true);
     expect(viewOf(net, next)).toBe(1);
     expect(valuesOf(net, [0, 1, 2, 3]).size).toBe(1);
   });

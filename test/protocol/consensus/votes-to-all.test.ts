@@ -6,7 +6,7 @@ import {
   verifyCertificate,
 } from '../../../src/protocol/consensus/certificate.js';
 import { VotePool } from '../../../src/protocol/consensus/voting.js';
-import { consortium, DELTA, type Fixture, type Letter, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, type Fixture, Net, others, type Packet } from '../fixtures/network.js';
 
 let four: Fixture;
 let leader: number;
@@ -67,10 +67,10 @@ describe('a pool of votes', () => {
 describe('where votes go to all', () => {
   const viewsOf = (net: Net) =>
     others(four, attacker).map((bank) => net.output(bank, 'agreed')[0]?.slot.view);
-  const toConfidant = (letter: Letter): Letter[] =>
-    letter.message.type === 'certificate' || (letter.message.type === 'vote' && letter.to !== confidant)
+  const toConfidant = (packet: Packet): Packet[] =>
+    packet.message.type === 'certificate' || (packet.message.type === 'vote' && packet.to !== confidant)
       ? []
-      : [letter];
+      : [packet];
 
   it('banks decide in six delays without any certificate of the leader', () => {
     const net = new Net(four, { delay: ({ message }) => (message.type === 'certificate' ? null : 100) });
@@ -78,17 +78,17 @@ describe('where votes go to all', () => {
   });
 
   it('banks whose lists differ decide three delays after the last attestation has come: eight in all', () => {
-    const delay = ({ from, to, message }: Letter) =>
+    const delay = ({ from, to, message }: Packet) =>
       message.type === 'slices' && from === attacker && to === third ? null : 100;
     const net = new Net(four, { delay }).start();
-    net.run(10 * DELTA, () => net.letters('proposal').length > 0);
+    net.run(10 * DELTA, () => net.packets('proposal').length > 0);
     expect(viewsOf(net.run(300))).toEqual([0, 0, 0]);
   });
 
   it('a Byzantine bank that attests to one bank locks it on the value that the leader goes on to propose', () => {
     const net = new Net(four, { byzantine: { [attacker]: toConfidant } }).start().run();
     const second = net
-      .letters('vote')
+      .packets('vote')
       .filter(({ from, to, message }) => from === confidant && to === leader && message.phase === 'commit');
     expect(second[0]!.message.slot).toEqual(SLOT);
     expect(net.output(leader, 'agreed')[0]!.value).toEqual(second[0]!.message.value);
@@ -107,7 +107,7 @@ describe('where votes go to all', () => {
     });
     net.start().run(2 * DELTA);
     expect(
-      net.letters('vote').some(({ from, message }) => from === confidant && message.phase === 'commit'),
+      net.packets('vote').some(({ from, message }) => from === confidant && message.phase === 'commit'),
     ).toBe(false);
     expect(viewsOf(net)).toEqual([0, 0, 0]);
   });
@@ -116,7 +116,7 @@ describe('where votes go to all', () => {
     const net = new Net(four, { absent: [attacker] }).start().run();
     const receivers = (phase: string) =>
       net
-        .letters('vote')
+        .packets('vote')
         .filter(({ from, message }) => from === third && message.phase === phase)
         .map(({ to }) => to);
     expect(receivers('prepare')).toEqual([leader]);
@@ -127,7 +127,7 @@ describe('where votes go to all', () => {
 describe('a leader’s sign of life', () => {
   const gaveUpAt = (lost: string): number => {
     const net = new Net(four, { delay: ({ message }) => (message.type === lost ? null : 100) });
-    return net.start().run(30 * DELTA, () => net.letters('timeout').some(({ from }) => from !== leader)).now;
+    return net.start().run(30 * DELTA, () => net.packets('timeout').some(({ from }) => from !== leader)).now;
   };
 
   it('is waited for 3Δ, and its draft 12Δ after one', () => {
@@ -135,13 +135,13 @@ describe('a leader’s sign of life', () => {
   });
 
   it('is no new-view message that it has not signed', () => {
-    const { message } = new Net(four).start().letters('new-view')[0]!;
+    const { message } = new Net(four).start().packets('new-view')[0]!;
     const net = new Net(four, { absent: [leader] }).start();
     net.post({ from: leader, to: third, message: { ...message, signature: new Uint8Array(64) } });
     expect(
       net
         .run(3 * DELTA)
-        .letters('timeout')
+        .packets('timeout')
         .some(({ from }) => from === third),
     ).toBe(true);
   });

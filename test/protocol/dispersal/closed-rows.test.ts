@@ -29,8 +29,8 @@ it('the winner of a settled row that the rate limit closed is neither asked for 
       ['settled', 2],
     ]);
     const shut = disclosureRateLimit === 0;
-    expect(net.letters('fetch')).toEqual([]);
-    expect(net.letters('records').length > 0).toBe(!shut);
+    expect(net.packets('fetch')).toEqual([]);
+    expect(net.packets('records').length > 0).toBe(!shut);
     expect(net.sealed(others(fixture))).toBe(true);
     const { value } = net.output(0, 'agreed')[0]!;
     const fetch = { epoch: 0, value, ids: rows.map(({ id }) => id) };

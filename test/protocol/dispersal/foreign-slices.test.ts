@@ -7,9 +7,9 @@ import {
   consortium,
   DELTA,
   type Fixture,
-  type Letter,
   Net,
   others,
+  type Packet,
   sampleDataset,
 } from '../fixtures/network.js';
 import { headerUnder } from '../fixtures/signed.js';
@@ -30,27 +30,27 @@ describe('a slice that is given back', () => {
     const byzantine = 0;
     const [silent, victim] = [1, 2] as const;
     let own: MessageOf<'release'> | null = null;
-    const lost = ({ from, to, message }: Letter): boolean =>
+    const lost = ({ from, to, message }: Packet): boolean =>
       message.type === 'release' && to === victim && from !== victim && from !== byzantine;
     const net = new Net(fixture, {
       datasets,
-      delay: (letter) => (lost(letter) ? null : 100),
+      delay: (packet) => (lost(packet) ? null : 100),
       byzantine: {
-        [byzantine]: (letter) => {
-          const { message, to } = letter;
-          if (message.type !== 'release' || to !== victim) return [letter];
-          return own ? [{ ...letter, message: { ...message, slices: own.slices } }] : [];
+        [byzantine]: (packet) => {
+          const { message, to } = packet;
+          if (message.type !== 'release' || to !== victim) return [packet];
+          return own ? [{ ...packet, message: { ...message, slices: own.slices } }] : [];
         },
         // What the silent bank would give back, the Byzantine bank knows and gives back as its own.
-        [silent]: (letter) => {
-          if (letter.message.type === 'release' && letter.message.slices.length > 0) own = letter.message;
-          return [letter];
+        [silent]: (packet) => {
+          if (packet.message.type === 'release' && packet.message.slices.length > 0) own = packet.message;
+          return [packet];
         },
       },
     }).start();
     net.run(40 * DELTA);
     expect(own).not.toBeNull();
-    const given = net.letters('release').filter(({ from, to }) => from === byzantine && to === victim);
+    const given = net.packets('release').filter(({ from, to }) => from === byzantine && to === victim);
     expect(given.length).toBeGreaterThan(0);
     expect(given.every(({ message }) => message.slices.every(({ slice }) => slice.index === silent))).toBe(
       true,
@@ -62,7 +62,7 @@ describe('a slice that is given back', () => {
 
 describe('a header that is shown to a bank that lacks it', () => {
   /** A bank gets no slices of one dealer, and `show` says what others show it of that dealer's header. */
-  function lacking(show: (letter: Letter & { message: MessageOf<'draft-copy'> }) => MessageOf<'draft-copy'>) {
+  function lacking(show: (packet: Packet & { message: MessageOf<'draft-copy'> }) => MessageOf<'draft-copy'>) {
     const leader = new Net(fixture).leader(0);
     const [dealer, bank] = others(fixture, leader) as [number, number];
     const heard: string[] = [];
@@ -73,11 +73,11 @@ describe('a header that is shown to a bank that lacks it', () => {
       byzantine: Object.fromEntries(
         others(fixture, bank).map((each) => [
           each,
-          (letter: Letter) => {
-            const { message } = letter;
-            if (message.type !== 'draft-copy') return [letter];
-            heard.push(`${letter.from}`);
-            return [{ ...letter, message: show({ ...letter, message }) }];
+          (packet: Packet) => {
+            const { message } = packet;
+            if (message.type !== 'draft-copy') return [packet];
+            heard.push(`${packet.from}`);
+            return [{ ...packet, message: show({ ...packet, message }) }];
           },
         ]),
       ),

@@ -7,10 +7,10 @@ import {
   consortium,
   DELTA,
   type Fixture,
-  type Letter,
   Net,
   type NetOptions,
   others,
+  type Packet,
   sampleDataset,
 } from '../fixtures/network.js';
 
@@ -35,9 +35,9 @@ function run(options: NetOptions = {}, limit = 100 * DELTA): Net {
 }
 const rootOf = (net: Net, bank: number): string => toHex(net.output(bank, 'sealed')[0]!.outcome!.root);
 const tamper =
-  (change: (message: MessageOf<'release'>, letter: Letter) => MessageOf<'release'>) =>
-  (letter: Letter): Letter[] =>
-    letter.message.type === 'release' ? [{ ...letter, message: change(letter.message, letter) }] : [letter];
+  (change: (message: MessageOf<'release'>, packet: Packet) => MessageOf<'release'>) =>
+  (packet: Packet): Packet[] =>
+    packet.message.type === 'release' ? [{ ...packet, message: change(packet.message, packet) }] : [packet];
 const expectSame = (net: Net): void => {
   for (const bank of others(fixture)) expect(rootOf(net, bank)).toBe(honest);
 };
@@ -58,13 +58,13 @@ describe('slices', () => {
     const value = run().output(0, 'agreed')[0]!.value;
     const net = new Net(fixture, { datasets }).start();
     while (net.outputs.every((outputs) => outputs.every(({ type }) => type !== 'agreed'))) {
-      expect(net.letters('release')).toEqual([]);
+      expect(net.packets('release')).toEqual([]);
       for (const to of others(fixture, 0)) expect(askAgain(net, 0, to, value).released).toEqual([]);
       net.run(50);
     }
     for (const bank of others(fixture))
       if (net.output(bank, 'agreed').length === 0)
-        expect(net.letters('release').some(({ from }) => from === bank)).toBe(false);
+        expect(net.packets('release').some(({ from }) => from === bank)).toBe(false);
   });
 
   it('open the disputed versions and the totals, alike for everybody', () => {
@@ -101,7 +101,7 @@ describe('slices', () => {
       expect(net.output(bank, 'reconcile')).toEqual([]);
     }
     net.run(100 * DELTA, () => net.sealed(others(fixture)));
-    expect(net.letters('release-request').length).toBeGreaterThan(0);
+    expect(net.packets('release-request').length).toBeGreaterThan(0);
     expectSame(net);
   });
 
@@ -145,7 +145,7 @@ describe('slices', () => {
   });
 
   it('without a commit certificate that holds are refused by a bank that does not know the decision', () => {
-    const release = run().letters('release')[0]!;
+    const release = run().packets('release')[0]!;
     const net = new Net(fixture, { datasets }).start();
     const message = {
       ...release.message,
@@ -175,7 +175,7 @@ describe('slices', () => {
         from === dealer && to === lacking && message.type === 'slices' ? null : 100,
     });
     expectSame(net);
-    const copies = net.letters('draft-copy').filter(({ to }) => to === lacking);
+    const copies = net.packets('draft-copy').filter(({ to }) => to === lacking);
     expect(copies.some(({ message }) => message.dispersals.some((each) => each.dealer === dealer))).toBe(
       true,
     );
@@ -188,14 +188,14 @@ describe('slices', () => {
       delay: ({ from, to, message }) =>
         from === dealer && to === lacking && message.type === 'slices' ? null : 100,
       byzantine: {
-        [byzantine]: (letter) => {
-          const { message } = letter;
-          if (message.type !== 'draft-copy') return [letter];
+        [byzantine]: (packet) => {
+          const { message } = packet;
+          if (message.type !== 'draft-copy') return [packet];
           const dealings = message.dispersals.map(({ part }) => ({
             dealer,
             part: { ...part, statistics: [...(part.statistics ?? [])].reverse() },
           }));
-          return [{ ...letter, message: { ...message, dispersals: dealings } }];
+          return [{ ...packet, message: { ...message, dispersals: dealings } }];
         },
       },
     });

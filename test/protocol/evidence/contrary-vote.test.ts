@@ -6,7 +6,7 @@ import {
 } from '../../../src/protocol/consensus/certificate.js';
 import type { ContraryVote } from '../../../src/protocol/evidence/evidence.js';
 import { verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
-import { consortium, type Letter, Net, others } from '../fixtures/network.js';
+import { consortium, Net, others, type Packet } from '../fixtures/network.js';
 
 const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { manifest, suite } = fixture;
@@ -15,16 +15,16 @@ const [byzantine, confidant] = others(fixture, leader) as [number, number];
 
 /** An epoch in which one bank attests something else to one other, which hears that after so many milliseconds. */
 function split(after: number, signer = byzantine): Net {
-  const isLie = ({ from, to, message }: Letter) =>
+  const isLie = ({ from, to, message }: Packet) =>
     from === byzantine && to === confidant && message.type === 'vote' && message.phase === 'prepare';
-  const lie = (letter: Letter): Letter[] => {
-    if (!isLie(letter) || letter.message.type !== 'vote') return [letter];
-    const vote = { ...letter.message, value: new Uint8Array(32) };
-    return [{ ...letter, message: { ...vote, signature: fixture.sign(signer, ballotStatement(vote, 4)) } }];
+  const lie = (packet: Packet): Packet[] => {
+    if (!isLie(packet) || packet.message.type !== 'vote') return [packet];
+    const vote = { ...packet.message, value: new Uint8Array(32) };
+    return [{ ...packet, message: { ...vote, signature: fixture.sign(signer, ballotStatement(vote, 4)) } }];
   };
   return new Net(fixture, {
     byzantine: { [byzantine]: lie },
-    delay: (letter) => (isLie(letter) ? after : 100),
+    delay: (packet) => (isLie(packet) ? after : 100),
   })
     .start()
     .run();

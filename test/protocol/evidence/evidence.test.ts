@@ -249,11 +249,11 @@ describe('honest banks', () => {
     expect(net.sealed([0, 1, 2, 3])).toBe(true);
     expect(net.banks.flatMap((bank) => bank.evidence)).toEqual([]);
     const detector = statementDetector(fixture.manifest, fixture.suite);
-    for (const { from, message } of net.letters('vote')) {
+    for (const { from, message } of net.packets('vote')) {
       const said = ballotStatement(message, 4);
       expect(detector.observe(from, { statement: said, signature: message.signature }, false)).toBeNull();
     }
-    for (const { from, message } of net.letters('timeout')) {
+    for (const { from, message } of net.packets('timeout')) {
       const said = timeoutStatement(0, message.view, message.certificate?.slot ?? null);
       expect(detector.observe(from, { statement: said, signature: message.signature }, false)).toBeNull();
     }

@@ -33,8 +33,8 @@ function honest() {
   const net = new Net(fixture).start();
   net.run();
   const leader = net.leader(0);
-  const open = net.letters('new-view')[0]!.message;
-  const { from, message } = net.letters('commitment')[0]!;
+  const open = net.packets('new-view')[0]!.message;
+  const { from, message } = net.packets('commitment')[0]!;
   return { leader, open, from, commitment: message.commitment };
 }
 
@@ -45,12 +45,12 @@ describe('a VRF proof that does not hold for the seed beside it', () => {
       const byzantine = new Net(fixture).leader(0);
       const net = new Net(fixture, {
         byzantine: {
-          [byzantine]: (letter) => {
-            const { message } = letter;
-            if (message.type !== 'new-view') return [letter];
+          [byzantine]: (packet) => {
+            const { message } = packet;
+            if (message.type !== 'new-view') return [packet];
             const open = { ...message, [which]: bent(message[which]) };
             return [
-              { ...letter, message: { ...open, signature: fixture.sign(byzantine, newViewStatement(open)) } },
+              { ...packet, message: { ...open, signature: fixture.sign(byzantine, newViewStatement(open)) } },
             ];
           },
         },

@@ -10,7 +10,7 @@ it.each([
   ['none', 'draft-copy'],
   ['none', 'reproposal'],
 ] as const)(
-  'two Commitments are evidence with statistics %s, where the second arrives in a %s',
+  'two commitments are evidence with statistics %s, where the second arrives in a %s',
   async (statistics, carrier) => {
     const fixture = await consortium(4, 1, { parameters: { statistics } });
     const [observer, byzantine] = [0, 1].map((view) => new Net(fixture).leader(view)) as [number, number];
@@ -26,13 +26,13 @@ it.each([
       datasets: fixture.secrets.map(() => sampleDataset()),
       delay: ({ to, message }) => (isLost(to, message) ? null : 100),
       byzantine: {
-        [byzantine]: (letter) => {
-          const { to, message } = letter;
+        [byzantine]: (packet) => {
+          const { to, message } = packet;
           if (message.type === 'draft' && to === observer) return [];
-          if (message.type !== 'commitment' || to !== observer) return [letter];
+          if (message.type !== 'commitment' || to !== observer) return [packet];
           const other = { ...message.commitment, dataRoot: new Uint8Array(32) };
           const commitment = { ...other, signature: fixture.sign(byzantine, commitmentStatement(other)) };
-          return [{ ...letter, message: { ...message, commitment } }];
+          return [{ ...packet, message: { ...message, commitment } }];
         },
       },
     }).start();
@@ -40,7 +40,7 @@ it.each([
     net.run(200_000, () => net.sealed(honest)).run(DELTA);
 
     expect(net.sealed(honest)).toBe(true);
-    expect(net.letters(carrier).some(({ to }) => to === observer)).toBe(true);
+    expect(net.packets(carrier).some(({ to }) => to === observer)).toBe(true);
     for (const bank of honest)
       expect(net.banks[bank]!.evidence.map(({ kind, accused }) => [kind, accused])).toEqual([
         ['equivocation', byzantine],

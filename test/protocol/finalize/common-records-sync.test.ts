@@ -12,10 +12,10 @@ import {
   DELTA,
   type Fixture,
   LEDGER,
-  type Letter,
   Net,
   type NetOptions,
   others,
+  type Packet,
   sampleDataset,
 } from '../fixtures/network.js';
 
@@ -46,11 +46,11 @@ function run(options: NetOptions = {}, limit = 200 * DELTA): Net {
   const net = new Net(fixture, {
     datasets,
     ...options,
-    delay: (letter, now) =>
-      letter.from === behind && ['commitment', 'inclusion-request'].includes(letter.message.type)
+    delay: (packet, now) =>
+      packet.from === behind && ['commitment', 'inclusion-request'].includes(packet.message.type)
         ? null
         : delay
-          ? delay(letter, now)
+          ? delay(packet, now)
           : 100,
   }).start();
   return net.run(limit, () => net.sealed(others(fixture)));
@@ -60,12 +60,12 @@ function expectCaughtUp(net: Net): void {
   const { outcome } = net.output(behind, 'sealed')[0]!;
   expect(toHex(outcome!.root)).toBe(toHex(net.output(inputs[0]!, 'sealed')[0]!.outcome!.root));
 }
-const lying = (change: (message: Message, letter: Letter) => Message | null): NetOptions => ({
+const lying = (change: (message: Message, packet: Packet) => Message | null): NetOptions => ({
   byzantine: {
-    [holder]: (letter) => {
-      if (letter.to !== behind) return [letter];
-      const message = change(letter.message, letter);
-      return message ? [{ ...letter, message }] : [];
+    [holder]: (packet) => {
+      if (packet.to !== behind) return [packet];
+      const message = change(packet.message, packet);
+      return message ? [{ ...packet, message }] : [];
     },
   },
 });
@@ -95,7 +95,7 @@ describe('a bank that was left out', () => {
     expectCaughtUp(net);
     const { request } = net.output(behind, 'reconcile')[0]!;
     expect(request.common).toHaveLength(100);
-    const fetched = net.letters('fetch').filter(({ from }) => from === behind);
+    const fetched = net.packets('fetch').filter(({ from }) => from === behind);
     expect(fetched.every(({ to }) => to === holder)).toBe(true);
     // Forty that it errs on and two that it lacks: nothing that it has.
     expect(fetched.flatMap(({ message }) => message.ids)).toHaveLength(42);
@@ -119,7 +119,7 @@ describe('a bank that was left out', () => {
     ]) {
       const net = run(symbolsOf(change));
       expectCaughtUp(net);
-      const asked = net.letters('common-sketch-request').filter(({ from }) => from === behind);
+      const asked = net.packets('common-sketch-request').filter(({ from }) => from === behind);
       expect(asked.filter(({ to }) => to === holder).length).toBeLessThan(20);
       expect(asked.some(({ to }) => to !== holder)).toBe(true);
     }
@@ -139,7 +139,7 @@ describe('a bank that was left out', () => {
         }),
       );
       expectCaughtUp(net);
-      expect(net.letters('fetch').some(({ from, to }) => from === behind && to !== holder)).toBe(true);
+      expect(net.packets('fetch').some(({ from, to }) => from === behind && to !== holder)).toBe(true);
     }
   });
 
@@ -176,11 +176,11 @@ describe('a bank that was left out', () => {
     const asked: { readonly to: number; readonly message: Message }[] = [];
     const net = run({
       byzantine: {
-        [holder]: (letter) => {
+        [holder]: (packet) => {
           const heard = asked.findLast(({ to }) => to === holder)?.message ?? null;
-          const send = { to: letter.to, bytes: fixture.encode(letter.message) };
+          const send = { to: packet.to, bytes: fixture.encode(packet.message) };
           const sent = adversaries.drip!.attack!([send], { ...tools, received: heard });
-          return sent.map(({ bytes }) => ({ ...letter, message: fixture.decode(bytes) }));
+          return sent.map(({ bytes }) => ({ ...packet, message: fixture.decode(bytes) }));
         },
       },
       delay: ({ from, to, message }) => {
@@ -196,10 +196,10 @@ describe('a bank that was left out', () => {
     const close = datasets.map((dataset, bank) => (bank === behind ? sampleDataset({ 7: 1 }, 101) : dataset));
     const net = run({ datasets: close });
     expectCaughtUp(net);
-    expect(net.letters('common-sketch-request')).toEqual([]);
+    expect(net.packets('common-sketch-request')).toEqual([]);
     expect(
       net
-        .letters('fetch')
+        .packets('fetch')
         .filter(({ from }) => from === behind)
         .flatMap(({ message }) => message.ids),
     ).toHaveLength(1);
@@ -209,17 +209,17 @@ describe('a bank that was left out', () => {
     const byzantine = inputs.find((bank) => bank !== holder)!;
     const net = run({
       byzantine: {
-        [byzantine]: (letter) => {
-          if (letter.message.type !== 'release' || letter.to !== behind) return [letter];
-          const { value, epoch } = letter.message.certificate;
+        [byzantine]: (packet) => {
+          if (packet.message.type !== 'release' || packet.to !== behind) return [packet];
+          const { value, epoch } = packet.message.certificate;
           const symbols = new Uint8Array(512);
           const common = { type: 'common-sketch', epoch, value, from: 0, listed: false, symbols } as const;
-          return [letter, { ...letter, message: common }];
+          return [packet, { ...packet, message: common }];
         },
       },
     });
     expectCaughtUp(net);
-    expect(net.letters('common-sketch-request').every(({ to }) => to === holder)).toBe(true);
+    expect(net.packets('common-sketch-request').every(({ to }) => to === holder)).toBe(true);
   });
 
   it('stays behind, and its epoch ends, when nobody helps it', () => {
@@ -229,14 +229,14 @@ describe('a bank that was left out', () => {
     );
     const [sealed] = net.output(behind, 'sealed');
     expect(sealed!.outcome).toBeNull();
-    const asked = net.letters('common-sketch-request').map(({ to }) => to);
+    const asked = net.packets('common-sketch-request').map(({ to }) => to);
     for (const bank of inputs) expect(asked.filter((to) => to === bank)).toHaveLength(10);
   });
 
   it.each([30, 60, 500])('has its result after %i Δ in which all answers were lost', (lost) => {
-    const isLost = ({ message }: Letter, now: number) =>
+    const isLost = ({ message }: Packet, now: number) =>
       now < lost * DELTA && ['common-sketch', 'records'].includes(message.type);
-    expectCaughtUp(run({ delay: (letter, now) => (isLost(letter, now) ? null : 100) }, 3 * lost * DELTA));
+    expectCaughtUp(run({ delay: (packet, now) => (isLost(packet, now) ? null : 100) }, 3 * lost * DELTA));
   });
 });
 

@@ -217,10 +217,10 @@ describe('the rate limit on what a bank can be made to disclose', () => {
 describe('a bank that lacks settled records', () => {
   it('is sent each once, by one holder, and asks nobody', () => {
     const net = agreed();
-    expect(net.letters('fetch')).toEqual([]);
+    expect(net.packets('fetch')).toEqual([]);
     expect(
       net
-        .letters('records')
+        .packets('records')
         .map(({ from, to }) => [to, from])
         .sort(),
     ).toEqual(others(fixture).map((bank) => [bank, (bank + 1) % N]));
@@ -228,7 +228,7 @@ describe('a bank that lacks settled records', () => {
 
   it('keeps those that come before it has decided', () => {
     const sent = agreed()
-      .letters('records')
+      .packets('records')
       .find(({ to }) => to === 0)!;
     const net = new Net(fixture, {
       datasets,
@@ -237,7 +237,7 @@ describe('a bank that lacks settled records', () => {
     net.input(0, { type: 'message', from: sent.from, bytes: fixture.encode(sent.message) });
     net.run();
     expect(net.sealed(others(fixture))).toBe(true);
-    expect(net.letters('fetch')).toEqual([]);
+    expect(net.packets('fetch')).toEqual([]);
   });
 
   it('takes none but the winner, and asks the next holder', () => {
@@ -248,16 +248,16 @@ describe('a bank that lacks settled records', () => {
       byzantine: Object.fromEntries(
         [1, 2].map((byzantine) => [
           byzantine,
-          (letter) => {
-            if (letter.message.type !== 'records') return [letter];
-            const records = letter.message.records.map(({ id }) => ({
+          (packet) => {
+            if (packet.message.type !== 'records') return [packet];
+            const records = packet.message.records.map(({ id }) => ({
               id,
               record: Uint8Array.from(other.match(/../g)!, (byte) => Number.parseInt(byte, 16)),
             }));
             const garbage = records.map(({ id }) => ({ id, record: new Uint8Array(5) }));
             return [
-              { ...letter, message: { ...letter.message, records } },
-              { ...letter, message: { ...letter.message, records: garbage } },
+              { ...packet, message: { ...packet.message, records } },
+              { ...packet, message: { ...packet.message, records: garbage } },
             ];
           },
         ]),
@@ -267,7 +267,7 @@ describe('a bank that lacks settled records', () => {
     expect(net.sealed(others(fixture))).toBe(true);
     const asked = new Set(
       net
-        .letters('fetch')
+        .packets('fetch')
         .filter(({ from }) => from === lacking)
         .map(({ to }) => to),
     );

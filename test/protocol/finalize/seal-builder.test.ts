@@ -5,10 +5,10 @@ import {
   consortium,
   DELTA,
   type Fixture,
-  type Letter,
   Net,
   type NetOptions,
   others,
+  type Packet,
   sampleDataset,
 } from '../fixtures/network.js';
 
@@ -21,12 +21,12 @@ beforeAll(async () => {
 });
 
 /** Another result under the Byzantine bank's own signature. */
-const lie = (letter: Letter, byzantine: number): Letter => {
-  const { message } = letter;
-  if (message.type !== 'result') return letter;
+const lie = (packet: Packet, byzantine: number): Packet => {
+  const { message } = packet;
+  if (message.type !== 'result') return packet;
   const result = { ...message, root: new Uint8Array(32).fill(1) };
   return {
-    ...letter,
+    ...packet,
     message: { ...result, signature: fixture.sign(byzantine, resultStatement(0, result)) },
   };
 };
@@ -38,7 +38,7 @@ describe('a seal', () => {
     const byzantineBanks = others(fixture, leader).slice(0, 2);
     const net = new Net(fixture, {
       byzantine: Object.fromEntries(
-        byzantineBanks.map((byzantine) => [byzantine, (letter) => [lie(letter, byzantine)]]),
+        byzantineBanks.map((byzantine) => [byzantine, (packet) => [lie(packet, byzantine)]]),
       ),
     });
     net.start().run();
@@ -71,7 +71,7 @@ describe('a seal', () => {
   });
 
   it('is refused by a bank when it does not hold, and changes nothing', () => {
-    const good = new Net(fixture).start().run().letters('seal')[0]!.message.seal;
+    const good = new Net(fixture).start().run().packets('seal')[0]!.message.seal;
     const net = new Net(fixture).start();
     for (const seal of [
       { ...good, root: new Uint8Array(32) },
@@ -116,7 +116,7 @@ describe('an executor that was left out and lacks the data', () => {
     expect(net.sealed(others(fixture))).toBe(true);
     for (const bank of out()) {
       expect(net.output(bank, 'sealed')[0]!.outcome).toBeNull();
-      expect(net.letters('result').some(({ from }) => from === bank)).toBe(true);
+      expect(net.packets('result').some(({ from }) => from === bank)).toBe(true);
     }
   });
 
@@ -127,14 +127,14 @@ describe('an executor that was left out and lacks the data', () => {
     const honest = inputs().filter((bank) => !byzantineBanks.includes(bank));
     const net = leftOut({
       byzantine: Object.fromEntries(
-        byzantineBanks.map((byzantine) => [byzantine, (letter) => [lie(letter, byzantine)]]),
+        byzantineBanks.map((byzantine) => [byzantine, (packet) => [lie(packet, byzantine)]]),
       ),
     }).start();
     net.run(1_300_000);
     expect(net.sealed([...honest, ...out()])).toBe(true);
     const root = toHex(net.output(honest[0]!, 'sealed')[0]!.outcome!.root);
     expect([...roots(net, [...honest, ...out()])]).toEqual([root]);
-    for (const { from, message } of net.letters('result'))
+    for (const { from, message } of net.packets('result'))
       if (out().includes(from)) expect(toHex(message.root)).toBe(root);
   });
 
@@ -142,13 +142,13 @@ describe('an executor that was left out and lacks the data', () => {
     const net = leftOut({}, inputs()).start();
     net.run(5 * DELTA);
     const [asked] = out() as [number];
-    const vote = net.letters('result')[0]!.message;
-    const before = net.letters('result').filter(({ from }) => from === asked).length;
+    const vote = net.packets('result')[0]!.message;
+    const before = net.packets('result').filter(({ from }) => from === asked).length;
     expect(before).toBe(0);
     for (const from of inputs()) {
       const forged = { ...vote, root: new Uint8Array(32).fill(9) };
       net.input(asked, { type: 'message', from, bytes: fixture.encode(forged) });
     }
-    expect(net.letters('result').filter(({ from }) => from === asked)).toEqual([]);
+    expect(net.packets('result').filter(({ from }) => from === asked)).toEqual([]);
   });
 });

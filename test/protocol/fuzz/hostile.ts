@@ -27,10 +27,10 @@ import {
 import {
   consortium,
   type Fixture,
-  type Letter,
   Net,
   type NetOptions,
   others,
+  type Packet,
   sampleDataset,
 } from '../fixtures/network.js';
 import { draftIn, headerUnder } from '../fixtures/signed.js';
@@ -51,7 +51,7 @@ export interface Corpus {
   readonly net: Net;
   readonly lives: readonly Life[];
   /** Messages by type. A Byzantine bank picks a type first, so that the many votes do not dominate. */
-  readonly byType: readonly (readonly Letter[])[];
+  readonly byType: readonly (readonly Packet[])[];
   /** Log entries of all banks. */
   readonly log: readonly Uint8Array[];
 }
@@ -72,10 +72,10 @@ export async function makeCorpus(): Promise<Corpus> {
     lives.push(...inputs.map((each, bank) => ({ bank, inputs: each })));
     return net;
   });
-  const letters = [...nets.flatMap(({ sent }) => sent), ...history(fixture, nets[0]!)];
-  const types = new Map<MessageType, Letter[]>();
-  for (const letter of letters)
-    types.set(letter.message.type, [...(types.get(letter.message.type) ?? []), letter]);
+  const packets = [...nets.flatMap(({ sent }) => sent), ...history(fixture, nets[0]!)];
+  const types = new Map<MessageType, Packet[]>();
+  for (const packet of packets)
+    types.set(packet.message.type, [...(types.get(packet.message.type) ?? []), packet]);
   const absent = EXPECTED.filter((type) => !types.has(type));
   if (absent.length > 0) throw new Error(`no epoch has ${absent.join(', ')}`);
   const log = nets.flatMap(({ logs }) => logs.flat());
@@ -152,12 +152,12 @@ const EPOCHS: readonly ((fixture: Fixture) => NetOptions)[] = [
     const victim = others(fixture, leader)[0]!;
     return {
       byzantine: {
-        [leader]: (letter, net) => {
-          const { message } = letter;
-          if (message.type !== 'draft' || letter.to !== victim) return [letter];
+        [leader]: (packet, net) => {
+          const { message } = packet;
+          if (message.type !== 'draft' || packet.to !== victim) return [packet];
           const commonRoot = message.draft.header.commonRoot.map((byte) => byte ^ 1);
           const draft = { ...message.draft, header: { ...message.draft.header, commonRoot } };
-          return [{ ...letter, message: resigned(fixture, net, { ...message, draft }, leader) }];
+          return [{ ...packet, message: resigned(fixture, net, { ...message, draft }, leader) }];
         },
       },
     };
@@ -167,13 +167,13 @@ const EPOCHS: readonly ((fixture: Fixture) => NetOptions)[] = [
     const attacker = others(fixture, leaderOf(fixture))[0]!;
     return {
       byzantine: {
-        [attacker]: (letter, net) => {
-          const { message } = letter;
-          if (message.type !== 'slices' || !message.envelope.slice) return [letter];
+        [attacker]: (packet, net) => {
+          const { message } = packet;
+          if (message.type !== 'slices' || !message.envelope.slice) return [packet];
           const { slice } = message.envelope;
           const fragment = slice.fragment.map((byte) => byte ^ 1);
           const envelope = { ...message.envelope, slice: { ...slice, fragment } };
-          return [{ ...letter, message: resigned(fixture, net, { ...message, envelope }, attacker) }];
+          return [{ ...packet, message: resigned(fixture, net, { ...message, envelope }, attacker) }];
         },
       },
     };
@@ -181,7 +181,7 @@ const EPOCHS: readonly ((fixture: Fixture) => NetOptions)[] = [
 ];
 
 /** Returns the messages of history sync: the requests of a bank that was down, and the responses. */
-function history(fixture: Fixture, net: Net): Letter[] {
+function history(fixture: Fixture, net: Net): Packet[] {
   const epochs = [0].flatMap((bank) =>
     net.output(bank, 'sealed').map((sealed) => encodeSealedEpoch(fixture.manifest, sealed)),
   );

@@ -33,7 +33,7 @@ beforeAll(async () => {
   fixture = await consortium(4, 1);
   const net = new Net(fixture).start().run();
   leader = net.leader(0);
-  honest = net.letters('draft')[0]!.message.draft;
+  honest = net.packets('draft')[0]!.message.draft;
   table = net.output(0, 'sealed')[0]!.table!;
 });
 
@@ -59,13 +59,13 @@ function answers(alter: (draft: DraftProposal) => DraftProposal): { codes: Set<s
     );
   const net = new Net(fixture, {
     byzantine: {
-      [leader]: (letter) => {
-        const { message } = letter;
-        if (message.type !== 'draft' || message.draft.header.slot.index > 0) return [letter];
+      [leader]: (packet) => {
+        const { message } = packet;
+        if (message.type !== 'draft' || message.draft.header.slot.index > 0) return [packet];
         const draft = alter(message.draft);
         digests.push(draftDigest(draft.header));
         const statement = proposalStatement(0, draft.header.slot, draftDigest(draft.header));
-        return [{ ...letter, message: { ...message, draft, signature: fixture.sign(leader, statement) } }];
+        return [{ ...packet, message: { ...message, draft, signature: fixture.sign(leader, statement) } }];
       },
     },
   });
@@ -75,7 +75,7 @@ function answers(alter: (draft: DraftProposal) => DraftProposal): { codes: Set<s
     codes: new Set(followers.flatMap((bank) => net.output(bank, 'refused').map(({ code }) => code))),
     votes: new Set(
       net
-        .letters('vote')
+        .packets('vote')
         .filter(({ from, message }) => from !== leader && attests(message))
         .map(({ from }) => from),
     ),
@@ -224,10 +224,10 @@ describe('a draft', () => {
     });
     net.start().run();
     expect(net.sealed([0, 1, 2, 3])).toBe(true);
-    const drafts = net.letters('draft').filter(({ to }) => to === mute);
+    const drafts = net.packets('draft').filter(({ to }) => to === mute);
     expect(drafts.map(({ message }) => message.draft.header.inputs)).toEqual([[0, 1, 2, 3]]);
     // What it signed before stands in for its attestation, in the proposal of the agreed slices.
-    const [proposal] = net.letters('proposal');
+    const [proposal] = net.packets('proposal');
     expect(proposal!.message.attestations.nonAttesters.map(({ bank }) => bank)).toEqual([mute]);
     expect(net.output(leader, 'sealed')[0]!.inputs).toEqual([0, 1, 2, 3]);
   });

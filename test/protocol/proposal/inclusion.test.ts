@@ -186,7 +186,7 @@ describe('a draft that takes a bank in by its inclusion request', () => {
       none: [],
       'one too many': [good, good],
       'of other records': [makeInclusionRequest(other.context, first, other.commitment)!],
-      'with the Commitment of other records': [resigned({ ...good, commitment: other.commitment })],
+      'with the commitment of other records': [resigned({ ...good, commitment: other.commitment })],
       'of another bank': [{ ...good, commitment: members[5]!.commitment }],
       unsigned: [{ ...good, signature: new Uint8Array(64) }],
       'of another view': [resigned({ ...good, slot: { view: 1, index: 0 } })],

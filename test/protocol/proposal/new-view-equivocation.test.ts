@@ -10,12 +10,12 @@ it('a leader that sends two different new-view messages is proven faulty once a 
   const [victim] = others(fixture, leader);
   const net = new Net(fixture, {
     byzantine: {
-      [leader]: (letter) => {
-        const { message, to } = letter;
-        if (message.type !== 'new-view' || to !== victim) return [letter];
+      [leader]: (packet) => {
+        const { message, to } = packet;
+        if (message.type !== 'new-view' || to !== victim) return [packet];
         const input = seedVrfInput(fixture.manifest, genesisChain(fixture.manifest), 0);
         const open = { ...message, proof: otherProof(fixture.secrets[leader]!.vrf, input) };
-        return [{ ...letter, message: { ...open, signature: fixture.sign(leader, newViewStatement(open)) } }];
+        return [{ ...packet, message: { ...open, signature: fixture.sign(leader, newViewStatement(open)) } }];
       },
     },
   });

@@ -18,13 +18,13 @@ it('a partial draft is attested by nobody with other symbols than those of the c
     const net = new Net(fixture, {
       delay: ({ from, message }) => (from === left && message.type === 'commitment' ? null : 100),
       byzantine: {
-        [leader]: (letter, each) => {
-          const { message } = letter;
-          if (message.type !== 'draft' || message.draft.symbols.length === 0) return [letter];
+        [leader]: (packet, each) => {
+          const { message } = packet;
+          if (message.type !== 'draft' || message.draft.symbols.length === 0) return [packet];
           const symbols = change(message.draft.symbols);
           const draft = { ...message.draft, symbols };
           const altered: MessageOf<'draft'> = { ...message, draft };
-          return [{ ...letter, message: resigned(fixture, each, altered, leader) }];
+          return [{ ...packet, message: resigned(fixture, each, altered, leader) }];
         },
       },
     }).start();

@@ -3,7 +3,7 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { symbolCounts } from '../../../src/sim/invariants/sketches.js';
-import { consortium, type Fixture, type Letter, Net, others, sampleDataset } from '../fixtures/network.js';
+import { consortium, type Fixture, Net, others, type Packet, sampleDataset } from '../fixtures/network.js';
 
 let four: Fixture;
 beforeAll(async () => {
@@ -22,9 +22,9 @@ function epoch(net: Net, datasets: readonly Dataset[]) {
   const { inputs, seal } = net.run().output(0, 'sealed').at(-1)!;
   expect([inputs.length, seal.commit.slot]).toEqual([4, { view: 0, index: 0 }]);
   const first = net
-    .letters('commitment')
+    .packets('commitment')
     .map(({ message }) => symbolCounts(message.sketch.symbols, true)!.length);
-  return { first: [...new Set(first)], asked: net.letters('sketch-request').length };
+  return { first: [...new Set(first)], asked: net.packets('sketch-request').length };
 }
 
 describe('the first sketch', () => {
@@ -53,9 +53,9 @@ describe('the first sketch', () => {
 
   it('is not signed again in another length after a restart', () => {
     const net = new Net(four).start().run().start().run(100);
-    const { from } = net.letters('commitment').at(-1)!;
+    const { from } = net.packets('commitment').at(-1)!;
     net.restart(from);
-    net.post({ ...net.letters('new-view').at(-1)!, to: from });
+    net.post({ ...net.packets('new-view').at(-1)!, to: from });
     net.run();
     expect(net.output(from, 'sealed')).toHaveLength(2);
     expect(net.outputs.flat().filter(({ type }) => type === 'evidence' || type === 'refused')).toEqual([]);
@@ -69,7 +69,7 @@ describe('a bank that has far fewer records than the leader', () => {
   it('lists its items, where symbols would be more', () => {
     const net = new Net(four);
     expect(epoch(net, uneven()).asked).toBe(1);
-    expect(net.letters('sketch').map(({ message }) => message.symbols.length)).toEqual([20 * 24]);
+    expect(net.packets('sketch').map(({ message }) => message.symbols.length)).toEqual([20 * 24]);
   });
 
   it.each<[string, (list: Uint8Array) => Uint8Array]>([
@@ -77,12 +77,12 @@ describe('a bank that has far fewer records than the leader', () => {
     ['an item twice', (list) => list.slice().copyWithin(24, 0, 24)],
     ['another version than it signed for', (list) => list.with(23, list[23]! ^ 1)],
   ])('is given up on for a list with %s', (_, alter) => {
-    const lie = (letter: Letter): Letter[] => {
-      if (letter.message.type !== 'sketch') return [letter];
-      const part = { ...letter.message, symbols: alter(letter.message.symbols) };
-      return [{ ...letter, message: { ...part, signature: four.sign(letter.from, sketchStatement(part)) } }];
+    const lie = (packet: Packet): Packet[] => {
+      if (packet.message.type !== 'sketch') return [packet];
+      const part = { ...packet.message, symbols: alter(packet.message.symbols) };
+      return [{ ...packet, message: { ...part, signature: four.sign(packet.from, sketchStatement(part)) } }];
     };
     const net = new Net(four, { datasets: uneven(), byzantine: { [small()]: lie } }).start().run(400);
-    expect(net.letters('draft')[0]!.message.draft.header.inputs).toEqual(others(four, small()));
+    expect(net.packets('draft')[0]!.message.draft.header.inputs).toEqual(others(four, small()));
   });
 });

@@ -39,9 +39,9 @@ beforeAll(async () => {
   const { manifest, suite } = fixture;
   read = decodeDraft(
     { manifest, suite, bank: net.banks[0] } as AttackContext,
-    net.letters('draft')[0]!.message.draft,
+    net.packets('draft')[0]!.message.draft,
   )!;
-  const { dispersal: dealing } = net.letters('slices').find(({ from }) => from === 1)!.message;
+  const { dispersal: dealing } = net.packets('slices').find(({ from }) => from === 1)!.message;
   slices = acceptSlices(manifest, suite, headerOf(read, 1, dealing), commitmentIn(read, 1)) as AcceptedSlices;
 });
 
@@ -210,7 +210,7 @@ it('a table too long to prove costs the totals, and no dealer its place', async 
     'not-asked',
     4,
   ]);
-  expect(net.letters('release').filter(({ message }) => message.share)).toEqual([]);
+  expect(net.packets('release').filter(({ message }) => message.share)).toEqual([]);
 });
 
 it('equal datasets are proven without any work of the host', () => {

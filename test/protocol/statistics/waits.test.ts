@@ -87,7 +87,7 @@ describe('no proving time is spent on', () => {
 
   it('an input that falls silent before it deals', () => {
     const net = run(others(fixture, last), silentFrom(last, 'slices'));
-    expect(net.letters('proposal')[0]!.message.attestations.nonAttesters).toMatchObject([{ bank: last }]);
+    expect(net.packets('proposal')[0]!.message.attestations.nonAttesters).toMatchObject([{ bank: last }]);
     expect(net.now).toBeLessThan(15 * DELTA);
   });
 
@@ -113,7 +113,7 @@ describe('honest banks that use all of the proving time', () => {
   it('attest alike in the first view on the slowest links, and forward no draft', () => {
     const net = run(ALL, { work, delay: () => DELTA - 1 });
     expect(views(net)).toEqual([0]);
-    expect([net.letters('proposal'), net.letters('forward')]).toEqual([[], []]);
+    expect([net.packets('proposal'), net.packets('forward')]).toEqual([[], []]);
     expect(net.output(third, 'sealed')[0]!.outcome!.statistics).not.toBeNull();
   });
 
@@ -123,7 +123,7 @@ describe('honest banks that use all of the proving time', () => {
       delay: ({ from, message }) => (from === last && message.type === 'commitment' ? null : DELTA - 1),
     });
     expect(views(net)).toEqual([0]);
-    expect(listed(net.letters('acknowledgement')[0]!.message.holdings)).toEqual(ALL);
+    expect(listed(net.packets('acknowledgement')[0]!.message.holdings)).toEqual(ALL);
   });
 
   it('keep their say when the leader proposes the attestations without waiting for them', () => {
@@ -132,12 +132,12 @@ describe('honest banks that use all of the proving time', () => {
       // The leader lets its own deadlines pass early.
       meddle(net) {
         if (net.now !== 5 * DELTA) return;
-        const id = `0/${PROOF_TIMER}${toHex(net.letters('proof')[0]!.message.draft)}`;
+        const id = `0/${PROOF_TIMER}${toHex(net.packets('proof')[0]!.message.draft)}`;
         for (let i = 0; i < 2; i++) net.input(leader, { type: 'timer', id });
       },
     });
-    expect(net.letters('proposal')[0]!.message.attestations.nonAttesters).toMatchObject([{ bank: last }]);
-    const refusal = net.letters('refusal').find(({ from }) => from === third)!;
+    expect(net.packets('proposal')[0]!.message.attestations.nonAttesters).toMatchObject([{ bank: last }]);
+    const refusal = net.packets('refusal').find(({ from }) => from === third)!;
     expect(listed(refusal.message.acknowledgements[0]!.holdings)).toEqual(ALL);
   });
 });

@@ -5,7 +5,7 @@ import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
 import { recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { ahead, Hosts } from '../fixtures/hosts.js';
-import { consortium, DELTA, type Letter, Net, others, sampleDataset } from '../fixtures/network.js';
+import { consortium, DELTA, Net, others, type Packet, sampleDataset } from '../fixtures/network.js';
 
 for (const lies of [false, true])
   it(`an honest bank has its result, with a Byzantine bank that ${lies ? 'says early that it is one epoch ahead' : 'says nothing'}`, async () => {
@@ -207,10 +207,10 @@ for (const silent of [[], [1, 2, 3]] as number[][])
     const datasets = fixture.datasets.map((d, i) => (i === 0 ? sampleDataset({ 0: 7, 4: 9, 5: 9 }) : d));
     let lying = false;
     // Answers what is compared, late, and what is sealed, and nothing else.
-    const mean = (letter: Letter) =>
-      !lying || ['common-sketch', 'history-response'].includes(letter.message.type) ? [letter] : [];
+    const mean = (packet: Packet) =>
+      !lying || ['common-sketch', 'history-response'].includes(packet.message.type) ? [packet] : [];
     const byzantine = Object.fromEntries(silent.map((bank) => [bank, mean]));
-    const delay = ({ from, message }: Letter) =>
+    const delay = ({ from, message }: Packet) =>
       silent.includes(from) && message.type === 'common-sketch' ? 2900 : 900;
     const net: Hosts = new Hosts(fixture, { datasets, absent: [0], delay, byzantine });
     net.start();

@@ -215,8 +215,8 @@ describe('a bank that was away', () => {
   it('asks whoever speaks of an epoch two ahead, and gives its own up only when the one after is sealed too', () => {
     const net = new Net(fixture);
     for (let epoch = 0; epoch < 3; epoch++) net.start().run();
-    const late = net.letters('new-view').find(({ message }) => message.epoch === 2)!;
-    const soon = net.letters('new-view').find(({ message }) => message.epoch === 1)!;
+    const late = net.packets('new-view').find(({ message }) => message.epoch === 2)!;
+    const soon = net.packets('new-view').find(({ message }) => message.epoch === 1)!;
     const alone = new Alone();
     alone.step({ type: 'start', dataset: fixture.datasets[0]! });
     const from = late.from === 0 ? 1 : late.from;
@@ -350,7 +350,7 @@ describe('a bank that lost its log', () => {
   it('finds out by its own signature that its log is not all, and stops at once', () => {
     const net = new Net(fixture);
     net.start().run();
-    const draft = net.letters('draft')[0]!;
+    const draft = net.packets('draft')[0]!;
     const self = draft.message.draft.header.inputs.find((bank) => bank !== draft.from)!;
     const { manifest, secrets, suite } = fixture;
     const amnesiac = new Bank({ manifest, index: self, secrets: secrets[self]!, suite, incarnation: LIFE });
@@ -376,7 +376,7 @@ describe('a bank that lost its log', () => {
     net.start().run();
     const byzantine = net.leader(0);
     const victim = (byzantine + 1) % 4;
-    const draft = net.letters('draft')[0]!.message as MessageOf<'draft'>;
+    const draft = net.packets('draft')[0]!.message as MessageOf<'draft'>;
     const commitments = draft.draft.commitments.map((each) => {
       const forged = { ...each, records: 1 };
       return each.bank === victim

@@ -135,7 +135,7 @@ describe('a bank that restarts from its log', () => {
     net.crash(out);
     net.restart(out);
     const said = deliver({ type: 'forward', newView: open, draft: other, wantsAcknowledgement: false });
-    const before = net.letters('inclusion-request')[0]!.message;
+    const before = net.packets('inclusion-request')[0]!.message;
     for (const { bytes } of said.send) {
       const message = fixture.decode(bytes);
       if (message.type === 'inclusion-request') expect(message).toEqual(before);
@@ -162,12 +162,12 @@ describe('a bank that restarts from its log', () => {
     const byzantine = others(fixture, new Net(fixture).leader(0))[0]!;
     const net = new Net(fixture, {
       byzantine: {
-        [byzantine]: (letter) => {
-          const { message } = letter;
-          if (message.type !== 'vote') return [letter];
+        [byzantine]: (packet) => {
+          const { message } = packet;
+          if (message.type !== 'vote') return [packet];
           const other = { ...message, value: new Uint8Array(32) };
           const signature = fixture.sign(byzantine, ballotStatement(other, 4));
-          return [letter, { ...letter, message: { ...other, signature } }];
+          return [packet, { ...packet, message: { ...other, signature } }];
         },
       },
     });

@@ -35,9 +35,9 @@ function left(forwards: readonly (readonly [number, Slot])[], epoch: number): Sl
   }
   const slots: Slot[] = [];
   for (;;) {
-    const letter = kept.take({ ...chain, epoch }, { view: 0, phase: 'active' });
-    if (!letter) return slots;
-    const message = fixture.decode(letter.encoded);
+    const packet = kept.take({ ...chain, epoch }, { view: 0, phase: 'active' });
+    if (!packet) return slots;
+    const message = fixture.decode(packet.encoded);
     if (message.type === 'forward') slots.push(message.draft.draft.header.slot);
   }
 }

@@ -31,8 +31,8 @@ it('slices that come before their time take a bounded number of bytes of each de
   const then = { ...chain, epoch: 1 };
   const opened = { view: 0, phase: 'active' } as const;
   const taken: [number, number][] = [];
-  for (let letter = kept.take(then, opened); letter; letter = kept.take(then, opened))
-    taken.push([letter.from, letter.encoded.length / MIB]);
+  for (let packet = kept.take(then, opened); packet; packet = kept.take(then, opened))
+    taken.push([packet.from, packet.encoded.length / MIB]);
   expect(taken).toEqual([
     [1, 12],
     [1, 10],
@@ -46,7 +46,7 @@ it('a bank that leads nothing has no draft of 90 MiB kept for an epoch that has 
   const [left] = others(fixture, leader) as [number];
   const net = new Net(fixture, { absent: [left] }).start();
   net.run(20_000);
-  const forward = net.letters('forward')[0]!.message;
+  const forward = net.packets('forward')[0]!.message;
   const { draft } = forward;
   const header = { ...draft.draft.header, epoch: 1, slot: { view: 77, index: 0 } };
   const forged = {
@@ -64,7 +64,7 @@ it('a bank that leads nothing has no draft of 90 MiB kept for an epoch that has 
   let bytes = 0;
   const then = { ...chain, epoch: 1 };
   const at = { view: 77, phase: 'active' } as const;
-  for (let letter = kept.take(then, at); letter; letter = kept.take(then, at)) bytes += letter.encoded.length;
+  for (let packet = kept.take(then, at); packet; packet = kept.take(then, at)) bytes += packet.encoded.length;
   expect(bytes).toBeLessThanOrEqual(3 * (1 << 25));
 });
 

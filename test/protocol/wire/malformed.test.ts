@@ -23,9 +23,9 @@ describe('a bank', () => {
   it('refuses a draft, a repetition, a proposal and a copy whose header has no schedule, and goes on', () => {
     const to = others(fixture, net.leader(0))[0]!;
     for (const type of ['draft', 'proposal', 'forward'] as const) {
-      const letter = net.letters(type)[0]!;
+      const packet = net.packets(type)[0]!;
       for (const schedule of [[], [0], [0, 1, 2], [0, 1, 2, 3, 4], Array(256).fill(65535)]) {
-        const message = structuredClone(letter.message) as unknown as {
+        const message = structuredClone(packet.message) as unknown as {
           header: object;
           draft: { header: object; draft: { header: object } };
         };

@@ -86,7 +86,7 @@ describe('a bank that does nothing but ask', () => {
   it('gets the seal twice, whatever it asks for it with, and once more in 4 Δ', () => {
     const net = new Net(fixture).start().run();
     const [asker, holder] = [0, 1] as const;
-    const before = net.letters('seal').length;
+    const before = net.packets('seal').length;
     const want = { epoch: 0, value: null };
     const view = 0;
     const requests: Message[] = [
@@ -95,18 +95,18 @@ describe('a bank that does nothing but ask', () => {
         ...{ type: 'timeout', epoch: 0, view, certificate: null, proposal: null, justification: null },
         signature: fixture.sign(asker, timeoutStatement(0, view, null)),
       },
-      net.letters('result')[0]!.message,
+      net.packets('result')[0]!.message,
     ];
     const beg = (): number => {
-      const had = net.letters('seal').length;
+      const had = net.packets('seal').length;
       for (let i = 0; i < 100; i++)
         for (const message of requests) net.post({ from: asker, to: holder, message });
       net.run(300);
-      return net.letters('seal').length - had;
+      return net.packets('seal').length - had;
     };
     expect(beg()).toBe(DEFAULT_BURST);
     net.run(4 * DELTA);
     expect(beg()).toBe(1);
-    expect(net.letters('seal').length - before).toBe(DEFAULT_BURST + 1);
+    expect(net.packets('seal').length - before).toBe(DEFAULT_BURST + 1);
   });
 });

@@ -70,7 +70,7 @@ function record(bank: number, view: 0 | 1, restarts = false): Recording {
     },
   }).start();
   if (restarts) {
-    net.run(undefined, () => net.letters('timeout').some(({ from }) => from === bank));
+    net.run(undefined, () => net.packets('timeout').some(({ from }) => from === bank));
     steps = [];
     log = [...net.logs[bank]!];
     net.restart(bank);
@@ -175,7 +175,7 @@ const junk = (length: number): Uint8Array => new Uint8Array(length).fill(0xee);
 
 function probesFor(view: number): { [T in MessageType]: Probe<T> } {
   const { net } = RUNS.follower;
-  const sent = <T extends MessageType>(type: T) => net.letters(type)[0]!.message;
+  const sent = <T extends MessageType>(type: T) => net.packets(type)[0]!.message;
   const leader = LEADERS[view]!;
   const epoch = 0;
   const slot = { view, index: 0 };
@@ -194,7 +194,7 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
   const draft = { draft: contents.draft, inclusionRequests: [], signature };
   const statement = { type: 'slices', epoch, slot, body: junk(32) } as const;
   const signedStatement = { statement, signature };
-  const recall = { epoch: 7, incarnation: junk(16) };
+  const historyRequest = { epoch: 7, incarnation: junk(16) };
   return {
     'new-view': { message: open, refusal: 'not-the-leader' },
     commitment: {
@@ -279,9 +279,9 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       },
       consumer: [EvidencePool, 'onEvidence'],
     },
-    'history-request': { message: recall, consumer: [EpochSync, 'onHistoryRequest'] },
-    'history-response': { message: { ...recall, epochs: [] }, consumer: [EpochSync, 'onHistory'] },
-    pruned: { message: { ...recall, first: 9, checkpoints: [] }, consumer: [EpochSync, 'onPruned'] },
+    'history-request': { message: historyRequest, consumer: [EpochSync, 'onHistoryRequest'] },
+    'history-response': { message: { ...historyRequest, epochs: [] }, consumer: [EpochSync, 'onHistory'] },
+    pruned: { message: { ...historyRequest, first: 9, checkpoints: [] }, consumer: [EpochSync, 'onPruned'] },
   };
 }
 

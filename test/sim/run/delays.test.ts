@@ -82,7 +82,7 @@ const withholding = (name: string, keeps: (message: Message, to: number) => bool
 
 const inOneSlot = (delays: number) => ({ delays, views: 1, slots: 1 });
 
-describe('message delays from the Open to agreement, with votes to all', () => {
+describe('message delays from the new-view message to agreement, with votes to all', () => {
   it('are five where nothing is sliced, six with slices, and one more where the draft is partial', () => {
     const setting = { banks: 7, statistics: 'none', votes: 'all' } as const;
     expect(course(setting)).toEqual(inOneSlot(5));
@@ -91,7 +91,7 @@ describe('message delays from the Open to agreement, with votes to all', () => {
   });
 });
 
-describe('message delays from the Open to agreement, with votes to the leader', () => {
+describe('message delays from the new-view message to agreement, with votes to the leader', () => {
   it('are seven where nothing is sliced', () => {
     for (const banks of [4, 6, 7]) expect(course({ banks, statistics: 'none' })).toEqual(inOneSlot(7));
   });
@@ -122,7 +122,7 @@ describe('message delays from the Open to agreement, with votes to the leader', 
     }
   });
 
-  it('are two more when a bank committed and does not attest; four with slices, as W is to count those that it holds', () => {
+  it('are two more when a bank committed and does not attest; four with slices, as the agreed slices must count those that it holds', () => {
     const adversary = withholding(
       'mute',
       (message) => message.type === 'vote' && message.phase === 'prepare',

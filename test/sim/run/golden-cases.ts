@@ -6,8 +6,8 @@ import {
   consortium,
   DELTA,
   type Fixture,
-  type Letter,
   type NetOptions,
+  type Packet,
   sampleDataset,
 } from '../../protocol/fixtures/network.js';
 import { GoldenTrace } from './golden-trace.js';
@@ -43,7 +43,7 @@ interface Places {
   readonly fixture: Fixture;
   bank(place: number): number;
   /** Returns whether a message goes from the first of these places to the second. */
-  goes(letter: Letter, from: number, to: number): boolean;
+  goes(packet: Packet, from: number, to: number): boolean;
 }
 
 /** The latency of a message in milliseconds, which is Δ/10. */
@@ -107,14 +107,14 @@ what A had signed for it. Two signatures of A in one slot are proof against it, 
     parameters: NONE,
     options: ({ fixture, bank }) => ({
       byzantine: {
-        [bank(0)]: (letter) => {
-          const { message } = letter;
-          if (message.type !== 'draft' || letter.to !== bank(3)) return [letter];
+        [bank(0)]: (packet) => {
+          const { message } = packet;
+          if (message.type !== 'draft' || packet.to !== bank(3)) return [packet];
           const commonRoot = message.draft.header.commonRoot.map((byte) => byte ^ 1);
           const header = { ...message.draft.header, commonRoot };
           const statement = proposalStatement(header.epoch, header.slot, draftDigest(header));
           const signature = fixture.sign(bank(0), statement);
-          return [{ ...letter, message: { ...message, draft: { ...message.draft, header }, signature } }];
+          return [{ ...packet, message: { ...message, draft: { ...message.draft, header }, signature } }];
         },
       },
     }),
@@ -141,7 +141,7 @@ both halves make a certificate together, all enter view 1 at once, and B decides
     interesting: `With n = 3f + 1 a draft without C is partial. B and D forward it to C, which requests inclusion, and they refuse
       to attest. The leader drafts again and includes C as its request says. C need not attest, and acknowledges the slices that it holds.`,
     options: (places) => ({
-      delay: (letter) => (places.goes(letter, 2, 0) && letter.message.type === 'commitment' ? null : LATENCY),
+      delay: (packet) => (places.goes(packet, 2, 0) && packet.message.type === 'commitment' ? null : LATENCY),
     }),
   },
   {
@@ -151,7 +151,7 @@ both halves make a certificate together, all enter view 1 at once, and B decides
       proposes the slices that a quorum holds in a slot of its own, which takes two more delays. B's slices are agreed, so D lacks
       a summand of the totals. It cannot give A the share that A expects from it, and 3 Δ after consensus both ask other banks.`,
     options: (places) => ({
-      delay: (letter) => (places.goes(letter, 1, 3) && letter.message.type === 'slices' ? null : LATENCY),
+      delay: (packet) => (places.goes(packet, 1, 3) && packet.message.type === 'slices' ? null : LATENCY),
     }),
   },
   {
@@ -162,16 +162,16 @@ both halves make a certificate together, all enter view 1 at once, and B decides
       acknowledgement refuses to vote and sends it to the leader, which then has no excuse. A does not propose again, so the
       view ends, and B drafts with all four.`,
     options: (places) => ({
-      delay: (letter) =>
-        (places.goes(letter, 2, 0) && letter.message.type === 'commitment') ||
-        (places.goes(letter, 0, 3) && letter.message.type === 'slices' && letter.message.slot.view === 0)
+      delay: (packet) =>
+        (places.goes(packet, 2, 0) && packet.message.type === 'commitment') ||
+        (places.goes(packet, 0, 3) && packet.message.type === 'slices' && packet.message.slot.view === 0)
           ? null
           : LATENCY,
       byzantine: {
-        [places.bank(0)]: (letter) =>
-          letter.message.type === 'timeout'
+        [places.bank(0)]: (packet) =>
+          packet.message.type === 'timeout'
             ? []
-            : [{ ...letter, message: withoutAcknowledgements(places, letter.message) }],
+            : [{ ...packet, message: withoutAcknowledgements(places, packet.message) }],
       },
     }),
   },
@@ -223,13 +223,13 @@ first honest leader C must repeat it, collects nothing, and it is decided five d
     options: (places) => ({
       absent: [places.bank(1)],
       byzantine: {
-        [places.bank(0)]: (letter) => {
+        [places.bank(0)]: (packet) => {
           const shown = [2, 3, 4].map((place) => places.bank(place));
-          if (letter.message.type === 'certificate')
-            return letter.message.certificate.phase === 'prepare' && shown.includes(letter.to)
-              ? [letter]
+          if (packet.message.type === 'certificate')
+            return packet.message.certificate.phase === 'prepare' && shown.includes(packet.to)
+              ? [packet]
               : [];
-          return letter.message.type === 'new-view' || isDraft(letter.message) ? [letter] : [];
+          return packet.message.type === 'new-view' || isDraft(packet.message) ? [packet] : [];
         },
       },
     }),

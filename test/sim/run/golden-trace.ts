@@ -6,7 +6,7 @@ import { electorateOf, isPartial } from '../../../src/protocol/proposal/draft.js
 import type { Slot } from '../../../src/protocol/signing/slot.js';
 import type { Effects, Input, Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { DELTA, type Fixture, type Letter, Net, type NetOptions } from '../../protocol/fixtures/network.js';
+import { DELTA, type Fixture, Net, type NetOptions, type Packet } from '../../protocol/fixtures/network.js';
 
 /** One line of a trace: an event at one bank, or the same event at several. */
 interface Event {
@@ -41,9 +41,9 @@ export class GoldenTrace {
     const { delay } = options;
     this.net = new Net(fixture, {
       ...options,
-      delay: (letter, now) => {
-        const took = delay ? delay(letter, now) : 100;
-        if (took === null) this.#recordMessage(now, letter, '×');
+      delay: (packet, now) => {
+        const took = delay ? delay(packet, now) : 100;
+        if (took === null) this.#recordMessage(now, packet, '×');
         return took;
       },
       onStep: (bank, input, effects) => this.#onStep(bank, input, effects),
@@ -105,7 +105,7 @@ export class GoldenTrace {
     }
   }
 
-  #recordMessage(at: number, { from, to, message }: Letter, arrow: string): void {
+  #recordMessage(at: number, { from, to, message }: Packet, arrow: string): void {
     const facts = this.#summary(message);
     const text = facts === '' ? message.type : `${message.type.padEnd(12)} ${facts}`;
     this.#add({ at, from: this.#name(from), to: this.#name(to), arrow, text });
