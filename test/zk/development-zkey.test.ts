@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, it, vi } from 'vitest';
+import { exitCodeOf } from '../../src/report/terminal/failure.js';
 import { openProver } from '../../src/zk/index.js';
 import {
   cacheDevelopmentZkey,
@@ -22,7 +23,9 @@ afterAll(() => {
 
 describe('the development proving key in an installed package', () => {
   it('is missing at first, and the error says in one line how to generate it', async () => {
-    await expect(openProver({ keys: 'development' })).rejects.toMatchObject({
+    const error = await openProver({ keys: 'development' }).catch((error: unknown) => error);
+    expect(exitCodeOf(error)).toBe(2);
+    expect(error).toMatchObject({
       code: 'ZK_DEVELOPMENT_KEY_MISSING',
       message:
         'the development proving key is not part of the package; generate it once with: npx concordat ceremony development-key',
