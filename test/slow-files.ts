@@ -59,7 +59,6 @@ export const SLOW_FILES: readonly string[] = [
   'test/protocol/attacks/attacks-inclusion.test.ts',
   'test/protocol/attacks/attacks.test.ts',
   'test/protocol/attacks/oprf-elements.test.ts',
-  'test/protocol/bank.test.ts',
   'test/protocol/config/leader-order.test.ts',
   'test/protocol/config/manifest.test.ts',
   'test/protocol/dispersal/slice-reconstructor.test.ts',
