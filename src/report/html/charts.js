@@ -147,7 +147,7 @@ const references = (lines) => ({
       const x = scales.x.getPixelForValue(bytes);
       ctx.strokeStyle = colour(name);
       ctx.beginPath();
-      ctx.setAddress(x, chartArea.top);
+      ctx.moveTo(x, chartArea.top);
       ctx.lineTo(x, chartArea.bottom);
       ctx.stroke();
     }
