@@ -22,6 +22,9 @@ const SCRIPTED = {
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
 const NODE_ATTACKS = { 'oprf-node': '../node/oprf/attacks.ts', signer: '../node/signer/attacks.ts' };
 
+/** Matches the errors of a replacement that uses a name which no longer exists. They never count as an alarm. */
+const STALE_NAME = /ReferenceError|is not defined|is not a function/;
+
 /** Returns a function from a seed to the violations of that run. `load` imports a module with the mutation applied. */
 async function createRunner(mutation, load) {
   const { campaign, attack: title } = mutation;
@@ -62,7 +65,7 @@ const found = { seed: null, alarm: null, others: [] };
 for (let seed = Number(first); seed <= Number(last) && found.alarm === null; seed++) {
   const violations = run(seed);
   if (violations.length === 0) continue;
-  const alarm = violations.find((each) => mutation.alarm.test(each)) ?? null;
+  const alarm = violations.find((each) => mutation.alarm.test(each) && !STALE_NAME.test(each)) ?? null;
   if (alarm === null) found.others.push(`${seed}: ${violations[0]}`);
   else Object.assign(found, { seed, alarm });
 }

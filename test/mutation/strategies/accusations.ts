@@ -14,9 +14,11 @@ import { type AttackContext, defineAdversary } from '../../../src/sim/adversarie
 import { honestBanks } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft, trackDrafts } from '../../../src/sim/adversaries/toolkit/drafts.js';
 
-/** Strategies that accuse honest banks. */
+/** Returns strategies that accuse honest banks with false evidence. */
 export function accusationStrategies() {
-  /** Accuses, once, whom `proofOf` makes a proof against, before everybody else. */
+  /**
+   * Creates a strategy that sends the evidence from `proofOf`, once, to all honest banks except the accused.
+   */
   const accuser = (name: string, proofOf: (context: AttackContext) => Evidence | null) =>
     defineAdversary({
       name,
@@ -48,7 +50,7 @@ export function accusationStrategies() {
     return { kind: 'equivocation', accused, first: signed(), second: signed() };
   });
 
-  /** What an honest bank deals, beside a Commitment that it never made. */
+  /** Presents an honest bank's slices together with a commitment that the bank never made. */
   const slanderBySlices = accuser('slander-by-slices', (context) => {
     const { received, input, accomplices } = context;
     const drafts = trackDrafts([], context);
@@ -73,7 +75,7 @@ export function accusationStrategies() {
     return null;
   });
 
-  /** An honest leader's Open, in which there is no fault. */
+  /** Presents an honest leader's valid new-view message as evidence. */
   const slanderByProof = accuser('slander-by-proof', ({ received, input, accomplices }) => {
     if (received?.type !== 'new-view' || input.type !== 'message' || accomplices.includes(input.from))
       return null;
@@ -81,7 +83,7 @@ export function accusationStrategies() {
     return { kind: 'bad-proof', accused: input.from, newView: signed };
   });
 
-  /** What honest banks signed that may be shown with its place: proposals, and requests for symbols. */
+  /** Returns the signed statement in a received message, or null if it has none that evidence can use. */
   const signedIn = (received: Message | null, size: number): SignedStatement | null => {
     if (received?.type === 'draft') {
       const { header } = received.draft;
@@ -99,7 +101,10 @@ export function accusationStrategies() {
       : null;
   };
 
-  /** Accuses with two statements of one honest bank, as `pairs` makes them of what it signed. */
+  /**
+   * Creates a strategy that claims an equivocation. `pairs` builds the two statements from those that an
+   * honest bank signed.
+   */
   const slanderByPairs = (
     name: string,
     pairs: (
@@ -121,22 +126,22 @@ export function accusationStrategies() {
     });
 
   const byPairs = {
-    /** Two places in which it said two things. */
+    /** Presents statements from two different epochs or slots. */
     'slander-by-places': slanderByPairs('slander-by-places', (one, other) => {
       if (!other || one.statement.type === 'symbols') return null;
       const [{ slot, epoch }, past] = [one.statement, other.statement];
       const elsewhere = epoch !== past.epoch || (slot && compareSlots(slot, past.slot!) !== 0);
       return elsewhere ? [one, other] : null;
     }),
-    /** Two requests, of which it may sign as many as it likes. */
+    /** Presents two requests, of which a bank may sign any number. */
     'slander-by-requests': slanderByPairs('slander-by-requests', (one, other) =>
       other && one.statement.type === 'symbols' && toHex(one.statement.body) !== toHex(other.statement.body)
         ? [one, other]
         : null,
     ),
-    /** One statement, shown twice. */
+    /** Presents one statement twice. */
     'slander-by-one': slanderByPairs('slander-by-one', (one) => [one, one]),
-    /** One statement, and another that the accuser signed itself. */
+    /** Presents one true statement, and another that the accuser signed itself. */
     'slander-by-half': slanderByPairs('slander-by-half', (one, _, { sign, random }) => {
       if (one.statement.type === 'symbols') return null;
       const statement = { ...one.statement, body: random.bytes(one.statement.body.length) };

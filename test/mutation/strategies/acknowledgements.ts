@@ -2,9 +2,9 @@ import type { Message } from '../../../src/protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { honestBanks, remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 
-/** Strategies that bend what banks say of slices under a draft that takes one of them in. */
+/** Returns strategies against the acknowledgement of slices under a draft that includes a bank by request. */
 export function acknowledgementStrategies() {
-  /** Two honest banks, the same for all of the epoch: one to leave out, and another. */
+  /** Returns two honest banks, always the same: the one to exclude, and a second victim. */
   const victimsOf = (context: AttackContext) =>
     remember(
       context,
@@ -12,7 +12,10 @@ export function acknowledgementStrategies() {
       () => context.random.shuffle(honestBanks(context)).slice(0, 2) as [number, number],
     );
 
-  /** As leader leaves the first victim out until it is made to take it in, and does not hear these others of its messages. */
+  /**
+   * Creates an input filter that makes a leader exclude the first victim until it is forced to include it.
+   * The filter also drops `types` from that victim, and `ofOther` from the second.
+   */
   const acceptsAllBut =
     (types: readonly Message['type'][], ofOther: readonly Message['type'][] = []) =>
     (context: AttackContext) => {
@@ -29,7 +32,7 @@ export function acknowledgementStrategies() {
       return !(input.from === other && ofOther.includes(received.type));
     };
 
-  /** Leaves a bank's list out of W by an empty one in its name, which nobody signed. */
+  /** Replaces a bank's acknowledged list in the attestations by an empty one with a false signature. */
   const perjuringLeader = defineAdversary({
     name: 'perjuring-leader',
     accepts: acceptsAllBut(['slices', 'acknowledgement']),
@@ -46,7 +49,7 @@ export function acknowledgementStrategies() {
     },
   });
 
-  /** Shows the draft that takes a bank in late to a dealer, whose slices it then says it does not hold. */
+  /** Delays the including draft to one dealer, and ignores that dealer's slices. */
   const staggeringLeader = defineAdversary({
     name: 'staggering-leader',
     accepts: acceptsAllBut([], ['slices']),
@@ -63,7 +66,10 @@ export function acknowledgementStrategies() {
     },
   });
 
-  /** Comes into drafts by its amendment, deals to some, and acknowledges with a signature that does not hold. */
+  /**
+   * Joins drafts by inclusion request, withholds its slices from one bank, and acknowledges with a false
+   * signature.
+   */
   const unsigned = defineAdversary({
     name: 'unsigned-acknowledgement',
     attack: (outgoing, context) => {
@@ -79,7 +85,7 @@ export function acknowledgementStrategies() {
     },
   });
 
-  /** Liars that are left out and object one after the other, each to another draft of a view. */
+  /** Makes excluded Byzantine banks object in turn, each to a different draft of the view. */
   const takingTurns = defineAdversary({
     name: 'taking-turns',
     attack: (outgoing, { decode, accomplices, index }) =>

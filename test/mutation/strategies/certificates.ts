@@ -4,14 +4,19 @@ import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js'
 import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { honestBanks } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 
-/** Strategies that show proofs of what was never decided, or of something that was decided elsewhere. */
+/**
+ * Returns strategies that send certificates which are forged, or were made for another epoch or consortium.
+ */
 export function certificateStrategies() {
   const show = (context: AttackContext, to: number, message: Message) => ({
     to,
     bytes: context.encode(message),
   });
 
-  /** Once in an epoch, as soon as it hears anything: what `forge` makes, to one honest bank. */
+  /**
+   * Creates a strategy that sends the message from `forge` to one honest bank, as early as possible in each
+   * epoch.
+   */
   const oncePerEpoch = (name: string, forge: (context: AttackContext) => Message | null) =>
     defineAdversary({
       name,
@@ -25,7 +30,7 @@ export function certificateStrategies() {
       },
     });
 
-  /** A decision that this bank alone has signed. */
+  /** Returns a commit certificate that only this bank has signed. */
   const ownDecision = ({ bank, index, manifest, random, sign }: AttackContext): Message => {
     const ballot = {
       phase: 'commit',
@@ -40,7 +45,7 @@ export function certificateStrategies() {
   };
   const minority = oncePerEpoch('minority', ownDecision);
 
-  /** The same, with as many bits in the bitmap as a quorum has: the others stand for no bank. */
+  /** Sends that certificate with a quorum of bits in its bitmap. The extra bits stand for no bank. */
   const padding = defineAdversary({
     name: 'padding',
     attack: (outgoing, context) => {
@@ -48,7 +53,7 @@ export function certificateStrategies() {
       context.memory.set('padded', true);
       const { size, quorum } = context.manifest;
       const forged = show(context, context.random.pick(honestBanks(context)), ownDecision(context));
-      // One byte, as there are fewer than eight banks, before the signature, with which the message ends.
+      // With fewer than eight banks the bitmap is one byte. It precedes the final 96-byte signature.
       for (let bit = size; bit < size + quorum - 1; bit++)
         forged.bytes[forged.bytes.length - 97]! |= 1 << bit;
       return [...outgoing, forged];
@@ -69,7 +74,7 @@ export function certificateStrategies() {
     return { type: 'certificate', certificate: { ...earlier, epoch } };
   });
 
-  /** The last commit certificate of each consortium, by its id. */
+  /** The latest commit certificate of each consortium, by consortium id. */
   const known = new Map<string, MessageOf<'certificate'>['certificate']>();
   const importing = oncePerEpoch('importing', ({ manifest, received }) => {
     const id = toHex(manifest.consortiumId);
@@ -80,7 +85,10 @@ export function certificateStrategies() {
     return foreign ? { type: 'certificate', certificate: foreign } : null;
   });
 
-  /** Gives up on every view as soon as it hears of it, alone, and proves it by its own word. */
+  /**
+   * Times out of every view as soon as it starts, sometimes with a timeout certificate that only this bank
+   * has signed.
+   */
   const hurrying = defineAdversary({
     name: 'hurrying',
     attack: (outgoing, context) => {

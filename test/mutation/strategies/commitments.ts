@@ -2,11 +2,11 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
-/** Strategies that commit to more than one thing. */
+/** Returns strategies that commit to other data than the bank has. */
 export function commitmentStrategies() {
   /**
-   * As leader drafts without one honest bank, to which the others then show its Commitment, and lets the view run out; commits to
-   * something else in the next one.
+   * As leader, excludes one honest bank, so that the others forward the leader's commitment to it, and lets
+   * the view time out. Commits to different data in the next view.
    */
   const recommitting = defineAdversary({
     name: 'recommitting',
@@ -24,7 +24,7 @@ export function commitmentStrategies() {
         return { ...send, bytes: encode({ ...message, commitment: { ...commitment, signature } }) };
       }),
   });
-  /** Commits to every second record of its book: few hold what an honest bank lacks, too. */
+  /** Commits to every second record only, so that a record which an honest bank lacks has few holders. */
   const forgetful = defineAdversary({
     name: 'forgetful',
     records: (dataset) => {

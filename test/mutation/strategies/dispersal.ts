@@ -5,7 +5,7 @@ import { remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { dealFrom, replaceDealing } from '../../../src/sim/adversaries/toolkit/dealing.js';
 import { ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
 
-/** Strategies of dealers that hold what they deal together with as few as possible, and then keep it. */
+/** Returns strategies of dealers that withhold or falsify their slices. */
 export function dispersalStrategies() {
   const hoarder = (name: string, fewer: number) =>
     defineAdversary({
@@ -20,7 +20,7 @@ export function dispersalStrategies() {
         });
       },
     });
-  /** Of what it dealt under two headers, shows whoever asks for one the other. */
+  /** After dealing under two headers, answers a request for one of them with the other. */
   const otherHeader = defineAdversary({
     name: 'other-header',
     attack: (outgoing, { decode, encode, memory, index }) =>
@@ -38,7 +38,7 @@ export function dispersalStrategies() {
         return { ...send, bytes: encode({ ...message, dispersals }) };
       }),
   });
-  /** Signs a share of its statistics that is as long as any list of numbers that can be read. */
+  /** Signs a share of its statistics that has the greatest length that can be decoded. */
   const longShare = defineAdversary({
     name: 'long-share',
     attack: replaceDealing((read, context) => {
@@ -52,9 +52,9 @@ export function dispersalStrategies() {
   return {
     'long-share': longShare,
     'other-header': otherHeader,
-    /** As many hold its slices as must for them to be in W; its own are lost when the others have to open them. */
+    /** Deals to just enough banks for the dispersal to be attested, and never releases its own slices. */
     hoarder: hoarder('hoarder', 0),
-    /** One bank fewer. */
+    /** Deals to one bank fewer than `hoarder` does. */
     'stingy-hoarder': hoarder('stingy-hoarder', 1),
   };
 }

@@ -9,7 +9,10 @@ import { otherBanks } from '../../../src/sim/adversaries/toolkit/attack-steps.js
 import { decodeDraft, ownData, trackDrafts } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { misstateField } from '../../../src/sim/datasets/falsify.js';
 
-/** Strategies after the decision: of who serves records, asks for them, or collects results. */
+/**
+ * Returns strategies for the time after the decision, when banks serve records, request them and collect
+ * results.
+ */
 export function finalizationStrategies() {
   const falsified = (dataset: Dataset, bytes: Uint8Array, random: Random) => {
     const entry = entryOf(dataset.schema, bytes);
@@ -17,7 +20,7 @@ export function finalizationStrategies() {
     return Dataset.fromRecords(dataset.schema, [values]).entries[0]!.bytes;
   };
 
-  /** Serves other records than it is asked for, under the same names. */
+  /** Serves falsified records under the requested ids. */
   const falseRecords = defineAdversary({
     name: 'false-records',
     attack: (outgoing, { decode, encode, dataset, random }) =>
@@ -32,7 +35,7 @@ export function finalizationStrategies() {
       }),
   });
 
-  /** Sends one bank more records than it has room for, before anything is decided. */
+  /** Floods one bank with records before anything is decided. */
   const earlyRecords = defineAdversary({
     name: 'early-records',
     attack: (outgoing, { encode, bank, memory }) => {
@@ -44,7 +47,7 @@ export function finalizationStrategies() {
     },
   });
 
-  /** Serves symbols of a sketch of other records than those under U: one is missing. */
+  /** Serves a sketch of the common set from which one record is missing. */
   const falseCommon = defineAdversary({
     name: 'false-common',
     attack: (outgoing, context) => {
@@ -63,7 +66,7 @@ export function finalizationStrategies() {
     },
   });
 
-  /** Asks every bank for every record that it knows the name of, as soon as the inputs are decided. */
+  /** Requests every record whose id it knows from every bank, as soon as the inputs are decided. */
   const greedy = defineAdversary({
     name: 'greedy',
     attack: (outgoing, context) => {
@@ -78,14 +81,14 @@ export function finalizationStrategies() {
       const { ids } = ownData(context).keyed(read.newView.sketchKey);
       const fetch = { epoch: bank.chain.epoch, value: decided.value, ids: ids.map((id) => fromHex(id)) };
       const bytes = encode({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) });
-      // The commit certificate comes to others a moment later than to this bank.
+      // The commit certificate reaches the other banks a little later than this one.
       const after = manifest.parameters.delta;
       const others = otherBanks(context);
       return [...outgoing, ...others.map((to) => ({ to, bytes, after }))];
     },
   });
 
-  /** As collector seals another result for half of the banks: its signatures do not hold. */
+  /** As collector, sends half of the banks a seal of another result, whose signatures are invalid. */
   const forgingCollector = defineAdversary({
     name: 'forging-collector',
     attack: (outgoing, { decode, encode }) =>
@@ -97,7 +100,7 @@ export function finalizationStrategies() {
       }),
   });
 
-  /** As collector seals for itself, and tells nobody. */
+  /** As collector, sends the seal to no bank. */
   const keepingCollector = defineAdversary({
     name: 'keeping-collector',
     attack: (outgoing, { decode }) =>

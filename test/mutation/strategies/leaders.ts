@@ -24,7 +24,7 @@ import {
 
 type SignedSketch = MessageOf<'commitment'>['sketch'];
 
-/** Strategies of leaders that bend the rules of thin drafts. */
+/** Returns strategies of leaders that forge drafts or break the rules of partial drafts. */
 export function leaderStrategies() {
   const victimOf = (context: AttackContext) =>
     remember(context, 'victim', () => context.random.pick(honestBanks(context)));
@@ -35,7 +35,10 @@ export function leaderStrategies() {
     types.includes(context.received.type) &&
     context.input.from === victimOf(context);
 
-  /** Leaves a bank out until it is made to take it in; then hears neither its slices nor what it acknowledges. */
+  /**
+   * Excludes a bank until it is forced to include it, and then ignores that bank's slices and all
+   * acknowledgements.
+   */
   const deafLeader = defineAdversary({
     name: 'deaf-leader',
     accepts: (context) => {
@@ -48,8 +51,9 @@ export function leaderStrategies() {
   });
 
   /**
-   * As leader sends what `forge` makes of its first draft of a view, and counts the votes on that: its core would take none
-   * of them, having proposed something else.
+   * Creates a leader that replaces its first draft of a view by the result of `forge`. The strategy counts
+   * the votes itself, because the bank's core proposed something else and would reject them. With `vouches`
+   * it proceeds without the non-attesting banks.
    */
   const forgingLeader = (
     name: string,
@@ -93,18 +97,20 @@ export function leaderStrategies() {
       },
     });
 
-  /** Has its draft prepared and keeps the decision to itself, so that a later view repeats the value and decides. */
+  /**
+   * Has its draft prepared but withholds the decision, so that a later view repeats the value and decides it.
+   */
   const undecidedLeader = defineAdversary({
     name: 'undecided-leader',
     attack: (outgoing, { decode }) =>
       outgoing.filter(({ bytes }) => {
         const message = decode(bytes);
         if (message.type === 'certificate') return message.certificate.phase !== 'commit';
-        return !['release', 'seal', 'compact-seal', 'result'].includes(message.type); // which show or follow the decision
+        return !['release', 'seal', 'compact-seal', 'result'].includes(message.type); // these reveal the decision
       }),
   });
 
-  /** Hears neither what a bank attests nor what it acknowledges, nor its slices: it is to be counted for a silent one. */
+  /** Ignores one bank's attestation, acknowledgement and slices, so that the bank counts as non-attesting. */
   const passingLeader = defineAdversary({
     name: 'passing-leader',
     accepts: (context) => {
@@ -148,12 +154,15 @@ export function leaderStrategies() {
   };
 }
 
-/** What a bank signed for with its sketch; of what a table hides of it, nothing that is true. */
+/**
+ * Builds the entry of a non-attesting bank from its signed sketch, without the versions that the conflict
+ * table hides.
+ */
 function signedFor(bank: number, { records, symbols, signature }: SignedSketch) {
   return { bank, records: records!, symbols: hashSymbols(symbols), signature, versions: new Uint8Array(0) };
 }
 
-/** What a core sends, without what it says of the draft that it believes it proposed. */
+/** Filters out what the core sends about the draft that it believes it proposed. */
 function withoutCore(send: AdversarialSend, message: Message, view: number, encode: AttackContext['encode']) {
   if (message.type === 'draft' && message.draft.header.slot.view === view) return [];
   if (message.type === 'certificate' && message.certificate.slot.view === view) return [];
@@ -165,7 +174,10 @@ function withoutCore(send: AdversarialSend, message: Message, view: number, enco
   return [{ ...send, bytes: encode({ ...message, proposal: null }) }];
 }
 
-/** The draft with the class of a bank that it takes in turned round in one row. */
+/**
+ * Returns the draft with one row inverted for a bank that is included by request: held becomes absent, or the
+ * reverse.
+ */
 function misquoted(message: MessageOf<'draft'>, context: AttackContext) {
   const { draft, inclusionRequests } = message;
   const { manifest, random } = context;

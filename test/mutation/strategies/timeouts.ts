@@ -3,11 +3,11 @@ import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js
 import { type AdversarialSend, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 
-/** Strategies around the end of a view. */
+/** Returns strategies that attack the view change. */
 export function timeoutStrategies() {
   /**
-   * As leader of view 0 shows what was prepared to one bank alone, and hands the next leader its own timeout, which reports
-   * nothing, before that bank can hand it one which does: the two then hold different proofs that the view is over.
+   * As leader of view 0, sends the prepare certificate to one bank only. It sends the next leader a timeout
+   * without a lock before that bank can send one with it, so the two hold different timeout certificates.
    */
   const lateCertificate = defineAdversary({
     name: 'late-certificate',

@@ -1,9 +1,9 @@
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
-/** Liars among banks that vote to all. */
+/** Returns strategies against votes that are sent to all banks. */
 export const voteStrategies = () => ({
-  /** Attests to the others as an electorate of one, in the last slot of the view. */
+  /** Sends attestations whose electorate is this bank alone, in the last slot of the view. */
   'lone-elector': defineAdversary({
     name: 'lone-elector',
     attack: (outgoing, { decode, encode, sign, index, manifest }) =>
