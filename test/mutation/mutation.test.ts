@@ -35,9 +35,9 @@ describe('the mutations', () => {
   });
 
   it('raise an alarm that the original sources do not raise', () => {
-    const { code, lines } = mutation('--only', 'log-not-restored,thin-draft-at-once', '--seeds', '20');
+    const { code, lines } = mutation('--only', 'log-not-restored,partial-draft-at-once', '--seeds', '20');
     expect(lines[0]).toMatch(
-      /^thin-draft-at-once: seed \d+: inclusion: |^log-not-restored: seed \d+: integrity: /,
+      /^partial-draft-at-once: seed \d+: inclusion: |^log-not-restored: seed \d+: integrity: /,
     );
     expect(lines.at(-1)).toBe('2 caught, 0 missed');
     expect(code).toBe(0);

@@ -1,17 +1,22 @@
-import { absence } from './mutations/absence.mjs';
-import { agreement } from './mutations/agreement.mjs';
-import { asking } from './mutations/asking.mjs';
-import { askingClients } from './mutations/asking-clients.mjs';
+// @ts-check
+
 import { bounds } from './mutations/bounds.mjs';
 import { certificates } from './mutations/certificates.mjs';
-import { closing } from './mutations/closing.mjs';
+import { consensus } from './mutations/consensus.mjs';
 import { decisions } from './mutations/decisions.mjs';
 import { disclosure } from './mutations/disclosure.mjs';
+import { dispersal } from './mutations/dispersal.mjs';
+import { dkg } from './mutations/dkg.mjs';
 import { drafts } from './mutations/drafts.mjs';
 import { evidence } from './mutations/evidence.mjs';
-import { guessing } from './mutations/guessing.mjs';
+import { finalization } from './mutations/finalization.mjs';
 import { inclusion } from './mutations/inclusion.mjs';
 import { linear } from './mutations/linear.mjs';
+import { oprfClient } from './mutations/oprf-client.mjs';
+import { oprfEpoch } from './mutations/oprf-epoch.mjs';
+import { oprfNode } from './mutations/oprf-node.mjs';
+import { oprfServer } from './mutations/oprf-server.mjs';
+import { oprfSim } from './mutations/oprf-sim.mjs';
 import { overrides } from './mutations/overrides.mjs';
 import { pbft } from './mutations/pbft.mjs';
 import { privacy } from './mutations/privacy.mjs';
@@ -19,65 +24,39 @@ import { proofs } from './mutations/proofs.mjs';
 import { replication } from './mutations/replication.mjs';
 import { schedule } from './mutations/schedule.mjs';
 import { signer } from './mutations/signer.mjs';
-import { slices } from './mutations/slices.mjs';
-import { tagHost } from './mutations/tag-host.mjs';
-import { tagKey } from './mutations/tag-key.mjs';
+import { sync } from './mutations/sync.mjs';
 import { totals } from './mutations/totals.mjs';
 import { views } from './mutations/views.mjs';
 import { votes } from './mutations/votes.mjs';
-import { witnesses } from './mutations/witnesses.mjs';
 
-const CAMPAIGNS = {
-  engine: 'consensus',
-  witnesses: 'oprf-epoch',
-  'tag-host': 'oprf-node',
-  'tag-key': 'dkg',
-  asking: 'oprf-protocol',
-};
-const SETTINGS = { liars: 'strategies', misses: 'missedEpochs', loses: 'diskLostAtStep' };
-const settingsOf = (settings) =>
-  Object.fromEntries(Object.entries(settings).map(([key, value]) => [SETTINGS[key] ?? key, value]));
-
-/**
- * The deliberate mistakes. Each has a name; what it `does`; what it `breaks`; `edits`, each of which replaces one place of a
- * source; the `campaign` that shall find it, `engine`, `decisions`, `epochs` or `replication`, with the `settings` of its scenarios; and the alarm of
- * the oracle that `rings`.
- */
+/** All mutations. Their members are described in mutation.ts. */
 export const mutations = [
-  ...agreement,
+  ...consensus,
   ...certificates,
   ...inclusion,
   ...drafts,
-  ...slices,
+  ...dispersal,
   ...disclosure,
   ...privacy,
-  ...closing,
-  ...witnesses,
+  ...finalization,
+  ...oprfEpoch,
   ...evidence,
-  ...absence,
+  ...sync,
   ...schedule,
   ...bounds,
   ...views,
   ...votes,
   ...totals,
   ...signer,
-  ...tagHost,
-  ...tagKey,
+  ...oprfNode,
+  ...dkg,
   ...overrides,
   ...decisions,
   ...proofs,
-  ...guessing,
-  ...asking,
-  ...askingClients,
+  ...oprfSim,
+  ...oprfServer,
+  ...oprfClient,
   ...linear,
   ...pbft,
   ...replication,
-].map(({ campaign, does, breaks, rings, rehearsal, settings, ...rest }) => ({
-  ...rest,
-  campaign: CAMPAIGNS[campaign] ?? campaign,
-  fault: does,
-  guarantee: breaks,
-  alarm: rings,
-  ...(settings.attack ? { attack: settings.attack } : { settings: settingsOf(settings) }),
-  ...(rehearsal && { warmUp: settingsOf(rehearsal) }),
-}));
+];

@@ -30,7 +30,7 @@ import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { type Attacks, once } from './attack.js';
 
 const filled = (byte: number) => new Uint8Array(32).fill(byte);
-const unless = (holds: unknown, what: string) => (holds ? [] : [`key: ${what}`]);
+const unless = (holds: unknown, what: string) => (holds ? [] : [`dkg: ${what}`]);
 
 interface TestBank extends DkgContribution {
   readonly id: string;
@@ -209,7 +209,7 @@ export async function dkgAttacks(): Promise<Attacks> {
   };
 
   return {
-    'a last mover picks its part': convicted(genesis, 'other-secret', shifted),
+    'a last mover picks its contribution': convicted(genesis, 'other-secret', shifted),
     'a holder shifts the key': convicted(refresh, 'other-secret', shifted),
     'a wrong share': convicted(genesis, 'wrong-share', wrongShare),
     'a wrong share in a refresh': convicted(refresh, 'wrong-share', wrongShare),
@@ -222,7 +222,7 @@ export async function dkgAttacks(): Promise<Attacks> {
       commitments: commitments.with(1, filled(255)),
     })),
     'no scalar': convicted(genesis, 'malformed', ({ padded }) => ({ padded: padded.with(0, filled(255)) })),
-    'a complaint as an oracle': () => {
+    'a complaint as a decryption oracle': () => {
       const { ephemeral, proof } = partsOf(genesis().dealings[1]!);
       const { complaint } = decode(
         dkgEvidenceCodec,
@@ -264,7 +264,7 @@ export async function dkgAttacks(): Promise<Attacks> {
       ),
     'made-up newcomers': () =>
       refused('OPRF_KEY_PLAN_INVALID', () => dkgOf([...holders(), all[4]!, all[5]!], old())),
-    'a liar in three places': () =>
+    'a Byzantine bank listed three times': () =>
       refused('OPRF_KEY_PLAN_INVALID', () => dkgOf([...holders(), four[3]!, four[3]!], old())),
     'too few honest receivers': () =>
       [2, -1, 0.5].flatMap((faults) =>
@@ -282,7 +282,7 @@ export async function dkgAttacks(): Promise<Attacks> {
       () => ({ oprf: changedAt(1) }),
       () => ({ faults: 0 }),
     ),
-    'open again': refusedSuccessor(() => ({ oprf: undefined })),
+    'a return to the shared profile': refusedSuccessor(() => ({ oprf: undefined })),
     'an earlier version': refusedSuccessor(
       () => ({ oprf: changedAt(0) }),
       () => ({ oprf: terms({ version: 2 }) }),
@@ -294,7 +294,7 @@ export async function dkgAttacks(): Promise<Attacks> {
     })),
     'terms of a lower threshold': () =>
       [terms().commitments.slice(0, 2), terms().commitments.with(2, filled(0))].flatMap((commitments) =>
-        unless(oprfTermsFault(terms({ commitments }), 1), 'two shares make a tag'),
+        unless(oprfTermsFault(terms({ commitments }), 1), 'two shares evaluate the OPRF'),
       ),
     'a proposal that ignores offers': () =>
       refused('OPRF_KEY_PLAN_INVALID', () => proposeManifest(proposed(published()), bls)),

@@ -55,7 +55,7 @@ function faultsOf(): [string, Tamper][] {
 
 /** Attempts of Byzantine servers to withhold outputs from a client, to give it wrong ones, or to learn its inputs. */
 export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
-  'a wrong answer gives evidence and no wrong tag'({ network, check }) {
+  'a wrong answer gives evidence and no wrong output'({ network, check }) {
     for (const [i, [fault, change]] of faultsOf().entries())
       for (const count of i === 1 ? [3, 1] : [3]) {
         const net = network();
@@ -74,11 +74,11 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
         );
         net.tamper.delete(2);
         net.run(net.client.tick());
-        check(net.elementsByInput.size, count, 'tags');
+        check(net.elementsByInput.size, count, 'outputs');
       }
   },
 
-  'f liars keep no tag that the budget covers'({ network, check, seed }) {
+  'f Byzantine servers cannot withhold an output that the budget covers'({ network, check, seed }) {
     const changes: Tamper[] = [
       silent,
       refusing('budget', endOf(0)),
@@ -98,7 +98,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
       const lacking = split(inputs)
         .slice(0, 8)
         .filter((input) => !net.elementsByInput.has(toHex(input)));
-      check(lacking.length, 0, 'covered inputs without a tag');
+      check(lacking.length, 0, 'covered inputs without an output');
     }
   },
 
@@ -131,7 +131,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     net.restart(1);
     net.restartClient();
     net.run(net.client.request(inputs));
-    check([net.elementsByInput.size, net.servers[1]!.usage()[0]!.total], [6, 8], 'tags and charge');
+    check([net.elementsByInput.size, net.servers[1]!.usage()[0]!.total], [6, 8], 'outputs and charge');
   },
 
   'a server speaks for itself, and once for each request'({ network, check }) {
@@ -204,7 +204,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     );
   },
 
-  'a transcript proves the true tag and no other'({ network, check, refusal }) {
+  'a transcript proves the true output and no other'({ network, check, refusal }) {
     const net = network();
     const input = net.digests(1);
     net.run(net.client.requestTranscript(input));

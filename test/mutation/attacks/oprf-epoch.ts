@@ -139,7 +139,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
     );
 
   const attacks = {
-    'none: rows, totals and messages are those of open guessing'() {
+    'no attack: rows, totals and message types equal those of the shared profile'() {
       const before = consortium.epoch(shared, datasetsOf(ROWS));
       for (const seen of [honest(), rekeyed()]) {
         assert.equal(rowsOf(commonResult(seen)), rowsOf(commonResult(before)));
@@ -148,7 +148,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       const types = ({ wire }: EpochRun) => new Set(wire.map((bytes) => bytes[0]));
       assert.deepEqual(types(honest()), types(before));
     },
-    'a plain book, or one of another key'() {
+    'a plain dataset, or one of another OPRF key'() {
       const dataset = datasetsOf(ROWS)[0]!;
       const start = (terms: Manifest, dataset: Dataset) => () =>
         new Bank({ manifest: terms, index: 0, secrets: secrets[0]!, suite }).step({
@@ -169,7 +169,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
           'a record that stays at home can be tested',
         );
     },
-    'the right guess at the result root, with the draft and all key tags'() {
+    'the right guess at the result root, with the draft and the OPRF outputs of all keys'() {
       const request = honest().requests[0]!;
       const { draft, seal } = honest().sealed[0]!;
       assert.notDeepEqual(
@@ -177,7 +177,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
         seal.root,
       );
     },
-    'the right guess at a proof, without the tags of the common records'() {
+    'the right guess at a proof, without the OPRF outputs of the common records'() {
       const newView = { sketchKey: MADE_UP } satisfies Partial<
         DecodedDraft['newView']
       > as unknown as DecodedDraft['newView'];
@@ -199,7 +199,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       assert.deepEqual(one, two);
       assert.notDeepEqual(one, guessed);
     },
-    'a true record under a made-up key witness'() {
+    'a true record under a made-up element of its key'() {
       // With equal digests the common set would not distinguish the two records, nor would the conflict table once the id is ground.
       const entry = withOutputs(datasetsOf(['1111'])[0]!).entries[0]!;
       assert.deepEqual(decodeWireRecord(manifest, encodeWireRecord(entry)), entry);
@@ -209,7 +209,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       );
       assert.notDeepEqual(forged!.digest, entry.digest);
     },
-    'payloads with other witnesses, or none'() {
+    'payloads with other OPRF elements, or none'() {
       const own = new OwnData(withOutputs(datasetsOf(ROWS)[0]!), MADE_UP, ownDataScope(manifest, 0, 0));
       const {
         records: [opened],
@@ -237,7 +237,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       assert.equal(
         payloadLimit(manifest, 100) - payloadLimit(shared, 100),
         100 * 64,
-        'no room for witnesses',
+        'no room for OPRF elements',
       );
     },
     'the length of slices that are never opened'() {
@@ -257,13 +257,13 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       });
       assert.equal(short, long, 'slices show the length of a record');
     },
-    'handed records with other witnesses'() {
+    'served records with other OPRF elements'() {
       assert.deepEqual(
         commonResult(other.run(ROWS, { carry: corruptRecords(64) })).root,
         commonResult(rekeyed()).root,
       );
     },
-    'other witnesses for a bank that catches up'() {
+    'other OPRF elements for a bank that catches up'() {
       const late = genesisChain(manifest).schedule[3]!;
       const corrupt = corruptRecords(1);
       const carry: Carry = (message, from, to) =>
@@ -274,7 +274,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       assert.equal(rowsOf(commonResult(seen)), '0=1 1=2');
       assert.equal(seen.requests[late]!.self, null);
     },
-    'a book with made-up witnesses'() {
+    'a dataset with made-up OPRF elements'() {
       const { rows, breaks } = commonResult(tampered());
       assert.equal(rowsOf({ rows }), '0=1 1=2 2=3 3=1 4= 5=1 8=5');
       for (const { keyDigest, values } of rows) assert.deepEqual(keyDigest, outputOf(Number(values[0])));
@@ -282,12 +282,12 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
         'd',
       ]);
     },
-    'a made-up witness for the caches of others'() {
+    'a made-up OPRF element for the caches of others'() {
       const learned = tampered().sealed[2]!.outcome!.learnedElements!;
       assert(learned.some(({ digest }) => equalBytes(digest, plain(5).digest)));
       for (const each of learned) assert.deepEqual(each.oprfElement, elementOf(each.digest));
     },
-    'a key witness ground to the id of a row in which nothing else opens'() {
+    'an OPRF element ground to the id of a row in which nothing else opens'() {
       const request = tampered().requests[0]!;
       const [row, opened] = [...request.versions].find(([, each]) => each[0]?.values[0] === 5n)!;
       const ground = oprfEntry(plain(1, 7), concatBytes(MADE_UP, MADE_UP));
@@ -297,13 +297,13 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       );
       assert.equal(rowsOf(reconcileOutcome({ ...request, versions })), '0=1 1=2 2=3 3=1 4= 8=5');
     },
-    'an override without the witness of its key, or twice under two'() {
+    'an override without the OPRF element of its key, or twice under two elements'() {
       const [one, two] = [MADE_UP, elementOf(keyOf(8))].map((each) => ({ ...override, oprfElement: each }));
       refuses('OVERRIDE_SET_INVALID', () => overrideSetOf([override]));
       refuses('OVERRIDE_SET_INVALID', () => overrideSetOf([one!], shared));
       refuses('OVERRIDE_SET_INVALID', () => overrideSetOf([one!, two!]));
     },
-    'an override with a false witness, to be co-signed'() {
+    'an override with a false OPRF element, to be co-signed'() {
       withLedger(honest(), 0, (epochs) => {
         const proposed = withOprfElement({ epochs, manifest }, override);
         assert.deepEqual(proposed.oprfElement, elementOf(keyOf(8)));
@@ -314,7 +314,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
         refuses('LEDGER_REFUSED', () => withOprfElement({ epochs, manifest: other.manifest }, override));
       });
     },
-    'a present key called absent by a made-up witness'() {
+    'a present key called absent by a made-up OPRF element'() {
       const { transcript: _, ...gap } = absent();
       // Some of these fall into the gaps that this receipt shows.
       for (let i = 0; i < 200; i++)
@@ -377,7 +377,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       return [];
     } catch (error) {
       if (!(error instanceof assert.AssertionError)) throw error;
-      return [`witnesses: ${error.message.replace(/\s+/g, ' ').slice(0, 160)}`];
+      return [`oprf-epoch: ${error.message.replace(/\s+/g, ' ').slice(0, 160)}`];
     }
   };
   return Object.fromEntries(Object.entries(attacks).map(([name, attack]) => [name, judged(attack)]));

@@ -234,7 +234,7 @@ export class OprfNetwork {
       if (effect.type === 'send') this.#send(bank, effect);
       if (effect.type === 'outputs') this.#checkOutputs(effect);
       if (effect.type === 'evidence')
-        this.#check(this.tamper.has(effect.server), true, 'the accused has lied');
+        this.#check(this.tamper.has(effect.server), true, 'the accused server is Byzantine');
       if (effect.type === 'job')
         this.#pending.push(() =>
           this.#execute(
@@ -260,8 +260,8 @@ export class OprfNetwork {
       const element = oprfElementOf(group, this.#key, input);
       const isRight =
         `${split(elements)[i]} ${split(outputs)[i]}` === `${element} ${oprfOutputOf(input, element)}`;
-      this.#check(isRight, true, "a tag is the key's");
-      this.#check(this.elementsByInput.has(toHex(input)), false, 'a tag comes twice');
+      this.#check(isRight, true, 'an output is correct');
+      this.#check(this.elementsByInput.has(toHex(input)), false, 'an output comes twice');
       this.elementsByInput.set(toHex(input), element);
     }
   }

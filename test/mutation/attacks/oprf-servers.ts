@@ -168,7 +168,7 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
     check(successor.evaluate(1), 1, 'the first number under a successor');
     net.tamper.set(3, () => null);
     net.run(net.client.request(net.digests(2)));
-    check(net.elementsByInput.size, 2, 'tags of a client that has lost its numbers');
+    check(net.elementsByInput.size, 2, 'outputs of a client that has lost its sequence numbers');
   },
 
   'a flood takes bounded work, and no place of others'({ network, check }) {

@@ -163,18 +163,18 @@ export async function overrideAttacks(): Promise<Attacks> {
   const two = next.version.signatures[1]!;
 
   return {
-    'none: the leader alone brings a valid edition': () =>
+    'no attack: only the leader offers a valid version': () =>
       impose(next).reached ? [] : ['overrides: a right draft is refused'],
     dropped: refusedDraft(undefined, { offers: { [second]: [next] } }),
     'held back': refusedDraft(reversal, { offers: { [second]: [next] } }),
     replayed: refusedDraft(first),
     'un-reversed by a fork': refusedDraft(after(after(first, {}), {})),
-    'sprung too late': refusedDraft(after(reversal, { add, until: 4 })),
+    'offered after it has expired': refusedDraft(after(reversal, { add, until: 4 })),
     'signed by f': refusedDraft(withSignatures([one])),
     'signed twice by one': refusedDraft(withSignatures([one, one])),
     'a forged signature': refusedDraft(withSignatures([one, { ...two, bank: 3 }])),
     'another value': refusedDraft({ ...next, overrides: [{ ...next.overrides[0]!, cells: ['1', '6'] }] }),
-    'another edition in the seal': refusedDraft(next, { version: reversal.version }),
+    'another version in the seal': refusedDraft(next, { version: reversal.version }),
     'outbid by a false number': refusedDraft(reversal, {
       offers: { [second]: [next] },
       named: { ...idOf(reversal), number: 9 },
@@ -188,7 +188,7 @@ export async function overrideAttacks(): Promise<Attacks> {
         ? ['overrides: an honest leader drafts what nobody attests']
         : [];
     },
-    'another edition after a restart': () => {
+    'another version after a restart': () => {
       const { logs, queue } = run({ [second]: [reversal] }, -1, (message) => message, 'draft');
       const bank = bankOf(second, logs[second]);
       const sent = queue

@@ -1,120 +1,127 @@
-/** Mistakes in what one bank can make another keep or send. */
-const epochs = (mistake) => ({ campaign: 'epochs', settings: {}, ...mistake });
+// @ts-check
 
+/**
+ * Faults in the limits on what one bank can make another store or send.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const bounds = [
-  epochs({
+  {
     name: 'early-slices-unbounded',
-    does: 'keeps slices that nobody can check yet, however many bytes they have',
-    breaks: 'memory: a liar fills that of a bank before a draft is there',
-    settings: { liars: ['early-slices-flood'] },
+    fault: 'keeps any amount of slices that it cannot check yet',
+    guarantee: 'memory: a Byzantine bank exhausts it before there is a draft',
     edits: [
       {
         file: 'protocol/wire/early-messages.ts',
-        find: '    return MAX_EARLY_BYTES - this.#bytesOf(sender, false) - this.keptElsewhere(sender);\n',
-        replace: '    return Number.MAX_SAFE_INTEGER;\n',
+        find: 'return MAX_EARLY_BYTES - this.#bytesOf(sender, false) - this.keptElsewhere(sender);',
+        replace: 'return Number.MAX_SAFE_INTEGER;',
       },
     ],
-    rings: /^memory:/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['early-slices-flood'] },
+    alarm: /^memory:/,
+  },
+  {
     name: 'early-stores-counted-apart',
-    does: 'counts what comes before its Open and what comes before its draft each against a bound of its own',
-    breaks: 'memory: a liar has twice as much kept as is bounded',
-    settings: { liars: ['early-slices-flood'] },
+    fault:
+      'has separate limits for messages that precede their new-view message and those that precede their draft',
+    guarantee: 'memory: a Byzantine bank has twice the limit stored',
     edits: [
-      {
-        file: 'protocol/wire/early-messages.ts',
-        find: ' - this.keptElsewhere(sender)',
-        replace: '',
-      },
+      { file: 'protocol/wire/early-messages.ts', find: '- this.keptElsewhere(sender)', replace: '' },
       {
         file: 'protocol/dispersal/slice-store.ts',
         find: 'bufferedSizeOf(message) <= this.context.bufferSpaceFor(from)',
         replace: 'this.bufferedBytes(from) + bufferedSizeOf(message) <= 2 ** 25',
       },
     ],
-    rings: /^memory:/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['early-slices-flood'] },
+    alarm: /^memory:/,
+  },
+  {
     name: 'seals-uncounted',
-    does: 'shows the seal as often as it is asked for',
-    breaks: 'bytes: a liar has honest banks send without end',
-    settings: { liars: ['beggar'] },
+    fault: 'sends the seal as often as it is requested',
+    guarantee: 'bytes: a Byzantine bank makes honest banks send without end',
     edits: [
       {
         file: 'protocol/finalize/finalizer.ts',
-        find: '    if (this.#seal && rateLimiter.take(',
-        replace: '    const all = (..._: unknown[]) => rateLimiter !== null;\n    if (this.#seal && all(',
+        find: 'if (this.#seal && rateLimiter.take(',
+        replace: 'const all = (..._: unknown[]) => rateLimiter !== null; if (this.#seal && all(',
       },
     ],
-    rings: /^bytes: .*seal/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['beggar'] },
+    alarm: /^bytes: .*seal/,
+  },
+  {
     name: 'drafts-uncounted',
-    does: 'hands out a draft as often as it is asked for',
-    breaks: 'bytes: a liar has honest banks send without end',
-    settings: { liars: ['beggar'] },
+    fault: 'sends a draft as often as it is requested',
+    guarantee: 'bytes: a Byzantine bank makes honest banks send without end',
     edits: [
       {
         file: 'protocol/sync/draft-fetcher.ts',
-        find: '    if (!this.context.rateLimiter.take(',
-        replace: '    const all = (..._: unknown[]) => true;\n    if (!all(',
+        find: 'if (!this.context.rateLimiter.take(',
+        replace: 'const all = (..._: unknown[]) => true; if (!all(',
       },
     ],
-    rings: /^bytes: .*draft-copy/,
-  }),
-  epochs({
-    name: 'rations-back-at-once',
-    does: 'gives back all that a bank was given whenever it asks',
-    breaks: 'bytes: a liar has honest banks send without end',
-    settings: { liars: ['beggar'] },
+    campaign: 'epochs',
+    settings: { strategies: ['beggar'] },
+    alarm: /^bytes: .*draft-copy/,
+  },
+  {
+    name: 'reply-limit-refilled-at-once',
+    fault: "refills a peer's reply limit at every request",
+    guarantee: 'bytes: a Byzantine bank makes honest banks send without end',
     edits: [
       {
         file: 'protocol/wire/response-rate-limiter.ts',
-        find: '    if (bucket.amount + amount > most) return false;\n',
-        replace: '    if (bucket.amount + amount > most) bucket.amount = 0;\n',
+        find: 'if (bucket.amount + amount > most) return false;',
+        replace: 'if (bucket.amount + amount > most) bucket.amount = 0;',
       },
     ],
-    rings: /^bytes:/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['beggar'] },
+    alarm: /^bytes:/,
+  },
+  {
     name: 'opened-proofs-from-anybody',
-    does: 'takes proofs by opened slices from whoever shows them, though every bank finds them by itself',
-    breaks: 'bytes: a liar makes up a dealing of junk and has the proof of it go from bank to bank',
-    settings: { liars: ['heavy-proof'] },
+    fault: 'accepts evidence made of opened slices from any sender, although every bank finds it by itself',
+    guarantee: 'bytes: a Byzantine bank disperses junk, and the evidence travels from bank to bank',
     edits: [
       {
         file: 'protocol/evidence/evidence-pool.ts',
-        find: '    if (isFoundByAll(evidence)) return;\n',
+        find: 'if (isFoundByAll(evidence)) return;',
         replace: '',
       },
     ],
-    rings: /^bytes: .*sends evidence/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['heavy-proof'] },
+    alarm: /^bytes: .*sends evidence/,
+  },
+  {
     name: 'overlong-lists-proven',
-    does: 'takes lists longer than any among the banks for a fault, and shows them as its proof',
-    breaks: 'bytes: a liar chooses how much the proof of its fault weighs',
-    settings: { liars: ['long-share'], statistics: 'aggregate' },
+    fault: 'treats an overlong list as a fault, and forwards it as evidence',
+    guarantee: 'bytes: a Byzantine bank chooses the size of the evidence against it',
     edits: [
       {
         file: 'protocol/dispersal/slice-check.ts',
-        find: '  return points > faults + 1 || (share?.length ?? 0) > statisticsWidth(schema) + 1;\n',
-        replace: '  return points + faults + statisticsWidth(schema) + (share?.length ?? 0) < 0;\n',
+        find: 'return points > faults + 1 || (share?.length ?? 0) > statisticsWidth(schema) + 1;',
+        replace: 'return points + faults + statisticsWidth(schema) + (share?.length ?? 0) < 0;',
       },
     ],
-    rings: /^bytes: .*sends evidence/,
-  }),
-  epochs({
-    name: 'padded-inclusion-requests-heeded',
-    does: 'takes an amendment for well-formed however many symbols it has that list nothing',
-    breaks: 'bytes: every bank passes on what a liar added to its amendment',
-    settings: { liars: ['padded-inclusion-request'] },
+    campaign: 'epochs',
+    settings: { strategies: ['long-share'], statistics: 'aggregate' },
+    alarm: /^bytes: .*sends evidence/,
+  },
+  {
+    name: 'padded-inclusion-requests-accepted',
+    fault: 'accepts an inclusion request with any number of surplus symbols',
+    guarantee: "bytes: every bank forwards the padding of a Byzantine bank's inclusion request",
     edits: [
       {
         file: 'protocol/proposal/inclusion.ts',
-        find: '  if (decoder.received > maxRequestSymbols(differences.size)) return null;\n',
-        replace: '  void maxRequestSymbols;\n',
+        find: 'if (decoder.received > maxRequestSymbols(differences.size)) return null;',
+        replace: 'void maxRequestSymbols;',
       },
       {
         file: 'protocol/proposal/inclusion.ts',
@@ -122,53 +129,55 @@ export const bounds = [
         replace: 'false',
       },
     ],
-    rings: /^bytes: .*inclusion request/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['padded-inclusion-request'] },
+    alarm: /^bytes: .*inclusion request/,
+  },
+  {
     name: 'first-sketch-of-any-length',
-    does: 'heeds as many first symbols of a bank as that likes to send, and shows as many of its own',
-    breaks: 'bytes: a liar chooses how much a leader shows it',
-    settings: { liars: ['long-sketch'] },
+    fault: 'accepts a first sketch of any length, and sends as many symbols of its own',
+    guarantee: 'bytes: a Byzantine bank chooses how much a leader sends it',
     edits: [
-      {
-        file: 'protocol/proposal/sketch-exchange.ts',
-        find: 'decoder.received > limit',
-        replace: 'false',
-      },
+      { file: 'protocol/proposal/sketch-exchange.ts', find: 'decoder.received > limit', replace: 'false' },
     ],
-    rings: /^bytes: .*first request/,
-  }),
-  epochs({
-    name: 'common-symbols-for-the-asking',
-    does: 'gives who was left out as many symbols of the common records as it asks for, however few these are',
-    breaks: 'bytes: a liar that keeps out of the inputs draws megabytes with a request of a hundred bytes',
-    settings: { liars: ['straggler'] },
+    campaign: 'epochs',
+    settings: { strategies: ['long-sketch'] },
+    alarm: /^bytes: .*first request/,
+  },
+  {
+    name: 'common-symbols-unlimited',
+    fault: 'gives an excluded bank any number of symbols of the common set, however small that set is',
+    guarantee:
+      'bytes: a Byzantine bank outside the inputs obtains megabytes with a request of a hundred bytes',
     edits: [
       {
         file: 'protocol/finalize/common-records-sync.ts',
-        find: '    const listed = whole < MIN_SYMBOL_LENGTH * count;\n',
-        replace: '    const listed = whole < 0;\n',
+        find: 'const listed = whole < MIN_SYMBOL_LENGTH * count;',
+        replace: 'const listed = whole < 0;',
       },
       {
         file: 'protocol/finalize/common-records-sync.ts',
-        find: '    if (!this.context.rateLimiter.take(cost)) return true;\n',
-        replace: '    void cost;\n',
+        find: 'if (!this.context.rateLimiter.take(cost)) return true;',
+        replace: 'void cost;',
       },
     ],
-    rings: /^bytes: .*common records/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['straggler'] },
+    alarm: /^bytes: .*common records/,
+  },
+  {
     name: 'records-uncounted',
-    does: 'gives a bank the records that it may have as often as it asks',
-    breaks: 'bytes: a liar has honest banks send their books without end',
-    settings: { liars: ['straggler'] },
+    fault: 'serves permitted records as often as they are requested',
+    guarantee: 'bytes: a Byzantine bank makes honest banks send their datasets without end',
     edits: [
       {
         file: 'protocol/finalize/record-exchange.ts',
-        find: '    if (!this.#chargeRateLimit(from, message.ids.length, entitled)) return true;\n',
-        replace: '    void this.#chargeRateLimit;\n',
+        find: 'if (!this.#chargeRateLimit(from, message.ids.length, entitled)) return true;',
+        replace: 'void this.#chargeRateLimit;',
       },
     ],
-    rings: /^bytes: .*records to/,
-  }),
+    campaign: 'epochs',
+    settings: { strategies: ['straggler'] },
+    alarm: /^bytes: .*records to/,
+  },
 ];

@@ -1,45 +1,51 @@
-/** Mistakes in what is signed and in how certificates are checked. */
-const epochs = (mistake) => ({ campaign: 'epochs', settings: {}, rings: /^agreement:/, ...mistake });
+// @ts-check
 
+/**
+ * Faults in what is signed and in the verification of certificates.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const certificates = [
-  epochs({
+  {
     name: 'signers-not-counted',
-    does: 'takes a certificate with however few signers',
-    breaks: 'agreement: one liar decides whatever it likes',
-    settings: { liars: ['minority'] },
+    fault: 'accepts a certificate with any number of signers',
+    guarantee: 'agreement: one Byzantine bank decides any value',
     edits: [
       {
         file: 'protocol/consensus/certificate.ts',
-        find: '  return verifySigners(suite.bls, manifest.keys, manifest.quorum, digest, certificate);',
-        replace: '  return verifySigners(suite.bls, manifest.keys, 1, digest, certificate);',
+        find: 'return verifySigners(suite.bls, manifest.keys, manifest.quorum, digest, certificate);',
+        replace: 'return verifySigners(suite.bls, manifest.keys, 1, digest, certificate);',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['minority'] },
+    alarm: /^agreement:/,
+  },
+  {
     name: 'bitmap-unchecked',
-    does: 'counts every bit of a bitmap for a signer, also those that stand for no bank',
-    breaks: 'agreement: one liar decides whatever it likes',
-    settings: { liars: ['padding'] },
+    fault: 'counts every bit of a bitmap as a signer, including bits that stand for no bank',
+    guarantee: 'agreement: one Byzantine bank decides any value',
     edits: [
       {
         file: 'crypto/encoding/bitmap.ts',
-        find: "      if (size % 8 !== 0 && bitmap[bitmap.length - 1]! >> (size % 8) !== 0)\n        encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'bitmap', offset });\n",
-        replace: '      void offset;\n',
+        find: `if (size % 8 !== 0 && bitmap[bitmap.length - 1]! >> (size % 8) !== 0)
+        encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'bitmap', offset });`,
+        replace: 'void offset;',
       },
       {
         file: 'crypto/encoding/bitmap.ts',
-        find: '      return fromBitmap(bitmap, size);',
-        replace: '      return fromBitmap(bitmap, 8 * bitmap.length);',
+        find: 'return fromBitmap(bitmap, size);',
+        replace: 'return fromBitmap(bitmap, 8 * bitmap.length);',
       },
       {
         file: 'crypto/encoding/bitmap.ts',
-        find: ' || member <= last || member >= size) return false;',
-        replace: ' || member <= last) return false;',
+        find: '|| member <= last || member >= size) return false;',
+        replace: '|| member <= last) return false;',
       },
       {
         file: 'crypto/bls/certificate.ts',
-        find: '  const signing = signers.map((signer) => keys[signer] as ProvenKey);\n',
-        replace: '  const signing = signers.flatMap((signer) => keys[signer] ?? []);\n',
+        find: 'const signing = signers.map((signer) => keys[signer] as ProvenKey);',
+        replace: 'const signing = signers.flatMap((signer) => keys[signer] ?? []);',
       },
       {
         file: 'protocol/sync/draft-fetcher.ts',
@@ -47,66 +53,65 @@ export const certificates = [
         replace: '.filter((bank) => bank !== self && manifest.banks[bank]);',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['padding'] },
+    alarm: /^agreement:/,
+  },
+  {
     name: 'phase-not-signed',
-    does: 'signs both phases alike',
-    breaks: 'termination: who signed the first phase of a slot cannot sign its second',
-    settings: { liars: ['stale-certificate', 'equivocate'] },
+    fault: 'leaves the phase out of what is signed',
+    guarantee: 'termination: a bank that signed the first phase of a slot cannot sign the second',
     edits: [
-      {
-        file: 'protocol/consensus/certificate.ts',
-        find: '    type: ballot.phase,',
-        replace: "    type: 'prepare',",
-      },
+      { file: 'protocol/consensus/certificate.ts', find: 'type: ballot.phase,', replace: "type: 'prepare'," },
     ],
-    rings: /^(agreement|integrity|termination):/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['stale-certificate', 'equivocate'] },
+    alarm: /^(agreement|integrity|termination):/,
+  },
+  {
     name: 'certificate-unverified',
-    does: 'takes a certificate without verifying it',
-    breaks: 'agreement: one liar decides whatever it likes',
-    settings: { liars: ['minority'] },
+    fault: 'accepts a certificate without verifying it',
+    guarantee: 'agreement: one Byzantine bank decides any value',
     edits: [
       {
         file: 'protocol/consensus/consensus.ts',
-        find: '    if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;\n',
-        replace: '    void verifyCertificate;\n',
+        find: 'if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;',
+        replace: 'void verifyCertificate;',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['minority'] },
+    alarm: /^agreement:/,
+  },
+  {
     name: 'epoch-not-signed',
-    does: 'leaves the epoch out of what is signed',
-    breaks: 'agreement: the certificate of an epoch decides in another',
-    settings: { liars: ['relabelling'], epochs: 2 },
-    edits: [
-      {
-        file: 'protocol/signing/statement.ts',
-        find: '    uint64(statement.epoch),\n',
-        replace: '',
-      },
-    ],
-  }),
-  epochs({
+    fault: 'leaves the epoch out of what is signed',
+    guarantee: 'agreement: a certificate of one epoch decides another',
+    edits: [{ file: 'protocol/signing/statement.ts', find: 'uint64(statement.epoch),', replace: '' }],
+    campaign: 'epochs',
+    settings: { strategies: ['relabelling'], epochs: 2 },
+    alarm: /^agreement:/,
+  },
+  {
     name: 'consortium-not-signed',
-    does: 'leaves the consortium out of what is signed',
-    breaks: 'agreement: the certificate of a consortium decides in another one of the same banks',
-    settings: { liars: ['importing'] },
-    rehearsal: { liars: ['importing'], rateLimit: 5 },
+    fault: 'leaves the consortium out of what is signed',
+    guarantee: 'agreement: a certificate of one consortium decides in another with the same banks',
     edits: [
       {
         file: 'protocol/signing/statement.ts',
-        find: '    consortiumId,\n    utf8(statement.type),',
-        replace: '    consortiumId.subarray(0, 0),\n    utf8(statement.type),',
+        find: 'consortiumId, utf8(statement.type),',
+        replace: 'consortiumId.subarray(0, 0), utf8(statement.type),',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['importing'] },
+    warmUp: { strategies: ['importing'], rateLimit: 5 },
+    alarm: /^agreement:/,
+  },
+  {
     name: 'timeouts-not-counted',
-    does: 'takes a timeout certificate with however few signers',
-    breaks: 'termination: one liar takes the honest banks from view to view',
-    settings: { liars: ['hurrying'] },
+    fault: 'accepts a timeout certificate with any number of signers',
+    guarantee: 'termination: one Byzantine bank moves the honest banks from view to view',
     edits: [
       {
         file: 'protocol/consensus/certificate.ts',
@@ -114,20 +119,23 @@ export const certificates = [
         replace: 'if (proof.highSlots.length !== proof.signers.length) return false;',
       },
     ],
-    rings: /^termination: .*views/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['hurrying'] },
+    alarm: /^termination: .*views/,
+  },
+  {
     name: 'one-timeout-joined',
-    does: 'gives up on a view as soon as one bank does',
-    breaks: 'termination: one liar takes the honest banks from view to view',
-    settings: { liars: ['hurrying'] },
+    fault: 'times out as soon as one other bank does',
+    guarantee: 'termination: one Byzantine bank moves the honest banks from view to view',
     edits: [
       {
         file: 'protocol/consensus/pacemaker.ts',
-        find: '    return views[this.manifest.faults] ?? -1;',
-        replace: '    return views[0] ?? -1;',
+        find: 'return views[this.manifest.faults] ?? -1;',
+        replace: 'return views[0] ?? -1;',
       },
     ],
-    rings: /^termination: .*views/,
-  }),
+    campaign: 'epochs',
+    settings: { strategies: ['hurrying'] },
+    alarm: /^termination: .*views/,
+  },
 ];

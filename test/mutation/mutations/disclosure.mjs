@@ -1,33 +1,32 @@
-/** Mistakes in what leaves a bank, and when. */
-const epochs = (mistake) => ({ campaign: 'epochs', settings: {}, rings: /^confidentiality:/, ...mistake });
+// @ts-check
 
+/**
+ * Faults in which data leaves a bank, and when.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const disclosure = [
-  epochs({
+  {
     name: 'release-before-commit',
-    does: 'gives back the slices that it holds when a value is prepared, not when it is decided',
-    breaks: 'confidentiality: versions are open though their draft may never be agreed',
-    settings: { disputed: 0.5 },
+    fault: 'releases its slices when a value is prepared, before it is decided',
+    guarantee: 'confidentiality: versions are opened although their draft may never be agreed',
     edits: [
       {
         file: 'protocol/epoch.ts',
-        find: '    const digest = this.#drafts.digestOf(certificate.value);\n',
-        replace:
-          '    const prepared = this.#drafts.get(certificate.value);\n    if (prepared) this.#finalizer.begin(certificate, prepared, this.#slices);\n    const digest = this.#drafts.digestOf(certificate.value);\n',
+        find: 'const digest = this.#drafts.digestOf(certificate.value);',
+        replace: `const prepared = this.#drafts.get(certificate.value);
+    if (prepared) this.#finalizer.begin(certificate, prepared, this.#slices);
+    const digest = this.#drafts.digestOf(certificate.value);`,
       },
     ],
-  }),
-  epochs({
-    name: 'symbols-for-the-asking',
-    does: 'shows a leader as many symbols of its sketch as any difference may take, however little the two differ',
-    breaks: 'confidentiality: a leader reads the id and the digest of every record',
-    settings: {
-      records: 300,
-      divergence: 0.01,
-      disputed: 0,
-      initialSymbols: 8,
-      byzantine: [{ bank: 0, strategies: ['greedy-leader'], trigger: { kind: 'always' } }],
-      firstLeader: 0,
-    },
+    campaign: 'epochs',
+    settings: { disputed: 0.5 },
+    alarm: /^confidentiality:/,
+  },
+  {
+    name: 'sketch-symbols-unlimited',
+    fault: 'gives a leader the symbols for the largest difference, however little the two differ',
+    guarantee: 'confidentiality: a leader reads the id and the digest of every record',
     edits: [
       {
         file: 'protocol/proposal/sketch-exchange.ts',
@@ -40,26 +39,37 @@ export const disclosure = [
         replace: 'const count = furtherSymbols({ ...observed, estimate: 2000 }, differenceLimit(manifest));',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: {
+      records: 300,
+      divergence: 0.01,
+      disputed: 0,
+      initialSymbols: 8,
+      byzantine: [{ bank: 0, strategies: ['greedy-leader'], trigger: { kind: 'always' } }],
+      firstLeader: 0,
+    },
+    alarm: /^confidentiality:/,
+  },
+  {
     name: 'slices-of-others',
-    does: 'sends every bank the slice of the one after it',
-    breaks: 'confidentiality: banks get slices that are not theirs',
-    settings: { disputed: 0.5 },
+    fault: 'sends every bank the slice of the next bank',
+    guarantee: 'confidentiality: banks get slices that are not theirs',
     edits: [
       {
         file: 'protocol/dispersal/slice-store.ts',
         find: 'for (const [receiver, fragment] of fragments.entries()) {',
-        replace:
-          'for (const [receiver] of fragments.entries()) {\n      const fragment = fragments[(receiver + 1) % fragments.length]!;',
+        replace: `for (const [receiver] of fragments.entries()) {
+      const fragment = fragments[(receiver + 1) % fragments.length]!;`,
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { disputed: 0.5 },
+    alarm: /^confidentiality:/,
+  },
+  {
     name: 'rate-limit-ignored',
-    does: 'opens rows beyond the rate limit',
-    breaks: 'confidentiality: liars have a bank open its book',
-    settings: { disputed: 0.5, rateLimit: 2 },
+    fault: 'opens rows beyond the rate limit',
+    guarantee: 'confidentiality: Byzantine banks make a bank open its dataset',
     edits: [
       {
         file: 'data/conflict/disclosure.ts',
@@ -67,12 +77,14 @@ export const disclosure = [
         replace: 'if (version > 0) eligible[version - 1]!.push(input);',
       },
     ],
-  }),
-  epochs({
-    name: 'rate-limit-one-too-many',
-    does: 'opens one record more than the rate limit of a bank',
-    breaks: 'confidentiality: liars have a bank open more than it allows',
+    campaign: 'epochs',
     settings: { disputed: 0.5, rateLimit: 2 },
+    alarm: /^confidentiality:/,
+  },
+  {
+    name: 'rate-limit-one-too-many',
+    fault: "opens one record more than a bank's rate limit",
+    guarantee: 'confidentiality: Byzantine banks make a bank open more than it allows',
     edits: [
       {
         file: 'data/conflict/disclosure.ts',
@@ -80,12 +92,14 @@ export const disclosure = [
         replace: 'if (version > 0 && remaining[input]! >= 0) eligible[version - 1]!.push(input);',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { disputed: 0.5, rateLimit: 2 },
+    alarm: /^confidentiality:/,
+  },
+  {
     name: 'too-many-dealers',
-    does: 'has f + 2 holders of a disputed version open it',
-    breaks: 'confidentiality: a bank opens a record that it was not required to open',
-    settings: { banks: 7, disputed: 0.5 },
+    fault: 'makes f + 2 holders of a disputed version open it',
+    guarantee: 'confidentiality: a bank opens a record that it was not required to open',
     edits: [
       {
         file: 'data/conflict/disclosure.ts',
@@ -93,12 +107,14 @@ export const disclosure = [
         replace: 'supporters.slice(0, faults + 2)',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { banks: 7, disputed: 0.5 },
+    alarm: /^confidentiality:/,
+  },
+  {
     name: 'records-without-entitlement',
-    does: 'serves the winner of a settled row to any bank that asks, also to one that is listed with it',
-    breaks: 'confidentiality: a record goes to a bank that the table says holds it',
-    settings: { liars: ['greedy'], divergence: 0.3 },
+    fault: 'serves the winner of a settled row to any bank, including one that is listed with it',
+    guarantee: 'confidentiality: a record goes to a bank that holds it according to the conflict table',
     edits: [
       {
         file: 'protocol/finalize/record-exchange.ts',
@@ -106,12 +122,14 @@ export const disclosure = [
         replace: 'served ?',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['greedy'], divergence: 0.3 },
+    alarm: /^confidentiality:/,
+  },
+  {
     name: 'common-records-to-inputs',
-    does: 'serves any record on which the inputs agree to any bank, also to an input',
-    breaks: 'confidentiality: a record goes to a bank that has committed to holding it',
-    settings: { liars: ['greedy'] },
+    fault: 'serves records of the common set to any bank, including an input',
+    guarantee: 'confidentiality: a record goes to a bank that has committed to holding it',
     edits: [
       {
         file: 'protocol/finalize/record-exchange.ts',
@@ -124,13 +142,14 @@ export const disclosure = [
         replace: 'this.#keyed.ids',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['greedy'] },
+    alarm: /^confidentiality:/,
+  },
+  {
     name: 'closed-versions-shown',
-    does: 'shows the digests of versions that the rate limit closed, and so has them asked for and handed out',
-    breaks: 'confidentiality: whoever has a list of likely records finds which one it is',
-    settings: { disputed: 0.5, rateLimit: 2 },
-    rings: /^result: .*shows versions that stay closed/,
+    fault: 'shows the digests of versions that the rate limit closed, so that they are requested and served',
+    guarantee: 'confidentiality: a bank with a list of likely records finds the right one',
     edits: [
       {
         file: 'data/conflict/withheld-digests.ts',
@@ -138,13 +157,14 @@ export const disclosure = [
         replace: 'if (plan?.closed.has(row as ConflictRow)) return row.digests.map(() => true);',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { disputed: 0.5, rateLimit: 2 },
+    alarm: /^result: .*shows versions that stay closed/,
+  },
+  {
     name: 'closed-versions-hidden-whole',
-    does: 'shows nothing at all of versions that the rate limit closed',
-    breaks: 'result: a leader lists banks that agree in several versions, and has settled keys closed',
-    settings: { liars: ['falsify', 'key-splitter'], leads: true, disputed: 0, rateLimit: 0 },
-    rings: /^result: .*which is settled/,
+    fault: 'shows nothing at all about versions that the rate limit closed',
+    guarantee: 'result: a leader lists agreeing banks under different versions, and so closes settled keys',
     edits: [
       {
         file: 'data/conflict/withheld-digests.ts',
@@ -152,13 +172,14 @@ export const disclosure = [
         replace: 'return keyClass !== keyClass && winner === support;',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['falsify', 'key-splitter'], leads: true, disputed: 0, rateLimit: 0 },
+    alarm: /^result: .*which is settled/,
+  },
+  {
     name: 'penalties-forgotten',
-    does: 'lets every bank begin each epoch with its whole rate limit, whatever it claimed and did not open',
-    breaks: 'confidentiality: a liar has records of others opened in every epoch anew',
-    settings: { liars: ['false-attestation'], epochs: 2, records: 60, disputed: 0.7, rateLimit: 4 },
-    rings: /^(confidentiality|result):/,
+    fault: 'gives every bank its whole rate limit in each epoch, whatever it claimed and did not open',
+    guarantee: "confidentiality: a Byzantine bank has other banks' records opened in every epoch",
     edits: [
       {
         file: 'protocol/config/chain.ts',
@@ -166,5 +187,8 @@ export const disclosure = [
         replace: 'decayed(penalty) + 0 * (unopened.get(bank) ?? 0)',
       },
     ],
-  }),
+    campaign: 'epochs',
+    settings: { strategies: ['false-attestation'], epochs: 2, records: 60, disputed: 0.7, rateLimit: 4 },
+    alarm: /^(confidentiality|result):/,
+  },
 ];

@@ -1,72 +1,80 @@
-/** Mistakes in drafts, their tables and the classes of keys. */
-const epochs = (mistake) => ({ campaign: 'epochs', settings: {}, ...mistake });
+// @ts-check
 
+/**
+ * Faults in drafts, their conflict tables and the classification of keys.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const drafts = [
-  epochs({
+  {
     name: 'settled-bound-off-by-one',
-    does: 'settles a key with one supporter fewer than outvotes the liars',
-    breaks: 'result: liars decide what the honest holders do not',
-    settings: { liars: ['dispute-storm'], divergence: 0.3 },
+    fault: 'settles a key with one supporter too few to outvote the Byzantine banks',
+    guarantee: 'result: Byzantine banks settle a key that the honest holders do not',
     edits: [
       {
         file: 'data/conflict/key-class.ts',
         find: 'return Math.max(Math.ceil((voters + faults + 1) / 2), faults + 1);',
-        replace: '  return Math.max(Math.ceil((voters + faults + 1) / 2) - 1, faults + 1);',
+        replace: 'return Math.max(Math.ceil((voters + faults + 1) / 2) - 1, faults + 1);',
       },
     ],
-    rings: /^result:/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['dispute-storm'], divergence: 0.3 },
+    alarm: /^result:/,
+  },
+  {
     name: 'column-unchecked',
-    does: 'attests a table without looking at its own column',
-    breaks: 'result: the table says of an honest bank what it does not hold',
-    settings: { liars: ['persuasive-leader'] },
+    fault: 'attests a conflict table without checking its own column',
+    guarantee: "result: the conflict table misstates an honest bank's records",
     edits: [
       {
         file: 'protocol/proposal/draft-checks.ts',
-        find: "  if (checkColumn(decoded.table, column, (id) => keyed.find(toHex(id))?.version ?? null)) return 'column-wrong';\n",
-        replace: '  void checkColumn;\n',
+        find: "if (checkColumn(decoded.table, column, (id) => keyed.find(toHex(id))?.version ?? null)) return 'column-wrong';",
+        replace: 'void checkColumn;',
       },
     ],
-    rings: /^result: .*the table/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['persuasive-leader'] },
+    alarm: /^result: .*the table/,
+  },
+  {
     name: 'common-root-unchecked',
-    does: 'attests a draft without looking whether it holds the records under U',
-    breaks: 'termination: what is agreed are not the records that the inputs hold',
-    settings: { liars: ['persuasive-leader'] },
+    fault: 'attests a draft without checking that it holds the common set',
+    guarantee: 'termination: the agreed records are not those that the inputs hold',
     edits: [
       {
         file: 'protocol/proposal/draft-checks.ts',
-        find: "  if (common.size !== header.commonRecords || !equalBytes(root, header.commonRoot))\n    return 'common-root-wrong';\n",
+        find: `if (common.size !== header.commonRecords || !equalBytes(root, header.commonRoot))
+    return 'common-root-wrong';`,
         replace: '',
       },
     ],
-    rings: /^(result: .*the table conceals|termination:)/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['persuasive-leader'] },
+    alarm: /^(result: .*the table conceals|termination:)/,
+  },
+  {
     name: 'slots-skipped',
-    does: 'leads in every other slot only',
-    breaks: 'termination: a view runs out of slots before its liars run out of excuses',
-    settings: { liars: ['stingy-hoarder'], disputed: 0.5 },
+    fault: 'uses only every other slot as leader',
+    guarantee: 'termination: a view runs out of slots before the Byzantine banks run out of objections',
     edits: [
       {
         file: 'protocol/proposal/proposer.ts',
-        find: '    const index = this.#slot.index + 1;\n',
-        replace: '    const index = this.#slot.index + 2;\n',
+        find: 'const index = this.#slot.index + 1;',
+        replace: 'const index = this.#slot.index + 2;',
       },
     ],
-    rings: /^termination: .*slot/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['stingy-hoarder'], disputed: 0.5 },
+    alarm: /^termination: .*slot/,
+  },
+  {
     name: 'chain-unchecked',
-    does: 'attests a draft of another chain, or under another schedule',
-    breaks: 'termination: an epoch is sealed that the chain does not go on with',
-    settings: { liars: ['forking-leader'] },
+    fault: 'attests a draft of another chain, or under another schedule',
+    guarantee: 'termination: a sealed epoch does not continue the chain',
     edits: [
       {
         file: 'protocol/proposal/draft-checks.ts',
-        find: "  if (header.epoch !== chain.epoch || !equalBytes(header.parent, chain.parent)) return 'wrong-chain';\n",
+        find: "if (header.epoch !== chain.epoch || !equalBytes(header.parent, chain.parent)) return 'wrong-chain';",
         replace: '',
       },
       {
@@ -75,13 +83,14 @@ export const drafts = [
         replace: 'header.schedule.some((bank) => chain.schedule[bank] === undefined)',
       },
     ],
-    rings: /^termination:/,
-  }),
-  epochs({
-    name: 'false-part-burns-slot',
-    does: 'examines no draft of a slot after a false abridged one',
-    breaks: 'inclusion: a leader keeps an input from dealing',
-    settings: { statistics: 'aggregate', liars: ['false-abridgement'], leads: true },
+    campaign: 'epochs',
+    settings: { strategies: ['forking-leader'] },
+    alarm: /^termination:/,
+  },
+  {
+    name: 'false-abridgement-blocks-slot',
+    fault: 'examines no further draft of a slot after a false abridged one',
+    guarantee: 'inclusion: a leader keeps an input from dealing',
     edits: [
       {
         file: 'protocol/proposal/view.ts',
@@ -90,13 +99,14 @@ export const drafts = [
           'const draft = restoreDraft(this.context, message.draft, state.newView); if (!draft || !matchesHeader(draft)) this.parts.proposals.markExamined(header.slot);',
       },
     ],
-    rings: /^inclusion/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { statistics: 'aggregate', strategies: ['false-abridgement'], leads: true },
+    alarm: /^inclusion/,
+  },
+  {
     name: 'restored-table-unchecked',
-    does: 'does not hold a restored table against its digest',
-    breaks: 'termination: a bank waits for a record that nobody has',
-    settings: { statistics: 'aggregate', liars: ['false-abridgement'], leads: true },
+    fault: 'does not check a restored conflict table against its digest',
+    guarantee: 'termination: a bank waits for a record that nobody has',
     edits: [
       {
         file: 'protocol/proposal/draft.ts',
@@ -104,6 +114,8 @@ export const drafts = [
         replace: 'true',
       },
     ],
-    rings: /^termination/,
-  }),
+    campaign: 'epochs',
+    settings: { statistics: 'aggregate', strategies: ['false-abridgement'], leads: true },
+    alarm: /^termination/,
+  },
 ];

@@ -1,43 +1,45 @@
-/** Mistakes in proofs of fault: an honest bank must never be accused. */
-const epochs = (mistake) => ({
-  campaign: 'epochs',
-  settings: {},
-  rings: /^integrity: .*accuses honest/,
-  ...mistake,
-});
+// @ts-check
 
+/**
+ * Faults in evidence and accusations.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const evidence = [
-  epochs({
+  {
     name: 'evidence-unverified',
-    does: 'believes an accusation without checking its proof',
-    breaks: 'integrity: a liar has an honest bank accused',
-    settings: { liars: ['slander'] },
+    fault: 'accepts an accusation without verifying its evidence',
+    guarantee: 'integrity: a Byzantine bank has an honest bank accused',
     edits: [
       {
         file: 'protocol/evidence/evidence-pool.ts',
-        find: '    verifyEvidence(manifest, evidence, suite);\n',
-        replace: '    void verifyEvidence;\n',
+        find: 'verifyEvidence(manifest, evidence, suite);',
+        replace: 'void verifyEvidence;',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['slander'] },
+    alarm: /^integrity: .*accuses honest/,
+  },
+  {
     name: 'accusation-by-foreign-commitment',
-    does: 'judges a header beside a Commitment that nobody signed',
-    breaks: 'integrity: an honest dealer is accused',
-    settings: { liars: ['slander-by-slices'], statistics: 'aggregate', disputed: 0 },
+    fault: 'judges a header against a commitment that nobody signed',
+    guarantee: 'integrity: an honest dealer is accused',
     edits: [
       {
         file: 'protocol/evidence/slice-evidence.ts',
-        find: "  if (!verifyCommitment(manifest, suite, commitment)) return 'signature';\n",
-        replace: '  void verifyCommitment;\n',
+        find: "if (!verifyCommitment(manifest, suite, commitment)) return 'signature';",
+        replace: 'void verifyCommitment;',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['slander-by-slices'], statistics: 'aggregate', disputed: 0 },
+    alarm: /^integrity: .*accuses honest/,
+  },
+  {
     name: 'proof-judged-by-another-seed',
-    does: 'judges the VRF proof of an Open by another seed than the one that is signed with it',
-    breaks: 'integrity: an honest leader is accused',
-    settings: { liars: ['slander-by-proof'] },
+    fault: 'checks the VRF proof of a new-view message against a seed other than the signed one',
+    guarantee: 'integrity: an honest leader is accused',
     edits: [
       {
         file: 'protocol/evidence/proof-evidence.ts',
@@ -45,17 +47,19 @@ export const evidence = [
         replace: 'seedVrfInput(manifest, { seed: new Uint8Array(32) }, slot.view)',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['slander-by-proof'] },
+    alarm: /^integrity: .*accuses honest/,
+  },
+  {
     name: 'second-commitment-accepted',
-    does: 'takes a second Commitment of a bank for as good as the first, and remembers neither',
-    breaks: 'accountability: a liar commits to other data in every view, and nobody accuses it',
-    settings: { liars: ['recommitting'] },
+    fault: "accepts a bank's second commitment like its first, and records neither",
+    guarantee: 'accountability: a Byzantine bank commits to other data in every view, and is never accused',
     edits: [
       {
         file: 'protocol/proposal/proposer.ts',
-        find: '    this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);\n',
-        replace: '    void commitmentStatement;\n',
+        find: 'this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);',
+        replace: 'void commitmentStatement;',
       },
       {
         file: 'protocol/proposal/draft-store.ts',
@@ -64,62 +68,68 @@ export const evidence = [
       },
       {
         file: 'protocol/proposal/inclusion.ts',
-        find: '    this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);\n',
-        replace: '    void commitmentStatement;\n',
+        find: 'this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);',
+        replace: 'void commitmentStatement;',
       },
       {
         file: 'protocol/proposal/draft-checks.ts',
-        find: '    context.observe(input.bank, commitmentStatement(input), input.signature, true);\n',
+        find: 'context.observe(input.bank, commitmentStatement(input), input.signature, true);',
         replace: '',
       },
     ],
-    rings: /^accountability: .*two commitments/,
-  }),
-  epochs({
-    name: 'proof-kept-to-oneself',
-    does: 'tells nobody of a proof that it is shown',
-    breaks: 'accountability: a liar shows its own fault to one bank, and no other ever knows it',
-    settings: { liars: ['confide'] },
+    campaign: 'epochs',
+    settings: { strategies: ['recommitting'] },
+    alarm: /^accountability: .*two commitments/,
+  },
+  {
+    name: 'evidence-not-forwarded',
+    fault: 'does not forward evidence that it receives',
+    guarantee: 'accountability: a Byzantine bank shows its fault to one bank, and no other learns of it',
     edits: [
       {
         file: 'protocol/evidence/evidence-pool.ts',
-        find: '    this.#gossip(from, evidence);\n',
-        replace: '    void [from, this.#gossip];\n',
+        find: 'this.#gossip(from, evidence);',
+        replace: 'void [from, this.#gossip];',
       },
     ],
-    rings: /^accountability: .*did not receive the evidence/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['confide'] },
+    alarm: /^accountability: .*did not receive the evidence/,
+  },
+  {
     name: 'epochs-in-conflict',
-    does: 'takes statements of two epochs for a contradiction',
-    breaks: 'integrity: an honest bank is accused',
-    settings: { liars: ['slander-by-places'], epochs: 2 },
+    fault: 'treats statements of two epochs as an equivocation',
+    guarantee: 'integrity: an honest bank is accused',
     edits: [
       {
         file: 'protocol/evidence/evidence.ts',
-        find: 'a.type !== b.type || a.epoch !== b.epoch || ',
-        replace: 'a.type !== b.type || ',
+        find: 'a.type !== b.type || a.epoch !== b.epoch ||',
+        replace: 'a.type !== b.type ||',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['slander-by-places'], epochs: 2 },
+    alarm: /^integrity: .*accuses honest/,
+  },
+  {
     name: 'slots-in-conflict',
-    does: 'takes statements of two slots for a contradiction',
-    breaks: 'integrity: an honest bank is accused',
-    settings: { liars: ['late-inclusion', 'slander-by-places'] },
+    fault: 'treats statements of two slots as an equivocation',
+    guarantee: 'integrity: an honest bank is accused',
     edits: [
       {
         file: 'protocol/evidence/evidence.ts',
-        find: '  if (a.slot && b.slot && compareSlots(a.slot, b.slot) !== 0) return false;\n',
-        replace: '  void compareSlots;\n',
+        find: 'if (a.slot && b.slot && compareSlots(a.slot, b.slot) !== 0) return false;',
+        replace: 'void compareSlots;',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['late-inclusion', 'slander-by-places'] },
+    alarm: /^integrity: .*accuses honest/,
+  },
+  {
     name: 'requests-in-conflict',
-    does: 'takes two requests, of which a bank may sign many, for a contradiction',
-    breaks: 'integrity: an honest bank is accused',
-    settings: { liars: ['slander-by-requests'], divergence: 0.3, initialSymbols: 8, epochs: 4 },
+    fault: 'treats two requests as an equivocation, although a bank may sign many',
+    guarantee: 'integrity: an honest bank is accused',
     edits: [
       {
         file: 'protocol/evidence/evidence.ts',
@@ -132,25 +142,29 @@ export const evidence = [
         replace: '',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['slander-by-requests'], divergence: 0.3, initialSymbols: 8, epochs: 4 },
+    alarm: /^integrity: .*accuses honest/,
+  },
+  {
     name: 'one-statement-in-conflict',
-    does: 'takes a statement that is shown twice for a contradiction',
-    breaks: 'integrity: an honest bank is accused',
-    settings: { liars: ['slander-by-one'] },
+    fault: 'treats one statement, shown twice, as an equivocation',
+    guarantee: 'integrity: an honest bank is accused',
     edits: [
       {
         file: 'protocol/evidence/evidence.ts',
-        find: '  return !equalBytes(a.body, b.body);\n',
-        replace: '  return a.body.length === b.body.length;\n',
+        find: 'return !equalBytes(a.body, b.body);',
+        replace: 'return a.body.length === b.body.length;',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['slander-by-one'] },
+    alarm: /^integrity: .*accuses honest/,
+  },
+  {
     name: 'one-signature-of-two',
-    does: 'checks one of the two signatures of a contradiction',
-    breaks: 'integrity: an honest bank is accused',
-    settings: { liars: ['slander-by-half'] },
+    fault: 'checks only one of the two signatures of an equivocation',
+    guarantee: 'integrity: an honest bank is accused',
     edits: [
       {
         file: 'protocol/evidence/evidence.ts',
@@ -158,5 +172,8 @@ export const evidence = [
         replace: 'isSigned(first)',
       },
     ],
-  }),
+    campaign: 'epochs',
+    settings: { strategies: ['slander-by-half'] },
+    alarm: /^integrity: .*accuses honest/,
+  },
 ];

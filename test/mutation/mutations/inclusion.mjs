@@ -1,30 +1,24 @@
-/** Mistakes in the rules of thin drafts, which keep a leader from leaving honest banks and their versions out. */
-const epochs = (mistake) => ({
-  campaign: 'epochs',
-  settings: { liars: ['censor'] },
-  rings: /^inclusion: .*left out of/,
-  ...mistake,
-});
+// @ts-check
 
-const leftOut = 'inclusion: a leader leaves honest banks out of the inputs';
-
+/**
+ * Faults in the rules of partial drafts, which stop a leader from excluding honest banks and their versions.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const inclusion = [
-  epochs({
-    name: 'thin-draft-at-once',
-    does: 'attests a thin draft without waiting 2Δ for the banks that it leaves out',
-    breaks: leftOut,
-    edits: [
-      {
-        file: 'protocol/proposal/attester.ts',
-        find: '      pending.awaitsInclusion = true;\n',
-        replace: '',
-      },
-    ],
-  }),
-  epochs({
-    name: 'amendment-never-answered',
-    does: 'does not answer whoever shows it a draft that leaves it out',
-    breaks: leftOut,
+  {
+    name: 'partial-draft-at-once',
+    fault: 'attests a partial draft without waiting 2Δ for the excluded banks',
+    guarantee: 'inclusion: a leader excludes honest banks from the inputs',
+    edits: [{ file: 'protocol/proposal/attester.ts', find: 'pending.awaitsInclusion = true;', replace: '' }],
+    campaign: 'epochs',
+    settings: { strategies: ['censor'] },
+    alarm: /^inclusion: .*left out of/,
+  },
+  {
+    name: 'inclusion-never-requested',
+    fault: 'sends no inclusion request when it is shown a draft that excludes it',
+    guarantee: 'inclusion: a leader excludes honest banks from the inputs',
     edits: [
       {
         file: 'protocol/proposal/view.ts',
@@ -32,48 +26,59 @@ export const inclusion = [
         replace: '',
       },
     ],
-  }),
-  epochs({
-    name: 'thin-draft-not-shown',
-    does: 'does not show a thin draft to the banks that it leaves out',
-    breaks: leftOut,
+    campaign: 'epochs',
+    settings: { strategies: ['censor'] },
+    alarm: /^inclusion: .*left out of/,
+  },
+  {
+    name: 'partial-draft-not-forwarded',
+    fault: 'does not forward a partial draft to the excluded banks',
+    guarantee: 'inclusion: a leader excludes honest banks from the inputs',
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
-        find: '    this.inclusion.forward(decoded, forward);\n',
+        find: 'this.inclusion.forward(decoded, forward);',
         replace: '',
       },
     ],
-  }),
-  epochs({
-    name: 'amendment-not-heeded',
-    does: 'attests a thin draft though it holds the amendment of a bank that it leaves out',
-    breaks: leftOut,
+    campaign: 'epochs',
+    settings: { strategies: ['censor'] },
+    alarm: /^inclusion: .*left out of/,
+  },
+  {
+    name: 'inclusion-request-ignored',
+    fault: "attests a partial draft although it holds an excluded bank's inclusion request",
+    guarantee: 'inclusion: a leader excludes honest banks from the inputs',
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
-        find: '    if (inclusionRequests.length === 0) return;\n',
-        replace: '    if (inclusionRequests.length >= 0) return;\n',
+        find: 'if (inclusionRequests.length === 0) return;',
+        replace: 'if (inclusionRequests.length >= 0) return;',
       },
     ],
-  }),
-  epochs({
-    name: 'thin-only-below-quorum',
-    does: 'takes a draft with q inputs or more for one that need not be thin',
-    breaks: leftOut,
+    campaign: 'epochs',
+    settings: { strategies: ['censor'] },
+    alarm: /^inclusion: .*left out of/,
+  },
+  {
+    name: 'partial-only-below-quorum',
+    fault: 'does not treat a draft with a quorum of inputs as partial',
+    guarantee: 'inclusion: a leader excludes honest banks from the inputs',
     edits: [
       {
         file: 'protocol/proposal/draft.ts',
-        find: '  return inputs.length < Math.min(manifest.size, manifest.quorum + manifest.faults);',
-        replace: '  return inputs.length < Math.min(manifest.size, manifest.quorum);',
+        find: 'return inputs.length < Math.min(manifest.size, manifest.quorum + manifest.faults);',
+        replace: 'return inputs.length < Math.min(manifest.size, manifest.quorum);',
       },
     ],
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['censor'] },
+    alarm: /^inclusion: .*left out of/,
+  },
+  {
     name: 'acknowledgement-not-waited-for',
-    does: 'votes for W at once, whichever acknowledgements it holds or may wait for',
-    breaks: 'inclusion: versions that only such a bank holds are not opened',
-    settings: { liars: ['deaf-leader'], disputed: 0.5 },
+    fault: 'votes for the attestations at once, without regard to acknowledgements',
+    guarantee: 'inclusion: versions that only the affected bank holds are not opened',
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
@@ -82,17 +87,18 @@ export const inclusion = [
       },
       {
         file: 'protocol/proposal/waits.ts',
-        find: '    return !wait || banks.every(',
-        replace: '    return wait !== null || banks.every(',
+        find: 'return !wait || banks.every(',
+        replace: 'return wait !== null || banks.every(',
       },
     ],
-    rings: /^inclusion: .*was not given a version/,
-  }),
-  epochs({
-    name: 'acknowledgement-not-heeded',
-    does: 'waits for acknowledgements, and then votes for a W that lacks one which it holds',
-    breaks: 'inclusion: versions that only such a bank holds are not opened',
-    settings: { liars: ['deaf-leader'], disputed: 0.5 },
+    campaign: 'epochs',
+    settings: { strategies: ['deaf-leader'], disputed: 0.5 },
+    alarm: /^inclusion: .*was not given a version/,
+  },
+  {
+    name: 'acknowledgement-ignored',
+    fault: 'waits for acknowledgements, and then votes for attestations that lack one of them',
+    guarantee: 'inclusion: versions that only the affected bank holds are not opened',
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
@@ -100,13 +106,14 @@ export const inclusion = [
         replace: 'const omitted = this.acknowledgements.inTime(header, []);',
       },
     ],
-    rings: /^inclusion: .*was not given a version/,
-  }),
-  epochs({
-    name: 'acknowledgement-never-said',
-    does: 'does not tell which slices it holds under a draft that takes it in',
-    breaks: 'inclusion: versions that only such a bank holds are not opened',
-    settings: { liars: ['deaf-leader'], disputed: 0.5 },
+    campaign: 'epochs',
+    settings: { strategies: ['deaf-leader'], disputed: 0.5 },
+    alarm: /^inclusion: .*was not given a version/,
+  },
+  {
+    name: 'acknowledgement-never-sent',
+    fault: 'does not acknowledge its slices under a draft that includes it by request',
+    guarantee: 'inclusion: versions that only the affected bank holds are not opened',
     edits: [
       {
         file: 'protocol/proposal/waits.ts',
@@ -114,13 +121,14 @@ export const inclusion = [
         replace: 'askers;',
       },
     ],
-    rings: /^inclusion: .*was not given a version/,
-  }),
-  epochs({
-    name: 'silent-input-not-asked',
-    does: 'votes for W without the lists of inputs that seem not to have attested its draft, and does not ask for them',
-    breaks: 'inclusion: versions that only such a bank holds are not opened',
-    settings: { liars: ['passing-leader'], disputed: 0.5 },
+    campaign: 'epochs',
+    settings: { strategies: ['deaf-leader'], disputed: 0.5 },
+    alarm: /^inclusion: .*was not given a version/,
+  },
+  {
+    name: 'non-attester-not-asked',
+    fault: 'votes for the attestations without asking non-attesting banks for their lists',
+    guarantee: 'inclusion: versions that only the affected bank holds are not opened',
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
@@ -128,13 +136,14 @@ export const inclusion = [
         replace: 'const asked: readonly number[] = isDealt ? [] : lacking;',
       },
     ],
-    rings: /^inclusion: .*was not given a version/,
-  }),
-  epochs({
-    name: 'silent-input-unchecked',
-    does: 'votes for W without looking whether silent inputs signed for the columns that the draft has of them',
-    breaks: 'result: the table says of an honest bank what it does not hold',
-    settings: { liars: ['insistent-leader'], leads: true, divergence: 0.3 },
+    campaign: 'epochs',
+    settings: { strategies: ['passing-leader'], disputed: 0.5 },
+    alarm: /^inclusion: .*was not given a version/,
+  },
+  {
+    name: 'non-attester-unchecked',
+    fault: 'votes for the attestations without checking that non-attesting banks signed their columns',
+    guarantee: "result: the conflict table misstates an honest bank's records",
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
@@ -142,13 +151,15 @@ export const inclusion = [
         replace: 'return nonAttesters.every(() => matchesSignedColumn !== null);',
       },
     ],
-    rings: /^result: .*the table/,
-  }),
-  epochs({
-    name: 'silenced-banks-heeded',
-    does: 'refuses every draft for whoever amends it, also for those that had their time to amend the one before',
-    breaks: 'termination: liars that object one after the other use up the view of an honest leader',
-    settings: { banks: 7, liars: ['taking-turns'] },
+    campaign: 'epochs',
+    settings: { strategies: ['insistent-leader'], leads: true, divergence: 0.3 },
+    alarm: /^result: .*the table/,
+  },
+  {
+    name: 'late-inclusion-requests-accepted',
+    fault:
+      'refuses a draft for any inclusion request, even from a bank that missed its turn on the previous draft',
+    guarantee: "termination: Byzantine banks that object in turn use up an honest leader's view",
     edits: [
       {
         file: 'protocol/proposal/inclusion.ts',
@@ -156,27 +167,23 @@ export const inclusion = [
         replace: 'if (this.#unresponsive.has(bank)) this.#unresponsive.add(bank);',
       },
     ],
-    rings: /^termination: .*(views|Δ)/,
-  }),
-  epochs({
-    name: 'acknowledgements-awaited-for-less',
-    does: 'waits Δ for the acknowledgement of a bank that a draft takes in, not 4Δ',
-    breaks: 'inclusion: versions that only such a bank holds are not opened',
-    settings: { liars: ['deaf-leader'], leads: true, disputed: 0.5, farLinks: true },
-    edits: [
-      {
-        file: 'protocol/proposal/waits.ts',
-        find: ', 4 * delta);',
-        replace: ', delta);',
-      },
-    ],
-    rings: /^inclusion: .*was not given a version/,
-  }),
-  epochs({
-    name: 'amendments-awaited-for-less',
-    does: 'waits Δ for the banks that a thin draft leaves out, not 2Δ',
-    breaks: leftOut,
-    settings: { liars: ['censor'], leads: true, farLinks: true },
+    campaign: 'epochs',
+    settings: { banks: 7, strategies: ['taking-turns'] },
+    alarm: /^termination: .*(views|Δ)/,
+  },
+  {
+    name: 'acknowledgement-wait-too-short',
+    fault: 'waits Δ instead of 4Δ for the acknowledgement of a bank that is included by request',
+    guarantee: 'inclusion: versions that only the affected bank holds are not opened',
+    edits: [{ file: 'protocol/proposal/waits.ts', find: ', 4 * delta);', replace: ', delta);' }],
+    campaign: 'epochs',
+    settings: { strategies: ['deaf-leader'], leads: true, disputed: 0.5, farLinks: true },
+    alarm: /^inclusion: .*was not given a version/,
+  },
+  {
+    name: 'inclusion-wait-too-short',
+    fault: 'waits Δ instead of 2Δ for the banks that a partial draft excludes',
+    guarantee: 'inclusion: a leader excludes honest banks from the inputs',
     edits: [
       {
         file: 'protocol/proposal/attester.ts',
@@ -184,74 +191,85 @@ export const inclusion = [
         replace: 'outbox.timer(INCLUSION_TIMER, this.#delta);',
       },
     ],
-  }),
-  epochs({
-    name: 'column-of-taken-in-bank-unchecked',
-    does: 'does not check the column of a bank that a draft takes in against its amendment',
-    breaks: 'result: the table says of an honest bank what it does not hold',
-    settings: { liars: ['misquoting-leader'], divergence: 0.3 },
+    campaign: 'epochs',
+    settings: { strategies: ['censor'], leads: true, farLinks: true },
+    alarm: /^inclusion: .*left out of/,
+  },
+  {
+    name: 'included-column-unchecked',
+    fault: 'does not check the column of a bank that is included by request against that request',
+    guarantee: "result: the conflict table misstates an honest bank's records",
     edits: [
       {
         file: 'protocol/proposal/draft-checks.ts',
-        find: "  if (!inclusion.matchesRequests(decoded, inclusionRequests)) return 'inclusion-request-wrong';\n",
+        find: "if (!inclusion.matchesRequests(decoded, inclusionRequests)) return 'inclusion-request-wrong';",
         replace: '',
       },
     ],
-    rings: /^result: .*the table/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['misquoting-leader'], divergence: 0.3 },
+    alarm: /^result: .*the table/,
+  },
+  {
     name: 'acknowledgement-unverified',
-    does: 'takes a bundle with acknowledgements that their banks did not sign',
-    breaks: 'inclusion: versions that only such a bank holds are not opened',
-    settings: { liars: ['perjuring-leader'], disputed: 0.5 },
+    fault: 'accepts attestations with acknowledgements that their banks did not sign',
+    guarantee: 'inclusion: versions that only the affected bank holds are not opened',
     edits: [
       {
         file: 'protocol/proposal/attestations.ts',
-        find: '    if (!verifyAcknowledgement(manifest, suite, header, acknowledgement)) return null;\n',
-        replace: '    void verifyAcknowledgement;\n',
+        find: 'if (!verifyAcknowledgement(manifest, suite, header, acknowledgement)) return null;',
+        replace: 'void verifyAcknowledgement;',
       },
     ],
-    rings: /^inclusion: .*was not given a version/,
-  }),
-  epochs({
-    name: 'acknowledgement-taken-unsigned',
-    does: 'remembers acknowledgements without checking who signed them',
-    breaks: 'termination: one liar makes every proposal of W one that nobody takes',
-    settings: { liars: ['unsigned-acknowledgement'], statistics: 'aggregate', disputed: 0.5 },
+    campaign: 'epochs',
+    settings: { strategies: ['perjuring-leader'], disputed: 0.5 },
+    alarm: /^inclusion: .*was not given a version/,
+  },
+  {
+    name: 'acknowledgement-stored-unsigned',
+    fault: 'stores acknowledgements without checking their signatures',
+    guarantee: 'termination: one Byzantine bank makes every proposal invalid',
     edits: [
       {
         file: 'protocol/proposal/waits.ts',
-        find: "    if (!verifyAndObserve(this.context, bank, acknowledgementStatement(acknowledgement), acknowledgement.signature))\n      return 'acknowledgement-unsigned';\n",
-        replace: '    void [verifyAndObserve, acknowledgementStatement];\n',
+        find: `if (!verifyAndObserve(this.context, bank, acknowledgementStatement(acknowledgement), acknowledgement.signature))
+      return 'acknowledgement-unsigned';`,
+        replace: 'void [verifyAndObserve, acknowledgementStatement];',
       },
     ],
-    rings: /^termination: .*views/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['unsigned-acknowledgement'], statistics: 'aggregate', disputed: 0.5 },
+    alarm: /^termination: .*views/,
+  },
+  {
     name: 'acknowledged-at-once',
-    does: 'acknowledges a draft with the slices that it has when it hears of it, and waits for no others',
-    breaks: 'inclusion: versions that only such a bank holds are not opened',
-    settings: { liars: ['staggering-leader'], disputed: 0.5 },
+    fault: 'acknowledges a draft with the slices that it has so far, without waiting for the others',
+    guarantee: 'inclusion: versions that only the affected bank holds are not opened',
     edits: [
       {
         file: 'protocol/proposal/waits.ts',
-        find: 'ACKNOWLEDGE_TIMER + index, 2 * ',
-        replace: 'ACKNOWLEDGE_TIMER + index, 0 * ',
+        find: 'ACKNOWLEDGE_TIMER + index, 2 *',
+        replace: 'ACKNOWLEDGE_TIMER + index, 0 *',
       },
     ],
-    rings: /^inclusion: .*was not given a version/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['staggering-leader'], disputed: 0.5 },
+    alarm: /^inclusion: .*was not given a version/,
+  },
+  {
     name: 'symbols-unchecked',
-    does: 'attests a thin draft whatever symbols it carries, by which a bank that it leaves out sizes its amendment',
-    breaks: leftOut,
-    settings: { liars: ['misleading-leader'], leads: true, records: 1800, divergence: 0.6 },
+    fault:
+      'attests a partial draft without checking the symbols from which an excluded bank sizes its inclusion request',
+    guarantee: 'inclusion: a leader excludes honest banks from the inputs',
     edits: [
       {
         file: 'protocol/proposal/draft-checks.ts',
-        find: "  if (partial && !equalBytes(inclusion.symbolsOf(root, decoded), draft.symbols)) return 'symbols-wrong';\n",
+        find: "if (partial && !equalBytes(inclusion.symbolsOf(root, decoded), draft.symbols)) return 'symbols-wrong';",
         replace: '',
       },
     ],
-  }),
+    campaign: 'epochs',
+    settings: { strategies: ['misleading-leader'], leads: true, records: 1800, divergence: 0.6 },
+    alarm: /^inclusion: .*left out of/,
+  },
 ];

@@ -1,37 +1,56 @@
-/** Mistakes in the linear engine. Those in `Safety` and in certificates, which it shares with epochs, are in agreement.mjs and certificates.mjs. */
-const inLinear = (file, { find, replace, settings, ...mistake }) => ({
-  ...mistake,
-  campaign: 'replication',
-  settings: { engine: 'linear', replicas: 4, ...settings },
-  edits: [{ file: `replication/linear/${file}`, find, replace }],
-});
+// @ts-check
 
+/**
+ * Faults in the linear engine. Those in the code that it shares with epochs are in consensus.mjs and
+ * certificates.mjs.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const linear = [
-  inLinear('height.ts', {
+  {
     name: 'linear-certificate-unchecked',
-    does: 'takes a certificate without verifying it',
-    breaks: 'total order: a leader decides alone',
-    find: "      if (!this.context.verify(message.certificate)) return 'bad-certificate';\n",
-    replace: '',
-    settings: { adversaries: ['false-certificate'] },
-    rings: /^(order)/,
-  }),
-  inLinear('context.ts', {
+    fault: 'accepts a certificate without verifying it',
+    guarantee: 'total order: a leader decides alone',
+    edits: [
+      {
+        file: 'replication/linear/height.ts',
+        find: "if (!this.context.verify(message.certificate)) return 'bad-certificate';",
+        replace: '',
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'linear', replicas: 4, adversaries: ['false-certificate'] },
+    alarm: /^order/,
+  },
+  {
     name: 'linear-small-quorum',
-    does: 'takes one fewer than a quorum for one',
-    breaks: 'total order: two blocks at one height',
-    find: 'quorum(keys.length, faults),',
-    replace: 'quorum(keys.length, faults) - 1,',
-    settings: { adversaries: ['twins'] },
-    rings: /^(order)/,
-  }),
-  inLinear('height.ts', {
+    fault: 'accepts one vote fewer than a quorum',
+    guarantee: 'total order: two blocks at one height',
+    edits: [
+      {
+        file: 'replication/linear/context.ts',
+        find: 'quorum(keys.length, faults),',
+        replace: 'quorum(keys.length, faults) - 1,',
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'linear', replicas: 4, adversaries: ['twins'] },
+    alarm: /^order/,
+  },
+  {
     name: 'linear-justification-unchecked',
-    does: 'does not verify what ended the round before',
-    breaks: 'total order: a new leader hides the lock',
-    find: 'justification && !verifyTimeoutCertificate(context.voters, context, justification)',
-    replace: 'false',
+    fault: 'does not verify the timeout certificate of the previous round',
+    guarantee: 'total order: a new leader hides the lock',
+    edits: [
+      {
+        file: 'replication/linear/height.ts',
+        find: 'justification && !verifyTimeoutCertificate(context.voters, context, justification)',
+        replace: 'false',
+      },
+    ],
+    campaign: 'replication',
     settings: {
+      engine: 'linear',
       replicas: 7,
       healsAtMs: 0,
       submissions: 3,
@@ -40,78 +59,137 @@ export const linear = [
         { replica: 1, adversaries: ['usurper'] },
       ],
     },
-    rings: /^(order)/,
-  }),
-  inLinear('height-log.ts', {
+    alarm: /^order/,
+  },
+  {
     name: 'linear-lock-not-persisted',
-    does: 'does not write its lock into the log',
-    breaks: 'a timeout denies a second vote',
-    find: '    this.context.write(record);',
-    replace: "    if (record.type !== 'locked') this.context.write(record);",
-    settings: { adversaries: ['secret-decision'], healsAtMs: 20000, crashes: 30, steps: 150 },
-    rings: /^(double-vote)/,
-  }),
-  inLinear('linear.ts', {
-    name: 'linear-compaction-forgets-votes',
-    does: 'leaves the open height out of the compacted log',
-    breaks: 'a replica votes twice, or cannot read its log',
-    find: '    records.push(...this.#height.log.records);\n',
-    replace: '',
-    settings: { interval: 3, taskMs: 50, healsAtMs: 20000, crashes: 60, steps: 400 },
-    rings: /^(double-vote|error: .*write-ahead log is corrupt)/,
-  }),
-  inLinear('height.ts', {
-    name: 'linear-payload-unchecked',
-    does: 'votes for payloads that it has not checked',
-    breaks: 'an operation is executed that no bank signed',
-    find: ' && this.accept(payload)',
-    replace: '',
-    settings: { adversaries: ['impostor'] },
-    rings: /^(validity)/,
-  }),
-  inLinear('height.ts', {
-    name: 'linear-gap-allowed',
-    does: 'lets a block begin at any index',
-    breaks: 'progress: an index is never filled',
-    find: "    if (block.first !== this.first) return 'bad-block';\n",
-    replace: '',
-    settings: { adversaries: ['misplaced'] },
-    rings: /^(termination)/,
-  }),
-  inLinear('linear.ts', {
-    name: 'linear-history-unbound',
-    does: 'takes any block with a true certificate when it catches up',
-    breaks: 'total order',
-    find: "'commit' || !isCertificateFor(certificate, block)",
-    replace: "'commit'",
-    settings: { adversaries: ['false-history', 'selective'] },
-    rings: /^(order)/,
-  }),
-  inLinear('checkpoints.ts', {
-    name: 'linear-checkpoint-of-one',
-    does: 'believes a checkpoint that fewer than a quorum signed',
-    breaks: 'a false state is taken for the stable one',
-    find: 'voters.keys, voters.quorum,',
-    replace: 'voters.keys, 1,',
-    settings: { adversaries: ['false-checkpoint'] },
-    rings: /^(termination|error: .*different state)/,
-  }),
-  inLinear('linear.ts', {
-    name: 'linear-any-block-is-progress',
-    does: 'gives the leader more time with every block',
-    breaks: 'progress: a leader that decides nothing of use stays',
-    find: 'this.#views.catchUpTo(block.view);',
-    replace: '    this.#views.catchUpTo(block.view);\n    this.#views.onOldestChanged(true);\n',
-    settings: { adversaries: ['filibuster'], healsAtMs: 0, pace: 1, loss: 0 },
-    rings: /^(termination)/,
-  }),
-  inLinear('view-synchronizer.ts', {
-    name: 'linear-one-wish-joined',
-    does: 'joins the wish of a single replica',
-    breaks: 'progress: a liar ends every view',
-    find: 'this.#wishedBy(voters.faults + 1)',
-    replace: 'this.#wishedBy(1)',
+    fault: 'does not write its lock to the log',
+    guarantee: 'a timeout contradicts a second-phase vote',
+    edits: [
+      {
+        file: 'replication/linear/height-log.ts',
+        find: 'this.context.write(record);',
+        replace: "if (record.type !== 'locked') this.context.write(record);",
+      },
+    ],
+    campaign: 'replication',
     settings: {
+      engine: 'linear',
+      replicas: 4,
+      adversaries: ['secret-decision'],
+      healsAtMs: 20_000,
+      crashes: 30,
+      steps: 150,
+    },
+    alarm: /^double-vote/,
+  },
+  {
+    name: 'linear-compaction-forgets-votes',
+    fault: 'leaves the open height out of the compacted log',
+    guarantee: 'a replica votes twice, or cannot read its log',
+    edits: [
+      {
+        file: 'replication/linear/linear.ts',
+        find: 'records.push(...this.#height.log.records);',
+        replace: '',
+      },
+    ],
+    campaign: 'replication',
+    settings: {
+      engine: 'linear',
+      replicas: 4,
+      interval: 3,
+      taskMs: 50,
+      healsAtMs: 20_000,
+      crashes: 60,
+      steps: 400,
+    },
+    alarm: /^(double-vote|error: .*write-ahead log is corrupt)/,
+  },
+  {
+    name: 'linear-payload-unchecked',
+    fault: 'votes for payloads that it has not checked',
+    guarantee: 'an operation is executed that no bank signed',
+    edits: [{ file: 'replication/linear/height.ts', find: '&& this.accept(payload)', replace: '' }],
+    campaign: 'replication',
+    settings: { engine: 'linear', replicas: 4, adversaries: ['impostor'] },
+    alarm: /^validity/,
+  },
+  {
+    name: 'linear-gap-allowed',
+    fault: 'lets a block begin at any index',
+    guarantee: 'progress: an index is never filled',
+    edits: [
+      {
+        file: 'replication/linear/height.ts',
+        find: "if (block.first !== this.first) return 'bad-block';",
+        replace: '',
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'linear', replicas: 4, adversaries: ['misplaced'] },
+    alarm: /^termination/,
+  },
+  {
+    name: 'linear-history-unbound',
+    fault: 'accepts any block with a valid certificate while it catches up',
+    guarantee: 'total order',
+    edits: [
+      {
+        file: 'replication/linear/linear.ts',
+        find: "'commit' || !isCertificateFor(certificate, block)",
+        replace: "'commit'",
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'linear', replicas: 4, adversaries: ['false-history', 'selective'] },
+    alarm: /^order/,
+  },
+  {
+    name: 'linear-checkpoint-of-one',
+    fault: 'accepts a checkpoint that fewer than a quorum signed',
+    guarantee: 'a false state becomes the stable one',
+    edits: [
+      {
+        file: 'replication/linear/checkpoints.ts',
+        find: 'voters.keys, voters.quorum,',
+        replace: 'voters.keys, 1,',
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'linear', replicas: 4, adversaries: ['false-checkpoint'] },
+    alarm: /^(termination|error: .*different state)/,
+  },
+  {
+    name: 'linear-any-block-is-progress',
+    fault: 'gives the leader more time with every block',
+    guarantee: 'progress: a leader that decides nothing useful stays in office',
+    edits: [
+      {
+        file: 'replication/linear/linear.ts',
+        find: 'this.#views.catchUpTo(block.view);',
+        replace: 'this.#views.catchUpTo(block.view); this.#views.onOldestChanged(true);',
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'linear', replicas: 4, adversaries: ['filibuster'], healsAtMs: 0, pace: 1, loss: 0 },
+    alarm: /^termination/,
+  },
+  {
+    name: 'linear-one-wish-joined',
+    fault: 'joins the wish of a single replica',
+    guarantee: 'progress: a Byzantine replica ends every view',
+    edits: [
+      {
+        file: 'replication/linear/view-synchronizer.ts',
+        find: 'this.#wishedBy(voters.faults + 1)',
+        replace: 'this.#wishedBy(1)',
+      },
+    ],
+    campaign: 'replication',
+    settings: {
+      engine: 'linear',
+      replicas: 4,
       adversaries: ['restless'],
       healsAtMs: 0,
       latencyMs: 200,
@@ -119,24 +197,43 @@ export const linear = [
       clients: 1,
       submissions: 3,
     },
-    rings: /^(termination)/,
-  }),
-  inLinear('view-synchronizer.ts', {
+    alarm: /^termination/,
+  },
+  {
     name: 'linear-view-not-persisted',
-    does: 'enters views without writing it into its log',
-    breaks: 'a replica goes back to an earlier view',
-    find: 'this.#view > before.view || this.wish > before.wish',
-    replace: 'false',
-    settings: { adversaries: ['mute'], healsAtMs: 20000, crashes: 30, steps: 150 },
-    rings: /^(view|error: .*(later view|their order))/,
-  }),
-  inLinear('evidence.ts', {
+    fault: 'enters views without writing to its log',
+    guarantee: 'a replica goes back to an earlier view',
+    edits: [
+      {
+        file: 'replication/linear/view-synchronizer.ts',
+        find: 'this.#view > before.view || this.wish > before.wish',
+        replace: 'false',
+      },
+    ],
+    campaign: 'replication',
+    settings: {
+      engine: 'linear',
+      replicas: 4,
+      adversaries: ['mute'],
+      healsAtMs: 20_000,
+      crashes: 30,
+      steps: 150,
+    },
+    alarm: /^(view|error: .*(later view|their order))/,
+  },
+  {
     name: 'linear-proof-across-rounds',
-    does: 'takes votes of two places for a contradiction',
-    breaks: 'an honest replica is proven faulty',
-    find: '    if (one.epoch !== other.epoch || roundKey(one) !== roundKey(other)) return null;\n',
-    replace: '',
-    settings: { adversaries: ['slander'] },
-    rings: /^(accusation)/,
-  }),
+    fault: 'treats votes of two rounds as an equivocation',
+    guarantee: 'an honest replica is proven faulty',
+    edits: [
+      {
+        file: 'replication/linear/evidence.ts',
+        find: 'if (one.epoch !== other.epoch || roundKey(one) !== roundKey(other)) return null;',
+        replace: '',
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'linear', replicas: 4, adversaries: ['slander'] },
+    alarm: /^accusation/,
+  },
 ];

@@ -1,6 +1,11 @@
-/** Mutations that break a promise of the `private` profile. Each is caught by the cross-epoch checker, `PrivacyChecker`. */
+// @ts-check
 
-const PRIVATE = {
+/**
+ * A small consortium under the `private` profile, in which keys have few holders.
+ *
+ * @type {import('../mutation.js').EpochSettings}
+ */
+const BASE = {
   epochs: 2,
   records: 6,
   divergence: 0,
@@ -10,73 +15,96 @@ const PRIVATE = {
   oprf: { budget: 32, allowance: 32 },
 };
 
-const mutation = ({ settings, ...rest }) => ({
-  campaign: 'epochs',
-  settings: { ...PRIVATE, ...settings },
-  rings: /^privacy: .*can read a record/,
-  ...rest,
-});
-
-const holderThreshold = (replace) => [
-  {
-    file: 'protocol/proposal/draft.ts',
-    find: "profile === 'private' ? 2 * faults + 1 : faults + 1",
-    replace,
-  },
-];
-
+/**
+ * Faults that break a promise of the `private` profile. The cross-epoch `PrivacyChecker` catches them.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const privacy = [
-  mutation({
+  {
     name: 'threshold-low-two-new-views',
-    does: 'discloses keys with f + 1 holders under `private`',
-    breaks: 'privacy: a leader that opens a view twice has records of one bank handed out',
-    settings: { liars: ['two-new-views'], leads: true },
-    edits: holderThreshold('faults + 1'),
-  }),
-  mutation({
+    fault: 'discloses keys with f + 1 holders under `private`',
+    guarantee: "privacy: a leader that starts a view twice obtains one bank's records",
+    edits: [
+      {
+        file: 'protocol/proposal/draft.ts',
+        find: "profile === 'private' ? 2 * faults + 1 : faults + 1",
+        replace: 'faults + 1',
+      },
+    ],
+    campaign: 'epochs',
+    settings: { ...BASE, strategies: ['two-new-views'], leads: true },
+    alarm: /^privacy: .*can read a record/,
+  },
+  {
     name: 'threshold-low-listed-keys',
-    does: 'discloses keys with f + 1 holders under `private`',
-    breaks: "privacy: a bank that lists another's keys has their records opened",
-    settings: { liars: ['key-lister'] },
-    edits: holderThreshold('faults + 1'),
-  }),
-  mutation({
+    fault: 'discloses keys with f + 1 holders under `private`',
+    guarantee: "privacy: a bank that lists another's keys has their records opened",
+    edits: [
+      {
+        file: 'protocol/proposal/draft.ts',
+        find: "profile === 'private' ? 2 * faults + 1 : faults + 1",
+        replace: 'faults + 1',
+      },
+    ],
+    campaign: 'epochs',
+    settings: { ...BASE, strategies: ['key-lister'] },
+    alarm: /^privacy: .*can read a record/,
+  },
+  {
     name: 'threshold-low-bilateral',
-    does: 'discloses keys with f + 1 holders under `private`',
-    breaks: 'privacy: trades between two banks are handed to the others, although no bank lies',
-    edits: holderThreshold('faults + 1'),
-  }),
-  mutation({
+    fault: 'discloses keys with f + 1 holders under `private`',
+    guarantee: 'privacy: trades between two banks reach the others, although all banks are honest',
+    edits: [
+      {
+        file: 'protocol/proposal/draft.ts',
+        find: "profile === 'private' ? 2 * faults + 1 : faults + 1",
+        replace: 'faults + 1',
+      },
+    ],
+    campaign: 'epochs',
+    settings: BASE,
+    alarm: /^privacy: .*can read a record/,
+  },
+  {
     name: 'threshold-one-short',
-    does: 'discloses keys with 2f holders under `private`',
-    breaks: 'privacy: f Byzantine banks have the records of f honest ones opened',
-    settings: { banks: 7, liars: ['key-lister'], epochs: 1 },
-    edits: holderThreshold('2 * faults'),
-  }),
-  mutation({
+    fault: 'discloses keys with 2f holders under `private`',
+    guarantee: 'privacy: f Byzantine banks have the records of f honest ones opened',
+    edits: [
+      {
+        file: 'protocol/proposal/draft.ts',
+        find: "profile === 'private' ? 2 * faults + 1 : faults + 1",
+        replace: '2 * faults',
+      },
+    ],
+    campaign: 'epochs',
+    settings: { ...BASE, epochs: 1, banks: 7, strategies: ['key-lister'] },
+    alarm: /^privacy: .*can read a record/,
+  },
+  {
     name: 'private-plain-digests',
-    does: 'sketches plain digests under `private`',
-    breaks: 'privacy: every leader can run a dictionary attack',
-    rings: /^privacy: .*confirms guesses/,
+    fault: 'sketches plain digests under `private`',
+    guarantee: 'privacy: every leader can run a dictionary attack',
     edits: [
       {
         file: 'data/oprf/element-cache.ts',
-        find: '    this.size = size;\n',
-        replace: `    for (const [row, entry] of plain.entries.entries()) {
+        find: 'this.size = size;',
+        replace: `for (const [row, entry] of plain.entries.entries()) {
       keyDigests.set(entry.keyDigest, DIGEST * row);
       digests.set(entry.digest, DIGEST * row);
     }
-    this.size = size;
-`,
+    this.size = size;`,
       },
     ],
-  }),
-  mutation({
+    campaign: 'epochs',
+    settings: BASE,
+    alarm: /^privacy: .*confirms guesses/,
+  },
+  {
     name: 'private-opens-totals',
-    does: 'opens totals by default under `private`',
-    breaks:
+    fault: 'opens totals by default under `private`',
+    guarantee:
       'privacy: totals can be differenced, a bank isolated and the sum chosen, although nobody asked for totals',
-    rings: /^privacy: .*did not choose/,
     edits: [
       {
         file: 'protocol/config/parameters.ts',
@@ -84,5 +112,8 @@ export const privacy = [
         replace: "profile === 'private' ? 'aggregate'",
       },
     ],
-  }),
+    campaign: 'epochs',
+    settings: BASE,
+    alarm: /^privacy: .*did not choose/,
+  },
 ];

@@ -1,20 +1,22 @@
-/** Mistakes in proofs of statistics. The prover is the stand-in. */
-const PROVEN = {
-  banks: 5,
-  statistics: 'aggregate',
-  provenRows: 64,
-  records: 10,
-  divergence: 0.2,
-  disputed: 0,
-};
+// @ts-check
 
+/**
+ * A small consortium that requires proofs of statistics.
+ *
+ * @type {import('../mutation.js').EpochSettings}
+ */
+const BASE = { banks: 5, statistics: 'aggregate', provenRows: 64, records: 10, divergence: 0.2, disputed: 0 };
+
+/**
+ * Faults in proofs of statistics. The scenarios use the stand-in prover.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const proofs = [
   {
     name: 'slices-held-unproven',
-    campaign: 'epochs',
-    does: 'holds a dealer’s slices without waiting for its proof',
-    breaks: 'proofs: false statistics are summed',
-    settings: { ...PROVEN, liars: ['withhold-proof'] },
+    fault: 'holds a dealer’s slices without waiting for its proof',
+    guarantee: 'proofs: false statistics are summed',
     edits: [
       {
         file: 'protocol/statistics/proof-exchange.ts',
@@ -22,25 +24,25 @@ export const proofs = [
         replace: 'if (round !== undefined) hold();',
       },
     ],
-    rings: /^proofs: .*do not match the datasets/,
+    campaign: 'epochs',
+    settings: { ...BASE, strategies: ['withhold-proof'] },
+    alarm: /^proofs: .*do not match the datasets/,
   },
   {
     name: 'pairings-ignored',
-    campaign: 'epochs',
-    does: 'takes a proof whatever the host says of its pairings',
-    breaks: 'proofs: false statistics are summed',
-    settings: { ...PROVEN, liars: ['forge-proof'] },
+    fault: 'accepts a proof whatever the result of its pairing check',
+    guarantee: 'proofs: false statistics are summed',
     edits: [
       { file: 'protocol/statistics/proof-exchange.ts', find: 'if (at === null)', replace: 'if (at !== -1)' },
     ],
-    rings: /^proofs: .*do not match the datasets/,
+    campaign: 'epochs',
+    settings: { ...BASE, strategies: ['forge-proof'] },
+    alarm: /^proofs: .*do not match the datasets/,
   },
   {
     name: 'proof-not-linked',
-    campaign: 'epochs',
-    does: 'does not hold a proof against the dealer’s statistics commitment',
-    breaks: 'proofs: false statistics are summed',
-    settings: { ...PROVEN, liars: ['forge-stats'] },
+    fault: "does not check a proof against the dealer's statistics commitment",
+    guarantee: 'proofs: false statistics are summed',
     edits: [
       {
         file: 'protocol/statistics/proof-check.ts',
@@ -48,14 +50,14 @@ export const proofs = [
         replace: 'if (dealer < 0 && !linksTo(',
       },
     ],
-    rings: /^proofs: .*do not match the datasets/,
+    campaign: 'epochs',
+    settings: { ...BASE, strategies: ['forge-stats'] },
+    alarm: /^proofs: .*do not match the datasets/,
   },
   {
-    name: 'rows-not-held-against-records',
-    campaign: 'epochs',
-    does: 'takes row commitments for true when the records are open',
-    breaks: 'proofs: false statistics are summed',
-    settings: { ...PROVEN, liars: ['false-row-commitment'], banks: 6, records: 1, divergence: 0, noise: 1 },
+    name: 'row-commitments-unchecked',
+    fault: 'does not check row commitments against the opened records',
+    guarantee: 'proofs: false statistics are summed',
     edits: [
       {
         file: 'protocol/statistics/proof-check.ts',
@@ -63,40 +65,56 @@ export const proofs = [
         replace: 'digest',
       },
     ],
-    rings: /^proofs: .*do not match the datasets/,
+    campaign: 'epochs',
+    settings: {
+      ...BASE,
+      banks: 6,
+      records: 1,
+      divergence: 0,
+      strategies: ['false-row-commitment'],
+      noise: 1,
+    },
+    alarm: /^proofs: .*do not match the datasets/,
   },
   {
-    name: 'spoilt-totals-kept',
+    name: 'false-totals-kept',
+    fault: 'keeps totals that include a false row',
+    guarantee: 'proofs: false statistics are summed',
+    edits: [{ file: 'protocol/finalize/finalizer.ts', find: 'hasUnprovenSummand ? null :', replace: '' }],
     campaign: 'epochs',
-    does: 'keeps totals in which there is a false row',
-    breaks: 'proofs: false statistics are summed',
-    settings: { ...PROVEN, liars: ['false-row-commitment'], banks: 6, records: 1, divergence: 0, noise: 1 },
-    edits: [{ file: 'protocol/finalize/finalizer.ts', find: 'hasUnprovenSummand ? null : ', replace: '' }],
-    rings: /^proofs: .*do not match the datasets/,
+    settings: {
+      ...BASE,
+      banks: 6,
+      records: 1,
+      divergence: 0,
+      strategies: ['false-row-commitment'],
+      noise: 1,
+    },
+    alarm: /^proofs: .*do not match the datasets/,
   },
   {
     name: 'no-time-for-proofs',
-    campaign: 'epochs',
-    does: 'waits for dealers as long as without proofs',
-    breaks: 'inclusion: honest dealers are late',
-    settings: { ...PROVEN },
+    fault: 'gives dealers no extra time for proofs',
+    guarantee: 'inclusion: honest dealers are late',
     edits: [{ file: 'protocol/consensus/pacemaker.ts', find: 'proofs?.provingTime ?? 0', replace: '0' }],
-    rings: /^proofs: .*honest .* is unproven/,
+    campaign: 'epochs',
+    settings: BASE,
+    alarm: /^proofs: .*honest .* is unproven/,
   },
   {
     name: 'proving-time-in-every-wait',
-    campaign: 'epochs',
-    does: 'adds the time for proofs to Δ',
-    breaks: 'termination in time: a silent leader costs three times `provingTime`',
-    settings: { ...PROVEN, liars: ['silent'], leads: true },
+    fault: 'adds the time for proofs to Δ',
+    guarantee: 'termination in time: a silent leader costs three times `provingTime`',
     edits: [
       {
         file: 'protocol/consensus/pacemaker.ts',
-        find: '{ faults, parameters }: Manifest): Pace {\n  return { faults, delta: parameters.delta };',
-        replace:
-          '{ faults, parameters, proofs }: Manifest): Pace {\n  return { faults, delta: parameters.delta + (proofs?.provingTime ?? 0) };',
+        find: '{ faults, parameters }: Manifest): Pace { return { faults, delta: parameters.delta };',
+        replace: `{ faults, parameters, proofs }: Manifest): Pace {
+  return { faults, delta: parameters.delta + (proofs?.provingTime ?? 0) };`,
       },
     ],
-    rings: /^termination: .*gave up on view 0/,
+    campaign: 'epochs',
+    settings: { ...BASE, strategies: ['silent'], leads: true },
+    alarm: /^termination: .*gave up on view 0/,
   },
 ];

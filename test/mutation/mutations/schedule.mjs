@@ -1,34 +1,40 @@
-/** Mistakes in the order of the leaders. */
-const epochs = (mistake) => ({ campaign: 'epochs', ...mistake });
+// @ts-check
 
+/**
+ * Faults in the leader schedule.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const schedule = [
-  epochs({
+  {
     name: 'demoted-by-deciding-slot',
-    does: 'has those lead last who led a view below the one that decided, not below the one that drafted',
-    breaks:
-      'the order of leaders: seals of one epoch lead to two orders, and a bank whose draft was agreed leads last',
-    settings: { liars: ['undecided-leader'], epochs: 3 },
+    fault: 'demotes the leaders of all views below the deciding one, instead of below the drafting one',
+    guarantee:
+      'leader schedule: two seals of one epoch give two schedules, and a bank whose draft was agreed leads last',
     edits: [
       {
         file: 'protocol/seal/sealed-epoch.ts',
-        find: '  const { view } = seal.header.slot;\n',
-        replace: '  const { view } = seal.commit.slot;\n',
+        find: 'const { view } = seal.header.slot;',
+        replace: 'const { view } = seal.commit.slot;',
       },
     ],
-    rings: /^schedule:/,
-  }),
-  epochs({
-    name: 'failed-views-not-heeded',
-    does: 'has everybody lead in the order that is drawn, whatever views came to nothing',
-    breaks: 'the order of leaders: who keeps back its draft until it is drawn first loses nothing by it',
-    settings: { liars: ['silent'], epochs: 4 },
+    campaign: 'epochs',
+    settings: { strategies: ['undecided-leader'], epochs: 3 },
+    alarm: /^schedule:/,
+  },
+  {
+    name: 'failed-views-ignored',
+    fault: 'does not demote the leaders of failed views',
+    guarantee: 'leader schedule: a leader loses nothing by withholding its draft until it is drawn first',
     edits: [
       {
         file: 'protocol/config/chain.ts',
-        find: '  const failed = new Set(chain.schedule.slice(0, link.view));\n',
-        replace: '  const failed = new Set<number>();\n',
+        find: 'const failed = new Set(chain.schedule.slice(0, link.view));',
+        replace: 'const failed = new Set<number>();',
       },
     ],
-    rings: /^schedule:/,
-  }),
+    campaign: 'epochs',
+    settings: { strategies: ['silent'], epochs: 4 },
+    alarm: /^schedule:/,
+  },
 ];

@@ -1,13 +1,19 @@
-/** Mistakes in adding up column statistics. */
-const epochs = (mistake) => ({ campaign: 'epochs', ...mistake });
+// @ts-check
 
+/**
+ * Faults in adding up column statistics.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const totals = [
-  epochs({
+  {
     name: 'totals-over-a-quorum',
-    does: 'adds up the statistics of a quorum, however few that is',
-    breaks: 'confidentiality: a bank and a liar subtract their own figures and have those of a third',
-    settings: { statistics: 'aggregate', records: 8, disputed: 0, liars: ['silent'] },
+    fault: 'adds up the statistics of a quorum, however small it is',
+    guarantee:
+      'confidentiality: a bank and a Byzantine bank subtract their own figures and learn those of a third',
     edits: [{ file: 'protocol/proposal/draft.ts', find: 'Math.max(quorum, faults + 3)', replace: 'quorum' }],
-    rings: /^confidentiality: .*totals over/,
-  }),
+    campaign: 'epochs',
+    settings: { statistics: 'aggregate', records: 8, disputed: 0, strategies: ['silent'] },
+    alarm: /^confidentiality: .*totals over/,
+  },
 ];

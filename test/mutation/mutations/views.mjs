@@ -1,57 +1,65 @@
-/** Mistakes in how long a view lasts, and in what is collected in it. */
-const epochs = (mistake) => ({ campaign: 'epochs', ...mistake });
+// @ts-check
 
+/**
+ * Faults in the duration of a view, and in the sketches that a leader collects.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const views = [
-  epochs({
+  {
     name: 'view-without-limit',
-    does: 'lets a view go on for as long as its leader proposes',
-    breaks: 'termination in time: a slow leader keeps its view beyond 28Δ',
-    settings: { liars: ['slow-leader'], leads: true },
+    fault: 'lets a view continue for as long as its leader proposes',
+    guarantee: 'termination in time: a slow leader keeps its view beyond 28Δ',
     edits: [
       { file: 'protocol/consensus/pacemaker.ts', find: '=> 28 * deltaIn', replace: '=> 2800 * deltaIn' },
     ],
-    rings: /^termination: .*gave up on view/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['slow-leader'], leads: true },
+    alarm: /^termination: .*gave up on view/,
+  },
+  {
     name: 'doubling-from-the-first-view',
-    does: 'doubles all waits with every view',
-    breaks: 'termination in time: f faulty leaders cost exponential time',
-    settings: { banks: 7, records: 8, liars: ['silent'], leads: true },
+    fault: 'doubles all waits with every view',
+    guarantee: 'termination in time: f faulty leaders cost exponential time',
     edits: [{ file: 'protocol/consensus/pacemaker.ts', find: 'Math.max(view - faults, 0)', replace: 'view' }],
-    rings: /^termination: .*gave up on view 1/,
-  }),
-  epochs({
-    name: 'sign-of-life-not-awaited',
-    does: 'waits for an Open as long as for a draft',
-    breaks: 'termination in time: a leader that is down costs 12Δ',
-    settings: { liars: ['silent'], leads: true },
+    campaign: 'epochs',
+    settings: { banks: 7, records: 8, strategies: ['silent'], leads: true },
+    alarm: /^termination: .*gave up on view 1/,
+  },
+  {
+    name: 'new-view-wait-too-long',
+    fault: 'waits as long for a new-view message as for a draft',
+    guarantee: 'termination in time: a leader that is down costs 12Δ',
     edits: [{ file: 'protocol/consensus/pacemaker.ts', find: '=> 3 * deltaIn', replace: '=> 12 * deltaIn' }],
-    rings: /^termination: .*gave up on view/,
-  }),
-  epochs({
-    name: 'sign-of-life-awaited-for-less',
-    does: 'waits Δ for an Open',
-    breaks: 'termination: an honest leader that begins later loses its view',
-    settings: { farLinks: true },
+    campaign: 'epochs',
+    settings: { strategies: ['silent'], leads: true },
+    alarm: /^termination: .*gave up on view/,
+  },
+  {
+    name: 'new-view-wait-too-short',
+    fault: 'waits only Δ for a new-view message',
+    guarantee: 'termination: an honest leader that starts late loses its view',
     edits: [{ file: 'protocol/consensus/pacemaker.ts', find: '=> 3 * deltaIn', replace: '=> deltaIn' }],
-    rings: /^termination: .*views/,
-  }),
-  epochs({
-    name: 'sign-of-life-not-heeded',
-    does: 'gives up after 3Δ although the Open came',
-    breaks: 'termination: an honest leader has no time to wait for a silent bank',
-    settings: { liars: ['silent'] },
+    campaign: 'epochs',
+    settings: { farLinks: true },
+    alarm: /^termination: .*views/,
+  },
+  {
+    name: 'new-view-does-not-extend-wait',
+    fault: 'times out after 3Δ although the new-view message has arrived',
+    guarantee: 'termination: an honest leader has no time to wait for a silent bank',
     edits: [
-      { file: 'protocol/proposal/view.ts', find: 'this.parts.consensus.onLeaderAlive();\n', replace: '' },
+      { file: 'protocol/proposal/view.ts', find: 'this.parts.consensus.onLeaderAlive();', replace: '' },
     ],
-    rings: /^termination: .*views/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['silent'] },
+    alarm: /^termination: .*views/,
+  },
+  {
     name: 'first-justification-acted-on',
-    does: 'commits, or does not, by the proof that came with the first Open',
-    breaks:
-      'termination and the order of leaders: a liar makes an honest view fail when it has seen its VRF output',
-    settings: { records: 8, disputed: 0, liars: ['swap-justification'], leads: true, farLinks: true },
+    fault: 'decides whether to commit from the justification of the first new-view message alone',
+    guarantee:
+      'termination and leader schedule: a Byzantine bank makes an honest view fail after seeing its VRF output',
     edits: [
       {
         file: 'protocol/proposal/view.ts',
@@ -59,13 +67,14 @@ export const views = [
         replace: 'if (isSame) void 0;',
       },
     ],
-    rings: /^termination: .*views/,
-  }),
-  epochs({
-    name: 'symbols-beyond-the-book',
-    does: 'gives as many symbols as the leader seems to lack, however few records it has',
-    breaks: 'bytes: a leader with an invented book draws hundreds of symbols for a record',
-    settings: { liars: ['greedy-leader'], leads: true },
+    campaign: 'epochs',
+    settings: { records: 8, disputed: 0, strategies: ['swap-justification'], leads: true, farLinks: true },
+    alarm: /^termination: .*views/,
+  },
+  {
+    name: 'symbols-beyond-the-dataset',
+    fault: 'sends as many symbols as the leader seems to lack, however few records it has',
+    guarantee: 'bytes: a leader with an invented dataset obtains hundreds of symbols for each record',
     edits: [
       {
         file: 'protocol/proposal/sketch-exchange.ts',
@@ -73,13 +82,15 @@ export const views = [
         replace: 'false',
       },
     ],
-    rings: /^bytes: .*further symbols/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { strategies: ['greedy-leader'], leads: true },
+    alarm: /^bytes: .*further symbols/,
+  },
+  {
     name: 'altered-key-one-item',
-    does: 'holds an estimate of items against the limit of keys, though a key in two versions is two items',
-    breaks: 'termination: honest banks that differ within the bound never agree',
-    settings: { records: 400, divergence: 0, disputed: 1, rateLimit: 0, differenceMargin: 0 },
+    fault:
+      'compares an estimate of items with the limit on keys, although a key in two versions is two items',
+    guarantee: 'termination: honest banks that differ within the bound never agree',
     edits: [
       {
         file: 'protocol/proposal/sketch-exchange.ts',
@@ -87,13 +98,14 @@ export const views = [
         replace: 'estimate > keys',
       },
     ],
-    rings: /^(termination|inclusion):/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { records: 400, divergence: 0, disputed: 1, rateLimit: 0, differenceMargin: 0 },
+    alarm: /^(termination|inclusion):/,
+  },
+  {
     name: 'first-sketch-unbounded',
-    does: 'sizes a first sketch by the epoch before, beyond what a leader decodes',
-    breaks: 'termination: honest banks are given up on',
-    settings: { epochs: 2, initialSymbols: 8, differenceMargin: 0 },
+    fault: 'sizes a first sketch by the previous epoch, beyond what a leader decodes',
+    guarantee: 'termination: the leader gives up on honest banks',
     edits: [
       {
         file: 'protocol/proposal/sketch-exchange.ts',
@@ -101,6 +113,8 @@ export const views = [
         replace: 'return 1 + Math.max(',
       },
     ],
-    rings: /^(termination|inclusion):/,
-  }),
+    campaign: 'epochs',
+    settings: { epochs: 2, initialSymbols: 8, differenceMargin: 0 },
+    alarm: /^(termination|inclusion):/,
+  },
 ];

@@ -1,12 +1,15 @@
-/** Mistakes in votes that go to all. */
-const epochs = (mistake) => ({ campaign: 'epochs', ...mistake });
+// @ts-check
 
+/**
+ * Faults in the handling of votes that are sent to all banks.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
 export const votes = [
-  epochs({
+  {
     name: 'pool-of-2f',
-    does: 'makes a certificate for itself of one vote fewer than a quorum',
-    breaks: 'agreement: two such sets need share no honest bank',
-    settings: { votes: 'all' },
+    fault: 'builds a certificate from one vote fewer than a quorum',
+    guarantee: 'agreement: two such sets need share no honest bank',
     edits: [
       {
         file: 'protocol/consensus/voting.ts',
@@ -14,45 +17,48 @@ export const votes = [
         replace: 'electorate?.length ?? quorum - 1',
       },
     ],
-    rings: /^(integrity|termination):/,
-  }),
-  epochs({
-    name: 'electorate-of-liars',
-    does: 'makes a certificate of attestations whose electorate is no quorum',
-    breaks: 'termination: a liar alone locks banks on what nobody proposed',
-    settings: { votes: 'all', liars: ['lone-elector'], farLinks: true },
-    edits: [{ file: 'protocol/consensus/voting.ts', find: ' || electorate.length < quorum', replace: '' }],
-    rings: /^termination:/,
-  }),
-  epochs({
+    campaign: 'epochs',
+    settings: { votes: 'all' },
+    alarm: /^(integrity|termination):/,
+  },
+  {
+    name: 'electorate-below-quorum',
+    fault: 'builds a certificate from attestations whose electorate is not a quorum',
+    guarantee: 'termination: one Byzantine bank locks banks on a value that nobody proposed',
+    edits: [{ file: 'protocol/consensus/voting.ts', find: '|| electorate.length < quorum', replace: '' }],
+    campaign: 'epochs',
+    settings: { votes: 'all', strategies: ['lone-elector'], farLinks: true },
+    alarm: /^termination:/,
+  },
+  {
     name: 'vote-for-each-certificate',
-    does: 'sends its second vote to all whenever it is shown the certificate',
-    breaks: 'bytes: a liar has each copy answered n times',
+    fault: 'broadcasts its commit vote whenever it receives the certificate',
+    guarantee: 'bytes: each copy from a Byzantine bank is answered n times',
+    edits: [
+      {
+        file: 'protocol/consensus/voting.ts',
+        find: 'if (this.#cast.has(roundKey(vote))) return;',
+        replace: '',
+      },
+    ],
+    campaign: 'epochs',
     settings: {
       banks: 7,
       records: 8,
       disputed: 0,
       initialSymbols: 8,
       votes: 'all',
-      liars: ['certificate-echo'],
+      strategies: ['certificate-echo'],
       leads: true,
       compared: true,
       farLinks: true,
     },
-    edits: [
-      {
-        file: 'protocol/consensus/voting.ts',
-        find: '    if (this.#cast.has(roundKey(vote))) return;\n',
-        replace: '',
-      },
-    ],
-    rings: /^cost:/,
-  }),
-  epochs({
+    alarm: /^cost:/,
+  },
+  {
     name: 'any-vote-contrary',
-    does: 'takes a vote for contrary to a certificate without comparing the two',
-    breaks: 'integrity: every honest signer is accused',
-    settings: { votes: 'all' },
+    fault: 'treats a vote as conflicting with a certificate without comparing the two',
+    guarantee: 'integrity: every honest signer is accused',
     edits: [
       {
         file: 'protocol/evidence/equivocation-detector.ts',
@@ -60,6 +66,8 @@ export const votes = [
         replace: '',
       },
     ],
-    rings: /^integrity:/,
-  }),
+    campaign: 'epochs',
+    settings: { votes: 'all' },
+    alarm: /^integrity:/,
+  },
 ];
