@@ -32,9 +32,9 @@ export async function inDuckdb<T>(
   }
 }
 
-export const quoted = (text: string | null, mark: string): string =>
+const quoted = (text: string | null, mark: string): string =>
   text === null ? '' : mark + text.replaceAll(mark, mark + mark) + mark;
-export const literal = (text: string | null): string => quoted(text, "'") || 'NULL';
+const literal = (text: string | null): string => quoted(text, "'") || 'NULL';
 
 /** The cell that holds a value of an SQL type: a number with the 17 digits of its double, as Excel writes it. */
 export function cellOf(type: string, text: string | null): string {

@@ -6,7 +6,7 @@ import { sha256 as nobleSha256 } from '@noble/hashes/sha2.js';
 import { nodeCrypto } from './node-crypto.js';
 
 /** The length of a digest, in bytes. */
-export const DIGEST_LENGTH = 32;
+const DIGEST_LENGTH = 32;
 
 /**
  * Writes the message with this index into `memory`, starting at `at`, at most {@link MAX_WRITTEN} bytes. It must not hash

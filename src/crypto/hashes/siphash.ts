@@ -17,7 +17,7 @@ import { LANE, sipHashModule } from './siphash-module.js';
 /** The length of a SipHash key, in bytes. */
 export const SIPHASH_KEY_LENGTH = 16;
 /** The length of the output, in bytes. */
-export const SIPHASH_LENGTH = 16;
+const SIPHASH_LENGTH = 16;
 
 /** Reads a signed little-endian 32-bit word. Bytes past the end read as zero. */
 export function littleEndian32(bytes: Uint8Array, offset: number): number {

@@ -46,7 +46,7 @@ export interface MultiproofVisitor<N> {
  * @param indices strictly ascending and below `size`; the caller checks this
  * @param size the number of leaves, 1 … 2^53 − 1
  */
-export function walkMultiproof<N>(
+function walkMultiproof<N>(
   indices: readonly number[],
   size: number,
   { leaf, other, parent }: MultiproofVisitor<N>,

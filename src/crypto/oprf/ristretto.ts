@@ -23,7 +23,7 @@ export const ELEMENT_LENGTH = 32;
 /** The length of a weight for {@link Ristretto.weightedSum}, in bytes. */
 export const WEIGHT_LENGTH = 16;
 /** The maximum number of elements in a batch. RFC 9497 numbers a proof's elements in two bytes. */
-export const MAX_ELEMENTS = 0xffff;
+const MAX_ELEMENTS = 0xffff;
 /** The field of scalars. */
 export const Scalars = ristretto255.Point.Fn;
 /** The order of the group, a prime a little above 2^252. */

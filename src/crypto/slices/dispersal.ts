@@ -26,7 +26,7 @@ export type DispersalError =
   | { readonly code: 'DISPERSAL_MALFORMED'; readonly what: 'length' | 'fragment root' };
 
 /** Throws a typed {@link DispersalError}. */
-export function dispersalError(detail: DispersalError): never {
+function dispersalError(detail: DispersalError): never {
   throw new ConcordatError<DispersalError>(detail, messageOf(detail));
 }
 
@@ -145,7 +145,7 @@ export const dispersalBinding = (
 ): Uint8Array => hash('dealing', context, uint64(n), uint64(k), uint64(f), uint64(length));
 
 /** Hashes a fragment. Evidence against a dealer carries this digest instead of the fragment. */
-export const fragmentDigest = (fragment: Uint8Array): Uint8Array => hash('fragment', fragment);
+const fragmentDigest = (fragment: Uint8Array): Uint8Array => hash('fragment', fragment);
 
 /**
  * Returns a fragment's Merkle leaf. It covers the binding and the index, so a fragment is valid at only one

@@ -127,7 +127,7 @@ export function acknowledgementStatement(acknowledgement: {
 /**
  * Verifies that an input of the draft signed this acknowledgement, and that it lists only slices of inputs.
  */
-export function verifyAcknowledgement(
+function verifyAcknowledgement(
   manifest: Manifest,
   suite: Suite,
   header: DraftHeader,

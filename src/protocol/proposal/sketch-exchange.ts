@@ -140,7 +140,7 @@ export function observedDifference(decoder: SketchDecoder): {
 }
 
 /** Returns a lower bound on the number of differing keys that allows for the error of the estimate. */
-export const minDifferingKeys = (observed: { estimate: number; surplus: number; received: number }): number =>
+const minDifferingKeys = (observed: { estimate: number; surplus: number; received: number }): number =>
   estimateDifferingKeys({
     estimate: minDifferences(observed.estimate, observed.received),
     surplus: observed.surplus,

@@ -18,7 +18,7 @@ export const END = '~';
 /** The name of the header after the last executed entry. */
 export const APPLIED = 'meta/applied';
 /** The name of the last stable checkpoint's header and proof. */
-export const ANCHOR = 'meta/anchor';
+const ANCHOR = 'meta/anchor';
 /** The name of the id of the consortium that owns the store. */
 export const CONSORTIUM = 'meta/consortium';
 /** Names a tree node by the entry that wrote it and its position. */

@@ -99,11 +99,7 @@ export function ownSide({ sides }: Pick<NamedBreak, 'sides'>, reportOf: string |
  * Returns the sides among which a person has to choose for an unresolved break, the largest first. The banks
  * without a record are a candidate only if the key's existence is in question.
  */
-export function candidatesOf({
-  state,
-  about,
-  sides,
-}: Pick<NamedBreak, 'state' | 'about' | 'sides'>): NamedSide[] {
+function candidatesOf({ state, about, sides }: Pick<NamedBreak, 'state' | 'about' | 'sides'>): NamedSide[] {
   if (state !== 'unresolved') return [];
   return sides
     .filter(({ hasRecord, holds }) => (hasRecord || about === 'existence') && holds !== 'empty')
@@ -146,4 +142,4 @@ export function compareKeyText(a: string, b: string): number {
 }
 
 /** Compares two texts by UTF-16 code units. */
-export const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

@@ -4,7 +4,7 @@ import { formatPosition, type InputOutputError } from '../../system/errors.js';
 import { counted, grouped } from './numbers.js';
 
 /** Explains why the canonical bytes of a document could not be decoded. Returns null for other errors. */
-export function describeEncodingError({ detail }: ConcordatError): string | null {
+function describeEncodingError({ detail }: ConcordatError): string | null {
   if (!Object.hasOwn(WORDS, detail.code)) return null;
   const fault = detail as EncodingError;
   return `"canonical" ${(WORDS[fault.code] as (fault: EncodingError) => string)(fault)}`;

@@ -11,7 +11,7 @@ export interface Cost {
 }
 
 /** The factor by which one Byzantine bank may raise the others' cost in each view. */
-export const MAX_COST_FACTOR = { bytes: 5, ms: 3 } as const;
+const MAX_COST_FACTOR = { bytes: 5, ms: 3 } as const;
 
 export function costOf(records: readonly EpochRecord[], banks: readonly number[]): Cost {
   const sum = (figure: (record: EpochRecord) => number): number =>

@@ -114,7 +114,10 @@ function drawAmong(sizes: readonly number[], seed: number): Scenario {
   return random.fork('proofs').chance(PROOFS_SHARE) ? withProofs(scenario) : scenario;
 }
 
-/** Adds required proofs to a scenario. Half of its Byzantine banks also attack them. */
+/**
+ * Adds required proofs to a scenario. Half of its Byzantine banks also attack them.
+ * @public tools/zk/adversaries.mjs loads it at run time
+ */
 export function withProofs(scenario: Scenario): Scenario {
   const random = new Random(scenario.seed).fork('proving');
   const byzantine = scenario.byzantine.map((member) =>

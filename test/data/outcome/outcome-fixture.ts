@@ -5,7 +5,7 @@ import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 
-export const schemaOf = (absence: 'vote' | 'abstain'): Schema =>
+const schemaOf = (absence: 'vote' | 'abstain'): Schema =>
   defineSchema({
     name: 'accounts',
     version: 1,

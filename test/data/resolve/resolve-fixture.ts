@@ -25,7 +25,7 @@ export const decidedBy = (
   return resolution.state === 'decided' ? resolution.value : undefined;
 };
 
-export const sorted = (values: readonly bigint[]): bigint[] => [...values].sort((a, b) => Number(a - b));
+const sorted = (values: readonly bigint[]): bigint[] => [...values].sort((a, b) => Number(a - b));
 
 export const least = (values: readonly bigint[]): bigint => sorted(values)[0]!;
 

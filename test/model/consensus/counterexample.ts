@@ -63,7 +63,7 @@ export function shortenRun(world: World, actions: readonly Action[]): Action[] {
 }
 
 /** Replays a run and returns its outcome, or null if one of its actions is impossible. */
-export function replay(
+function replay(
   world: World,
   actions: readonly Action[],
 ): { readonly banks: BankState[]; readonly signed: Certificates; readonly reason: string | null } | null {

@@ -11,7 +11,7 @@ import { mutate, mutateBytes } from './mutation.js';
 import { reproduction, type Target } from './target.js';
 
 /** Milliseconds of the processor that anything may take, whatever it is given. A clock would count others' work. */
-export const MOST_MS = 1000;
+const MOST_MS = 1000;
 
 /** The counts of one target's inputs, by outcome. */
 export interface TargetTally {

@@ -14,7 +14,7 @@ export interface Secret {
 }
 
 /** The minimum length of a secret. Shorter byte strings occur by chance, and are not searched for. */
-export const LEAST_SECRET = 8;
+const LEAST_SECRET = 8;
 
 /**
  * Returns the secrets of a record: its canonical bytes; the unsalted digests of the record and its key,

@@ -118,7 +118,7 @@ export const HEADER = {
 };
 
 /** The parts of a seal that the invariant checker reads. */
-export const SEAL = {
+const SEAL = {
   header: HEADER,
   root: bytes(1),
   unopened: [0, 0, 0, 0],

@@ -185,7 +185,7 @@ export const lateClaimant = defineAdversary({
  * Returns a copy of a draft that lists one honest bank's version in the Byzantine banks' columns too, so that
  * it seems to have more holders. Returns null if the leader has seen no suitable version.
  */
-export function copyHonestVersion(
+function copyHonestVersion(
   draft: DraftProposal,
   seen: SeenVersions,
   context: AttackContext,

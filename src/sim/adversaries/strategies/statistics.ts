@@ -36,7 +36,7 @@ const excesses = new WeakMap<Dataset, readonly bigint[]>();
  * @param where `common` picks a record that all banks hold. `row` picks one with as few holders as possible,
  * but at least two.
  */
-export const falsifyStatistics =
+const falsifyStatistics =
   (where: 'common' | 'row'): NonNullable<Adversary['records']> =>
   (dataset, { datasets = [], requiresProofs, random }) => {
     if (!requiresProofs) return dataset;
