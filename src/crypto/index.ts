@@ -152,7 +152,8 @@ export * as proofs from './proofs/index.js';
  * import { group, pedersen } from 'concordat/crypto';
  *
  * const draw = () => pedersen.blinding(crypto.getRandomValues(new Uint8Array(group.WIDE_LENGTH)));
- * const [r, s] = [draw(), draw()];
+ * const r = draw();
+ * const s = draw();
  * const sum = pedersen.add(pedersen.commit([3n, 10n], r), pedersen.commit([4n, 20n], s));
  * console.log(pedersen.verify(sum, [7n, 30n], (r + s) % pedersen.ORDER)); // true
  * ```
@@ -210,7 +211,8 @@ export * as erasure from './slices/erasure.js';
  * import { slices } from 'concordat/crypto';
  *
  * const shape = { n: 4, k: 2, f: 1 };
- * const [payload, context] = [Uint8Array.of(1, 2, 3), Uint8Array.of(9)];
+ * const payload = Uint8Array.of(1, 2, 3);
+ * const context = Uint8Array.of(9);
  * const dealt = slices.deal({ ...shape, payload, context, entropy: crypto.getRandomValues(new Uint8Array(32)) });
  *
  * const dispersal = slices.Dispersal.accept(dealt.header, context, shape, 1 << 20); // at a receiver

@@ -19,7 +19,7 @@ describe('CONTRIBUTING.md', () => {
       'An adversary',
       'A message type',
       'A primitive',
-      'A reconcile function',
+      'A resolve rule',
       'A reader',
     ]);
     for (const section of sections) {
@@ -51,7 +51,7 @@ describe('CONTRIBUTING.md', () => {
   it('names every file that knows the rules of a field by name, for a new one', () => {
     const known = whereverKnown((content) => content.includes('trimmed-mean'));
     expect(known.length).toBeGreaterThan(8);
-    const steps = recipe('A reconcile function');
+    const steps = recipe('A resolve rule');
     const named = (file: string): boolean =>
       steps.includes(`\`${file}\``) || steps.includes(`\`${dirname(file)}/\``);
     expect(known.filter((file) => !named(file))).toEqual([]);

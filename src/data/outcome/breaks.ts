@@ -24,7 +24,7 @@ export interface BreakSide {
    * - `none`: they lack the key.
    */
   readonly holds: 'agreed' | 'near' | 'other' | 'empty' | 'hidden' | 'none';
-  /** Their record, or null if this bank does not know it. */
+  /** The record that the banks on this side hold, or null if this bank does not know it. */
   readonly entry: Entry | null;
 }
 

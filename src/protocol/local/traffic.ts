@@ -2,7 +2,7 @@
 export interface Volume {
   /** The number of messages. */
   readonly messages: number;
-  /** Their total size in bytes. */
+  /** The total size of the messages in bytes. */
   readonly bytes: number;
 }
 

@@ -440,7 +440,7 @@ export interface CompactSealMessage {
   readonly certificate: QuorumCertificate;
   /** The indices of the banks that signed the result, ascending. */
   readonly executors: readonly number[];
-  /** Their aggregate BLS signature, 96 bytes. */
+  /** The executors' aggregate BLS signature, 96 bytes. */
   readonly signature: Uint8Array;
 }
 

@@ -99,7 +99,7 @@ export function treeJson(schema: Schema, rows: Rows, tree: TreeOpening, { isNeut
     statisticsRoot: toHex(tree.statisticsRoot),
     undecided: tree.undecided.map(({ id, unvouched }) => ({ id: toHex(id), unvouched })),
     ...(tree.overridden && { overridden: tree.overridden }),
-    ...(rows[0]?.oprfElement && { witnesses: inOrder().map(({ oprfElement: witness }) => toHex(witness!)) }),
+    ...(rows[0]?.oprfElement && { witnesses: inOrder().map(({ oprfElement }) => toHex(oprfElement!)) }),
     neutralised: isNeutral,
     cells,
   };
@@ -167,9 +167,9 @@ export function readResult(
     for (const { cells, line } of lines) {
       if (cells.length !== fields.length) refuse(`line ${line}`);
       const first = rows.length * fields.length;
-      const witness = witnesses?.[rows.length];
+      const oprfElement = witnesses?.[rows.length];
       rows.push({
-        ...(witness && { oprfElement: witness }),
+        ...(oprfElement && { oprfElement }),
         values: fields.map((field, f) => cellValue(field, cells[f]!, notes.get(first + f), isNeutral)),
       });
     }

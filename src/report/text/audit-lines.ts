@@ -13,7 +13,7 @@ export function auditFacts(manifest: Manifest, audit: VerifiedAudit) {
     for (const { outcome } of batch.operations) operations[outcome]++;
   return {
     valid: true,
-    rehearsal: manifest.body.dryRun === true,
+    dryRun: manifest.body.dryRun === true,
     consortium: manifest.body.name,
     consortiumId: toHex(manifest.consortiumId),
     engine: audit.engine,
@@ -52,7 +52,7 @@ export function auditLines(audit: ReturnType<typeof auditFacts>, paint: Paint): 
     ['Follows', audit.whole ? 'nothing: it begins with the first record' : audit.previous],
     ['Head', audit.head],
   ];
-  if (audit.rehearsal) facts.unshift(DRY_RUN_FACT);
+  if (audit.dryRun) facts.unshift(DRY_RUN_FACT);
   const verdict =
     reservations.length === 0
       ? paint.green('✔ the audit log is valid')

@@ -74,8 +74,8 @@ export function accuracyOf(
   // Maps each true record to the values that were decided for its key.
   const decided = new Map<readonly Value[], readonly (Value | undefined)[]>();
   let inventedRows = 0;
-  for (const { keyDigest: name, values, oprfElement: witness } of rows) {
-    const entry = truth.get(witness ? keyDigest(truth.schema, values as readonly Value[]) : name);
+  for (const { keyDigest: name, values, oprfElement } of rows) {
+    const entry = truth.get(oprfElement ? keyDigest(truth.schema, values as readonly Value[]) : name);
     if (entry) decided.set(entry.values, values);
     else inventedRows++;
   }
