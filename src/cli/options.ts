@@ -66,7 +66,10 @@ export const proofsOption = (): Option =>
     'none, or required: a bank’s statistics count only with a zero-knowledge proof; needs snarkjs and circom2 (default: none)',
   ).argParser(oneOf(PROOFS_MODES));
 
-/** Whether `count` of `total` is more than a limit; `text` is the limit as it was given. */
+/**
+ * A limit, as a function that returns whether `count` out of `total` exceeds it. `text` is the limit as the
+ * user wrote it.
+ */
 export type ShareLimit = ((count: number, total: number) => boolean) & { readonly text: string };
 
 /** Parses a limit that is either a count, such as `20`, or a percentage, such as `0.5%`. */

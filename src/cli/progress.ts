@@ -71,7 +71,7 @@ export function progressOn(
       draw(text, at - start);
     },
     clear: () => {
-      // Without a line of ours, the terminal is left alone: another process may be writing to it.
+      // Clear only a line that this process drew, because another process may be writing to the terminal.
       if (current !== null) stream.write(CLEAR_LINE);
       current = null;
       shown = { pattern: '', at: start };

@@ -8,7 +8,7 @@ export const FAILURES = ['unresolved', 'unvouched', 'divergent', 'skipped', 'emp
 /** One of {@link FAILURES}. */
 export type Failure = (typeof FAILURES)[number];
 
-/** The limits that a user sets on a sound result. */
+/** The user's limits, which a result can exceed even though the run succeeded. */
 export interface Limits {
   /** The most keys that may have a break, as a count or a share of all keys. */
   readonly maxBreaks?: ShareLimit | undefined;

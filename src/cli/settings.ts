@@ -1,5 +1,6 @@
-// The one list of settings with which a consortium is created. `concordat manifest` makes an option of each, and
-// `concordat node init` a member of consortium.json, so neither can lack a setting that the other has.
+// The single list of settings with which a consortium is created. Each is both an option of `concordat
+// manifest` and a member of the consortium.json that `concordat node init` reads, so the two commands always
+// offer the same settings.
 
 import { Option } from 'commander';
 import * as v from 'valibot';

@@ -85,7 +85,8 @@ async function run(strategies: readonly string[], flags: AttackFlags): Promise<v
   const acted = new Set<string>();
   const adversary = createTrackedAdversary({ strategies, trigger: trigger.output }, acted);
   expectFile(flags.report);
-  // The attacker needs no store. With `init` the check does not require one, and nothing opens it.
+  // The attacker needs no store. With `log: 'init'`, `inspectNode` does not require one, and nothing opens
+  // it.
   const { setup, problems: mistakes } = await inspectNode(flags.config, { log: 'init' }, keystoreTerminal);
   if (!setup) usageError(mistakes.map(formatProblem).join('; '));
   const stopping = new AbortController();

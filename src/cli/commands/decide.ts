@@ -108,7 +108,10 @@ export function define(command: Command): void {
     .action(run);
 }
 
-/** Parses one `--votes`, which gives every bank's vote in one more attempt. */
+/**
+ * Parses one `--votes`, which lists every bank's vote. Each repetition of the option adds another attempt to
+ * decide.
+ */
 function parseVotes(given: string, earlier: readonly Votes[] = []): readonly Votes[] {
   const attempt = names(given).flatMap((part) => {
     const [word, ...count] = part.split('=');

@@ -186,7 +186,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
     const { report } = outcome;
     expectSealedBy(flags.for, outcome);
     const findings = findingsOf(outcome, tables);
-    // A failed run writes nothing, so that it cannot replace the files of a sound one.
+    // A failed run writes nothing, so that it cannot replace the files of a successful one.
     const files = isSound(report)
       ? outputFiles(outcome, tables, findings, commandOf(bankFiles, flags), flags)
       : new Map();
@@ -306,7 +306,7 @@ function outputFiles(
   const files = new Map<string, string | Iterable<string>>();
   files.set('reconciled.csv', reconciledCsv(schema, rows, tableStyle));
   files.set('breaks.csv', breaksCsv(breaks, breaksStyle));
-  // An optional file of an earlier run is emptied, because it would be mistaken for this run's.
+  // An optional file left by an earlier run is overwritten, because it would be mistaken for this run's.
   if (tables.badRows.length > 0 || existsSync(join(flags.out, 'rejects.csv')))
     files.set('rejects.csv', rejectsCsv(tables.badRows, breaksStyle));
   if (flags.unmaskedBreaks || existsSync(join(flags.out, UNMASKED)))

@@ -190,7 +190,10 @@ async function install(path: string, flags: StepFlags & { epoch: number }): Prom
   printStep(flags, folder, { files, consortiumId: toHex(manifest.consortiumId) }, advice);
 }
 
-/** Erases old OPRF key shares, as a node with a keystore does by itself. A share is old only once a quorum has signed the reconfiguration. */
+/**
+ * Erases old OPRF key shares; a node with a keystore does this automatically. A share is old only once a
+ * quorum has signed the reconfiguration.
+ */
 async function erase(flags: NodeFolderFlags & { bank: string }): Promise<void> {
   const { shares, bank, successors } = flags;
   const inForce = await readInForce(flags);

@@ -60,7 +60,7 @@ interface VerifyFlags {
   readonly json?: boolean;
 }
 
-/** The result of a verification, as JSON and as a page. */
+/** The result of a verification, as JSON and as lines for the terminal. */
 interface Verified {
   readonly json: object;
   page(paint: Paint): string[];
@@ -219,8 +219,8 @@ async function verify(input: Input): Promise<Verified> {
 }
 
 /**
- * Finds the configuration that was in force in the seal's epoch. The manifest that the seal names does not count, because keys
- * that were given up must not seal later epochs.
+ * Finds the configuration that was in force in the seal's epoch. It ignores which manifest the seal names,
+ * because retired keys must not seal later epochs.
  */
 function configurationOf(
   seal: unknown,
@@ -244,7 +244,10 @@ function expectSchema(manifest: Manifest, file: string): void {
   });
 }
 
-/** Guards documents that have only classical signatures. Under a manifest with post-quantum keys, the user must accept that explicitly. */
+/**
+ * Refuses a document that has only classical signatures if the manifest has post-quantum keys, unless the
+ * user gave `--classical-only`.
+ */
 function expectClassical(manifest: Manifest, { classicalOnly, cosignatures }: VerifyFlags): void {
   if (cosignatures !== undefined) usageError('--cosignatures requires a seal');
   if (schemeOf(manifest.banks) && !classicalOnly)

@@ -48,7 +48,7 @@ export function freshBytes(): Uint8Array {
   return globalThis.crypto.getRandomValues(new Uint8Array(32));
 }
 
-/** The BLS keys that were derived in this process, and whose possession is therefore certain. */
+/** The BLS keys that were derived in this process, so that their proofs of possession need no check. */
 const ownProvenKeys = new WeakMap<BankKeys, ProvenKey>();
 
 /** Derives the public keys that belong to `secrets`. */

@@ -53,7 +53,7 @@ export interface EpochRecord {
   readonly tooDifferent: readonly ExcessDifference[];
   /** The number of crashes of honest banks. */
   readonly crashes: number;
-  /** The number of crashes that tore an entry of the write-ahead log. */
+  /** The number of crashes that left a partly written entry in the write-ahead log. */
   readonly torn: number;
   /** The number of crashes that lost the whole disk. */
   readonly lost: number;

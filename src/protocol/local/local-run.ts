@@ -220,7 +220,10 @@ class Scheduler {
     this.#queue.add(at, { bank: to, input: { type: 'message', from, bytes }, delays });
   }
 
-  /** The three unused draws are those that the simulator spends on loss, reordering and duplication. */
+  /**
+   * Draws the delay of one message. It discards three more draws, which the simulator spends on loss,
+   * reordering and duplication, so that one seed gives the same delays in both.
+   */
   #drawDelay(): number {
     const { random } = this.options;
     const { latencyMinMs, latencyMaxMs, jitterMs } = LOCAL_NETWORK;

@@ -61,8 +61,8 @@ export function memoisedSuite(suite: Suite): Suite {
 }
 
 /**
- * Decodes each dealing header once. Refusals are cached too, because refusing a header costs as much as
- * accepting it.
+ * Returns a dispersal scheme that decodes each dealing header once. Errors are cached too, because rejecting
+ * a header costs as much as accepting it.
  */
 function memoisedDispersal(
   dispersal: DispersalScheme,

@@ -51,8 +51,9 @@ export interface DryRunOptions extends ResultRules, ProofOptions, ProfileOptions
   /** Selects which column statistics are opened. The default is `aggregate`, but `none` under `private` without proofs. */
   readonly statistics?: StatisticsMode;
   /**
-   * The most records of disputed or narrowly settled keys that one bank can be made to disclose in an epoch. Keys beyond the limit
-   * stay unresolved. The default is that of a real node: as many records as always fit into one payload.
+   * The most records of disputed or narrowly settled keys (at most 2f holders of the winner) that one bank
+   * can be made to disclose in an epoch. Keys beyond the limit stay unresolved. The default is that of a real
+   * node: as many records as always fit into one dispersal.
    */
   readonly disclosureRateLimit?: number;
   /** Called with a short description of each stage of the run. */
@@ -186,7 +187,7 @@ export async function setUpDryRun(
 ): Promise<DryRunSetup> {
   const { schema, faults, seed, epochs } = run;
   const { profile = 'shared', disclosureRateLimit, onProgress } = options;
-  // Proofs are about totals, so requiring them asks for totals.
+  // Proofs are about totals, so requiring proofs implies aggregate statistics.
   const implied = options.proofs === 'required' ? 'aggregate' : defaultStatistics(profile);
   const statistics = choiceOption('statistics', options.statistics ?? implied, STATISTICS_MODES);
   const hasLimit = disclosureRateLimit !== undefined;

@@ -46,8 +46,8 @@ export interface DryRunProofs {
 }
 
 /**
- * Returns proof terms with the development keys. The proving time of 10Δ is long enough to expose a timeout
- * that ignores it.
+ * Returns the manifest's proof settings for a dry run, with the development keys. The proving time is 10Δ, so
+ * that a timeout which fails to allow for it shows up.
  */
 export const dryRunProofTerms = ({ maxRows }: DryRunProofs, schema: Schema, deltaMs: number): ProofTerms => ({
   ...developmentTerms(),

@@ -33,7 +33,8 @@ export interface AdversarialSend {
 }
 
 /**
- * The state and the tools that an attack has at one input: everything available to the bank that it controls.
+ * The state and the tools available to an attack while its bank handles one input, such as a message or a
+ * timer.
  */
 export interface AttackContext {
   /** The bank's real protocol core. It keeps running regardless of what the attack sends. */
@@ -191,8 +192,8 @@ export interface OprfSend {
   readonly to: number;
   readonly bytes: Uint8Array;
   /**
-   * The bank that a Byzantine sender impersonates. Real links prevent this, but the signatures must be secure
-   * without them.
+   * The bank that a Byzantine sender impersonates. Authenticated links prevent this, but the signatures must
+   * not rely on that.
    */
   readonly as?: number;
 }

@@ -4,7 +4,8 @@ import type { AdversarialSend, Adversary } from './adversary.js';
 import { combineAdversaries, type Trigger, withTrigger } from './combine.js';
 
 /**
- * Combines strategies, built-in ones given by name, into one adversary. The name of each is added to `acted` when it first takes effect.
+ * Combines strategies into one adversary. Built-in ones may be given by name. A strategy's name is added to
+ * `acted` when it first deviates from honest behaviour.
  *
  * @throws `ADVERSARY_UNKNOWN`
  */

@@ -2,7 +2,10 @@ import { type NodeZlib, nodeZlib } from '../../crypto/hashes/node-crypto.js';
 import { type NaiveOptions, runNaive } from './naive.js';
 
 const QUALITY = 9;
-/** The largest total of canonical record bytes that is compressed by default. It takes less than a second. */
+/**
+ * The largest total of canonical record bytes that is compressed by default. Compressing this much takes less
+ * than a second.
+ */
 const DEFAULT_COMPRESSION_LIMIT = 2 << 20;
 
 /**

@@ -40,8 +40,8 @@ const RECONCILIATION_FAULTS = ['none', 'silent', 'falsify'];
 
 /**
  * Runs every protocol in the simulator, with real signatures and invariant checkers. The same options give
- * the same figures. One run under a fault shows what can happen, not that nothing else can; campaigns search
- * for that.
+ * the same figures. Each fault is run once, which shows one possible outcome; only campaigns search for the
+ * others.
  * @throws `OPTION_INVALID`
  */
 export async function compare(options: CompareOptions = {}): Promise<Comparison> {

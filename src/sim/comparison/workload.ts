@@ -46,8 +46,8 @@ export interface Workload {
 export const CLIENTS = 2;
 
 /**
- * Returns the workload unchanged if every client gets a batch. Otherwise divides it so that each gets at
- * least one operation.
+ * Returns a workload in which every client gets a batch. If necessary, it shrinks the batches and raises the
+ * number of operations to one per client.
  */
 export function spreadOverClients(workload: Workload): Workload {
   if (workload.operations > (CLIENTS - 1) * workload.batch) return workload;
@@ -93,7 +93,7 @@ export class LoadNode implements SimNode {
     return this.#after(this.#client.step({ type: 'timer', id }));
   }
 
-  /** Starts to keep this many batches in flight. */
+  /** Starts submitting, and keeps `window` batches in flight. */
   open(window = MAX_IN_FLIGHT): NodeEffects {
     this.#window = window;
     return this.#after({ persist: [], send: [], timers: [], output: [] });
@@ -113,7 +113,8 @@ export class LoadNode implements SimNode {
     const steps = [step];
     for (; this.#client.waiting < this.#window && this.#size(this.#next) > 0; this.#next += CLIENTS) {
       const ticket = this.#next;
-      // The tally lets the invariant checker count how often a batch was executed.
+      // The tally operation increments a counter, which shows the invariant checker how often the batch was
+      // executed.
       const operations = [tally(`batch-${ticket}`), ...paymentsOf(ticket, this.#size(ticket) - 1)];
       steps.push(this.#client.step({ type: 'submit', ticket, operations, atomic: false }));
     }

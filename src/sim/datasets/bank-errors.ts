@@ -50,15 +50,16 @@ export function drawErrors(
 }
 
 /**
- * Returns the number of banks that must have different errors in a record so that the banks with the true
- * version, including Byzantine ones, are one short of settling it.
+ * Returns the fewest banks that must have different errors in a record to make its key disputed. The banks
+ * with the true version, including Byzantine ones, are then one too few to settle it.
  */
 export const dissentersNeeded = (banks: number, faults: number): number =>
   banks - settledBound(banks, faults) + 1;
 
 /**
- * Gives `dissenters` honest banks an error in each of these rows, each in a different field while fields
- * last. Most banks then have the right value in every single field, although few have the same record.
+ * Gives `dissenters` honest banks an error in each row at `places`. Each bank errs in a different field, as
+ * long as there are enough fields. Most banks then have the right value in every single field, although few
+ * have the same record.
  */
 export function addDisputes(
   errors: BankErrors,

@@ -222,8 +222,8 @@ function payments(count: number, random: Random): Value[][] {
 const AMOUNT = PAYMENTS.fields.findIndex(({ name }) => name === 'amount');
 
 /**
- * The first payment number. Each payment has a random number within its own range of 97, so numbers are
- * unique but cannot be guessed by counting.
+ * The first payment number. Each payment draws its number from its own block of `PAYMENT_GAP` numbers, so
+ * numbers are unique but cannot be guessed by counting.
  */
 const FIRST_PAYMENT = 740_000_000_000;
 const PAYMENT_GAP = 97;

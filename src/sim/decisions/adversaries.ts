@@ -4,14 +4,14 @@ import type { DecisionContext, DecisionMessage, DecisionVote } from '../../repli
 import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode } from '../network/world.js';
 
 /**
- * The strategies of a Byzantine voter.
+ * The strategies of a Byzantine voter. A decision runs in attempts, each with one or more rounds of votes.
  *
  * - `silent` sends nothing.
  * - `change-vote` approves in round 1 and rejects in round 2.
  * - `two-faced` echoes each bank's own vote.
- * - `hoard` helps some banks to the last round, withholds the certificate, and shows old locks.
+ * - `hoard` helps some banks reach the last round, withholds the certificate, and shows old locks.
  * - `forge` sends false quorums and accusations.
- * - `flood` sends noise and votes for distant attempts.
+ * - `flood` sends noise, and votes for attempts far in the future.
  */
 export const DECISION_ADVERSARIES = [
   'silent',

@@ -9,14 +9,14 @@ import type { DecisionChoice, DecisionVote } from '../../replication/decisions/v
  */
 export class DecisionChecker {
   readonly violations = new Set<string>();
-  /** Whether a lock made a bank vote against its opinion. */
+  /** Whether a lock made a bank vote against its opinion, that is, the choice that its host gave it. */
   overruled = false;
   /** The honest signers, by attempt, round and choice. */
   readonly #signers = new Map<string, Set<number>>();
   /** The hosts' opinions, by bank and attempt. */
   readonly #opinions = new Map<string, DecisionChoice>();
   readonly #choices = new Map<string, DecisionChoice>();
-  /** The last attempt in which each choice can be certified. */
+  /** For each choice, the last attempt (try at the decision) in which a certificate could be assembled. */
   readonly #certifiable = new Map<DecisionChoice, number>();
   readonly #final = new Map<number, DecisionOutcome>();
   #attempts = 0;

@@ -25,8 +25,8 @@ export interface SimulatedVoter {
   /** The bank's name. */
   readonly id: string;
   /**
-   * The bank's opinion in each attempt. With `absent`, or no entry, its host does not vote, but the bank
-   * still receives messages.
+   * The choice that the bank wants in each successive attempt to decide. With `absent`, or no entry, its host
+   * does not vote, but the bank still receives messages.
    */
   readonly votes: readonly (DecisionChoice | 'absent')[];
   /** The bank's reason in each attempt. Default: none. */
@@ -67,8 +67,8 @@ export interface SimulatedDecision {
 }
 
 /**
- * Runs a decision among banks in this process, with real keys and signatures on a simulated network. Attempts
- * continue until all honest banks have a certificate or no opinions are left.
+ * Runs a decision among banks in this process, with real keys and signatures on a simulated network. The
+ * banks make further attempts until all honest ones have a certificate or their `votes` run out.
  * @throws `OptionError`, `DecisionError`, `TOO_MANY_FAULTS`
  */
 export async function simulateDecision(options: SimulateDecisionOptions): Promise<SimulatedDecision> {

@@ -150,7 +150,10 @@ export class BankNode extends Host {
     return this.flush();
   }
 
-  /** Returns the input that starts the next epoch, if the bank is ready for it and has its dataset. A replaced core is started directly instead. */
+  /**
+   * Returns the input that starts the next epoch, if the bank is ready for it and has its dataset. Returns
+   * null if an adversary has replaced the core, because such a core is started directly.
+   */
   #dueStart(): Input | null {
     if (this.#byzantineCore || this.#bank.hasAmnesia) return null;
     if (this.#started >= Math.max(...this.#datasets.keys())) return null;
@@ -189,8 +192,9 @@ export class BankNode extends Host {
     const tornBefore = this.tornWrites;
     const sent = this.carryOut(effects, crash, save);
     if (crash.disk) this.#store.erase(crash.disk);
-    // A real host would lose all outputs, but the checker needs two. It judges the sent messages by whether the core had agreed.
-    // And once the end of a recovery is in the log, the restarted bank acts on it without reporting it again.
+    // A real host would lose all outputs, but the checker needs two. It judges the sent messages by whether
+    // the core had agreed. It also needs the end of a recovery: once that is in the log, the restarted bank
+    // acts on it without reporting it again.
     for (const output of effects.output)
       if (
         (output.type === 'agreed' && sent.length > 0) ||
@@ -236,7 +240,10 @@ export class BankNode extends Host {
   }
 }
 
-/** Replaces an abridged draft or a compact seal with the full message. Strategies work on the full forms, which every bank also accepts. */
+/**
+ * Expands a draft or a seal that omits what its receiver already knows. Strategies work on the full forms,
+ * which every bank also accepts.
+ */
 function unabridged(send: AdversarialSend, context: AttackContext, effects: Effects): AdversarialSend {
   if (messageTypeOf(send.bytes) === 'compact-seal')
     return { ...(effects.send.find(({ bytes }) => messageTypeOf(bytes) === 'seal') ?? send), to: send.to };

@@ -99,7 +99,8 @@ export class OprfNode extends Host<OprfCrashPoint> {
     this.#server = new OprfServer({ ...party, share, counts: storage.counts });
     this.#client = new OprfClient({ ...party, batchSize });
     if (storage.counts === 'lost') {
-      // A real node also stores this at once, because the time without grants runs from the first start after the loss.
+      // A server that lost its counters grants nothing for a while, counted from its first start after the
+      // loss. A real node therefore also stores the new counters at once.
       storage.counts = this.#server.counts();
       checker.onStorageLoss(party.bank);
     }

@@ -43,8 +43,8 @@ const MAX_INTERCEPTED = 1024;
 /** The limit on events in one round, for each pair of banks. */
 const MAX_EVENTS_PER_PAIR = 200_000;
 /**
- * The number of consecutive periods without a new OPRF output for which an epoch waits. A server that lost
- * its counters grants nothing for two.
+ * The most consecutive budget periods that an epoch waits without any new OPRF output. A server that lost its
+ * counters grants nothing for two periods.
  */
 const MAX_STALLED_PERIODS = 3;
 
@@ -60,9 +60,9 @@ function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Data
 
 /**
  * Runs the OPRF protocol before each epoch. In one round all banks request the outputs that they lack, and
- * further rounds follow in later budget periods while too many banks are still short. Each round has its own
- * clock that starts at 0, so the network model's partitions and instability affect every round, and affect
- * the epochs as if there were no rounds.
+ * further rounds follow in later budget periods while too many banks still lack some. Each round has its own
+ * clock that starts at 0, so the network model's partitions and instability recur in every round, and their
+ * timing in the epochs is unchanged.
  */
 export class OprfRounds {
   readonly #group: Ristretto;

@@ -77,9 +77,12 @@ export interface SimulationOptions extends ResultRules {
    * statistics under the private profile.
    */
   readonly parameters?: Partial<ProtocolParameters>;
-  /** @internal Replaces the route of votes that follows from the number of banks, for campaigns and tests. */
+  /** @internal Overrides whether votes go to all banks or only to the leader, for campaigns and tests. */
   readonly voteRoute?: VoteRoute | undefined;
-  /** @internal Lowers the first symbol count of every bank, for campaigns and tests: see `BankOptions.initialSymbols`. */
+  /**
+   * @internal Lowers the number of sketch symbols that banks send first, for campaigns and tests: see
+   * `BankOptions.initialSymbols`.
+   */
   readonly initialSymbols?: number | undefined;
   /** Enables zero-knowledge proofs of the statistics. */
   readonly proofs?: DryRunProofs | undefined;

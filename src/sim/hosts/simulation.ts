@@ -148,8 +148,8 @@ export class Simulation {
         suite: counted[index]!,
         initialSymbols: options.initialSymbols,
         chain,
-        // A Byzantine bank has no incarnation, so it does not stop when it sees signatures that its log
-        // lacks.
+        // A Byzantine bank gets no incarnation (the nonce for recovery from amnesia), so it does not stop
+        // when it sees signatures of its own that its log lacks.
         ...(!adversaries.has(index) && { incarnation: incarnations.bytes(INCARNATION_LENGTH) }),
         ...restart,
       });
@@ -372,8 +372,8 @@ export class Simulation {
   }
 
   /**
-   * Returns how many banks may sit out. They count towards f, like Byzantine banks and those that go down or
-   * lose their storage.
+   * Returns how many banks may sit the epoch out for lack of OPRF outputs. They count towards f, like
+   * Byzantine banks and those that go down or lose their storage.
    */
   #maxSittingOut(): number {
     const { oprf, faults, adversaries, outages = [], crashes = [] } = this.options;

@@ -23,13 +23,13 @@ const BURST = 2;
 /** The wait for one more response, in Δ. Each further wait is twice as long. */
 const FIRST_REFILL_DELTAS = 4;
 /**
- * The number of allowances for one epoch's data: one while the epoch runs, and a fresh one when the next has
- * begun.
+ * The number of times that the rate limit for one epoch's data starts afresh: once for the epoch itself, and
+ * once when the next has begun.
  */
 const LIMITER_RESETS = 2;
 /**
- * The number of times that one bank may forward a draft to another: for its slices before attesting, again
- * before acknowledging, and for its list.
+ * The number of times that one bank may forward a draft to another: to get the receiver's slices before
+ * attesting, to get them before acknowledging, and to ask which slices the receiver holds.
  */
 const MAX_FORWARDS = 3;
 

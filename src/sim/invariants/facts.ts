@@ -19,7 +19,7 @@ export interface CheckerFacts {
   readonly faults: number;
   /** The schema of the records. */
   readonly schema: Schema;
-  /** The disclosure rate limit: the most records that one bank may be charged for in an epoch. */
+  /** The disclosure rate limit: the most records that one bank can be made to disclose in an epoch. */
   readonly rateLimit: number;
   /** The privacy profile. The default is `shared`. */
   readonly profile?: Profile;

@@ -30,7 +30,7 @@ export interface TrueKey extends ExpectedClassification {
    * The key's row in the conflict table. It is null if the inputs are unanimous or no bank reported a table.
    */
   readonly row: ConflictRow | null;
-  /** Whether the holder threshold or the rate limit keeps it closed. */
+  /** Whether the holder threshold or the disclosure rate limit keeps the key's records from being opened. */
   readonly closed: boolean;
 }
 
@@ -159,8 +159,10 @@ export const isOpenable = ({ class: keyClass, exists }: ExpectedClassification):
  * + 1 holders of each version open it. For a row settled by at most 2f inputs, the winner's holders send it.
  * A bank that has reached its rate limit is skipped.
  *
- * A row stays closed unless more than f holders remain, at most f inputs hold a disputed version that nobody
- * can open, and, under the `private` profile, more than 2f inputs hold the key.
+ * A row stays closed unless all of these hold:
+ * - More than f of those holders are below their rate limit.
+ * - If the row is disputed, at most f inputs hold a version that nobody can open.
+ * - Under the `private` profile, more than 2f inputs hold the key.
  */
 function disclosingIn(
   table: ConflictTable,
@@ -216,8 +218,8 @@ function keysOfRows(requests: readonly ReconcileRequest[]): Map<string, string> 
 }
 
 /**
- * Collects the version that each counted input holds, by key digest (hex). Banks share most entries, so each
- * is converted to hex only once.
+ * Returns, by key digest (hex), the version that each input holds. An input is treated as empty if `counts`
+ * is false for its position. Banks share most entries, so each entry is converted to hex only once.
  */
 function heldKeys(
   datasets: readonly Dataset[],
@@ -271,7 +273,8 @@ function claimOf(
   place: number,
 ): string | null {
   if (!row) {
-    // If the honest inputs differ, the key has a row that no reporting bank can name: its only holders went down.
+    // If the honest inputs differ, the table has a row for this key. The checker cannot match it to the key,
+    // because all holders went down before they reported.
     const honest = new Set(held.filter((_, other) => isTrusted[other]));
     return honest.size === 1 ? [...honest][0]! : null;
   }

@@ -46,8 +46,8 @@ function countDifferingKeys(a: Dataset, b: Dataset): number {
 
 /**
  * Checks the inclusion guarantee, which holds under any leader while Δ holds. The inputs must include all
- * honest banks, or number at least a quorum plus f. Byzantine banks are then fewer than half of the other
- * inputs.
+ * honest banks, or number at least a quorum plus f. Seen from any honest input, fewer than half of the other
+ * inputs are then Byzantine.
  *
  * @param outliers honest banks that differ too much to be inputs
  */

@@ -93,8 +93,8 @@ export class OprfChecker {
   /** The digests (hex) whose true OPRF elements Byzantine banks have computed. */
   readonly #confirmed = new Set<string>();
   /**
-   * The state of each honest client in this round: the number of outputs it needs, its credit at each honest
-   * server, its requests, and its first input without blinding.
+   * The state of each honest client in this round: the number of outputs it needs, the evaluations that each
+   * honest server must still grant it, its requests, and its first input without blinding.
    */
   #clients = new Map<
     number,
@@ -179,7 +179,7 @@ export class OprfChecker {
 
   /**
    * Records that a server starts without its counters. It need not grant anything in this period or the next,
-   * nor ever again any of the allowance.
+   * and never again has to grant the one-time allowance.
    */
   onStorageLoss(bank: number): void {
     this.#lost.set(this.#name(bank), this.#period + this.#terms.period);
@@ -267,8 +267,8 @@ export class OprfChecker {
   }
 
   /**
-   * Checks the bound on guesses. Each of f Byzantine banks has its credit at n − f honest servers, and one
-   * guess needs f + 1 of these servers.
+   * Checks the bound on guesses. Each of f Byzantine banks can spend its budget and allowance at n − f honest
+   * servers, and one guess needs f + 1 of these servers.
    */
   checkGuessBound(): void {
     const { size, faults } = this.facts.manifest;

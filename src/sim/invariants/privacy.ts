@@ -17,7 +17,10 @@ type Party = readonly number[];
 
 /** The traffic of one honest dealer in one epoch, under all drafts. */
 interface DealerTraffic {
-  /** The fragment roots (hex) of its dealings that are not known to be harmless. */
+  /**
+   * The fragment roots (hex) of the dealer's dealings that may contain protected records: those whose key too
+   * few honest banks hold.
+   */
   readonly roots: Set<string>;
   /** Every slice that was sent, by the dealer or in a release, with its receiver. */
   readonly slices: { readonly to: number; readonly slice: Slice }[];
@@ -29,7 +32,10 @@ interface EpochKnowledge {
   readonly datasets: readonly Dataset[];
   /** The traffic of each honest dealer, by index. */
   readonly dispersals: Map<number, DealerTraffic>;
-  /** The salt proofs of all new-view messages that were sent, by view and then by their hex. */
+  /**
+   * The salt proofs of all new-view messages that were sent, by view and then by their hex. A view's sketch
+   * key is derived from its salt proof.
+   */
   readonly saltProofs: Map<number, Map<string, Uint8Array>>;
 }
 
@@ -110,7 +116,10 @@ export class PrivacyChecker {
     views?.set(view, (views.get(view) ?? new Map()).set(toHex(saltProof), saltProof));
   }
 
-  /** Runs the dictionary attack with the sender's true records as the guesses: none of them may cancel out of its sketch. */
+  /**
+   * Checks that a sketch resists a dictionary attack. The guesses are the sender's true records under plain
+   * digests, and none may cancel out of the sketch.
+   */
   #onSketch(from: number, { commitment, sketch }: MessageOf<'commitment'>): void {
     const known = this.#epochs.get(sketch.epoch);
     for (const saltProof of known?.saltProofs.get(sketch.view)?.values() ?? []) {
@@ -168,7 +177,10 @@ export class PrivacyChecker {
     }
   }
 
-  /** The record in these bytes, if an honest bank holds it in that epoch and too few honest banks hold its key. */
+  /**
+   * Returns the record in these bytes if it is protected: an honest bank holds it in that epoch, and too few
+   * honest banks hold its key.
+   */
   #protectedEntry(epoch: number, wireRecord: Uint8Array): Entry | null {
     const bytes = wireRecord.subarray(0, Math.max(0, wireRecord.length - this.privacy.oprfElementBytes));
     const entry = unlessRefused(() => entryOf(this.facts.schema, bytes));

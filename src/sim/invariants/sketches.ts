@@ -4,15 +4,18 @@ import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../data/sketch/sketch-symb
 import type { Message } from '../../protocol/wire/messages.js';
 import { GuaranteeChecker } from './facts.js';
 
-/** The further symbols that a bank may send for each estimated difference: 3, with two margins of a quarter. */
+/**
+ * The symbols that a bank may send after its commitment, for each estimated difference: 3, increased twice by
+ * a margin of 25% and rounded up.
+ */
 const SYMBOLS_PER_DIFFERENCE = 5;
-/** The further symbols that a bank may send in addition: 64, with the same margins. */
+/** The symbols that a bank may send on top of those: 64, with the same margins. */
 const EXTRA_SYMBOLS = 100;
 /** The symbols that one reply may contain for each symbol that the leader has sent. */
 const SYMBOLS_PER_LEADER_SYMBOL = 16;
 /** The symbols that one reply may contain however few the leader has sent. */
 const MIN_PART_LIMIT = 1 << 12;
-/** The further symbols that a bank may send beyond one for each of its records. */
+/** The most by which the symbols sent after the commitment may outnumber the bank's records. */
 const SYMBOLS_BEYOND_RECORDS = 128;
 /** The size of an item in the plain list that a bank sends when that is shorter than more symbols. */
 export const ITEM_BYTES = 24;

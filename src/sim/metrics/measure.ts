@@ -60,8 +60,9 @@ const encodedRow = (schema: Schema, { values }: OutcomeRow): Uint8Array =>
     : encodeRecord(schema, values as readonly Value[]);
 
 /**
- * Compares a result with the true records. The accuracy is the share of right cells among those of the truth and of invented rows.
- * An undecided cell and every cell of an invented row count as wrong; a number within tolerance counts as right.
+ * Compares a result with the true records. The accuracy is the share of correct cells, out of all cells of
+ * the true records and of result rows with no true record. An undecided cell and every cell of such an extra
+ * row count as wrong; a number within tolerance counts as correct.
  */
 export function accuracyOf(
   rows: readonly OutcomeRow[],

@@ -3,14 +3,17 @@ import type { TraceEvent } from '../network/trace.js';
 
 /** The largest consortium whose timeline distinguishes receivers. Larger ones show only senders. */
 const MAX_LINKED_BANKS = 16;
-/** The most flows in a timeline. Beyond this number they are merged. */
+/**
+ * The most flows (groups of messages with the same type, route and time) in a timeline. Beyond this number
+ * they are merged.
+ */
 const MAX_FLOWS = 6000;
 
 type Merged = { -readonly [K in keyof Flow]: Flow[K] };
 
 /**
  * Records a {@link Timeline} in bounded memory. If there are too many flows, it first merges their receivers,
- * and then repeatedly doubles the time resolution.
+ * and then repeatedly doubles the interval to which times are rounded.
  */
 export class TimelineRecorder {
   #flows = new Map<string, Merged>();

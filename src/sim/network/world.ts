@@ -118,7 +118,7 @@ interface Packet {
   readonly to: number;
   readonly bytes: Uint8Array;
   readonly label: string;
-  /** The sender's depth when it sent the packet, plus one. */
+  /** The length of the causal chain of messages that ends in this packet: the sender's depth plus one. */
   readonly depth: number;
   /** The number of calls to `resetDepths` before the packet was sent. */
   readonly depthGeneration: number;

@@ -21,7 +21,10 @@ export interface ReplicaCluster {
   readonly byzantine: readonly { readonly replica: number; readonly adversaries: readonly string[] }[];
 }
 
-/** A message that a replica is about to send. Node indexes from the number of replicas on are clients. */
+/**
+ * A message that a replica is about to send. The receiver is a client if `to` is at least the number of
+ * replicas.
+ */
 export interface OutboundMessage {
   readonly to: number;
   readonly bytes: Uint8Array;

@@ -8,9 +8,12 @@ interface ByzantineReplicaOptions {
   /** The behaviors by adversary name, in the order in which they apply. */
   readonly behaviors: ReadonlyMap<string, ReplicaBehavior>;
   readonly engine: EngineFactory;
-  /** Creates an honest replica with this engine that never crashes. */
+  /**
+   * Creates the honest replica that runs inside the Byzantine one, using the given engine. That replica never
+   * crashes.
+   */
   readonly core: (engine: EngineFactory) => SimNode;
-  /** The replicas that run as twins. */
+  /** The replicas that run as twins: two honest cores under one key. */
   readonly twins: ReadonlySet<number>;
   /** Collects the names of the adversaries that deviated at least once. */
   readonly acted: Set<string>;
@@ -18,7 +21,8 @@ interface ByzantineReplicaOptions {
 
 const HELD = 'held/';
 /**
- * The side of the twin that sent a message to another pair of twins. The twin on the same side receives it.
+ * For a message between two replicas that both run as twins, the core (0 or 1) that sent it. The receiver's
+ * core with the same number gets it.
  */
 const sides = new WeakMap<Uint8Array, number>();
 

@@ -81,7 +81,10 @@ export class ReplicationChecker {
       this.#violated('checkpoint', `${replica} disagrees with the others on the state after entry ${index}`);
   }
 
-  /** Checks the outcomes that a client accepted for the submission that starts with `tally`. */
+  /**
+   * Checks the outcomes that a client accepted for one submission.
+   * @param tally the name of the counter that the submission's first operation increments
+   */
   acknowledged(client: number, tally: string, outcomes: readonly OperationOutcome[]): void {
     const done = outcomes[0]?.type === 'done';
     const count = this.#model.tally(tally);

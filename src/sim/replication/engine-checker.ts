@@ -15,14 +15,16 @@ export interface CheckedEngine {
   convicts?(proof: Uint8Array, cluster: ReplicaCluster, keys: Pick<Authenticator, 'verify'>): number | null;
 }
 
-/** A vote of an honest replica, which must have only one value per slot however often it crashes. */
+/**
+ * A vote of an honest replica. The replica must vote for only one value per slot, however often it crashes.
+ */
 export interface CastVote {
   /** The subject of the vote, such as `prepare/3/17`. */
   readonly slot: string;
   readonly value: string;
   /**
-   * The index that a quorum of such votes decides. It is a violation if the Byzantine replicas could complete
-   * quorums for two values, whether or not anybody has collected the votes.
+   * The index of the log entry that a quorum of such votes decides. It is a violation if the Byzantine
+   * replicas could complete quorums for two values, whether or not anybody has collected the votes.
    */
   readonly settles?: number;
 }

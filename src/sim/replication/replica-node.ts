@@ -23,7 +23,10 @@ export interface ReplicaNodeOptions
   readonly checker: ReplicationChecker | null;
   /** The number of operations between checkpoints. */
   readonly interval: number;
-  /** The milliseconds that a task takes. With 0 it is performed within the step that requests it. */
+  /**
+   * The milliseconds that a task for the executor takes. With 0 it is performed within the step that requests
+   * it.
+   */
   readonly taskMs: number;
   /** The points at which the host crashes. A crash with a `lost` disk loses the state but keeps the log. */
   readonly crashes: readonly CrashPoint[];
@@ -36,8 +39,8 @@ export interface ReplicaNodeOptions
 const CONSORTIUM = new Uint8Array(32);
 
 /**
- * The simulated host of a replica, with a write-ahead log that can be torn, a transactional store, crashes
- * and restarts.
+ * The simulated host of a replica. It has a write-ahead log and a transactional store, and can crash, even in
+ * the middle of a write, and restart.
  */
 export class ReplicaNode extends Host {
   #store = new MemoryStore();

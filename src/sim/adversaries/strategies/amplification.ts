@@ -103,8 +103,8 @@ const JUNK_CLAIMS = 4096;
 const JUNK_BYTES = 300_000;
 
 /**
- * Makes up an invalid dispersal that no draft requires. Its dealer can prove that it is invalid, and so
- * controls the size of the evidence.
+ * Makes up an invalid dispersal that no draft requires, and sends the evidence against itself. This lets the
+ * attacker choose the size of the evidence.
  */
 export const heavyProof = defineAdversary({
   name: 'heavy-proof',
@@ -183,7 +183,7 @@ export const paddedInclusionRequest = defineAdversary({
   },
 });
 
-/** Tests for amplification by a leader, which answers with as many symbols of its own as it received. */
+/** Sends a very long sketch, in the hope that the leader answers with as many symbols of its own. */
 export const longSketch = defineAdversary({
   name: 'long-sketch',
   description: 'sends thousands of sketch symbols with its commitment, the last of them invalid',

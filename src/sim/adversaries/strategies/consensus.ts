@@ -19,7 +19,10 @@ import {
 } from '../adversary.js';
 import { concatEffects, NO_CORE_EFFECTS, remember, rewriteMessages } from '../toolkit/attack-steps.js';
 
-/** Lets one honest bank assemble certificates that the leader cannot. */
+/**
+ * Sends its votes to one honest bank instead of the leader, so that this bank can assemble certificates that
+ * the leader cannot.
+ */
 export const privateVote = defineAdversary({
   name: 'private-vote',
   description: 'sends its votes to only one bank, which is not the leader, and forwards no certificates',

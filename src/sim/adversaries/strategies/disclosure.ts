@@ -59,9 +59,9 @@ const copyVictimVersions = forgeDrafts((draft, seen, context) => {
 }, victimOf);
 
 /**
- * Starts a view first for the victim and then for the others, so the leader knows the victim's key ids before
- * any other bank has received anything from it. No honest bank sees a contradiction. Only the holder
- * threshold keeps the victim from disclosing its records.
+ * Starts a view first for the victim and then for the others, so the leader learns the victim's key ids
+ * before it has sent anything to another bank. No honest bank sees a contradiction. Only the holder threshold
+ * keeps the victim from disclosing its records.
  */
 export const twoNewViews = defineAdversary({
   name: 'two-new-views',
@@ -82,8 +82,8 @@ export const twoNewViews = defineAdversary({
 });
 
 /**
- * Lists the keys of other banks in its own dataset, as a bank can that knows their account or trade numbers. It then follows the
- * protocol, so nothing tells it from an honest bank with wrong values.
+ * Adds made-up records under other banks' keys to its own dataset, which only takes knowing their account or
+ * trade numbers. It then follows the protocol, so it looks like an honest bank with wrong values.
  */
 export const keyLister = defineAdversary({
   name: 'key-lister',
@@ -104,7 +104,8 @@ export const keyLister = defineAdversary({
 });
 
 /**
- * Tries to leave agreed keys undecided: a disputed key stays closed once its holders reach their rate limit.
+ * Makes settled keys look disputed, so that they end undecided: a disputed key stays closed once its holders
+ * reach their disclosure rate limit.
  */
 export const keySplitter = defineAdversary({
   name: 'key-splitter',
@@ -256,8 +257,8 @@ export const feignedLack = defineAdversary({
 });
 
 /**
- * The sketches that `greedy-leader` may present: its own, an empty one, one of as many random records, or one
- * of far more.
+ * The sketches that `greedy-leader` may present: its own, an empty one, one of random records as numerous as
+ * its own, or one of far more random records.
  */
 const SKETCH_KINDS = ['own', 'none', 'foreign', 'inflated'] as const;
 /** The number of records in an inflated sketch, in addition to four for each true record. */

@@ -114,8 +114,8 @@ export const doubleVote = defineAdversary({
 });
 
 /**
- * Tests that evidence spreads. Evidence that only one bank knows would appear in no seal and would not end
- * this bank's views.
+ * Gives the evidence of its own equivocation to only one bank, to test that evidence spreads. Otherwise it
+ * would appear in no seal, and would not end the views that the attacker leads.
  */
 export const confide = defineAdversary({
   name: 'confide',
@@ -148,8 +148,8 @@ export const confide = defineAdversary({
 });
 
 /**
- * Equivocates so that no bank receives both votes. The others see the leader's copy only inside a
- * certificate.
+ * Sends one vote to the leader and a conflicting one to the others, so that no bank receives both. The others
+ * see the first only inside a certificate.
  */
 export const splitVote = defineAdversary({
   name: 'split-vote',

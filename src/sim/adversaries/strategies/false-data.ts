@@ -60,7 +60,7 @@ export const garbageSketch = defineAdversary({
 const MISCLAIMED_SHARE = 0.25;
 
 /**
- * Claims versions in its sketch and its column that differ from those under its data root. Both versions are
+ * Commits to one version of a record, but claims another in its sketch and its column. Both versions are
  * false, so the true version has the same number of holders either way.
  */
 export const falseAttestation = defineAdversary({

@@ -31,8 +31,8 @@ export const lyingLeader = defineAdversary({
 });
 
 /**
- * Falsifies an abridged conflict table, which no signature covers. The receiver must neither trust it nor let
- * it displace the true table.
+ * Falsifies an abridged conflict table: the compact, unsigned form that omits the digests its receiver holds.
+ * The receiver must neither trust it nor let it displace the true table.
  */
 export const falseAbridgement = defineAdversary({
   name: 'false-abridgement',

@@ -40,7 +40,10 @@ interface Guess {
  * budget ends.
  */
 const MAX_EVALUATIONS = 2 ** 14;
-/** The times at which unanswered requests are sent, in Δ. The last comes after most restarts. */
+/**
+ * The times at which all requests that are still unanswered are sent, in Δ. By the last, most crashed servers
+ * have restarted.
+ */
 const REQUEST_DELTAS = [1, 9, 70];
 /** The times at which the coalition requests more than its budget, in Δ. */
 const OVERDRAW_DELTAS = [30, 120];
@@ -119,8 +122,8 @@ class GuessingCoalition {
   }
 
   /**
-   * Creates the requests for some guesses. They need neither blinding nor a check element, because the
-   * coalition has nothing to hide and honest servers answer correctly.
+   * Creates the requests for some guesses. They need neither blinding nor the extra element that verifies a
+   * batch, because the coalition has nothing to hide and honest servers answer correctly.
    */
   #order(member: OprfAttackContext, server: number, all: readonly Guess[], periodEnd: number): OprfSend[] {
     return Array.from({ length: Math.ceil(all.length / OPRF_BATCH_SIZE) }, (_, i) => {
@@ -190,7 +193,7 @@ function* likelyDigests({ dataset: { schema, entries }, random }: OprfAttackCont
     );
 }
 
-/** Tests as many guesses as the bound allows. */
+/** Tests as many guesses as the pooled OPRF budgets of the Byzantine banks allow. */
 export const greedyGuesser = defineAdversary({
   name: 'greedy-guesser',
   description:
@@ -199,8 +202,8 @@ export const greedyGuesser = defineAdversary({
 });
 
 /**
- * Shows why a budget must not grow with the size of a dataset: nothing on the wire distinguishes this bank
- * from an honest one.
+ * Pads its dataset with guessed records to obtain their OPRF outputs. On the wire it looks like an honest
+ * bank, which is why a budget must not grow with the size of a dataset.
  */
 export const guessedRecords = defineAdversary({
   name: 'guessed-records',

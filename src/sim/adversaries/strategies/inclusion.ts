@@ -63,7 +63,9 @@ export const censor = defineAdversary({
   },
 });
 
-/** The maximum delays of `late-inclusion`, in Δ. They reach to about the time that the other banks wait. */
+/**
+ * The maximum delay of each message of `late-inclusion`, in Δ: about as long as the other banks wait for it.
+ */
 const MAX_LATENESS = { 'inclusion-request': 2, acknowledgement: 4 };
 
 /** Returns the one honest bank to which a strategy sends certain messages. It is drawn once. */
@@ -71,8 +73,8 @@ const confidantOf = (context: AttackContext): number =>
   remember(context, 'confidant', () => context.random.pick(honestBanks(context)));
 
 /**
- * Uses up the timeouts for partial drafts: it gets itself excluded, then sends its inclusion request and its
- * acknowledgement to only one bank.
+ * Makes the others wait as long as possible on a partial draft: it gets itself excluded, then sends its
+ * inclusion request and its acknowledgement late and to only one bank.
  */
 export const lateInclusion = defineAdversary({
   name: 'late-inclusion',
@@ -93,8 +95,8 @@ export const lateInclusion = defineAdversary({
 });
 
 /**
- * Uses up the time that a leader waits for all attestations, and forces the others to vouch for its column
- * and to query it.
+ * Never attests, so the leader waits until its timeout. The other banks must then vouch for the attacker's
+ * column, and ask the attacker which slices it holds.
  */
 export const reticent = defineAdversary({
   name: 'reticent',

@@ -236,8 +236,8 @@ interface HiddenView {
 }
 
 /**
- * Forwards the next leader's new-view message with a timeout certificate that requires the hidden value. It
- * may arrive before the genuine message.
+ * Forwards the next leader's new-view message with another timeout certificate, which reveals the hidden
+ * prepare certificate and so requires its value. This copy may arrive before the genuine message.
  */
 function forwardWithHiddenLock(
   open: MessageOf<'new-view'>,
@@ -260,8 +260,8 @@ function forwardWithHiddenLock(
 }
 
 /**
- * Tries to make the next leader's view fail after seeing that leader's VRF output, which would let it choose
- * between two schedules.
+ * Tries to make the next leader's view fail after seeing that leader's VRF output. The attacker could then
+ * choose between two leader schedules.
  */
 export const swapJustification = defineAdversary({
   name: 'swap-justification',

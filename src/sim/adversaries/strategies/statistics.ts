@@ -114,7 +114,10 @@ export const forgeProof = defineAdversary({
   },
 });
 
-/** Gives a valid proof about a false row commitment. Only a bank that holds the record can detect it. */
+/**
+ * Commits to a false amount in one row, and gives a valid proof of the statistics that use it. Only a bank
+ * that holds the record can detect the lie.
+ */
 export const falseRowCommitment = defineAdversary({
   name: 'false-row-commitment',
   description:
@@ -155,8 +158,9 @@ const dealOtherFigures = replaceDealing((read, context) => {
 });
 
 /**
- * Releases a wrong share of the sums, which the others must reconstruct without it. In half of the runs it
- * also deals false figures of its own, which its signature proves.
+ * Releases a wrong share of the summed statistics, so the others must reconstruct the sums without that
+ * share. In half of the runs it also deals figures that it did not commit to, and its signature on them is
+ * evidence.
  */
 export const forgeStats = defineAdversary({
   name: 'forge-stats',

@@ -14,7 +14,9 @@ import { flipBit, rewriteMessages } from '../toolkit/attack-steps.js';
 type History = MessageOf<'history-response'>;
 type HistoryLie = (history: History, context: AttackContext) => History;
 
-/** Alters the last epoch of a response, so that no later epoch contradicts it. */
+/**
+ * Creates a lie that alters one epoch of a history response: the last, so that no later epoch contradicts it.
+ */
 const alterLastEpoch =
   (change: (epoch: Uint8Array, context: AttackContext) => Uint8Array): HistoryLie =>
   (history, context) => ({

@@ -122,8 +122,8 @@ function falseTable({ inputs, rows }: ConflictTable, rule: TableRule, random: Ra
 }
 
 /**
- * Returns the version that a row lists for each input. A hidden digest is made up, apart from its disclosed
- * prefix, since the rebuilt table hides it again.
+ * Returns the version digest that a row lists for each input. Where the row hides a digest, a random one with
+ * the disclosed prefix stands in. That is enough, because a table built from the result hides it again.
  */
 export function holdingsOf(row: ConflictRow, random: Random): (Uint8Array | null)[] {
   const madeUp = (v: number): Uint8Array => {
@@ -148,6 +148,9 @@ function falseHoldings(row: ConflictRow, random: Random): Holdings {
   return holdings;
 }
 
-/** Returns the full draft for one with an abridged table, if the bank's core has it. */
+/**
+ * Returns the draft with its full conflict table. A draft whose table is abridged (compacted for one
+ * receiver) is looked up in the bank's core, and returned unchanged if it is not there.
+ */
 export const wholeDraft = (draft: DraftProposal, { bank }: Pick<AttackContext, 'bank'>): DraftProposal =>
   (isAbridged(draft.table) && bank.draft(draftDigest(draft.header))) || draft;

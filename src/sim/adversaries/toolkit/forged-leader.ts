@@ -49,8 +49,8 @@ export function blindAttestation(
 
 /**
  * Counts a vote on a forged draft, and returns the leader's next message, if any.
- * @param nonAttesting returns what an input signed earlier. If given, the leader proceeds without the inputs
- * that have not attested.
+ * @param nonAttesting returns the earlier signature that stands in for a bank's missing attestation. If
+ * given, the leader proceeds without the inputs that have not attested.
  */
 export function countForgedVote(
   forged: ForgedBallot,
