@@ -30,7 +30,7 @@ export interface TableFile {
   readonly declaredIn: string | null;
 }
 
-/** The way in which each column of a bank's file was parsed. */
+/** The summaries of how each column of one bank's file was parsed. */
 export interface BankColumns {
   readonly bank: string;
   readonly columns: readonly ColumnSummary[];
@@ -123,7 +123,7 @@ export interface RowSelection {
 }
 
 /**
- * Appends the conditions of a selection to those of each file's dialect.
+ * Returns the files with the selection's conditions appended to the `where` of each file's dialect.
  * @throws `USAGE_INVALID`
  */
 export function applySelection(

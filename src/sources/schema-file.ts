@@ -12,8 +12,8 @@ export interface SchemaFile {
   readonly file: string;
   readonly schema: Schema;
   /**
-   * Unvalidated arguments of `defineDialect`, by bank. They describe files, and are not part of the schema
-   * that banks agree on.
+   * The dialect of each bank, as unvalidated JSON for `defineDialect`. Dialects describe files, and are not
+   * part of the schema that banks agree on.
    */
   readonly dialects: Readonly<Record<string, unknown>>;
 }

@@ -39,11 +39,14 @@ export interface SourceOptions {
   /** The PostgreSQL password. By default it comes from `PGPASSWORD` or `~/.pgpass`. */
   readonly password?: string | undefined;
   /**
-   * Whether to accept only the rows that PostgreSQL's row-level security shows. By default, a query that is
-   * subject to a policy is refused.
+   * Whether to read a PostgreSQL table even though row-level security may hide some of its rows. By default,
+   * a query that is subject to such a policy is refused.
    */
   readonly rowSecurity?: boolean | undefined;
-  /** The timeout for the header or one batch of a workbook, Parquet file or database; 300 by default. */
+  /**
+   * The time limit in seconds for reading the header or one batch of a workbook, Parquet file or database;
+   * 300 by default.
+   */
   readonly timeoutSeconds?: number | undefined;
   /**
    * The limit in MiB on the resident memory of the process that decodes a workbook, Parquet or DuckDB file;
@@ -58,7 +61,10 @@ export interface ReadSourceOptions {
   readonly skipBadRows?: boolean;
 }
 
-/** The default number of rows in a batch, small enough for the young-generation garbage collector. */
+/**
+ * The default number of rows in a batch. It is small so that rows are short-lived, which makes their garbage
+ * collection cheap.
+ */
 export const BATCH_ROWS = 1024;
 
 /**

@@ -1,5 +1,5 @@
-// Finds lines and columns in JSON text, for error messages. Files are parsed by `JSON.parse`; jsonc-parser
-// only locates.
+// Finds lines and columns in JSON text, for error messages. Files are parsed by `JSON.parse`; jsonc-parser is
+// used only to find positions.
 import { createRequire } from 'node:module';
 import type { JSONPath, JSONVisitor } from 'jsonc-parser';
 

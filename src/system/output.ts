@@ -69,8 +69,8 @@ export function expectNew(path: string): void {
 }
 
 /**
- * Checks that writing the files `names` into the directory `path` would overwrite none of `inputs`. That
- * happens when a result is reconciled again.
+ * Checks that writing the files `names` into the directory `path` would overwrite none of `inputs`, as could
+ * happen when the output of one run is an input of the next.
  * @throws `OUTPUT_FAILED`
  */
 export function expectNoInput(path: string, names: readonly string[], inputs: readonly string[]): void {
@@ -113,8 +113,8 @@ function expectWritable(path: string, directory: string): void {
 }
 
 /**
- * Like {@link replaceDirectory}, but defers stop signals until the files are in place. Only commands may call
- * it.
+ * Like {@link replaceDirectory}, but defers stop signals until the files are in place. Only command-line code
+ * may call it, because a deferred signal exits the process.
  */
 export function writeDirectory(path: string, files: OutputFiles): void {
   expectDirectory(path);
@@ -177,7 +177,10 @@ function moveFiles(from: string, to: string, names: readonly string[], undo: (()
   }
 }
 
-/** Like {@link replaceFile}, but defers stop signals until the file is in place. Only commands may call it. */
+/**
+ * Like {@link replaceFile}, but defers stop signals until the file is in place. Only command-line code may
+ * call it, because a deferred signal exits the process.
+ */
 export function writeFile(path: string, content: string): void {
   expectFile(path);
   deferSignals();
@@ -202,7 +205,8 @@ interface NewFile {
 }
 
 /**
- * Like {@link createFiles}, but defers stop signals until the files are in place. Only commands may call it.
+ * Like {@link createFiles}, but defers stop signals until the files are in place. Only command-line code may
+ * call it, because a deferred signal exits the process.
  */
 export function writeNewFiles(files: readonly NewFile[]): void {
   deferSignals();
@@ -297,8 +301,8 @@ function writeAll(file: number, content: string | Uint8Array): void {
 }
 
 /**
- * Makes the names in a directory durable. Windows cannot open a directory, so there this is left to the file
- * system.
+ * Syncs a directory, so that files created or renamed in it survive a crash. Windows cannot open a directory,
+ * so there this is left to the file system.
  */
 function syncDirectory(path: string): void {
   if (process.platform === 'win32') return;

@@ -38,7 +38,7 @@ export class StopGate {
   }
 }
 
-/** Returns the message of a command that received a stop signal while it was writing. */
+/** Returns the message that a command prints on exit if it received a stop signal while it was writing. */
 export const stoppedAfterWriting = (signal: string): string =>
   `concordat: stopped by ${signal} after the output was written whole\n`;
 

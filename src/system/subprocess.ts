@@ -1,7 +1,8 @@
 /**
- * Child processes, for code that may loop, crash or exhaust memory: decoders of binary files, and snarkjs. The
- * parent sends requests over a pipe and the child replies to each. The child can be limited in time and memory,
- * and never outlives its parent. It runs as the same user, so this contains failures but not an exploit.
+ * Child processes, for code that may loop, crash or exhaust memory: decoders of binary files, and snarkjs.
+ * The parent sends requests over a pipe and the child replies to each. The child can be limited in time and
+ * memory, and never outlives its parent. It runs as the same user, so the parent is protected from its
+ * failures but not from an exploit.
  */
 
 import { type ChildProcess, fork, type Serializable } from 'node:child_process';

@@ -7,7 +7,10 @@ import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 
-/** Returns the URL of a program in `dist`, also when the caller runs from its TypeScript source. */
+/**
+ * Returns the URL of a compiled script in this package's `dist` folder, even if the caller runs from the
+ * TypeScript sources.
+ */
 export const builtProgram = (path: string): URL =>
   new URL(`dist/${path}`, pathToFileURL(createRequire(import.meta.url).resolve('concordat/package.json')));
 

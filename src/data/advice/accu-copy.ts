@@ -7,8 +7,8 @@
 /** A data item: one question to which the sources give answers. */
 export interface DataItem {
   /**
-   * The index of the field that the item is about. Null means a whole record, which is evidence of copying in
-   * every field.
+   * The index of the field that the item is about, or null for an item about a whole record. Errors that
+   * sources share in whole records count as evidence of copying in every field.
    */
   readonly field: number | null;
   /** The sources (numbered from 0) that give each distinct answer. No source gives two answers. */
@@ -52,8 +52,8 @@ export class AccuCopy {
   }
 
   /**
-   * Returns the vote count of an answer. Each holder is weighted by its accuracy, and discounted by how much
-   * it copies more accurate holders.
+   * Returns the vote count of the answer that `holders` give. Each of these sources is weighted by its
+   * accuracy, and discounted by how much it copies the more accurate ones among them.
    */
   votes(field: number | null, holders: readonly number[]): number {
     const { accuracy, sources } = this;
@@ -76,8 +76,8 @@ export class AccuCopy {
   }
 
   /**
-   * Updates the accuracies and returns the largest change. A pseudo-count of one answer keeps them away from
-   * 0 and 1.
+   * Updates the accuracies and returns the largest change. Each source starts with one imaginary answer (a
+   * pseudo-count), so that no accuracy reaches 0 or 1.
    */
   #learnAccuracy(items: readonly DataItem[], beliefs: readonly number[][]): number {
     const right = new Float64Array(this.sources).fill(INITIAL_ACCURACY);
@@ -94,7 +94,10 @@ export class AccuCopy {
     return change;
   }
 
-  /** Updates the copying rates. A pseudo-count of one difference keeps them below 1. */
+  /**
+   * Updates the copying rates. Each pair of sources starts with one imaginary disagreement (a pseudo-count),
+   * so that no rate reaches 1.
+   */
   #learnDependence(items: readonly DataItem[], beliefs: readonly number[][]): void {
     const { sources } = this;
     const count = (field: number | null, shared: Float64Array, differing: Float64Array): void => {

@@ -14,8 +14,8 @@ export interface BreakPattern {
   /** The description of the matching {@link Transformation}. */
   readonly words: string;
   /**
-   * The number of rows in which the transformation turns the agreed value into the bank's value. Every row
-   * was tested.
+   * The number of rows in which the transformation turns the agreed value into the bank's value. The count is
+   * exact, not estimated from a sample.
    */
   readonly rows: number;
   /** The number of rows in which the bank is known to differ from the agreed value of this field. */

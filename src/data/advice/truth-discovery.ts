@@ -39,8 +39,8 @@ export interface AdvisedCell extends Advice {
 }
 
 /**
- * The approximate limit on pairs of claims in one training round. Larger inputs are sampled at a fixed
- * stride.
+ * The approximate limit on the pairs of banks' answers that one training round compares. If the breaks would
+ * exceed it, only every k-th key is used for training.
  */
 const MAX_PAIRS = 1 << 24;
 
@@ -78,8 +78,9 @@ export function discoverTruth(
   const isExact = !mayAbstain(schema) && schema.fields.every(({ tolerance }) => tolerance === null);
   const itemsOf = (row: Break): DataItem[] => {
     const keyClass = row.entry && classes.get(toHex(row.entry.keyDigest));
-    // For a settled key, a bank sees only its own wrong fields. Every bank sees who holds which version,
-    // however, and that shows who is wrong unless tolerances or abstentions let correct versions differ.
+    // For a settled key, the losing records are not disclosed, so their fields cannot be compared. Every bank
+    // sees who holds which version, however, and that shows who is wrong unless tolerances or abstentions let
+    // correct versions differ.
     if (keyClass === 'settled' && isExact)
       return [
         {

@@ -1,6 +1,7 @@
 /**
- * The compact transport encoding of a conflict table. It is bit-packed, and omits the digests of the versions
- * that its recipient holds. The encoding is not canonical: only the restored table and its digest count.
+ * Abridged conflict tables, the compact form in which a table is sent to one bank. An abridged table is
+ * bit-packed, and omits the digests that its recipient can compute from its own records. The encoding is not
+ * canonical: only the restored table and its digest count.
  */
 
 import { concatBytes } from '../../crypto/encoding/bytes.js';
@@ -24,17 +25,18 @@ export const isAbridged = (table: Uint8Array): boolean => table.length > 1 && ta
 const viewOf = (id: Uint8Array): DataView => new DataView(id.buffer, id.byteOffset, KEY_ID_LENGTH);
 
 /**
- * Returns how many of an id's first 32 bits are written verbatim. The higher bits are delta-coded (Elias-Fano
- * coding).
+ * Returns how many of a key id's first 32 bits are written verbatim. The bits above them are written as the
+ * difference from the previous row's (Elias-Fano coding).
  */
 const lowBits = (rows: number): number => 32 - (bitsFor(rows + 2) - 1);
 
-/** Returns whether a list of `positions` indexes is shorter than a bitmap of all inputs. */
+/** Returns whether listing `positions` input indexes takes fewer bits than a bitmap of all inputs. */
 const isListShorter = (positions: number, inputs: number): boolean => positions * bitsFor(inputs) < inputs;
 
 /**
- * Returns a function that encodes the table for one recipient, given by its index in the common set. With ten
- * inputs, a row in which one input differs takes 9 bytes, plus 16 bytes for the input that differs.
+ * Returns a function that abridges the table for one recipient, given by its index among the inputs. With ten
+ * inputs, a row in which one input differs takes 9 bytes. That input alone is sent 16 bytes more: the digest
+ * of the version that it lacks.
  */
 export function abridgeTable({ inputs, rows }: ConflictTable): (position: number) => Uint8Array {
   const writer = new Writer();
@@ -99,9 +101,9 @@ function readColumn(bits: BitReader, inputs: number, versions: number): number[]
 
 /** The bank that restores an abridged table. */
 export interface TableRecipient {
-  /** The number of inputs, which is the size of the common set. */
+  /** The number of inputs, which is the number of columns in the table. */
   readonly inputs: number;
-  /** The bank's index in the common set. */
+  /** The bank's index among the inputs. */
   readonly position: number;
   /** Returns the bank's own version digest for a key id, or null if it lacks the key. */
   readonly ownDigest: (id: Uint8Array) => Uint8Array | null;

@@ -5,7 +5,9 @@ export const bitsFor = (values: number): number => 32 - Math.clz32(values - 1);
 
 /** Writes a bit stream, most significant bit first. */
 export class BitWriter {
-  /** The bits of the incomplete byte, after a leading 1 that marks their number. */
+  /**
+   * The bits of the incomplete byte, preceded by a sentinel 1 bit whose position shows how many there are.
+   */
   #pending = 1;
 
   constructor(private readonly writer: Writer) {}

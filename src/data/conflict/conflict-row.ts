@@ -7,18 +7,18 @@ export const VERSION_DIGEST_LENGTH = 16;
 
 /** A row of the conflict table: one key on which the inputs are not unanimous. */
 export interface ConflictRow {
-  /** The key's id under the view's sketch key, 8 bytes. */
+  /** The key id: a hash of the key under the view's sketch key, 8 bytes. */
   readonly id: Uint8Array;
   /**
-   * The version that each input holds, in the order of the common set. Versions are numbered from 1, and 0
-   * means that the input lacks the key.
+   * The version that each input holds, in the order of the inputs. Versions are numbered from 1, and 0 means
+   * that the input lacks the key.
    */
   readonly column: readonly number[];
   /**
-   * The keyed digest (16 bytes) of each version, at index `version − 1`. A digest is null if the table
-   * withholds it, so that nobody can test a guess against it. The table withholds the digests of keys that
-   * are unvouched or not agreed to exist, of the losing versions of settled keys, and of versions that stay
-   * closed.
+   * The digest of each version under the sketch key (16 bytes), at index `version − 1`. A digest is null if
+   * the table withholds it, so that nobody can test a guess against it. The table withholds the digests of
+   * keys that are unvouched or not agreed to exist, of the losing versions of settled keys, and of versions
+   * that stay closed.
    */
   readonly digests: readonly (Uint8Array | null)[];
   /** The leading bits of the withheld digests, or null if none are shown. */
@@ -28,7 +28,8 @@ export interface ConflictRow {
 }
 
 /**
- * The leading bits of a row's withheld digests: just enough to show that no settled key is hidden among them.
+ * The leading bits of a row's withheld digests. They are just long enough to show that the leader has not
+ * listed one record as several versions, to make a settled key look disputed.
  */
 export interface DigestPrefixes {
   /** The length of each prefix in bits, from 1 to 128. */
@@ -42,7 +43,7 @@ export interface DigestPrefixes {
 
 /** The conflict table: every key on which the inputs differ. All their other records are identical. */
 export interface ConflictTable {
-  /** The number of inputs, which is the size of the common set. */
+  /** The number of inputs, which is the length of each row's `column`. */
   readonly inputs: number;
   /** The rows in ascending order of key id, without duplicates. */
   readonly rows: readonly ConflictRow[];

@@ -1,8 +1,8 @@
 /**
- * The conflict table, which lists every key on which the inputs (the banks of the common set) differ, and
- * which version each of them holds. This file builds, encodes and checks it. `key-class.ts` classifies its
- * rows, `disclosure.ts` decides which records may leave their banks, and `withheld-digests.ts` decides which
- * digests the table shows. The construction is our own; see docs/protocol.md.
+ * The conflict table, which lists every key on which the inputs (the banks whose datasets are in the draft)
+ * differ, and which version each of them holds. This file builds, encodes and checks it. `key-class.ts`
+ * classifies its rows, `disclosure.ts` decides which records may leave their banks, and `withheld-digests.ts`
+ * decides which digests the table shows. The construction is our own; see docs/protocol.md.
  */
 
 import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
@@ -42,7 +42,10 @@ export {
 
 /** The parameters that determine which digests a table shows. */
 export interface TableRule extends ClassRule {
-  /** The limits on disclosure, which can close rows. No row is closed if this is omitted. */
+  /**
+   * The limits on disclosure. A row that they keep from being disclosed is "closed" and shows no digests. No
+   * row is closed if this is omitted.
+   */
   readonly disclosure?: DisclosureLimits;
 }
 
@@ -50,8 +53,8 @@ export interface TableRule extends ClassRule {
 export type Holdings = readonly (Uint8Array | null)[];
 
 /**
- * Numbers the versions of a key canonically: by descending support, then by the first input that holds them.
- * The same holdings therefore give the same row, whoever builds the table.
+ * Numbers the versions of a key canonically: the version with the most holders first, and in a tie the one
+ * whose first holder comes first. The same holdings therefore give the same row, whoever builds the table.
  */
 function numberVersions(holdings: Holdings): { column: number[]; versions: Uint8Array[] } {
   const groups = new Map<string, { digest: Uint8Array; support: number; first: number }>();
@@ -250,7 +253,7 @@ export type ColumnRefusal = 'equal-digests' | 'column-wrong' | 'digest-outside-c
  * digest;
  * - no two versions may show the same digest.
  *
- * @param input the index of the checking bank in the common set
+ * @param input the index of the checking bank among the inputs
  * @param held returns the bank's own version digest for a key id, or null
  */
 export function checkColumn(

@@ -8,18 +8,21 @@ import { isOpened, type KeyClassification } from './key-class.js';
  */
 export type ClosedReason = 'too-few-holders' | 'rate-limit';
 
-/** The raw records that leave their banks. The plan follows from the conflict table alone, so every bank computes the same. */
+/**
+ * The plan of which records leave their banks, and which banks send them. It follows from the conflict table
+ * alone, so every bank computes the same plan.
+ */
 export interface DisclosurePlan {
   /**
-   * The dealers of each version (at index `version − 1`) of every disputed row that is opened, as ascending
-   * input indexes. The dealers are the first f + 1 holders that are below their rate limit, which is enough
-   * for one to be honest. A version whose holders have all reached the limit has no dealers: it stays closed
-   * and counts as withheld.
+   * The dealers (the inputs that disperse the record) of each version of every disputed row that is opened,
+   * at index `version − 1`, as ascending input indexes. They are the first f + 1 holders that are below their
+   * rate limit, which is enough for one to be honest. A version whose holders have all reached the limit has
+   * no dealers: it stays closed and counts as withheld.
    */
   readonly dealers: ReadonlyMap<ConflictRow, readonly (readonly number[])[]>;
   /**
-   * The inputs that serve the winning version, as ascending indexes, for each settled row that is charged to
-   * the rate limit. Any other settled row is served by all holders of its winner.
+   * The inputs that send the winning record on request, as ascending indexes, for each settled row that
+   * counts towards the rate limit. For any other settled row, all holders of the winning version do so.
    */
   readonly servers: ReadonlyMap<ConflictRow, readonly number[]>;
   /** The rows that stay closed, and so unresolved for every bank, each with the reason. */
@@ -34,7 +37,10 @@ export interface DisclosureLimits {
    * decides, which requires f + 1 holders.
    */
   readonly minHolders?: number;
-  /** The most records that one bank is charged for in an epoch. It bounds work, not what others learn over time. */
+  /**
+   * The maximum number of records that one bank can be made to disclose in an epoch. Records of keys that are
+   * settled by at least 2f + 1 holders do not count. The limit bounds work, not what others learn over time.
+   */
   readonly rateLimit: number;
   /**
    * The number of records by which each input's rate limit is lowered, because it claimed versions in earlier

@@ -8,9 +8,10 @@ export interface ClassRule {
   /** Whether a bank that lacks a record votes for its absence or abstains. */
   readonly absence: AbsencePolicy;
   /**
-   * Whether records may abstain on a field, so that two different records may both be right; false by
-   * default. If so, a version settles a key only if at most f banks hold other versions, because no honest
-   * bank need then back their additional claims. Otherwise the key is disputed and is decided field by field.
+   * Whether the schema lets an empty field mean "no claim", so that two different records may both be right;
+   * false by default. If so, a version settles a key only if at most f banks hold other versions: more would
+   * include an honest bank, whose record may fill a field that the winner leaves empty. Otherwise the key is
+   * disputed and is decided field by field.
    */
   readonly abstains?: boolean;
 }
@@ -25,7 +26,7 @@ export type KeyClass = 'settled' | 'unvouched' | 'disputed';
 
 /** The classification of one key, derived from its row of the conflict table. */
 export interface KeyClassification {
-  /** The class of the key. Unanimous keys have none, because they are not in the table. */
+  /** The class of the key. There is no class for unanimous keys, because they are not in the table. */
   readonly class: KeyClass;
   /** The number of the winning version, 0 if absence won, or null if the key is not settled. */
   readonly winner: number | null;
@@ -47,7 +48,8 @@ export interface KeyClassification {
 }
 
 /**
- * Returns the support that settles a key with h voters: ⌈(h + f + 1)/2⌉, and more than f.
+ * Returns the number of votes that one version needs to settle a key with h voters: ⌈(h + f + 1)/2⌉, and more
+ * than f.
  *
  * With b ≤ f Byzantine voters, s supporters include at least s − b of the h − b honest voters. From s > (h +
  * f)/2 ≥ (h + b)/2 it follows that s − b > (h − b)/2, so the winner has more than half of the honest voters.

@@ -34,8 +34,9 @@ export function firstBits(digest: Uint8Array, bits: number): Uint8Array {
 }
 
 /**
- * Returns whether the row could hide a settled key that is exempt from the rate limit, if all withheld
- * versions with equal `nameOf` were really one version.
+ * Returns whether the row may be a settled key in disguise. It merges the withheld versions that have equal
+ * `nameOf` (the visible prefix of their digests), and tests whether a merged version settles the key with
+ * more than 2f holders, which would exempt it from the rate limit.
  *
  * Two banks that hold the same record cannot tell that the table lists them under different versions if
  * neither digest is shown. Without this check, a leader could split any settled key and have it closed as

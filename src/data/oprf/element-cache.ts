@@ -31,7 +31,7 @@ import { OPRF_ELEMENT_LENGTH } from './wire-record.js';
 
 /** The reason why an {@link OprfElementCache} could not load bytes or convert a dataset. */
 export type OprfElementError =
-  /** The bytes are not a public key followed by whole rows. */
+  /** The bytes are not a 32-byte public key followed by a whole number of 96-byte entries. */
   | { readonly code: 'OPRF_ELEMENTS_MALFORMED'; readonly length: number }
   /** The elements were evaluated under another OPRF key. */
   | { readonly code: 'OPRF_ELEMENTS_OTHER_KEY' }
@@ -55,10 +55,11 @@ function refuse(detail: OprfElementError): never {
 
 /**
  * A bank's cache of unblinded OPRF elements under one OPRF key, indexed by plain digest. Each record needs
- * two entries of 96 bytes, which are stored in flat arrays. The cache is as confidential as the dataset. It
- * does not verify elements: a false one makes its record differ from every other bank's.
+ * two entries of 96 bytes, one for its key and one for the whole record. The cache is as confidential as the
+ * dataset. It does not verify elements: a false one makes its record differ from every other bank's.
  *
- * Methods that take a dataset need a plain one, and throw `DATASET_NOT_PLAIN` otherwise.
+ * Methods that take a dataset need a plain one (without OPRF outputs), and throw `DATASET_NOT_PLAIN`
+ * otherwise.
  */
 export class OprfElementCache {
   /** The consortium's OPRF public key, 32 bytes. */
@@ -131,8 +132,8 @@ export class OprfElementCache {
 
   /**
    * Removes the elements that a dataset does not need, and returns how many were removed.
-   * @param spare the number of most recently added unneeded elements to keep, for records that were fetched
-   * or may return
+   * @param spare the number of unneeded elements to keep anyway, newest first, for records that were fetched
+   * from other banks or may return to the dataset
    */
   prune(dataset: Dataset, spare = 0): number {
     const old = this.#table;
@@ -178,8 +179,8 @@ export class OprfElementCache {
   }
 
   /**
-   * Returns two table rows for each record: that of its key digest and that of its record digest, or −1 for a
-   * missing one.
+   * Looks up each record in `#table`. Returns two row numbers for each: that of its key digest and that of
+   * its record digest, or −1 for a digest that has no element.
    */
   #find(dataset: Dataset): Int32Array {
     const { store, rows } = expectPlain(dataset);
@@ -251,7 +252,8 @@ class OprfRecords implements RecordStorage {
 
 /**
  * Returns a dataset with OPRF outputs, sorted by the OPRF outputs of its keys.
- * @param found the rows of `table` for each record: that of its key digest, then that of its record digest
+ * @param tableRows the rows of `table` for each record: that of its key digest, then that of its record
+ * digest
  */
 function oprfDataset(
   dataset: Dataset,

@@ -61,8 +61,8 @@ export function decodeWireRecord(format: WireRecordFormat, bytes: Uint8Array): E
 }
 
 /**
- * Returns the OPRF element of an entry's key as an object to spread into a row. The object is empty for a
- * plain entry.
+ * Returns `{ oprfElement }` with the OPRF element of an entry's key, or `{}` for a plain entry, for use with
+ * spread syntax.
  */
 export const keyElementOf = ({ oprfElements }: Entry): { oprfElement?: Uint8Array } =>
   oprfElements ? { oprfElement: oprfElements.subarray(0, OPRF_ELEMENT_LENGTH) } : {};

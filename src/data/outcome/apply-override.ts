@@ -10,6 +10,7 @@ const RULE = 'override';
 /**
  * Applies a row's override, if it has one. An override fills in what the rules left unresolved and never
  * changes what they decided.
+ * @param ruled the decision of the rules alone
  * @returns `ruled` itself if the override adds nothing
  */
 export function applyOverride(request: ReconcileRequest, row: ConflictRow, ruled: RowDecision): RowDecision {

@@ -107,7 +107,7 @@ export function differencesIn(request: ReconcileRequest, row: ConflictRow, resul
   return { breaks: found.breaks, tolerated: found.tolerated };
 }
 
-/** Returns the members that all breaks of a row share. */
+/** Returns the properties that all breaks of a row have in common. */
 const sharedMembers = (request: ReconcileRequest, row: ConflictRow) => ({
   id: row.id,
   entry: anyRecord(request, row),
@@ -115,7 +115,10 @@ const sharedMembers = (request: ReconcileRequest, row: ConflictRow) => ({
   support: row.classification.support,
 });
 
-/** Returns one side for each version of a row, and one for the inputs that lack the key. */
+/**
+ * Groups the inputs of a row into {@link BreakSide}s: one for each version, and one for the inputs that lack
+ * the key.
+ */
 function sidesOf(
   request: ReconcileRequest,
   row: ConflictRow,
@@ -274,7 +277,8 @@ class RowComparison {
   }
 
   /**
-   * Reports the inputs whose records this bank does not know, if the row is settled or has no other break.
+   * Adds a break for the inputs whose records this bank does not know. It does so only if the row is settled
+   * or has no other break.
    */
   #reportHidden(): void {
     const { request, row, result } = this;
@@ -282,7 +286,8 @@ class RowComparison {
     const isHidden = (version: number) => version !== 0 && this.#record(version) === null;
     const hidden = banksWithVersion(request, row, isHidden);
     const isSettled = result.type === 'settled';
-    // If fields may abstain, another version may merely claim less, so it is not certain to be wrong.
+    // If an empty field may be an abstention, another version may merely leave fields empty, so it is not
+    // certain to be wrong.
     const isSure = isSettled && !mayAbstain(request.schema);
     if (hidden.length === 0 || (!isSettled && this.breaks.length > 0)) return;
     this.breaks.push({
@@ -303,8 +308,9 @@ class RowComparison {
   }
 
   /**
-   * Reports versions that are the same record with different OPRF outputs, which no field comparison shows. A
-   * version with more than f holders has the true output.
+   * Adds a break for versions that have the same bytes but different OPRF outputs, which means that a bank
+   * used a false OPRF element. No field comparison shows this. A version with more than f holders has the
+   * true output.
    */
   #reportFalseElements(): void {
     const { request, row } = this;

@@ -23,7 +23,8 @@ export interface FieldDecision {
   /** The decided value, or null for an empty field. */
   readonly value: Value;
   /**
-   * The rule that decided: `settled`, a rule of the schema, or `function` for the host's {@link DecideKey}.
+   * The rule that decided: `settled`, a rule of the schema, `abstain` if no opened version claims a value,
+   * `override`, or `function` for the host's {@link DecideKey}.
    */
   readonly rule: string;
   /** Names of the inputs that support the value. */
@@ -38,7 +39,10 @@ export interface FieldDecision {
 export interface KeyDecision {
   /** The SHA-256 digest of the key, 32 bytes, or its OPRF output under the `private` profile. */
   readonly keyDigest: Uint8Array;
-  /** The OPRF element that opens `keyDigest`, 32 bytes, under the `private` profile. */
+  /**
+   * The OPRF element that links `keyDigest` to the plain key, 32 bytes. It is present only under the
+   * `private` profile.
+   */
   readonly oprfElement?: Uint8Array;
   /** The values in schema order, with `undefined` for an unresolved field. */
   readonly values: readonly (Value | undefined)[];
@@ -172,9 +176,9 @@ function resolve(dispute: Dispute, f: number, answer: HostAnswer | undefined): R
 }
 
 /**
- * Resolves a field on which all opened versions abstain. It is decided to be empty if at most f holders are
- * withheld, because those may all be Byzantine. Otherwise one Byzantine bank could leave every such field
- * unresolved by withholding its version.
+ * Resolves a field on which all opened versions abstain. The field is decided to be empty if at most f banks
+ * hold versions that were not opened, because those banks may all be Byzantine. Without this rule, one
+ * Byzantine bank could leave every such field unresolved by withholding its version.
  */
 const resolveUnclaimed = (withheld: number, faults: number): Resolution =>
   withheld <= faults
@@ -207,8 +211,8 @@ function claimsOf({ request: { schema }, row, open }: Dispute, field: number): F
 }
 
 /**
- * Resolves a key field, on which all holders agree. They are more than f, or the key would not be agreed to
- * exist.
+ * Resolves a key field, on which all holders agree. There are more than f holders, because the key is agreed
+ * to exist.
  */
 function resolveKeyField({ faults, banks }: ReconcileRequest, row: ConflictRow, value: Value): Resolution {
   const holders = banks.flatMap((_, input) => (row.column[input]! > 0 ? [input] : []));
@@ -216,8 +220,8 @@ function resolveKeyField({ faults, banks }: ReconcileRequest, row: ConflictRow, 
 }
 
 /**
- * Turns a decision into an unresolved field if its value is invalid for the field, as a host function's may
- * be.
+ * Turns a decision into an unresolved field if its value is invalid for the field. A host function can return
+ * such a value.
  */
 function validateResolution(field: Field, resolution: Resolution): Resolution {
   if (resolution.state === 'unresolved') return resolution;

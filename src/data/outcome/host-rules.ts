@@ -61,8 +61,8 @@ export type DecideKey = (key: DisputedKey) => KeyAnswer | undefined;
 export type HostAnswer = ReadonlyMap<string, unknown> | string;
 
 /**
- * Wraps `decide` for the rows of one request, so that it sees only frozen copies and its errors become
- * reasons.
+ * Wraps the host's `decide` function for the rows of one request. The function receives only frozen copies,
+ * and if it throws, the wrapper returns a text that says why.
  * @returns a function of a row and its versions, of which at least one must be opened
  */
 export function hostDecider(

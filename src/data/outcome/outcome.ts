@@ -60,7 +60,10 @@ export interface OutcomeRow {
    * profile.
    */
   readonly keyDigest: Uint8Array;
-  /** The OPRF element that opens `keyDigest`, 32 bytes, under the `private` profile. */
+  /**
+   * The OPRF element that links `keyDigest` to the plain key, 32 bytes. It is present only under the
+   * `private` profile.
+   */
   readonly oprfElement?: Uint8Array;
   /** Values in the schema's order; `undefined` where a field could not be decided. */
   readonly values: readonly (Value | undefined)[];
@@ -79,7 +82,10 @@ export interface Explanation extends FieldDecision {
   readonly hidden?: readonly string[];
 }
 
-/** A bank that claimed versions which should have been opened and never were. */
+/**
+ * A bank that claimed to hold versions of disputed keys which should have been opened (disclosed to all
+ * banks) but never were.
+ */
 export interface UnopenedVersions {
   /** The name of the bank. */
   readonly bank: string;
@@ -100,8 +106,8 @@ export interface Outcome {
    */
   readonly salt: Uint8Array;
   /**
-   * The data from which, together with `rows`, receipts are made. It is absent if the host computes its own
-   * root.
+   * The data that is needed, besides `rows`, to rebuild the result's Merkle tree and make receipts. It is
+   * absent if the host computes its own root.
    */
   readonly tree?: TreeOpening;
   /** The number of keys in each class. */
@@ -119,8 +125,8 @@ export interface Outcome {
   readonly tolerated?: readonly ToleratedDifference[];
   /**
    * The banks whose versions of disputed keys should have been opened but could not be, in input order. Their
-   * rate limit is lowered accordingly in later epochs. This does not prove a fault: if the network is slow,
-   * an honest bank's slices can miss the attestations too.
+   * rate limit is lowered accordingly in later epochs. This does not prove a fault: on a slow network, an
+   * honest bank's slices can also arrive too late to be listed in the attestations.
    */
   readonly unopened?: readonly UnopenedVersions[];
   /**
@@ -308,8 +314,8 @@ export interface LearnedElement {
 }
 
 /**
- * Returns the OPRF elements of the versions that this bank lacks and that more than f banks hold. At least
- * one honest bank has verified them against the OPRF key.
+ * Returns the OPRF elements of the opened versions that this bank lacks and that more than f banks hold. At
+ * least one of those banks is honest, and has verified the elements against the OPRF key.
  */
 function learnedElementsOf({ schema, faults, versions, local }: ReconcileRequest): LearnedElement[] {
   return [...versions].flatMap(([row, entries]) =>

@@ -8,7 +8,7 @@ import { parseValue, type Value, valueError } from '../schema/value.js';
  * A manual decision about a key, which applies in every epoch in which the rules leave the key unresolved.
  */
 export interface Override {
-  /** The number of the override, from 1. It does not change while the override is in force. */
+  /** The number that identifies the override, from 1. It does not change while the override is in force. */
   readonly number: number;
   /** Whether the key exists. False takes effect only if the existence of the key is undecided. */
   readonly exists: boolean;
@@ -17,7 +17,7 @@ export interface Override {
    * overridden. All key fields are present.
    */
   readonly cells: readonly (string | null)[];
-  /** One of the schema's reason codes. */
+  /** The reason for the override, as one of the schema's reason codes. */
   readonly reason: string;
   /**
    * The OPRF element of the key, 32 bytes, under the `private` profile. Banks that lack the key use it to

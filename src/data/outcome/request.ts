@@ -6,8 +6,8 @@ import type { Schema } from '../schema/schema.js';
 import type { Override } from './override.js';
 
 /**
- * The input from which a bank computes the result of an epoch. Everything that affects the result is bound by
- * the agreed value.
+ * The data from which a bank computes the result of an epoch. Everything in it that affects the result is
+ * fixed by the value that consensus decided.
  */
 export interface ReconcileRequest {
   /** The schema of the records, including the rules that resolve conflicts. */
@@ -28,8 +28,8 @@ export interface ReconcileRequest {
    */
   readonly versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>;
   /**
-   * The number of versions that each input should have opened and that no bank could open. Every bank has the
-   * same counts. It is omitted if they were not counted.
+   * For each input, the number of its versions that were due to be opened but that no bank could open. Every
+   * bank has the same counts. It is omitted if they were not counted.
    */
   readonly unopened?: readonly number[];
   /** The opened column statistics, or null if none were opened. Every bank has the same statistics. */
@@ -82,8 +82,8 @@ export function knownRecord(request: ReconcileRequest, row: ConflictRow, input: 
 }
 
 /**
- * Returns any known record of the row, or else this bank's own, to identify the key. Returns null if there is
- * none.
+ * Returns a record from which the row's key can be read: any that {@link knownRecord} finds, or else this
+ * bank's own. Returns null if there is none.
  */
 export function anyRecord(request: ReconcileRequest, row: ConflictRow): Entry | null {
   for (const input of row.column.keys()) {

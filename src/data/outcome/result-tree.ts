@@ -15,8 +15,8 @@ export interface UndecidedKey {
 }
 
 /**
- * The data, besides the rows, from which the result tree is built. It is as confidential as the rows, because
- * it allows testing guesses of them.
+ * The data, besides the rows, from which the result tree (the Merkle tree under the result root) is built. It
+ * is as confidential as the rows, because it allows testing guesses of them.
  */
 export interface TreeOpening {
   /** The secret from which the salt of each leaf is derived, 32 bytes. */
@@ -58,7 +58,8 @@ export interface TreeEntry {
   readonly size: number;
   /**
    * The identifier of the leaf, padded with zeros to 32 bytes: a row's key digest, or an undecided key's id.
-   * The head stores the id key, the number of rows and the number of keys that overrides declared absent.
+   * The head leaf instead stores the SipHash key of key ids, the number of rows and the number of keys that
+   * overrides declared absent.
    */
   readonly name: Uint8Array;
   /** The commitment to the leaf's content under its own salt, which also makes the leaf hash unguessable. */
@@ -93,19 +94,21 @@ export const readHead = ({ name }: TreeEntry): { idKey: Uint8Array; rows: number
 });
 
 /**
- * Computes the commitment of an entry.
+ * Returns the salted hash of a leaf's content, which is the `commitment` of its {@link TreeEntry}.
  * @param salt exactly 32 bytes, which the caller must check
  */
 export const leafCommitment = (salt: Uint8Array, content: Uint8Array): Uint8Array =>
   hash('result-leaf', concatBytes(salt, content));
 
-/** Returns the content of an undecided key's leaf. */
+/**
+ * Returns the content of an undecided key's leaf: one byte, 0 for an unvouched key and 1 for a disputed one.
+ */
 export const classContent = (unvouched: boolean): Uint8Array => Uint8Array.of(unvouched ? 0 : 1);
 
 /**
  * Returns the digest of a row, 32 bytes, which depends only on its values. This is the record digest if the
- * values form a valid record. They do not if a field is undecided, or if fields from several versions are too
- * long together; such rows are hashed in a separate domain.
+ * values form a valid record. A row with an undecided field, or one whose fields come from several versions
+ * and together exceed the size limit of a record, is hashed in a separate domain instead.
  * @throws `ValueError`
  */
 export function rowDigest(schema: Schema, values: readonly (Value | undefined)[]): Uint8Array {

@@ -14,8 +14,8 @@ import {
 /** The number of bins: one for each possible first byte of a key digest. */
 export const BINS = 256;
 /**
- * Word offsets within a binned record. Its layout is: key digest, record digest, fingerprint, line, length,
- * and the canonical bytes padded to a whole word.
+ * The offsets, in 32-bit words, of the parts of a record in a bin. Its layout is: key digest, record digest,
+ * fingerprint of the source row, line number, length, and the canonical bytes padded to a whole word.
  */
 const FINGERPRINT = 2 * DIGEST_WORDS;
 const LINE = FINGERPRINT + FINGERPRINT_WORDS;
@@ -29,10 +29,7 @@ const NO_FINGERPRINT = new Int32Array(FINGERPRINT_WORDS);
 
 const wordsFor = (length: number): number => HEAD + ((length + 3) >>> 2);
 
-/**
- * A buffer of consecutive records. A record is addressed by the word offset of its start, where its key
- * digest is.
- */
+/** A buffer of consecutive records. Its methods take a record's start as an offset in 32-bit words. */
 export class Bin extends GrowableBuffer {
   line(at: number): number {
     return this.words[at + LINE]! >>> 0;
@@ -81,7 +78,7 @@ export class Bins {
   }
 
   /**
-   * Loads a bin into `into`, and returns the offsets of its records in key-digest order. Each bin can be
+   * Loads a bin into `into`, and returns the word offsets of its records in key-digest order. Each bin can be
    * loaded only once.
    */
   load(index: number, into: Bin): Uint32Array {

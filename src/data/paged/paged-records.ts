@@ -39,14 +39,15 @@ const BLOCK_ROWS = 512;
 const DIGESTS = 0;
 const BYTES = 1;
 const FINGERPRINTS = 2;
-/** The number of pages in a block. */
+/** The number of pages in a block. Each of the three kinds of page is called a column. */
 const COLUMNS = 3;
 /** The number of blocks of each column that are cached in memory. */
 const CACHED_BLOCKS = 16;
 /** The length of a digest in 32-bit words. */
 export const DIGEST_WORDS = DIGEST / 4;
 /**
- * The length in 32-bit words of the fingerprint of a record's source row. All zeros means that there is none.
+ * The length in 32-bit words of a fingerprint: a keyed hash of the source row that a record was read from, by
+ * which a later read recognises unchanged rows. All zeros means that the record has none.
  */
 export const FINGERPRINT_WORDS = 4;
 

@@ -12,13 +12,19 @@ export interface SorterStorage {
   readonly pages: Pages;
   /** Empty page storage for temporary data, which is not needed once sorting ends. */
   readonly scratch: Pages;
-  /** The secret key for row fingerprints, 16 bytes, or null if nothing is kept for a later read. */
+  /**
+   * The secret key for row fingerprints (the hashes by which a later read recognises unchanged rows), 16
+   * bytes. It is null if nothing is kept for a later read.
+   */
   readonly fingerprintKey: Uint8Array | null;
-  /** The records of the previous read, if it used the same rules and fingerprint key. */
+  /**
+   * The records from the previous read of the source, for reuse. It is null unless that read used the same
+   * parsing rules and fingerprint key.
+   */
   readonly previous: PagedRecords | null;
 }
 
-/** One of possibly several rows with the same key. */
+/** A source row's line number and canonical record, as passed to a {@link DuplicateHandler}. */
 export interface KeyedRow {
   readonly line: number;
   readonly record: Uint8Array;
@@ -31,8 +37,8 @@ export interface UnreadableRow {
 }
 
 /**
- * Decides whether to keep a key that has several rows (given in line order) or an unreadable row. It may
- * return true only if all rows are the same record.
+ * Decides whether the dataset keeps a key that occurs in several rows (given in line order) or in an
+ * unreadable row. It may return true only if all rows are the same record.
  */
 export type DuplicateHandler = (rows: readonly KeyedRow[], unreadable: UnreadableRow | undefined) => boolean;
 
@@ -66,7 +72,10 @@ export class RecordSorter {
     return true;
   }
 
-  /** Merges the new records with the reused ones. Records whose rows did not appear again are dropped. */
+  /**
+   * Merges the new records with the reused ones, and returns the sorted dataset. Records of the previous read
+   * whose rows did not appear again are dropped.
+   */
   end(unreadableRows: readonly UnreadableRow[], keepKey: DuplicateHandler): Dataset {
     const waiting = [...unreadableRows].sort(
       (a, b) => compareBytes(b.keyDigest, a.keyDigest) || b.line - a.line,
@@ -97,7 +106,10 @@ export class RecordSorter {
     return Dataset.sorted(this.schema, this.#writer.end(this.schema));
   }
 
-  /** Handles an unreadable row whose key no new row has, but a reused record may have. */
+  /**
+   * Handles an unreadable row whose key is in no newly parsed row. If a reused record has that key, `keepKey`
+   * decides whether the record stays.
+   */
   #checkKeptRow(unreadable: UnreadableRow, keepKey: DuplicateHandler): void {
     const kept = this.#copyUpTo(unreadable.keyDigest, 0);
     if (kept && keepKey([kept], unreadable)) this.#nextPrevious--;

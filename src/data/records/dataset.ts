@@ -29,7 +29,7 @@ export type DatasetError =
     }
   /** A value in the row is invalid for its field; `reason` says which. */
   | { readonly code: 'DATASET_ROW_INVALID'; readonly row: number; readonly reason: string }
-  /** The key digest at index `place` of the keys to remove matches no record. */
+  /** A key digest in `DatasetChanges.removed`, at index `place`, matches no record. */
   | { readonly code: 'DATASET_KEY_UNKNOWN'; readonly place: number }
   /** The dataset lacks OPRF outputs under the manifest's OPRF key. */
   | { readonly code: 'DATASET_OPRF_REQUIRED' }
@@ -54,7 +54,10 @@ export interface OprfOrigin {
   find(keyDigest: Uint8Array): Entry | undefined;
 }
 
-/** The number of unused rows that a store may have, beyond as many as are in use, before it is compacted. */
+/**
+ * The slack for compaction: a store is compacted once its unused rows outnumber its used rows by more than
+ * this.
+ */
 const SPARE_ROWS = 1024;
 
 /**
@@ -158,7 +161,8 @@ export class Dataset {
   }
 
   /**
-   * @internal Returns the functions of {@link Dataset.build} and `end`, for records that arrive over time.
+   * @internal Returns the three functions that {@link Dataset.build} passes to `fill`, and `end`, which
+   * returns the dataset. This suits records that arrive asynchronously.
    */
   static builder(schema: Schema) {
     const store = new RecordStore(schema);
@@ -306,8 +310,8 @@ export class Dataset {
 }
 
 /**
- * Returns the dataset if it is plain.
- * @throws {@link DatasetError} `DATASET_NOT_PLAIN` if it has OPRF outputs
+ * Returns the dataset after checking that it is plain, meaning that its digests are not OPRF outputs.
+ * @throws {@link DatasetError} `DATASET_NOT_PLAIN` otherwise
  */
 export function expectPlain(dataset: Dataset): Dataset {
   if (!dataset.oprf) return dataset;

@@ -64,9 +64,9 @@ export function searchKey(store: RecordStorage, rows: Uint32Array, keyDigest: Ui
 }
 
 /**
- * An open-addressing hash table that finds rows by key digest while rows are still being added. Making a key
- * follow a chosen probe sequence takes about the square of the table size in digests, so a crafted file
- * cannot make lookups slow.
+ * An open-addressing hash table that finds rows by key digest while rows are still being added. A crafted
+ * file cannot make lookups slow: finding a key with a chosen probe sequence takes about m² hashes for a table
+ * of m slots.
  */
 export class KeyIndex {
   /** The hash table: each slot holds row + 1, or 0 if it is empty. It is at most half full. */

@@ -19,10 +19,14 @@ interface Fraction {
   readonly d: bigint;
 }
 
-/** The number of spreads by which a figure may differ from the median. */
+/**
+ * The outlier threshold: the number of spreads by which a count or mean may differ from the median. The
+ * spread is the median absolute deviation (MAD), subject to the two lower bounds below.
+ */
 const SPREADS = 5n;
 /**
- * The spread is at least the median divided by this, because nearly identical datasets have a MAD of zero.
+ * The spread is at least the median divided by this number, because nearly identical datasets have a MAD of
+ * zero.
  */
 const TOLERANCE = 1000n;
 /** The smallest spread, whatever the median. */

@@ -42,8 +42,8 @@ export interface DigestBlock {
 }
 
 /**
- * Read access to records by row number, in memory or on pages. A row never changes. Reading in key-digest
- * order is cheap.
+ * Read access to records by row number, in memory or on disk pages. A row never changes. Reading in
+ * key-digest order is cheap.
  */
 export interface RecordStorage {
   readonly size: number;

@@ -7,13 +7,17 @@ import { DIGEST, type Entry, type RecordStorage } from './record-store.js';
 type Digests = Pick<RecordStorage, 'digestsAround'>;
 
 /**
- * The number of buckets that are hashed together when a tree is built, so that their digests span few pages.
+ * The number of buckets that are hashed together when a tree is built, so that their digests span few disk
+ * pages. A bucket is a leaf of the tree: the records whose key digests start with the same bits.
  */
 const BUCKETS_PER_BATCH = 256;
 /** The maximum average number of records in a bucket. */
 const BUCKET_SIZE = 8;
 
-/** Returns the fewest bucket bits that keep the average bucket within {@link BUCKET_SIZE}. */
+/**
+ * Returns the depth of the tree: the fewest leading bits of a key digest that keep the average bucket within
+ * {@link BUCKET_SIZE}.
+ */
 const bitsFor = (records: number): number =>
   32 - Math.clz32(Math.max(1, Math.ceil(records / BUCKET_SIZE)) - 1);
 
@@ -117,7 +121,8 @@ class BucketTree {
     const leaves = leafHashes(count, (i, memory, at) =>
       length(i) < MAX_WRITTEN ? write(i, memory, at) : at,
     );
-    // An attacker who chooses keys can make a bucket too large to be hashed in place.
+    // An attacker who chooses keys can make a bucket too large for the batch hasher's buffer. Such a bucket
+    // is hashed separately.
     for (let i = 0; i < count; i++) {
       if (length(i) < MAX_WRITTEN) continue;
       const crowded = new Uint8Array(length(i));
@@ -141,8 +146,8 @@ export function copyDigest(digests: Uint8Array, i: number, memory: Uint8Array, t
 }
 
 /**
- * The trees of the two most recent depths for each store. A dataset and its common records may need different
- * depths.
+ * The cache of trees for each store. It keeps the two most recently used depths, because a whole dataset and
+ * its part of the common set may need different depths.
  */
 const trees = new WeakMap<Digests, readonly BucketTree[]>();
 

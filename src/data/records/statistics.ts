@@ -95,7 +95,7 @@ export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
 }
 
 /**
- * Column statistics that were opened to all banks. Each bank committed to its statistics before it saw any
+ * Column statistics that were revealed to all banks. Each bank committed to its statistics before it saw any
  * other bank's data. It is not guaranteed that a bank's statistics match its records.
  */
 export interface OpenedStatistics {

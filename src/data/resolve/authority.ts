@@ -2,16 +2,16 @@ import { listedNames } from './bank-names.js';
 import { canonicalClaims, decided, type Resolver, unresolved } from './claims.js';
 
 /**
- * Returns a rule that takes the value of the first listed bank that claims one. Its `rule` names that bank,
- * and its margin is 0 because it counts no votes.
+ * Returns a rule that takes the value of the first listed bank that claims one. The resolution's `rule` names
+ * that bank, and its margin is 0 because no votes are counted.
  *
  * The listed banks are trusted: a false value from one of them wins, however many banks contradict it. A bank
  * that does not take part, or lacks the record, defers to the next one. A bank that holds the record with an
  * empty field claims null.
  *
- * If a listed bank's version is withheld, the field is unresolved unless an earlier bank claims a value.
- * Deferring to the next bank would let whoever delays a version choose which bank is believed. A trusted bank
- * can thus leave the field unresolved, but it could equally have decided it.
+ * If a listed bank's version is withheld (was not opened), the field is unresolved unless an earlier bank
+ * claims a value. Deferring to the next bank would let whoever delays a version choose which bank is
+ * believed. A trusted bank can thus leave the field unresolved, but it could equally have decided it.
  *
  * @param banks the names of the banks, most trusted first
  */

@@ -14,9 +14,9 @@ export interface ResolveContext {
   /** The fault tolerance f: at most this many holders of the record are Byzantine. */
   readonly faults: number;
   /**
-   * The number of further banks that hold the record in versions that were not opened. They have votes, but
-   * support no known value. Byzantine banks can withhold versions that only they hold, and the network may
-   * have delayed those of honest banks.
+   * The number of banks that hold the record in versions that were not opened, and so appear in no claim.
+   * They count as voters, but support no known value. Byzantine banks can withhold versions that only they
+   * hold, and the network may have delayed those of honest banks.
    */
   readonly withheld: number;
   /**
@@ -28,7 +28,10 @@ export interface ResolveContext {
   readonly bankIds: readonly string[];
   /** Returns the date that a bank gives its record, or null if it gives none. Only `latest` uses this. */
   readonly instants?: (bank: number) => bigint | null;
-  /** Returns whether a bank's version is withheld. None is if this is omitted. Only `authority` uses this. */
+  /**
+   * Returns whether a bank holds a version that was not opened. If this is omitted, no bank does. Only
+   * `authority` uses this.
+   */
   readonly withholds?: (bank: number) => boolean;
   /**
    * The ascending indexes of the inputs that lack the key, for use by host functions. They make no claim
@@ -84,8 +87,8 @@ export function compareValues(a: Value, b: Value): number {
 }
 
 /**
- * Returns the claims in canonical form: equal values merged, sorted by {@link compareValues}, with ascending
- * banks and without empty claims.
+ * Returns the claims in canonical form: claims of equal values are merged, claims without banks are dropped,
+ * the banks of each claim ascend, and the claims are sorted by {@link compareValues}.
  * @throws `CLAIM_BANK_TWICE` if a bank claims two values, which would give it two votes
  */
 export function canonicalClaims(claims: readonly FieldClaim[]): FieldClaim[] {

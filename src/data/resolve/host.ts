@@ -14,7 +14,10 @@ import {
  */
 export type HostFunctions = ReadonlyMap<string, Resolver>;
 
-/** The maximum length, in UTF-16 units, of a host error's message within a reason. */
+/**
+ * The maximum length, in UTF-16 units, to which an error message from host code is quoted in the reason for
+ * an unresolved field.
+ */
 const MAX_MESSAGE = 200;
 
 /**

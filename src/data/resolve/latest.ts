@@ -4,7 +4,7 @@ import { canonicalClaims, decided, type Resolver, supportersOf, unresolved } fro
 interface Dated {
   readonly value: Value;
   readonly instant: bigint;
-  /** The number of supporters that date their claim. */
+  /** The number of banks that support the value and whose record has a date. */
   readonly support: number;
   /** The number of banks that claim exactly this value. */
   readonly exact: number;

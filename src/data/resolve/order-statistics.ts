@@ -40,7 +40,10 @@ function orderRule(rule: string, pick: (sorted: readonly bigint[], faults: numbe
   };
 }
 
-/** Returns 2f + 1. With fewer numbers, half of them could be Byzantine. */
+/**
+ * Returns 2f + 1, the fewest claimed numbers from which a rule decides. With fewer, half of them could be
+ * Byzantine.
+ */
 const minNumbers = ({ faults }: ResolveContext): number => 2 * faults + 1;
 
 /**

@@ -19,7 +19,8 @@ export { authority, latest, majority, median, trimmedMean };
 /** The information, besides the claims, that is needed to resolve the fields of one record. */
 export interface ResolveEnvironment extends Omit<ResolveContext, 'tolerance' | 'instants'> {
   /**
-   * Returns a lookup of each bank's value in the given date field, which gives null for a bank that has none.
+   * Takes the name of a date field, and returns a function from a bank's index to its value in that field, or
+   * null if it has none.
    */
   readonly instants: (field: string) => (bank: number) => bigint | null;
   /** The host's custom rules; see {@link HostFunctions}. */

@@ -142,8 +142,8 @@ const commonCodec = struct<EncodedField>({
 });
 
 /**
- * An integer (without scale) or a decimal that has at least one bound. It is a separate kind so that other
- * fields spend no bytes on bounds.
+ * The encoded form of an integer (`scale` is null) or a decimal that has a `min` or `max`. It is a separate
+ * kind so that other fields spend no bytes on bounds.
  */
 type Bounded = { scale: number | null; min: bigint | null; max: bigint | null };
 

@@ -37,7 +37,7 @@ export const NAMED_STEPS = [
 
 /** A normalisation step, which is applied to a cell's text before it is parsed. */
 export type NormaliseStep =
-  /** See `normaliseText`. */
+  /** A step without parameters; `normaliseText` describes them. */
   | (typeof NAMED_STEPS)[number]
   /** Replaces a whole text that is a key of the map with its value. */
   | { readonly map: ReadonlyMap<string, string> }
@@ -72,7 +72,7 @@ export interface FieldCommon {
    * The field's name: a letter followed by letters, digits, `_`, `.` or `-`, at most 64 characters in all.
    */
   readonly name: string;
-  /** The column headers that match this field; see `columnKey`. */
+  /** The column headers that match this field, ignoring case and extra white space. */
   readonly columns: readonly string[];
   /** Whether the value may be `null`. A key field is never optional. */
   readonly optional: boolean;
@@ -106,7 +106,9 @@ export interface FieldCommon {
    * from each other.
    */
   readonly sensitive?: true;
-  /** Set if this is the date field that the schema's `asOf` names. */
+  /**
+   * Set if this is the date field by which records are selected as of a given day (`asOf` in `schema.json`).
+   */
   readonly asOf?: true;
 }
 

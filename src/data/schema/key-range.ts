@@ -8,7 +8,10 @@ import { formatValue, parseValue, type Value, valueError } from './value.js';
 /** The maximum number of partitions of one table. */
 const MAX_PARTITIONS = 1024;
 
-/** One of the key ranges into which a table is divided. Each partition describes the whole division. */
+/**
+ * One of the key ranges into which a table is divided. Its `count` and `bounds` describe all the ranges, not
+ * only this one.
+ */
 export interface SchemaPartition {
   /** The index of this partition, from 0. */
   readonly index: number;
@@ -16,8 +19,8 @@ export interface SchemaPartition {
   readonly count: number;
   /**
    * The ascending values of the first key field at which partitions 1, 2, … begin, formatted as in
-   * reconciled.csv. Text is ordered by its UTF-8 bytes. An empty list means equal ranges of a hash of the
-   * whole key.
+   * reconciled.csv. Text is ordered by its UTF-8 bytes. If the list is empty, keys are instead spread evenly
+   * over the partitions by a hash of the whole key.
    */
   readonly bounds: readonly string[];
 }

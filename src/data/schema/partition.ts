@@ -20,8 +20,8 @@ export function partition(schema: Schema, k: number, bounds: readonly string[] =
 }
 
 /**
- * Returns all partitions of the division that a schema belongs to, in order. The list is empty for an
- * undivided table.
+ * Takes the schema of one partition, and returns the schemas of all partitions of that table, in order. The
+ * list is empty for an undivided table.
  */
 export function allPartitions(schema: Schema): Schema[] {
   const own = schema.partition;

@@ -1,7 +1,7 @@
 /**
- * Fast parsers for the plain forms in which nearly all cells are written. They scan characters directly,
- * because regular expressions take several times as long. Each returns the same result as the general parser,
- * or null.
+ * Fast parsers for the plain forms in which nearly all cells are written, such as `-12.5` and `2017-12-15`.
+ * They scan characters directly, because regular expressions take several times as long. Each returns the
+ * same result as the general parser, or null to leave the text to that parser.
  */
 
 const ZERO = 0x30;
@@ -74,8 +74,8 @@ export function plainTime(text: string): number | null {
 }
 
 /**
- * Words that databases and spreadsheets write for null. They are only reported and never converted, because a
- * person may be called Null.
+ * Matches words that databases and spreadsheets write for null. Such a cell causes a notice but is never read
+ * as null automatically, because a person may be called Null.
  */
 export const NULL_WORD = /^(\\N|null|\(null\)|<null>|n\/a|#n\/a|<na>|nan)$/i;
 

@@ -191,8 +191,9 @@ const tableCodec = struct<Omit<SchemaBody, 'name' | 'partition' | 'breaks'>>({
 });
 
 /**
- * Encodes a schema without its break settings. A partition is written first, marked by an empty name, which
- * no schema has. An undivided table therefore spends no bytes on it.
+ * Encodes a schema without its break settings. If the schema is a partition, the bytes start with an empty
+ * name (which no schema has) as a marker, followed by the partition. An undivided table therefore spends no
+ * bytes on partitioning.
  */
 const plainCodec: Codec<SchemaBody> = {
   write: (writer, body) => {

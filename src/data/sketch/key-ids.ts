@@ -5,9 +5,9 @@ import type { SketchItems } from './sketch-items.js';
 import { ITEM_LANES, lanesToBytes } from './sketch-key.js';
 
 /**
- * An index from key ids to the items of a dataset, as an open-addressing hash table over the two 32-bit lanes
- * of an id. Even with the sketch key, making a record follow a chosen probe sequence takes about the square
- * of the table size in tries.
+ * An index from key ids to the sketch items of a dataset, as an open-addressing hash table over the two
+ * 32-bit words (lanes) of an id. Crafted records cannot make lookups slow: even with the sketch key, finding
+ * a record with a chosen probe sequence takes about m² tries for a table of m slots.
  */
 export class KeyIds {
   /** The ascending positions of items whose id equals an earlier item's. Lookups never return them. */

@@ -41,8 +41,8 @@ export class SketchDecoder {
   /** The remote symbols minus the local symbols, minus the items found so far. */
   readonly #residual = new Symbols();
   /**
-   * The symbol counts of the difference before peeling, without the assumed items. The estimate is based on
-   * them.
+   * The item count of each symbol in the difference of the two sketches, before peeling and without the items
+   * given to {@link assume}. {@link estimate} is based on these counts.
    */
   readonly #counts: number[] = [];
   readonly #found = new ItemTable(0);
@@ -90,8 +90,8 @@ export class SketchDecoder {
   }
 
   /**
-   * The absolute difference between the sizes of the two sets, not counting assumed items. It is a lower
-   * bound on the number of differences, and 0 before the first symbol.
+   * The absolute difference between the sizes of the two sets, not counting the items given to {@link
+   * assume}. It is a lower bound on the number of differences, and 0 before the first symbol.
    */
   get surplus(): number {
     return Math.abs(this.#counts[0] ?? 0);
@@ -114,9 +114,9 @@ export class SketchDecoder {
   }
 
   /**
-   * Estimates the number of differences, not counting assumed items. The result is exact once
-   * {@link complete} is true. Until then its relative standard error is about √(2 / received). `symbolsFor` turns it
-   * into a number of symbols to request.
+   * Estimates the number of differences, not counting the items given to {@link assume}. The result is exact
+   * once {@link complete} is true. Until then its relative standard error is about √(2 / received).
+   * `symbolsFor` turns it into a number of symbols to request.
    */
   estimate(): number {
     const found = this.#found.size - this.#assumed;
@@ -125,7 +125,7 @@ export class SketchDecoder {
   }
 
   /**
-   * Assumes that the remote side holds these items and the local side does not, so that they cost no symbols.
+   * Declares items that only the remote side is believed to hold, so that no symbols are needed to find them.
    * If the assumption is wrong, the decoder does not become {@link complete}. Call this before adding any
    * symbols.
    *
@@ -176,8 +176,8 @@ export class SketchDecoder {
   }
 
   /**
-   * Subtracts a found item from its remaining symbols, and appends those that may have become pure to
-   * `changed`.
+   * Subtracts a found item from the received symbols that still contain it. Symbols that may now hold a
+   * single item are appended to `changed`.
    */
   #subtract(found: number, changed: number[] | null): void {
     const cursors = this.#cursors;

@@ -24,25 +24,25 @@ export function estimateDifferences(counts: ArrayLike<number>): number {
 }
 
 /**
- * The number of symbols to send before any request (7.5 kB). They decode 150 differences 997 times in 1000,
- * and estimate larger differences to within 9%. Fewer symbols give worse estimates, which occasionally cause
- * requests for more than 3.5 times the bytes of the differing items.
+ * The number of symbols (7.5 kB) that a bank sends before any are requested. They decode 150 differences 997
+ * times in 1000, and estimate larger differences to within 9%. Fewer symbols give worse estimates, which
+ * occasionally make the receiver request more than 3.5 times the bytes of the differing items.
  */
 export const FIRST_SYMBOLS = 256;
 
 /**
- * The symbols needed for each difference, from about 200 differences on: 1.36 to 1.42 in the median, and 1.6
- * in the tail.
+ * The number of symbols that decoding needs for each difference. With about 200 differences or more, it is
+ * 1.36 to 1.42 in the median, and 1.6 in unlucky runs.
  */
 const SYMBOLS_PER_DIFFERENCE = 1.4;
 /**
- * Extra symbols for small differences, which have a long tail: two items may share every symbol up to the
- * 50th.
+ * The number of extra symbols for small differences, whose cost varies widely: two items may share every
+ * symbol up to the 50th, and cannot be separated before then.
  */
 const SMALL_DIFFERENCE_SYMBOLS = 32;
 /**
- * The number of standard errors by which an estimate is assumed to be too low at most. One in 700 estimates
- * is lower.
+ * The safety margin, in standard errors, against an estimate that is too low. One in 700 estimates falls
+ * short by more.
  */
 const UNDERESTIMATE_SIGMAS = 3;
 /**
@@ -72,9 +72,9 @@ export function symbolsFor(estimate: number, received: number = FIRST_SYMBOLS): 
 }
 
 /**
- * Returns the number of symbols to send before any request, given the number of differences last time. It
- * assumes that differences arise at random and allows for three standard deviations more. It is never below
- * what small differences need.
+ * Returns the number of symbols to send before any are requested, given the number of differences in the
+ * previous reconciliation. It assumes that differences arise at random and allows for three standard
+ * deviations more. It is never below what small differences need.
  */
 export function symbolsForRepeat(differences: number): number {
   const wanted = SYMBOLS_PER_DIFFERENCE * (differences + UNDERESTIMATE_SIGMAS * Math.sqrt(differences));
@@ -104,11 +104,14 @@ export function maxEstimate(differences: number, received: number): number {
 }
 
 /**
- * The symbols allowed for each difference if their number is bounded rather than estimated: about 1.5 times
- * what decoding needs.
+ * The number of symbols allowed for each difference when an upper bound on the differences is known instead
+ * of an estimate. It is about 1.5 times what decoding needs.
  */
 const BOUNDED_SYMBOLS_PER_DIFFERENCE = 2;
-/** Extra symbols for small bounds. Eight keys, or sixteen differences, thus get 160 symbols. */
+/**
+ * The number of symbols added to every such allowance, which matters for small bounds. Eight keys, or sixteen
+ * differences, thus get 160 symbols.
+ */
 const BOUNDED_EXTRA_SYMBOLS = 128;
 
 /**

@@ -11,11 +11,12 @@ import {
 } from './sketch-key.js';
 
 /**
- * A growable set of items and their hashes in flat arrays, indexed by content.
+ * A growable set of sketch items and their hashes, indexed by content. Both are stored in flat arrays of
+ * 32-bit words (lanes).
  *
- * The index is an open-addressing hash table with double hashing. Making an item follow a chosen probe
- * sequence takes about the square of the table size in evaluations, so even a holder of the sketch key cannot
- * make lookups quadratic.
+ * The index is an open-addressing hash table with double hashing. Finding an item with a chosen probe
+ * sequence takes about m² tries for a table of m slots, so even a holder of the sketch key cannot make
+ * lookups quadratic.
  */
 export class ItemTable {
   /** The number of items. */
@@ -90,8 +91,8 @@ export interface DigestPair {
 }
 
 /**
- * The items of one dataset under one sketch key. They are computed once and shared by the sketch and its
- * decoders.
+ * The items of one dataset under one sketch key. An item is the 24 bytes that stand for a record in a sketch:
+ * its key id and its version digest. The items are computed once and shared by the sketch and its decoders.
  */
 export class SketchItems {
   /** The sketch key under which the items were computed. */
@@ -165,8 +166,8 @@ export class SketchItems {
   }
 
   /**
-   * Returns all items concatenated in ascending order. Keeping the order of the records would leak
-   * information about their key digests.
+   * Returns all items concatenated in ascending byte order. They are sorted because the order of the records
+   * would leak information about their key digests.
    */
   list(): Uint8Array {
     return joinBytes(Array.from({ length: this.size }, (_, i) => this.table.bytes(i)).sort(compareBytes));

@@ -12,7 +12,7 @@ export const SKETCH_ITEM_LENGTH = KEY_ID_LENGTH + VERSION_DIGEST_LENGTH;
 export const ITEM_LANES = SKETCH_ITEM_LENGTH / 4;
 /**
  * The length of an item's hash in lanes: the checksum, a probe step for hash tables, and two lanes that seed
- * the index sequence.
+ * the choice of symbols that contain the item.
  */
 export const HASH_LANES = 4;
 
@@ -87,8 +87,8 @@ export class SketchKey {
 
   /**
    * Returns the 16-byte version digest of a record. Its first two bytes are copied from the record digest and
-   * do not depend on the sketch key. A conflict table shows a few leading bits of withheld versions, and
-   * fresh bits in every epoch would add up to a whole digest.
+   * do not depend on the sketch key. A conflict table shows a few leading bits of withheld digests; if those
+   * bits changed in every epoch, they would over time reveal as much as a whole digest.
    */
   versionDigest(recordDigest: Uint8Array): Uint8Array {
     this.#versionOf(recordDigest);

@@ -2,7 +2,7 @@ import { littleEndian32 } from '../../crypto/hashes/siphash.js';
 import { copyInto } from '../records/record-store.js';
 import { ITEM_LANES, SKETCH_ITEM_LENGTH, sketchError } from './sketch-key.js';
 
-/** The length of a symbol in lanes: the XOR of its items, then the XOR of their checksums. */
+/** The length of a symbol in lanes (32-bit words): the XOR of its items, then the XOR of their checksums. */
 export const SYMBOL_LANES = ITEM_LANES + 1;
 /** The maximum number of symbols in a sketch, enough for about a million differences. */
 export const MAX_SKETCH_SYMBOLS = 2 ** 21;

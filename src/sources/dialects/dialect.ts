@@ -93,7 +93,10 @@ export interface Dialect {
    * `M/d/yyyy` or `d/M/yyyy`. A text that two formats read as different dates is refused.
    */
   readonly dateFormats: readonly string[];
-  /** Whether a `date` may be written as a timestamp at exactly 00:00, as spreadsheets and databases do. */
+  /**
+   * Whether a `date` field also accepts a timestamp at exactly 00:00, which is how spreadsheets and databases
+   * often write dates.
+   */
   readonly dateFromMidnight: boolean;
   /** Whether a `date` may be a spreadsheet's serial number: 45657 is 2024-12-31. */
   readonly serialDates: boolean;
@@ -102,7 +105,10 @@ export interface Dialect {
    * daylight saving time are not supported.
    */
   readonly zone: string | null;
-  /** Whether digits finer than a millisecond are dropped. Otherwise they must be zeros. */
+  /**
+   * Whether the digits of a timestamp that are finer than a millisecond are dropped. Otherwise they must be
+   * zeros.
+   */
   readonly dropMicroseconds: boolean;
   /**
    * Conditions that a row must all meet to be read, such as `currency = EUR|USD` or `booked >= 2025-01-01`. A

@@ -1,8 +1,8 @@
 /** The serial number of 1970-01-01. Spreadsheets count days from 1899-12-30. */
 const SERIAL_EPOCH = 25_569n;
 /**
- * The first correct serial number. Earlier ones are off by one, because spreadsheets assume a 29 February
- * 1900.
+ * The lowest accepted serial number, that of 1900-03-01. Earlier ones are off by one, because spreadsheets
+ * assume a 29 February 1900.
  */
 const FIRST = 61n;
 /** The serial number of 9999-12-31. */

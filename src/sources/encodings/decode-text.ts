@@ -72,7 +72,7 @@ export function decodeText(file: string, bytes: Uint8Array, encoding: Encoding |
     : { ...decodeDeclared(file, bytes, encoding), notices: [] };
 }
 
-/** Removes the quoted word of the file from a notice of {@link decodeText}. */
+/** Redacts a notice of {@link decodeText} by removing the sample word that it quotes from the file. */
 export const redactNotice = (notice: string): string => notice.replace(/: ".*"\)/s, ')');
 
 function notATable(file: string, kind: string): never {

@@ -39,7 +39,9 @@ const SEPARATORS = [
   ['.', ' '],
 ] as const;
 const reader = (format: string) => ({ format, read: compileDateFormat(format) });
-/** The usual date formats and their lookalikes, so that ambiguous dates are detected. */
+/**
+ * The usual date formats, plus rarer ones that match the same texts, so that ambiguous dates are detected.
+ */
 const FORMATS = [
   ...USUAL_FORMATS,
   ...['M.d.yyyy', 'M-d-yyyy', 'M.d.yy', 'yy.M.d', 'yy/M/d', 'ddMMyyyy', 'MMddyyyy'].map(reader),
@@ -107,7 +109,8 @@ const all = (cells: readonly Cell[], read: (text: string) => unknown): boolean =
   cells.every(({ text }) => text.length <= MAX_PARSED_LENGTH && read(text) !== null);
 
 /**
- * Returns the question, prefixed with the line of the first cell that matches, or nothing if no cell does.
+ * Returns the question as a one-element list, prefixed with the line of the first cell that matches
+ * `pattern`. The list is empty if no cell matches.
  */
 function ask(cells: readonly Cell[], pattern: RegExp, question: string): string[] {
   const cell = cells.find(({ text }) => text.length <= MAX_PARSED_LENGTH && pattern.test(text));

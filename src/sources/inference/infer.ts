@@ -46,7 +46,10 @@ interface Column {
   readonly texts: readonly string[];
 }
 
-/** The number of leading candidate fields that are searched for a two-field key. */
+/**
+ * The limit on the search for a two-field key: only pairs among this many of the first candidate fields are
+ * tried.
+ */
 const MAX_PAIR_FIELDS = 8;
 
 /**
@@ -213,7 +216,10 @@ function kindOf(columns: readonly Column[], ask: (question: string) => void): Fi
   return { type, scale };
 }
 
-/** Returns the single fields that are unique within every sample, or else the pairs of fields that are. */
+/**
+ * Returns the possible keys: the single fields whose values are unique within every sample or, if there are
+ * none, the pairs of fields that are.
+ */
 function candidateKeys(fields: ReadonlyMap<string, readonly Column[]>): string[][] {
   const isUnique = (key: string[]): boolean =>
     fields.get(key[0]!)!.every(({ texts }, s) => {

@@ -32,8 +32,9 @@ export async function readSample(bank: string, file: string, limit: number): Pro
 }
 
 /**
- * Samples a source other than a small CSV file. A source refuses one column of an inexact type at a time, so
- * it is read again without that column.
+ * Samples a source other than a small CSV file. If the source refuses a column because its type has no exact
+ * values (floating point, say), it is read again without that column. An error names only one column, so this
+ * may repeat.
  * @param inexact the columns that were refused so far
  */
 async function sourceSample(

@@ -9,7 +9,7 @@ import { tableError } from '../table/table-error.js';
 export interface TableSample {
   readonly bank: string;
   readonly columns: readonly string[];
-  /** The columns that were not read, because their types have no exact values. */
+  /** The columns that were not read, because their types (such as floating point) have no exact values. */
   readonly inexact?: readonly string[];
   readonly rows: readonly SourceRow[];
   /** Whether the sample is the whole table. */

@@ -22,7 +22,8 @@ export function expectAtMost(count: number, limit: number, what: string): void {
 }
 
 /**
- * The maximum number of characters in one batch. A dictionary can expand a few bytes into many characters.
+ * The maximum number of characters in one batch. The file's size does not bound this, because dictionary
+ * encoding can expand a few bytes into many characters.
  */
 export const MAX_BATCH_LENGTH = 2 ** 26;
 /** The maximum number of rows in a file. */

@@ -23,8 +23,8 @@ export interface DecoderTask {
 export type DecodedCell = string | { readonly fault: string };
 
 /**
- * A batch of rows, by column. A column is its cells joined by U+0000 (which is fast to send), a list of
- * cells, or null if it is not wanted.
+ * A batch of rows, stored by column. Each column is one string of its cells joined by U+0000 (which is fast
+ * to send), or a list if a cell has a fault or contains U+0000, or null if the column is not wanted.
  */
 export interface ColumnBatch {
   readonly first: number;

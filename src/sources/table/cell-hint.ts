@@ -46,7 +46,10 @@ function numberHint(field: NumberField, text: string, dialect: Dialect): string 
     : null;
 }
 
-/** Returns up to two readings of a number under other separators, each with the settings to declare. */
+/**
+ * Returns up to two hints for a number that would parse with other separators or another negative notation.
+ * Each names the dialect settings to declare and the value that they would give.
+ */
 function otherNumbers(field: NumberField, text: string, dialect: Dialect): string[] {
   if (!/^[-+(]?[0-9.,' \u00a0\u2009\u202f]+[-)]?$/.test(text)) return [];
   const found = new Map<string, string>();

@@ -34,15 +34,20 @@ export interface ColumnSummary {
   /** The first few cells with distinct texts. */
   readonly samples: readonly CellSample[];
   /**
-   * The count and the first of the decimals that have more digits than the field's scale, all of them zeros.
+   * The number of decimals that are written with zeros beyond the field's scale, such as `1.500` at scale 2,
+   * and the first such cell. It is null if there are none.
    */
   readonly surplus: { readonly count: number; readonly first: CellSample } | null;
   /**
-   * The count and the first of the decimals whose separator could be a thousands separator. It is null if
-   * another cell of the column rules that out.
+   * The number of decimals that may have been read a thousand times too small, because the separator in a
+   * text such as `1.234` could be a thousands separator, and the first such cell. It is null if there are
+   * none, or if the dialect or another cell of the column rules that out.
    */
   readonly thousandfold: { readonly count: number; readonly first: CellSample } | null;
-  /** The count and the first of the cells that were read as text but usually mean null, such as `NULL`. */
+  /**
+   * The number of cells that were read as text but usually mean null, such as `NULL`, and the first such
+   * cell. It is null if there are none.
+   */
   readonly nullWords: { readonly count: number; readonly first: CellSample } | null;
 }
 
@@ -88,10 +93,10 @@ export class ColumnSummariser {
   }
 
   /**
-   * Counts an unparsed cell, whose value must be null exactly if the text is empty, and must not be a word
-   * such as `NULL`.
-   * @returns false, without counting, if the cell may be needed as a sample; the caller must then use
-   * {@link add}
+   * Counts a cell without needing its parsed value, as a fast alternative to {@link add}. The caller
+   * guarantees that the value is null exactly if the text is empty, and is not a word such as `NULL`.
+   * @returns false, without counting, if the cell may be needed as a sample; the caller must then use {@link
+   * add}
    */
   count(text: string, isTyped: boolean): boolean {
     if (this.#samples.length < SAMPLES && this.#samples.every((known) => known.text !== text)) return false;
@@ -149,8 +154,9 @@ class SampleCounter {
 }
 
 /**
- * Returns a one-sentence warning about a column, without the file name, or null if there is nothing to
- * report.
+ * Returns a one-sentence warning that a column may have been misread, or null. It reports words such as
+ * `NULL` that were read as text, zeros beyond a decimal's scale, or a possible thousands separator. The file
+ * name is not included.
  */
 export function columnNotice(reading: ColumnSummary, field: Field): string | null {
   const message = nullNotice(reading) ?? separatorNotice(reading, field);

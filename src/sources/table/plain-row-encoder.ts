@@ -9,7 +9,7 @@ import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
 
 /**
  * Writes the canonical bytes of a non-empty cell. Returns their end offset, or −1 if the cell is not in plain
- * form.
+ * form (the default notation, such as `-12.5`, `2017-12-15` or `true`).
  */
 type CellWriter = (text: string, bytes: Uint8Array, at: number) => number;
 

@@ -20,7 +20,9 @@ type DatasetBuilder = ReturnType<typeof Dataset.builder>;
 
 /** The number of UTF-16 units of a bad cell that are kept for display. */
 const MAX_CELL_SHOWN = 200;
-/** The maximum number of trailing bad rows for which a footer is suggested. */
+/**
+ * The maximum number of bad rows at the end of a table for which the error suggests the `footerRows` setting.
+ */
 const MAX_FOOTER = 5;
 /** The maximum number of bad rows. Each takes memory, and a file with more is probably the wrong file. */
 export const MAX_BAD_ROWS = 100_000;
@@ -40,7 +42,10 @@ export class RowLoader {
    */
   readonly #unreadable: { readonly values: readonly Value[]; readonly line: number }[] = [];
   #lastKeyed = 0;
-  /** The first two distinct row widths seen. */
+  /**
+   * The first two distinct numbers of cells seen in rows, which is enough to tell whether all rows are
+   * equally wide.
+   */
   readonly #widths = new Set<number>();
   readonly #repeated = new RowCounter();
   readonly #skipped = new RowCounter();
@@ -106,8 +111,8 @@ export class RowLoader {
   }
 
   /**
-   * Updates the column summaries for a row that was added unparsed. A cell that is needed as a sample is
-   * parsed after all.
+   * Updates the column summaries for a row that the fast path added without parsing its values. Only the
+   * cells that a summary needs, for example as a sample, are parsed here.
    */
   #count(row: SourceRow): void {
     const { columnOf, debitOf } = this.header;
@@ -177,8 +182,8 @@ export class RowLoader {
   }
 
   /**
-   * Handles all rows with one key for a dataset on disk, with the same results as `#onDuplicate` and `end`
-   * give in memory.
+   * Reports the repeated or conflicting rows of one key in a dataset on disk, and returns whether its record
+   * is kept. The results are the same as `#onDuplicate` and `end` give in memory.
    */
   #resolveDuplicates([first, ...later]: readonly KeyedRow[], unreadable: UnreadableRow | undefined): boolean {
     const { schema } = this;
@@ -253,7 +258,8 @@ export class RowLoader {
   }
 
   /**
-   * Parses a field that has a column, without updating the summaries.
+   * Parses one field of a row, without updating the column summaries. The table must have a column for the
+   * field.
    * @throws {@link ValueError}
    */
   peek(field: number, row: SourceRow): Value {

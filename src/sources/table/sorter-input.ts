@@ -50,7 +50,7 @@ export class SorterInput {
     return true;
   }
 
-  /** Returns whether a plain row belongs to the schema's partition. */
+  /** Returns whether a row that `PlainRowEncoder` accepted belongs to the schema's partition. */
   #isInRange(cells: readonly string[]): boolean {
     const { partition, fields, keyIndexes } = this.schema;
     if (!partition) return true;
@@ -60,8 +60,9 @@ export class SorterInput {
   }
 
   /**
-   * Adds the parsed values of the row that {@link tryAddUnparsed} just declined. Its fingerprint is stored
-   * only if the row meets that method's guarantee.
+   * Adds the parsed values of the row that {@link tryAddUnparsed} just declined. The row's fingerprint lets a
+   * later read reuse the record unparsed, so it is stored only if the row meets that method's guarantee about
+   * nulls.
    * @throws the errors of `encodeRecord`
    */
   add({ line, cells }: SourceRow, values: readonly Value[]): void {
@@ -81,8 +82,9 @@ export class SorterInput {
 }
 
 /**
- * Computes fingerprints of unparsed rows: SipHash-2-4-128 over the cells that are read, each prefixed with
- * its length and whether it is typed. The author of the rows must not know the key.
+ * Computes fingerprints of unparsed rows, by which a later read recognises the unchanged ones. A fingerprint
+ * is SipHash-2-4-128 over the cells that are read, each prefixed with its length and its `SourceRow.typed`
+ * flag. The author of the rows must not know the key.
  */
 export class RowFingerprinter {
   readonly #hasher: SipHasher;

@@ -93,8 +93,8 @@ export class TableLoader {
   }
 
   /**
-   * Warns if a footer row parses as a record, as in a truncated export. This is only a notice, because a
-   * total may parse as a record too.
+   * Warns if a row that `footerRows` removed parses as a record, which suggests that the export was cut off
+   * before its real footer. This is only a notice, because a row of totals may parse as a record too.
    */
   #footerNotice(): string[] {
     const lost = this.info.footer?.find((row) => this.#readsAsRecord(row));

@@ -187,8 +187,9 @@ function checkBalances(statements: readonly BankStatement[], diagnostics: Diagno
 }
 
 /**
- * Checks that a statement follows the previous one. Sequence numbers are compared as well as balances,
- * because an account that is swept every night always opens and closes with the same balance.
+ * Checks that a statement or page follows the previous one of its account. Sequence numbers are compared as
+ * well as balances, because balances alone miss a gap if the account is reset to the same balance every
+ * night.
  */
 function checkSequence(
   before: BankStatement | undefined,
@@ -210,14 +211,15 @@ function checkSequence(
 }
 
 /**
- * Detects repeated statements and entries, which `occurrence` would count twice. A copy may have its own id,
- * and a monthly statement repeats the entries of the daily ones.
+ * Refuses a statement that is in the file twice, and adds a notice for an entry that appears in two
+ * statements. Such entries would otherwise silently count twice. Comparing ids is not enough: a copy may have
+ * its own id, and a monthly statement repeats the entries of the daily ones.
  */
 function checkRepeats(statements: readonly BankStatement[], diagnostics: Diagnostics): void {
   const seen = new Set<string>();
   /**
-   * The index of the first page of each account's current statement. `origins` has the same for the statement
-   * in which each entry first appeared.
+   * The index in `statements` of the first page of each account's current statement. `origins` maps each
+   * entry to that index for the statement in which the entry first appeared.
    */
   const current = new Map<string, number>();
   const origins = new Map<string, number>();

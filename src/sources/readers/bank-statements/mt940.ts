@@ -21,8 +21,8 @@ interface MessageField {
 }
 
 /**
- * The field tags that are recognised. The list is closed because a narrative line may start with, say, the
- * `:26:` of a time of day.
+ * Matches a field tag at the start of a line. Only known tags match, because a line of free text may start
+ * with something like the `:26:` of a time of day.
  */
 const TAG = /^:(20|21|25P?|28C?|6[02][FM]|61|64|65|86|NS|13D|34F|90[CD]):/;
 const BALANCE = /^([CD])(\d{6})([A-Z]{3})(\d{1,15},\d{0,14})$/;
@@ -175,8 +175,8 @@ function civil(text: string): [year: number, month: number, day: number] {
 }
 
 /**
- * Finds the year of an MMDD entry date. It takes the unique such date in the statement's period, or else the
- * one within half a year of the value date.
+ * Completes an MMDD entry date with its year. Returns the only such date in the statement's period, or else
+ * the one within half a year of the value date, or else null.
  */
 function entryDate(text: string, valued: bigint, period: Period): bigint | null {
   const within = ([from, to]: Period): bigint | null => {

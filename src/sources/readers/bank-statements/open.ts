@@ -10,7 +10,8 @@ import { CAMT053_TEXTS, Camt053Parser } from './camt053.js';
 import { MT940_TEXTS, parseMt940 } from './mt940.js';
 
 /**
- * The size limit for MT940 files. It is low because an entry of only 20 bytes becomes an object in memory.
+ * The size limit for MT940 files, 32 MiB. It is low because an entry may take only 20 bytes in the file, but
+ * becomes a much larger object in memory.
  */
 const MAX_MT940_BYTES = 2 ** 25;
 const CHUNK_LENGTH = 2 ** 18;

@@ -7,8 +7,9 @@ export const STATEMENT_SCHEMAS: readonly string[] = ['statement', 'statement-by-
 
 /**
  * Returns a built-in schema for bank statements, as JSON for `defineSchema`. `statement` has the fields that
- * both formats share, and `statement-by-amount` does not use references. `camt053` and `mt940` add the texts
- * of one format as sensitive fields. Amounts have three decimals.
+ * camt.053 and MT940 share, and identifies an entry by its reference. `statement-by-amount` identifies it by
+ * its amount instead. `camt053` and `mt940` add the texts of one format as sensitive fields. Amounts have
+ * three decimals.
  * @throws {@link SchemaError} for an unknown name
  */
 export function statementSchema(name: string): Record<string, unknown> {

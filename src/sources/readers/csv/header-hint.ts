@@ -104,8 +104,8 @@ function firstRows(text: string, delimiter: string, dialect: Dialect): CsvRow[] 
 }
 
 /**
- * Returns the unknown column name that is most similar to one of a field's `columns`, or null if none matches
- * in at least half of its characters.
+ * Suggests which header was meant for a field. Returns the name in `unknown` that is most similar to one of
+ * the field's `columns`, or null if none matches in at least half of its characters.
  */
 export function nearestColumn(unknown: readonly string[], columns: readonly string[]): string | null {
   let nearest: { name: string; share: number } | null = null;

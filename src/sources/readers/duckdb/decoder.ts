@@ -42,7 +42,8 @@ export async function decode(
         if (!typed[i] && !TEXT.test(types[i]!)) columnTypeError(path, names[i]!, types[i]!);
       const total = Number((await connection.runAndReadAll(`SELECT count(*) ${from}`)).value(0, 0));
       expectAtMost(total, MAX_ROWS, 'rows');
-      // Prefix each text with a dot, because the package drops a leading U+FEFF.
+      // Prefix each text with a dot, which is removed below, because `@duckdb/node-api` drops a leading
+      // U+FEFF.
       const texts = names.map((_, i) => (wanted.has(i) ? `'.' || coalesce(c${i}::VARCHAR, '')` : 'NULL'));
       let read = 0;
       for await (const chunk of await connection.stream(`SELECT ${texts.join(', ')} ${from}`)) {

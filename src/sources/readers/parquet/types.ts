@@ -90,8 +90,8 @@ function day(count: number): DecodedCell {
 const TWO_DIGITS = Array.from({ length: 60 }, (_, i) => String(i).padStart(2, '0'));
 
 /**
- * Returns the formatter for timestamps in units of 10^−digits seconds since 1970. The count within one day is
- * below 2^53, so it fits a number.
+ * Returns the formatter for timestamps in units of 10^−digits seconds since 1970. A day has fewer than 2^53
+ * such units, so the time of day is exact as a number.
  */
 function timestampFormatter(digits: number, zone: string): ValueFormatter {
   const second = 10 ** digits;

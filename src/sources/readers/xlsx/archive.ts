@@ -26,8 +26,8 @@ export interface Visitor {
 }
 
 /**
- * The ZIP archive of a workbook. Its XML parts are streamed and checked against their checksums, and nothing
- * is unpacked to disk.
+ * The ZIP archive of a workbook. Its parts (the XML files in it) are streamed and checked against their
+ * checksums, and nothing is unpacked to disk.
  */
 export class Archive {
   private constructor(

@@ -9,8 +9,9 @@ import { isTrue, readWorkbook, unescaped, type Workbook } from './workbook.js';
 
 const MAX_SHEET_ROWS = 2 ** 20;
 /**
- * The limit on the total length of all cells, with one character added for each cell. A few bytes can refer
- * to a long shared string or a distant column.
+ * The limit on the total characters in all cells, with one added for each cell. The file's size does not
+ * bound this, because a few bytes can refer to a long shared string, or to a distant column that implies many
+ * empty cells.
  */
 const MAX_SHEET_LENGTH = 2 ** 30;
 

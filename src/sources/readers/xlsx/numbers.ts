@@ -4,8 +4,9 @@ import { serialDay } from '../../dialects/serial-day.js';
 import type { DecodedCell } from '../../sandbox/open.js';
 
 /**
- * The way a cell format displays a number: as a date (`day`), a date and time (`moment`), a time alone,
- * digits in a pattern, or a plain number with this minimum count of digits.
+ * The way a cell format displays a number: as a date (`day`), a date and time (`moment`), a time alone
+ * (`time`), or digits in a template such as `000-000` (`pattern`). A number stands for a plain number that is
+ * padded with zeros to that many digits.
  */
 export type NumberFormat = 'day' | 'moment' | 'time' | 'pattern' | number;
 
@@ -78,7 +79,8 @@ function dayCell(serial: number, format: 'day' | 'moment', is1904: boolean): Dec
     return {
       fault: 'is not between March 1900 and 9999, where spreadsheets agree on days: store it as text',
     };
-  // Some programs write only 15 digits of a serial date, so accept a whole millisecond within the last digit.
+  // Some programs write only 15 digits of a serial date, so accept a time that differs from a whole
+  // millisecond by at most one unit of the 15th digit.
   if (Math.abs(serial - milliseconds / DAY) > 10 ** (String(Math.floor(serial)).length - DIGITS))
     return { fault: 'is a time between two milliseconds' };
   const ofDay = milliseconds % DAY;

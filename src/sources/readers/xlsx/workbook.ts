@@ -13,8 +13,8 @@ export interface Workbook {
   readonly styles: readonly NumberFormat[];
   readonly is1904: boolean;
   /**
-   * Whether the workbook declares that its formulas have yet to be computed. Libraries then store zeros as
-   * their results.
+   * Whether the workbook declares that its formulas have yet to be computed. Libraries that write such
+   * workbooks store zeros as placeholder results.
    */
   readonly isUncomputed: boolean;
 }
