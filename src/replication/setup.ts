@@ -36,7 +36,7 @@ export interface SetupOptions {
   readonly index: number;
   /** The bank's secret keys. */
   readonly secrets: BankSecrets;
-  /** A factor on the engine's timeouts, whose defaults suit a wide-area network. Default: 1. */
+  /** A multiplier for the engine's timeouts, whose defaults suit a wide-area network. Default: 1. */
   readonly pace?: number;
 }
 
@@ -51,8 +51,8 @@ export interface ReplicaSetup {
   /** The number of replicas, n. */
   readonly replicas: number;
   /**
-   * Signs batches and audit exports. Its signatures are not valid in an engine's protocol, or in another
-   * engine's log.
+   * Signs batches and audit exports. Its signatures are bound to the operations log of this engine, so they
+   * are valid neither as an engine's votes nor in a log on another engine.
    */
   readonly authenticator: Authenticator;
   /** The manifest's digest. */

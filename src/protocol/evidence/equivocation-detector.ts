@@ -8,11 +8,17 @@ interface EquivocationRules<Signed, Proof> {
   conflict(earlier: Signed, later: Signed): boolean;
   /** Returns whether `signer` signed the message. */
   verify(signer: number, signed: Signed): boolean;
-  /** Builds the proof from two verified, conflicting messages. An aggregate always comes first. */
+  /**
+   * Builds the proof from two verified, conflicting messages. If one has an aggregate signature, it is
+   * `first`.
+   */
   prove(signer: number, first: Signed, second: Signed): Proof;
   /** Called when two messages conflict but the signature of one is invalid. */
   onInvalidSignature?(signer: number): void;
-  /** Compare each message with the signer's previous one. By default it is compared with the first that may be valid. */
+  /**
+   * True to compare each message with the signer's previous one. By default it is compared with the signer's
+   * first, unless that one has proved invalid.
+   */
   readonly keepsLatest?: boolean;
 }
 
@@ -104,7 +110,10 @@ export class EquivocationDetector<Signed extends { readonly signature: Uint8Arra
     return observed.verified;
   }
 
-  /** The same message arrived twice. Keeps a valid signature, because an invalid one would hide a later equivocation. */
+  /**
+   * Handles a repeated message: keeps the copy with a valid signature, because an invalid one would hide a
+   * later equivocation.
+   */
   #keepValidSignature(signer: number, key: string, earlier: Observed<Signed>, later: Observed<Signed>): void {
     if (equalBytes(earlier.signed.signature, later.signed.signature)) earlier.verified ||= later.verified;
     else if (!this.#isValid(signer, earlier) && this.#isValid(signer, later)) this.#messages.set(key, later);

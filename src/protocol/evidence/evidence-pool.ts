@@ -100,8 +100,9 @@ export class EvidencePool {
    * Handles evidence from another bank. It is verified only if the accused is not yet proven faulty and the
    * sender has never sent invalid evidence.
    *
-   * Evidence that every bank finds independently counts as invalid, because no honest bank sends it.
-   * Otherwise a Byzantine bank could make up megabytes of bad slices and have every bank forward them.
+   * The kinds that every bank finds by itself (see `isFoundByAll`) count as invalid, because no honest bank
+   * sends them. Otherwise a Byzantine bank could make up megabytes of bad slices and have every bank forward
+   * them.
    * @throws `EvidenceError`
    */
   onEvidence(from: number, evidence: Evidence): void {
@@ -157,7 +158,7 @@ export class EvidencePool {
 }
 
 /**
- * Returns whether every bank finds this proof when it opens the agreed slices. Such a proof is as large as
- * the payload.
+ * Returns whether every bank finds this proof by itself when it opens the agreed slices. Such a proof is as
+ * large as the dealer's dispersed payload.
  */
 const isFoundByAll = ({ kind }: Evidence): boolean => kind === 'bad-slices' || kind === 'false-attestation';

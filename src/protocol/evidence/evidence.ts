@@ -64,9 +64,10 @@ export interface Equivocation {
 }
 
 /**
- * Evidence of two votes in one phase and slot, one of which is known only as part of a certificate. When
- * votes go to all banks, no single bank may receive both. The evidence is sound because every BLS key has a
- * proof of possession, so a valid aggregate includes the signature of each honest bank that it names.
+ * Evidence that a bank cast two votes in one phase and slot, one of which is known only as part of a
+ * certificate. It is needed because, when votes are broadcast, it may be that no bank receives both. It is
+ * sound because every BLS key has a proof of possession, so a valid aggregate includes the signature of each
+ * honest bank that it names.
  */
 export interface ContraryVote {
   /** The kind of evidence. */

@@ -1,4 +1,7 @@
-/** Evidence against a dealer whose slices header, envelope or dispersed payload is invalid. */
+/**
+ * Evidence against a dealer whose dispersal is invalid. The fault is in the signed header, in an envelope
+ * (one receiver's signed slice and share of the statistics), or in the dispersed payload.
+ */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, fixed, list, nullable, struct, u16 } from '../../crypto/encoding/encoding.js';
@@ -73,15 +76,15 @@ export interface BadShares extends DealerProof {
 
 /** A proof against a dealer that contains everything needed to reconstruct its payload. */
 export interface OpenedProof extends DealerProof {
-  /** The claims whose digest is in the header. */
+  /** The record versions that the dealer claims to hold. The header has their digest. */
   readonly claims: Claims;
-  /** Exactly k = q − f slices of the dispersal. */
+  /** Exactly k = q − f slices (q is the quorum size), the number that reconstructs the payload. */
   readonly opened: readonly Slice[];
 }
 
 /**
- * Evidence of slices that are not a codeword, do not decrypt, or open to data that the accused did not commit
- * to.
+ * Evidence of slices that are not a valid erasure coding, do not decrypt, or contain data that the accused
+ * did not commit to.
  */
 export interface BadSlices extends OpenedProof {
   /** The kind of evidence. */
@@ -89,8 +92,8 @@ export interface BadSlices extends OpenedProof {
 }
 
 /**
- * Evidence of slices that open to records that the accused committed to, but not to those that it claimed to
- * hold.
+ * Evidence of slices whose records the accused did commit to, but which are not the versions that it claimed
+ * to hold.
  */
 export interface FalseAttestation extends OpenedProof {
   /** The kind of evidence. */

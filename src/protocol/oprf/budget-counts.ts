@@ -19,8 +19,8 @@ import type { OprfTerms } from './terms.js';
 /** The record of granted evaluations with which an OPRF server starts. */
 export type OprfCountsSource =
   /**
-   * The counts that it last persisted, under this manifest or an earlier one. Counts of an earlier OPRF key
-   * are reset.
+   * The counts that the server last persisted, under this manifest or an earlier one. Counts of an earlier
+   * OPRF key are reset.
    */
   | Uint8Array
   /** The server has never served under this key. Claiming that wrongly grants every allowance again. */
@@ -49,12 +49,12 @@ interface BudgetAccount {
   readonly name: string;
   /** The evaluations charged to this period's budget. */
   used: number;
-  /** The evaluations charged to the allowance. */
+  /** The evaluations charged to the one-time allowance. */
   drawn: number;
   total: number;
   /**
-   * The highest sequence number of a batch that is no longer remembered. A request up to this number may be a
-   * replay.
+   * The highest sequence number among the batches that were dropped from `recent`. A request up to this
+   * number may be a replay.
    */
   floor: number;
   /** The remembered batches, oldest first. */
@@ -141,8 +141,8 @@ export class BudgetCounts {
     // allowance.
     const absent = before?.accounts.filter(({ name }) => manifest.indexOf(name) < 0) ?? [];
     // Nothing is repeated free of charge under another manifest, because the same blinded elements can yield
-    // other OPRF elements under other indices or another threshold. Resetting the floor also keeps a stolen
-    // key from using up its successor's sequence numbers.
+    // other OPRF elements under other indices or another threshold. Resetting the floor also undoes any huge
+    // sequence number that a thief sent with the bank's previous identity key.
     if (before && !equalBytes(before.consortiumId, consortiumId))
       for (const account of accounts) {
         account.floor = 0;
@@ -192,8 +192,8 @@ export class BudgetCounts {
   }
 
   /**
-   * Charges `count` more elements of a batch, which must not exceed {@link left}. The budget is charged
-   * first, because it lapses.
+   * Charges `count` more elements of a batch; `count` must not exceed {@link left}. The budget is charged
+   * before the allowance, because unused budget lapses.
    */
   charge(bank: number, batch: Uint8Array, sequence: number, count: number): ChargedBatch {
     const account = this.#saved.accounts[bank]!;

@@ -45,8 +45,8 @@ export interface OprfClientStatus {
   /** The servers that report that the budget is used up. */
   readonly short: readonly number[];
   /**
-   * The time, in milliseconds since 1970, by which enough of the `short` servers say they will renew. Null if
-   * there are none.
+   * The time, in milliseconds since 1970, by which enough of the `short` servers say they will renew the
+   * budget. Null if no server is `short`.
    */
   readonly renewsAt: number | null;
   /** Servers against which there is evidence. */
@@ -54,8 +54,8 @@ export interface OprfClientStatus {
 }
 
 /**
- * The maximum number of batches in flight. Servers remember more than this, so all can be repeated free of
- * charge after a crash.
+ * The maximum number of batches in flight. Servers remember more batches than this, so all can be repeated
+ * free of charge after a crash.
  */
 const WINDOW = 4;
 
@@ -69,7 +69,10 @@ interface SignedShare {
 class PendingBatch {
   /** The number of inputs. */
   readonly count: number;
-  /** The number of blinded elements, including the check element. */
+  /**
+   * The number of blinded elements: one for each input and, if there are several, a check element that
+   * verifies the batch.
+   */
   readonly cost: number;
   /** The blinded elements and their batch id in hex. Null until the batch is blinded. */
   request: { readonly blinded: Uint8Array; readonly id: string } | null = null;
@@ -118,12 +121,15 @@ class PendingBatch {
   }
 }
 
-/** The maximum number of requests that one server's refusals can have signed again between two ticks. */
+/**
+ * The maximum number of times between two ticks that one server's refusals can make the client sign and send
+ * a corrected request.
+ */
 const MAX_CORRECTIONS = 2 * MAX_JOBS;
 
 /**
- * The client's state for one server, based on that server's replies. It affects only that server, so a lie
- * harms no other.
+ * The client's state for one server, based on that server's replies. It affects only the requests to that
+ * server, so a Byzantine server cannot disturb those to others.
  */
 class ServerState {
   /** True if there is evidence against the server. */
@@ -164,8 +170,8 @@ class ServerState {
   }
 
   /**
-   * Adopts the period or the sequence number from a `period` or `stale` refusal. Returns whether to ask again
-   * at once.
+   * Adopts the server's period after a `period` refusal, or its sequence number after a `stale` one. Returns
+   * whether to ask again at once.
    */
   correct({ reason, periodEnd, sequence }: OprfRefusal): boolean {
     if (reason === 'period') this.wantedPeriodEnd = periodEnd;
@@ -276,8 +282,8 @@ export class OprfClient {
   }
 
   /**
-   * Sets the time, in milliseconds since 1970 on the bank's own clock. After a renewal, the next `tick`
-   * requests the rest.
+   * Sets the time, in milliseconds since 1970 on the bank's own clock. After budgets have renewed, the next
+   * `tick` requests the remaining outputs.
    * @throws {@link OprfProtocolError} `OPRF_MISUSED` if `now` is not a valid time
    */
   advance(now: number): void {
@@ -371,8 +377,8 @@ export class OprfClient {
   }
 
   /**
-   * Marks a server as out of budget, unless its renewal is already due. An honest renewal is at most two
-   * periods further away.
+   * Marks a server as out of budget until the renewal time that it reports, unless that time has passed. The
+   * time is capped at two periods after the end of the client's, the latest that an honest server reports.
    */
   #noteShort(pending: PendingBatch, server: number, periodEnd: number): void {
     const renewsAt = 1000 * Math.min(periodEnd, this.#periodEnd + 2 * this.#terms.period);
@@ -380,8 +386,8 @@ export class OprfClient {
   }
 
   /**
-   * Returns the time of the renewal that restores a batch's quorum, or of the first renewal if only silent
-   * servers are missing.
+   * Returns the time at which enough servers will have renewed the budget for a batch to get a quorum. If a
+   * quorum is possible already but some servers are silent, returns the earliest renewal.
    */
   #renewalFor(pending: PendingBatch): number | null {
     const times = [...pending.short].flatMap(([server, time]) =>

@@ -36,8 +36,8 @@ export type OprfEffect =
    */
   | { readonly type: 'begun'; readonly inputs: Uint8Array }
   /**
-   * Results that were verified against the public key: three arrays of equal length, with 32 bytes for each
-   * input.
+   * Results that were verified against the public key. Each array has 32 bytes per input: the input itself,
+   * its unblinded group element, and the OPRF output that is hashed from those two.
    */
   | {
       readonly type: 'outputs';
@@ -69,8 +69,8 @@ export type OprfEffect =
   | { readonly type: 'dropped'; readonly from: number; readonly reason: 'unsigned' | 'misdirected' };
 
 /**
- * A piece of work for {@link runOprfJob}. It is plain data that may be cloned to a thread, but not
- * transferred. Every job has secrets.
+ * A piece of work for {@link runOprfJob}. It is plain data that may be cloned to a thread, but its buffers
+ * must not be transferred. Every job contains secrets.
  */
 export type OprfJob =
   /** A client blinds a batch of inputs. */
@@ -90,11 +90,11 @@ export type OprfJob =
 export type OprfJobResult =
   /** The blinded elements for a request. */
   | { readonly type: 'blind'; readonly blinded: Uint8Array }
-  /** The evaluation, or null if an element is invalid or the identity. */
+  /** The evaluation, or null if a blinded element is invalid or is the group's identity. */
   | { readonly type: 'evaluate'; readonly evaluation: Evaluation | null }
   /**
-   * The OPRF elements and outputs, 32 bytes each. If some proofs fail, these are empty and `culprits` names
-   * the servers.
+   * The unblinded group elements and the OPRF outputs hashed from them, 32 bytes each. If some servers'
+   * proofs fail, both are empty and `culprits` names those servers.
    */
   | {
       readonly type: 'combine';

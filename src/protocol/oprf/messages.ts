@@ -22,12 +22,15 @@ import type { Manifest } from '../config/manifest.js';
 import type { IdentityScheme } from '../signing/suite.js';
 import type { OprfParty } from './oprf.js';
 
-/** The maximum number of inputs in one request. With the check element that makes 512 elements, or 16 KiB. */
+/**
+ * The maximum number of inputs in one request. With the extra element that checks the batch, that makes 512
+ * elements, or 16 KiB.
+ */
 export const OPRF_BATCH_SIZE = 511;
 
 /**
- * Returns the evaluations that a server charges for inputs that are requested together: one each, plus one
- * per batch of several.
+ * Returns the evaluations that a server charges for inputs that are requested together: one per input, plus a
+ * check element for each batch of two or more.
  */
 export const oprfCost = (inputs: number, batchSize: number = OPRF_BATCH_SIZE): number =>
   Math.floor(inputs / batchSize) * blindedCount(batchSize) + blindedCount(inputs % batchSize);
@@ -47,8 +50,9 @@ interface MessageHeader {
   readonly client: number;
   readonly server: number;
   /**
-   * The end of a budget period, in seconds since 1970. A reply has the server's current period. A request has
-   * the only period in which it may be charged, so that a later replay costs its sender nothing.
+   * The end of a budget period, in seconds since 1970. In a reply it is the server's current period. In a
+   * request it is the only period in which the request may be charged, so that a later replay costs the
+   * client nothing.
    */
   readonly periodEnd: number;
   readonly version: number;

@@ -40,7 +40,10 @@ export interface OprfParty {
   readonly manifest: Manifest;
   /** The bank's index in the manifest. */
   readonly bank: number;
-  /** The bank's secrets. The identity key signs messages, and a client derives its blinds from the vault. */
+  /**
+   * The bank's secrets. The `identity` key signs messages, and a client derives its blinds from the `vault`
+   * secret.
+   */
   readonly secrets: BankSecrets;
   /** The signature scheme, such as a suite's `identity`. */
   readonly identity: IdentityScheme;

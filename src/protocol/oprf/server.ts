@@ -29,7 +29,10 @@ export interface OprfUsage {
   readonly bank: string;
   /** The evaluations charged to this period's budget. */
   readonly used: number;
-  /** The evaluations charged to the allowance. If counts were lost, this is the whole allowance. */
+  /**
+   * The evaluations charged to the one-time allowance. If the server ever lost its counts, this is the whole
+   * allowance.
+   */
   readonly drawn: number;
   /** The evaluations that the bank can still get in this period, from budget and allowance together. */
   readonly left: number;
@@ -67,9 +70,9 @@ export class OprfServer {
   #nextJob = 0;
 
   /**
-   * Creates a server in the period of `now`, or in that of its counts if that is later.
-   * @throws {@link OprfProtocolError}, also for a share that does not match the manifest, whose answers would
-   * be evidence against the bank
+   * Creates a server in the budget period of `now`, or in that of its counts if that is later.
+   * @throws {@link OprfProtocolError}, also if the share does not match the manifest, because answers made
+   * with it would be evidence against the bank
    */
   constructor(options: OprfServerOptions) {
     const { share, counts, ...party } = options;
@@ -138,7 +141,10 @@ export class OprfServer {
     return this.#answer(job.client, job.charged);
   }
 
-  /** Overwrites the key share, also in jobs that were not cloned. The server must not be used afterwards. */
+  /**
+   * Overwrites the key share, also in running jobs unless they were cloned to a thread. The server must not
+   * be used afterwards.
+   */
   erase(): void {
     eraseBytes(this.#share);
   }

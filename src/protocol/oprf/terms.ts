@@ -5,8 +5,8 @@ import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 export const DEFAULT_BUDGET_PERIOD = 86_400;
 
 /**
- * The number of evaluations that each OPRF server grants each bank. A new record takes two, and a changed one
- * takes one.
+ * The number of evaluations that each OPRF server grants each bank. A new record costs two evaluations, and a
+ * changed record one.
  */
 export interface OprfLimits {
   /** The evaluations per period, from 1 to 2^32 − 1. Unused ones lapse. */
@@ -41,8 +41,8 @@ export const oprfThreshold = (faults: number): number => 2 * faults + 1;
 
 /**
  * Returns the maximum number of guesses that f Byzantine banks of n can test if each server grants each of
- * them B evaluations: ⌊f(n − f)B/(t − f)⌋. They hold f shares themselves, and each guess needs t − f of the
- * other n − f.
+ * them B evaluations: ⌊f(n − f)B/(t − f)⌋. A guess needs t = 2f + 1 shares. They hold f themselves, so t − f
+ * of the n − f honest servers must evaluate it.
  */
 export const guessBound = (banks: number, faults: number, evaluations: number): number =>
   Math.floor((faults * (banks - faults) * evaluations) / (oprfThreshold(faults) - faults));

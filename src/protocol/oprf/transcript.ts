@@ -20,8 +20,9 @@ export interface ProvenOprfOutput {
 }
 
 /**
- * The encoding of a transcript: a batch of one input with its seed revealed, and a quorum's evaluations with
- * their proofs. It has no check element, which would prove nothing once the seed is known.
+ * The encoding of a transcript, which proves one OPRF output to others: the input, the seed of its blind, and
+ * a quorum's evaluations with their proofs. It has no check element, which would prove nothing once the seed
+ * is known.
  */
 export const oprfTranscriptCodec = struct<
   OprfBatch & { commitments: readonly Uint8Array[]; shares: ShareEvaluation[] }
@@ -43,7 +44,7 @@ export const oprfTranscriptCodec = struct<
 /**
  * Verifies offline that a transcript proves the OPRF output of an input under the manifest's key, however
  * many banks are Byzantine. A transcript includes its own VSS commitments, so it is valid under every
- * manifest with that key, before and after a refresh. It does not prove which banks took part.
+ * manifest with that key, before and after resharing. It does not prove which banks took part.
  * @throws {@link OprfProtocolError} `OPRF_NOT_PROVEN`, or an encoding error
  */
 export function verifyOprfTranscript(manifest: Manifest, transcript: Uint8Array): ProvenOprfOutput {

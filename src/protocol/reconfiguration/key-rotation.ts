@@ -35,8 +35,8 @@ export interface RotationError {
 }
 
 /**
- * A bank's request to replace its keys. Anybody can forge one without an endorsement, and a thief of the old
- * key can endorse it.
+ * A bank's request to replace its keys. It does not authenticate itself: anybody can make one without an
+ * endorsement, and a thief of the old key can endorse one.
  */
 export interface RotationRequest extends BankPublicKeys {
   /** The id of the manifest in force, 32 bytes. */

@@ -25,7 +25,7 @@ export type CosignatureError =
   | { readonly code: 'COSIGNATURES_MISMATCH'; readonly reason: string }
   /** The signature under this name is not a valid signature of an executor. */
   | { readonly code: 'COSIGNATURE_INVALID'; readonly bank: string }
-  /** Only `got` signatures count, and `wanted` (f + 1) are required. */
+  /** Only `got` signatures are by trusted keys, and `wanted` (f + 1) are required. */
   | { readonly code: 'COSIGNATURES_TOO_FEW'; readonly got: number; readonly wanted: number };
 
 /** A seal with the context that its co-signatures cover. */
@@ -128,9 +128,9 @@ export function readCosignatures(
  * `checkSeal`, and says nothing about the seal's signers or evidence.
  *
  * @param document parsed JSON of any shape
- * @param genesis the first manifest, if that is the one you trust and `manifest` follows from it by
- * reconfigurations. These have only classical signatures, so only keys that are in `genesis` count, and the
- * larger f of the two manifests applies.
+ * @param genesis the first manifest, if that is the one you trust and `manifest` follows from it.
+ * Reconfigurations have only classical signatures, so only keys that are in `genesis` count, and the larger f
+ * of the two manifests applies.
  * @throws {@link CosignatureError}, `CROSS_SIGNATURE_INVALID`
  */
 export function checkCosignatures(

@@ -63,7 +63,7 @@ export interface ManifestDocument {
   readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
   /** True for a dry run, in which one process made all keys. Its seals prove nothing to others. */
   readonly rehearsal: boolean;
-  /** The keys on which proofs of statistics rely. Omitted if no proofs are required. */
+  /** The Groth16 keys on which proofs of statistics rely. Omitted if no proofs are required. */
   readonly proofs?: ProofTermsSummary;
   /**
    * The OPRF terms: `version`, `budget`, `allowance`, `period` and the hexadecimal `publicKey`. Omitted under

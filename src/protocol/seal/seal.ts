@@ -60,7 +60,9 @@ export interface ResultClaim {
   readonly value: Uint8Array;
   readonly root: Uint8Array;
   readonly totals: Totals;
-  /** The number of versions, for each input, that it should have opened and that were never opened. */
+  /**
+   * For each input bank, the number of record versions that it was due to disclose and that nobody disclosed.
+   */
   readonly unopened: readonly number[];
 }
 
@@ -81,9 +83,9 @@ export interface Seal {
   /** The number of keys in each class. The executors' signature covers it. */
   readonly totals: Totals;
   /**
-   * The number of versions that each input, in header order, should have opened and that were never opened.
-   * The executors' signature covers it, and it lowers that bank's disclosure rate limit in the following
-   * epochs.
+   * For each input bank, in header order, the number of record versions that it was due to disclose and that
+   * nobody disclosed. The executors' signature covers these counts, and each lowers its bank's disclosure
+   * rate limit in the following epochs.
    */
   readonly unopened: readonly number[];
   /** The indices of the 2f + 1 or more executors whose votes are in `signature`, ascending. */
@@ -123,8 +125,8 @@ export function resultStatement(epoch: number, claim: ResultClaim): Statement {
 }
 
 /**
- * Returns the banks that sign the result: the first `count` of the epoch's schedule. Inputs come before
- * excluded banks, because only an input is sure to be able to compute the result.
+ * Returns the banks that sign the result: the first `count` of the epoch's leader schedule. Input banks come
+ * before all others, because only they are sure to be able to compute the result.
  */
 export function executorsOf(header: Pick<DraftHeader, 'schedule' | 'inputs'>, count: number): number[] {
   const inputs = new Set(header.inputs);
@@ -164,7 +166,10 @@ export interface VerifiedSeal {
   readonly signers: readonly string[];
   /** The names of the executors that signed the result. */
   readonly executors: readonly string[];
-  /** The inputs with versions that should have been opened and never were. This is not proof of a fault. */
+  /**
+   * The input banks that were due to disclose record versions that nobody disclosed. This is not proof of a
+   * fault.
+   */
   readonly unopened: readonly UnopenedVersions[];
   /** The override set under which the result was computed. Omitted if there was none. */
   readonly overrides?: {

@@ -29,8 +29,8 @@ export function sealedEpochCodec(banks: number): Codec<SealedEpoch> {
 }
 
 /**
- * Returns the field that shows that a seal is not of this chain's next epoch, or null. It verifies nothing
- * else.
+ * Returns the header field by which a seal fails to be this chain's next epoch, or null if all match. It
+ * verifies no signature.
  */
 export function chainMismatch(chain: ChainState, { header }: Seal): 'epoch' | 'parent' | 'schedule' | null {
   if (header.epoch !== chain.epoch) return 'epoch';
@@ -81,8 +81,8 @@ export function extendChain(context: ChainContext, sealed: SealedEpoch): ChainSt
 }
 
 /**
- * Returns the first seal in a page of this bank's own history if it is of this epoch, and null otherwise. It
- * is not verified again.
+ * Decodes the first seal in a page of sealed epochs from this bank's own store, without verifying it again.
+ * Returns null unless it is the seal of `epoch`.
  * @throws `EncodingError`
  */
 export function sealAtHead(page: readonly Uint8Array[] | null, epoch: number, banks: number): Seal | null {

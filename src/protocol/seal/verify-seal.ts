@@ -48,8 +48,9 @@ export async function verifySeal(manifest: unknown, seal: unknown): Promise<Veri
 }
 
 /**
- * Verifies the seals of all partitions of a table, and combines them into a seal over seals. It trusts the
- * first manifest; use {@link verifyPartitions} to verify the result against a manifest that you trust.
+ * Verifies the seals of all partitions of a table, and combines them into one document, a "seal over seals".
+ * It trusts the first manifest; use {@link verifyPartitions} to verify the result against a manifest that you
+ * trust.
  *
  * @param parts the documents of each partition, by index
  * @throws the errors of {@link verifyPartitions}

@@ -37,7 +37,10 @@ export interface ProofCheckContext {
   readonly own: OwnData;
   /** The statistics of the common records, as scalars. */
   readonly common: readonly bigint[];
-  /** This bank's version and row commitment for each of its named rows (see {@link HeldRow.named}). */
+  /**
+   * This bank's version and row commitment for each row in which the conflict table shows that version's
+   * digest (see {@link HeldRow.named}).
+   */
   readonly named: ReadonlyMap<ConflictRow, { readonly version: number; readonly commitment: Uint8Array }>;
 }
 
@@ -75,8 +78,8 @@ export type ProofFault =
   | 'statistics that are not those of its records';
 
 /**
- * Checks everything in a dealer's proof except the pairings, and returns the claims that the host must
- * verify. Never throws.
+ * Checks everything in a dealer's proof except the Groth16 pairings. Returns the fault, or the claims (one
+ * Groth16 proof per chunk of rows) that the host must still verify. Never throws.
  */
 export function checkProof(
   manifest: Manifest,
@@ -104,7 +107,8 @@ export function checkProof(
 
 /**
  * Answers a `verify` request: returns the index of an invalid claim, or null if all are valid. It verifies
- * all claims in one batch. If that fails it bisects, which verifies at most as many claims again.
+ * all claims in one batch. If that fails, it finds the claim by bisection, which at most doubles the number
+ * verified.
  * @param secret 32 bytes that the provers do not know
  */
 export function findFalseClaim(
@@ -124,8 +128,9 @@ export function findFalseClaim(
 }
 
 /**
- * Compares the digest of named rows that each dealer signed with the records, which all banks have after the
- * release. The result depends only on agreed and opened data, so it is the same at every executor.
+ * Returns the status of each input's proof. It checks the row commitments that each dealer signed (see
+ * `namedRowsDigest`) against the records opened after the decision. It uses only agreed and opened data, so
+ * every executor gets the same result.
  * @param signed returns the digest in a dealer's agreed header, or undefined if its slices were not agreed
  */
 export function proofStatuses(

@@ -21,10 +21,16 @@ import type { ProofAnswer, ProofMessage } from '../wire/proofs.js';
 import { checkProof, type ProofCheckContext, type ProofFault, proofCheckContextOf } from './proof-check.js';
 import { areProofsDue, namedRowsDigest, ownRows, proofSubjectOf } from './rows.js';
 
-/** The maximum number of times that a bank proves in one epoch, until it restarts: two drafts per view until Δ stops doubling. */
+/**
+ * Returns how often a bank runs the prover in one epoch at most; a restart resets the count. It allows two
+ * drafts in each view until the view timeout stops doubling.
+ */
 const maxProofAttempts = (faults: number): number => 2 * (faults + 11);
 
-/** Builds the message for a well-formed proof, and signs each of its claims. */
+/**
+ * Builds the message for a well-formed proof, and signs each of its claims (the Groth16 proof of one chunk of
+ * rows).
+ */
 export function proofMessage(
   subject: ProofSubject,
   { draft: { header }, digest }: DecodedDraft,
@@ -44,9 +50,12 @@ export function proofMessage(
 
 /** The state of all proofs under one draft. */
 interface Round extends ProofCheckContext {
-  /** The dealers that have sent a proof. Each has one attempt per draft. */
+  /** The dealers that have sent a proof. Only a dealer's first proof under a draft is checked. */
   readonly received: Set<number>;
-  /** The digest of the named rows of each dealer whose proof is valid. */
+  /**
+   * The `namedRowsDigest` of each dealer whose proof is valid: the digest of the row commitments that can
+   * later be checked against records.
+   */
   readonly proven: Map<number, Uint8Array>;
   /**
    * The dealers whose slices are valid, each with the digest in its header and the callback that stores its
@@ -97,8 +106,8 @@ export class ProofExchange {
   }
 
   /**
-   * Calls `hold` once the dealer has a valid proof of the rows that its header names, or at once if no proof
-   * is needed.
+   * Calls `hold`, which stores a dealer's slices, once the dealer has sent a valid proof that matches its
+   * slices header, or at once if no proof is needed.
    */
   whenProven({ slot, header: { dealer }, namedRows }: AcceptedSlices, hold: () => void): void {
     const round = this.#rounds.get(slotKey(slot));
@@ -234,8 +243,8 @@ export class ProofExchange {
   }
 
   /**
-   * Stores a dealer's slices once its header names the rows that it proved. Only the header is checked
-   * against the records later.
+   * Stores a dealer's slices if its proof and its slices header have the same row commitments. They must
+   * agree, because only the header is checked against the records later.
    */
   #match({ proven, waiting }: Round, dealer: number): void {
     const rows = proven.get(dealer);

@@ -20,8 +20,8 @@ export interface HeldRow {
   /** The number of the bank's version, from 1. */
   readonly version: number;
   /**
-   * True if the table shows the digest of that version. All banks get the record of such a named row after
-   * the decision.
+   * True if the table shows the digest of that version. Such a row is called "named", and all banks get its
+   * record after the decision.
    */
   readonly named: boolean;
 }
@@ -36,9 +36,9 @@ export function rowsHeldBy({ draft, table }: DecodedDraft, bank: number): HeldRo
 }
 
 /**
- * Returns whether proofs are made under a draft. A Byzantine bank can add rows for everybody by claiming to
- * lack records. Beyond `maxRows` nobody proves and the epoch has no totals, so that the attack cannot make
- * honest dealers late.
+ * Returns whether banks must prove their statistics under a draft. They do not if any input has more than
+ * `maxRows` rows to prove, and the epoch then has no totals. Otherwise a Byzantine bank could make honest
+ * dealers late: by claiming to lack records, it adds rows for everybody.
  */
 export const areProofsDue = ({ proofs }: Manifest, read: DecodedDraft): boolean =>
   proofs !== null &&
@@ -52,11 +52,11 @@ export const requiresProving = (manifest: Manifest, read: DecodedDraft): boolean
   areProofsDue(manifest, read) && read.draft.header.inputs.some((bank) => rowsHeldBy(read, bank).length > 0);
 
 /**
- * Returns the subject of a dealer's proof. The draft's digest binds the epoch, slot, conflict table and the
- * dealer's commitment.
+ * Returns what a dealer's proof is bound to, and the columns that it covers. The draft's digest binds the
+ * epoch, slot, conflict table and the dealer's commitment.
  *
- * Checking a proof confirms a guess of the statistics of the common records. Under the `private` profile the
- * subject therefore includes their unsalted root, which only their holders know.
+ * Anyone who can check a proof can test a guess of the statistics of the common records. Under the `private`
+ * profile the binding therefore includes the unsalted root of those records, which only their holders know.
  * @param own the records of any input bank
  */
 export function proofSubjectOf(
@@ -79,9 +79,9 @@ export const numbersOf = (schema: Schema, { values }: Entry): (bigint | null)[] 
 /**
  * Returns the salt and values with which every holder commits to the record of a named row.
  *
- * The salt depends on the record's full digest. With the digest in the table, any bank could guess the
- * amounts separately from the other fields. It also depends on the sketch key, which readers of a seal do not
- * have.
+ * The salt depends on the record's full digest. If it depended only on the digest in the table, any bank
+ * could guess the amounts separately from the other fields. The salt also depends on the sketch key, which
+ * readers of a seal do not have.
  */
 export const namedRow = (schema: Schema, read: DecodedDraft, entry: Entry): ProofRow => ({
   salt: hash('proving', utf8('salt'), read.newView.sketchKey, read.digest, entry.digest),

@@ -99,10 +99,10 @@ export interface ClientOptions {
   /** The number of replicas, n. */
   readonly replicas: number;
   /**
-   * The value of `Replica.maxByzantine`. The client accepts a result from one more matching reply than this.
+   * The value of `Replica.maxByzantine`. The client accepts a result once `maxByzantine + 1` replies match.
    */
   readonly maxByzantine: number;
-  /** The client's own replica, whose reply alone is trusted, or null. */
+  /** The index of the bank's own replica, or null. The client trusts its reply without waiting for others. */
   readonly home: number | null;
   /** Signs batches. */
   readonly authenticator: Pick<Authenticator, 'sign'>;
@@ -172,7 +172,10 @@ export class Client {
   readonly #open = new Map<number, OpenBatch>();
   readonly #batcher = new Batcher();
   #lastNumber: number;
-  /** The leader according to the latest reply. A false hint costs one {@link ClientOptions.retry}. */
+  /**
+   * The leader according to the latest reply. If that is wrong, a batch is delayed by one {@link
+   * ClientOptions.retry}.
+   */
   #leader: number | null = null;
   #collecting = false;
 
@@ -305,8 +308,9 @@ export class Client {
   }
 
   /**
-   * Consumes a refused batch's number with an empty batch. Otherwise a copy in transit could still be
-   * executed by replicas that have since learned its schema, and unexecuted numbers would exhaust the window.
+   * Cancels a refused batch by sending an empty one under the same number. Otherwise a copy in transit could
+   * still be executed by replicas that have since learned its schema, and numbers that are never executed
+   * would fill the bank's `BATCH_WINDOW`.
    */
   #withdraw(sent: OpenBatch, code: string): void {
     const { bank, number } = sent.signed.batch;

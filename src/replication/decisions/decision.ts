@@ -235,8 +235,8 @@ class DecisionMachine implements Decision {
   }
 
   /**
-   * Accepts a lock or certificate even if it contains a bank proven faulty, because others may already have
-   * acted on it.
+   * Adopts a lock or certificate from a message or the log. It counts even if one of its voters is proven
+   * faulty, because other banks may already have acted on it.
    */
   #takeQuorum(quorum: readonly DecisionVote[]): void {
     const [first] = quorum;

@@ -18,9 +18,9 @@ import { changesCodec, DecisionContext, type DecisionVote, decisionVotesCodec } 
 export interface DecisionSummary extends DecisionTerms {
   /** The manifest's digest, as 64 hexadecimal digits. */
   readonly consortiumId: string;
-  /** The certified outcome, or null if the record holds only proofs of changed votes. */
+  /** The certified outcome, or null if the record holds only proofs that banks equivocated. */
   readonly outcome: 'approved' | 'rejected' | null;
-  /** The attempt of the certificate, or null. */
+  /** The attempt (one try at reaching a quorum, counted from 1) that produced the certificate, or null. */
   readonly attempt: number | null;
   /** The names of the banks in the certificate, with the reasons that they signed. */
   readonly signers: readonly { readonly bank: string; readonly reason: string }[];
@@ -70,9 +70,9 @@ export function decisionDocument(manifest: Manifest, record: DecisionRecord): De
 }
 
 /**
- * Verifies a certificate and proofs of changed votes offline. Before acting, the caller must check `outcome`
- * and compare the terms with the expected ones: a rejection verifies too, and so do proofs without a
- * certificate.
+ * Verifies a decision document offline: its certificate, and its proofs that banks equivocated. Before
+ * acting, the caller must check `outcome` and compare the terms with the expected ones: a rejection verifies
+ * too, and so do proofs without a certificate.
  * @param document untrusted parsed JSON
  * @param options `allowWeakRule` accepts a certificate whose threshold does not tolerate the manifest's f
  * Byzantine banks

@@ -1,6 +1,9 @@
 /**
  * The safety rules of a decision, as pure transitions. The model checker in test/model runs these same
  * functions.
+ *
+ * An attempt is one try at deciding, in a fixed number of voting rounds. A quorum in its second-to-last round
+ * is a lock, whose choice a bank must vote for in later attempts.
  */
 
 import type { DecisionChoice } from './votes.js';

@@ -94,7 +94,7 @@ export interface DecisionTerms {
   readonly rule: string;
   /** The number of equal votes that form a quorum, more than half of the banks. */
   readonly threshold: number;
-  /** The number of rounds in an attempt, 3 to 15. */
+  /** The number of voting rounds in each attempt to decide, 3 to 15. */
   readonly rounds: number;
 }
 
@@ -181,8 +181,8 @@ export interface DecisionGuarantee {
   /** The most banks that may be absent or dissent while the others can still decide: n − t. */
   readonly maxAbsent: number;
   /**
-   * Whether the threshold tolerates f Byzantine banks, at most f are proven faulty, and t banks remain.
-   * Undetected faults are not counted.
+   * True if all of these hold: the threshold tolerates f Byzantine banks, at most f banks are proven faulty,
+   * and at least t banks are not. Undetected faults are not counted.
    */
   readonly byzantineSafe: boolean;
 }

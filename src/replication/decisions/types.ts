@@ -11,7 +11,10 @@ export interface DecisionOptions {
   readonly subject: string;
   /** The voting rule. Default: `byzantineRule`. */
   readonly rule?: DecisionRule | undefined;
-  /** The number of rounds in an attempt, 3 to 15. Default: 3. */
+  /**
+   * The number of voting rounds in each attempt to decide, 3 to 15. If an attempt fails, the hosts may start
+   * another. Default: 3.
+   */
   readonly rounds?: number | undefined;
   /**
    * The milliseconds from this bank's vote or restart until it reports `timeout`. Not part of the signed
@@ -28,8 +31,8 @@ export interface DecisionOptions {
 /** An event that the host passes to a decision. */
 export type DecisionInput =
   /**
-   * Votes in an attempt, which counts from 1 and must be later than the bank's last. A locked bank votes for
-   * its lock instead of `choice`.
+   * Votes in an attempt. Attempts are numbered from 1, and this one must be later than the bank's last. If
+   * the bank is locked on a choice by a quorum in an earlier attempt, it votes for that instead of `choice`.
    */
   | {
       readonly type: 'vote';
@@ -48,9 +51,9 @@ export type DecisionInput =
  * The state of a decision. Only `approved` and `rejected` are certified and final. The others are one bank's
  * view of one attempt, and a certificate overrides them.
  *
- * A decision is `pending` while a quorum is within reach and time remains. After that it is `blocked` if n −
- * t + 1 banks reject (t is the threshold), else `undecided` if too few votes are left for either outcome,
- * else `timeout`.
+ * A decision is `pending` while a quorum is within reach and time remains. After that it is `blocked` if so
+ * many banks reject that approval is impossible (more than n − threshold). Otherwise it is `undecided` if too
+ * few votes are left for either outcome, and `timeout` if enough are.
  */
 export type DecisionOutcome = 'approved' | 'rejected' | 'pending' | 'blocked' | 'undecided' | 'timeout';
 

@@ -33,7 +33,7 @@ export type DecisionChoice = (typeof DECISION_CHOICES)[number];
 export interface DecisionVote {
   /** The index of the voting bank. */
   readonly bank: number;
-  /** The attempt, from 1. */
+  /** The attempt to decide in which the vote was cast, from 1. Each attempt has several rounds. */
   readonly attempt: number;
   /** The round within the attempt, from 1. */
   readonly round: number;
@@ -162,8 +162,8 @@ export class DecisionContext {
 }
 
 /**
- * Stores verified votes. For each bank it keeps only two attempts, the local one and that bank's latest, so
- * it never holds more than 2 · n · rounds votes.
+ * Stores verified votes. For each bank it keeps the votes of only two attempts, the one that this bank is in
+ * and the latest of that bank, so it never holds more than 2 · n · rounds votes.
  */
 export class VoteStore {
   /** One proof for each bank that equivocated. Such a bank is not counted in any attempt. */
@@ -201,8 +201,8 @@ export class VoteStore {
   }
 
   /**
-   * Returns one vote per counted bank in the local attempt, sorted by bank: from this round, or from any if
-   * none is given.
+   * Returns one vote of the current attempt for each bank that is not proven faulty, sorted by bank. The
+   * votes are from `round`, or from any round if it is omitted.
    */
   counted(round?: number): DecisionVote[] {
     const votes: DecisionVote[] = [];

@@ -52,7 +52,7 @@ export interface Engine {
 
   /**
    * Returns the shortest log from which this engine can be restored: the last stable checkpoint, the votes
-   * that still bind it, and the payloads after the checkpoint. Does not change the engine.
+   * that this replica must still honor, and the payloads after the checkpoint. Does not change the engine.
    */
   compact(): readonly Uint8Array[];
 }
@@ -84,8 +84,8 @@ export interface EngineOptions {
    */
   readonly applied: number;
   /**
-   * The most payloads between two checkpoints, if the host knows. An engine whose window is smaller refuses
-   * to start.
+   * The most payloads between two checkpoints, if the host knows. An engine that cannot order this many
+   * beyond its stable checkpoint refuses to start.
    */
   readonly interval?: number | undefined;
   /** Returns a fresh uniform number in [0, 1). It randomizes timeouts and is never used for secrets. */
@@ -148,15 +148,15 @@ export type EngineInput =
    */
   | { readonly type: 'propose'; readonly payload: Uint8Array }
   /**
-   * Reports that the oldest pending operation has changed: `operation` is its 32-byte digest, or null if none
-   * is pending. An engine that monitors its leader restarts one timer on each change and cancels it on null.
-   * This exposes a leader that censors one operation while it serves all others.
+   * Reports which operation has been pending longest, whenever that changes: `operation` is its 32-byte
+   * digest, or null if none is pending. An engine that monitors its leader restarts one timer on each change
+   * and cancels it on null. This exposes a leader that censors one operation while it serves all others.
    */
   | { readonly type: 'waiting'; readonly operation: Uint8Array | null }
   /**
    * Reports that the state after `index` is durable, has this root and can be served to peers. All replicas
-   * report the same indexes, about every hundred operations. After a restart, checkpoints later than
-   * `status.stable` are reported again.
+   * report the same indexes, by default about every hundred operations. After a restart, checkpoints later
+   * than `status.stable` are reported again.
    */
   | { readonly type: 'checkpoint'; readonly index: number; readonly root: Uint8Array }
   /** Answers `behind`: the state of a checkpoint that the engine named is now durable here. */
@@ -187,10 +187,10 @@ export type EngineOutput =
   /** The checkpoint is stable: earlier states and log entries may be discarded. */
   | { readonly type: 'stable'; readonly checkpoint: Checkpoint }
   /**
-   * This replica can continue only from this verified checkpoint. The operations log must fetch its state and
-   * answer `restored`. `sources` lists the replicas that should have it, the likeliest first. If the engine
-   * reports a later checkpoint meanwhile, either one may be restored. Nothing is committed until then, and
-   * the next index follows the restored checkpoint.
+   * This replica is too far behind to catch up from entries, and must resume from this verified checkpoint.
+   * The operations log must fetch its state and answer `restored`. `sources` lists the replicas that should
+   * have the state, the likeliest first. If the engine reports a later checkpoint meanwhile, either one may
+   * be restored. Nothing is committed until then, and the next index follows the restored checkpoint.
    */
   | { readonly type: 'behind'; readonly checkpoint: Checkpoint; readonly sources: readonly number[] }
   /** A payload reached a named phase of the protocol, such as `prepared`. Used for latency metrics. */

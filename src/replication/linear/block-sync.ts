@@ -17,8 +17,8 @@ export const SYNC_ALLOWANCE = 16 * MAX_BLOCK;
 export class BlockSync {
   readonly #bytesServed = new Map<number, number>();
   /**
-   * The committed index at the last two heartbeats. A peer below the older one is really behind, not just
-   * waiting for messages in transit.
+   * This replica's committed index at each of the last two heartbeats. A peer below the older one is really
+   * behind, not just waiting for messages in transit.
    */
   #committed: readonly [number, number] = [0, 0];
   /**
@@ -40,8 +40,9 @@ export class BlockSync {
 
   /**
    * Handles a peer's report that it has pruned the block after `committed`. The report is believed once f + 1
-   * peers make it, or when all were asked and none sent the block within a heartbeat. Otherwise a Byzantine
-   * peer could push a slightly lagging replica into a state transfer, during which it does not vote.
+   * peers make it, or when all peers were asked and none sent the block within a heartbeat. Otherwise a
+   * Byzantine peer could push a slightly lagging replica into a state transfer, during which it does not
+   * vote.
    * @returns the peers that should have the state, or null while the report is not believed
    */
   onPruned(from: number, committed: number, askAll: () => void): number[] | null {

@@ -67,8 +67,8 @@ export class Chain {
   readonly #blocks: CertifiedBlock[] = [];
 
   /**
-   * The highest block. It is never pruned, because it determines the open height and so prevents voting at an
-   * earlier one.
+   * The highest block. It is never pruned, because it tells the replica which height is being decided, and so
+   * keeps it from voting at an earlier one.
    */
   get tip(): CertifiedBlock | undefined {
     return this.#blocks.at(-1);

@@ -15,8 +15,8 @@ import type { LinearContext } from './context.js';
 import type { LinearMessage } from './messages.js';
 
 /**
- * The number of unstable checkpoints from which votes go to all replicas, because the leader is evidently not
- * aggregating them.
+ * Once this many checkpoints are unstable, checkpoint votes go to all replicas, because the leader is
+ * evidently not aggregating them.
  */
 const BROADCAST_AFTER = 8;
 /**
@@ -148,7 +148,10 @@ export class LinearCheckpoints {
     this.context.outbox.output({ type: 'stable', checkpoint });
   }
 
-  /** Broadcasts the latest vote if the oldest has had no effect for a whole heartbeat. */
+  /**
+   * Broadcasts this replica's latest checkpoint vote if its oldest unstable checkpoint has not changed for a
+   * whole heartbeat.
+   */
   onHeartbeat(): void {
     if (this.#oldest && this.#oldest === this.#own[0])
       this.context.send(this.context.others, this.#own.at(-1)!);

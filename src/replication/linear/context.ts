@@ -16,7 +16,7 @@ import { type LinearMessage, type LinearRecord, linearCodecs } from './messages.
 /** The timeouts and sizes of the linear engine. They may differ among replicas. */
 export interface LinearSettings {
   /**
-   * The milliseconds that the oldest operation may wait before this replica wishes for the next view. Doubles
+   * The milliseconds that the oldest operation may wait before this replica asks for a view change. Doubles
    * once f + 1 leaders have failed. Default: 5,000.
    */
   readonly timeout: number;
@@ -33,8 +33,8 @@ export interface LinearSettings {
    */
   readonly payloads: number;
   /**
-   * The milliseconds that a leader waits, after a block of several payloads, for as many again; 0 disables
-   * the wait. Default: 10.
+   * The milliseconds that a leader waits, after a block of several payloads, for a similar number to fill the
+   * next block; 0 disables the wait. Default: 10.
    */
   readonly gather: number;
   /**
@@ -53,8 +53,8 @@ export interface LinearKeys {
 }
 
 /**
- * Returns the voters under an id derived for this engine, so that a vote for a height cannot be replayed for
- * the epoch with that number.
+ * Returns the manifest's voters, with a consortium id derived for this engine. Votes have the same form as in
+ * reconciliation, so under the original id a vote for height h could be replayed for epoch h.
  */
 export function votersOf({ consortiumId, faults, keys }: LinearKeys['manifest']): Voters {
   return {

@@ -10,16 +10,16 @@ import type { BlockProposal, LinearRecord } from './messages.js';
 type HeightRecord = LinearRecord<'proposal' | 'signed' | 'locked'>;
 
 /**
- * The write-ahead log of the open height, through which its `Safety` signs: the signed statements, the lock,
- * and their blocks. A timeout makes everything before it obsolete except the lock, so the log holds at most
- * two blocks however many rounds pass.
+ * The write-ahead log of the height that is being decided. The height's `Safety` rules sign through it, and
+ * it holds the signed statements, the lock, and their blocks. A timeout makes everything before it obsolete
+ * except the lock, so the log holds at most two blocks however many rounds pass.
  */
 export class HeightLog implements ConsensusLog {
   #records: HeightRecord[] = [];
 
   constructor(private readonly context: LinearContext) {}
 
-  /** The records that still bind this replica, in the order in which they were written. */
+  /** The records that this replica must still honor, in the order in which they were written. */
   get records(): readonly HeightRecord[] {
     return this.#records;
   }

@@ -46,9 +46,10 @@ interface RoundState {
 }
 
 /**
- * Consensus on one block. Every signature comes from the `Safety` rules of an epoch, with the height as the
- * epoch, the round as the view, and one slot per round. This class verifies what `Safety` is shown and routes
- * the votes. It has no timer: the engine tells it when a round begins.
+ * Consensus on the block at one height. It reuses the voting rules of reconciliation (`Safety`), which make
+ * every signature: the height stands for the epoch, the round for the view, and each round has one slot. This
+ * class verifies certificates before `Safety` sees them, and routes the votes. It has no timer: the engine
+ * tells it when a round begins.
  */
 export class HeightConsensus {
   readonly number: number;
@@ -189,8 +190,8 @@ export class HeightConsensus {
   }
 
   /**
-   * Builds a block from the queue. A new leader with nothing queued proposes an empty payload, which makes
-   * its view round 0 of the next height.
+   * Builds a block from the queue. A new leader with nothing queued proposes an empty payload, so that a
+   * block is decided in its view and the next height starts there in round 0.
    */
   #buildBlock(queue: Uint8Array[]): Block {
     const payloads = [queue.shift() ?? new Uint8Array()];

@@ -132,7 +132,7 @@ class LinearEngine implements Engine {
   #fetching: number | null = null;
   /** The view and leader that were last reported to the operations log. */
   #announced: { readonly view: number; readonly leader: number | null } = { view: -1, leader: null };
-  /** The wish that was last broadcast. */
+  /** The desired view that was last broadcast. */
   #announcedWish = 0;
   #heartbeats = 0;
   /** Whether a round has begun since the last heartbeat. */
@@ -390,8 +390,9 @@ class LinearEngine implements Engine {
   }
 
   /**
-   * Broadcasts a new wish, and reports a new leader to the operations log. The leader is reported only once
-   * it is known to be in its view, because until then it would drop forwarded batches.
+   * Broadcasts this replica's desired view if it has risen, and reports a new leader to the operations log.
+   * The leader is reported only once it is known to be in its view, because until then it would drop
+   * forwarded batches.
    */
   #announce(): void {
     const { self, others, outbox } = this.context;
@@ -459,8 +460,8 @@ interface ReceivedMessage {
 }
 
 /**
- * Buffers messages for a later height or round. It keeps each sender's latest; dropped ones will be
- * retransmitted.
+ * Buffers messages for a later height or round. It keeps each sender's most recent messages; the sender
+ * retransmits any that are dropped.
  */
 class FutureMessageBuffer {
   readonly #held = new Map<number, ReceivedMessage[]>();
@@ -488,9 +489,10 @@ export const GATHER_TIMER = 'linear/gather';
 const GATHER_STEPS = 5;
 
 /**
- * Group commit for the leader. The clients that a large block answered submit again a moment later, and
- * proposing the first of them alone would cost an extra block. So the leader briefly waits for as many
- * payloads as were in flight at the last decision. It never waits when payloads arrive one at a time.
+ * Group commit for the leader. After a large block its clients get their results and submit again a moment
+ * later, and proposing the first such payload alone would cost an extra block. So the leader briefly waits
+ * for as many payloads as were in flight at the last decision. It never waits when payloads arrive one at a
+ * time.
  */
 class BlockBatcher {
   #expected = 0;

@@ -25,7 +25,10 @@ import { type Block, blockCodec, type CertifiedBlock } from './block.js';
 /** The most blocks in one response to a lagging replica. */
 export const MAX_BLOCKS = 32;
 
-/** A round of a height. Round r is held in the previous block's view plus r. */
+/**
+ * One round of voting on the block at a height. Round r takes place in view v + r, where v is the previous
+ * block's view.
+ */
 export interface HeightRound {
   readonly height: number;
   readonly round: number;
@@ -82,7 +85,7 @@ type Records = {
   proposal: BlockProposal;
   signed: { readonly statement: Statement };
   locked: { readonly certificate: QuorumCertificate };
-  /** A decision. `block` is null if a `proposal` record of the open height already holds it. */
+  /** A decided block. `block` is null if a `proposal` record of the same height already holds it. */
   decided: { readonly certificate: QuorumCertificate; readonly block: Block | null };
   view: { readonly view: number; readonly wish: number };
   stable: { readonly checkpoint: Checkpoint };

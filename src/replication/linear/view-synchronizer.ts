@@ -15,8 +15,8 @@ export class ViewSynchronizer {
   #view = 0;
   readonly #wishes: number[];
   /**
-   * The last view in which the leader served this replica or nothing was pending. The timeout grows with the
-   * distance from it.
+   * The last view in which the oldest operation made progress or nothing was pending. The timeout grows with
+   * the number of views since then.
    */
   #lastServedView = 0;
   #isWaiting = false;
@@ -73,8 +73,8 @@ export class ViewSynchronizer {
   }
 
   /**
-   * Notes that the oldest pending operation has changed. Only this gives the leader more time; deciding other
-   * operations does not.
+   * Notes that the oldest pending operation has changed, which restarts the leader's timer. Deciding other
+   * operations does not restart it.
    */
   onOldestChanged(isWaiting: boolean): void {
     if (this.#isWaiting) this.#lastServedView = this.#view;

@@ -19,10 +19,10 @@ export interface PendingBatch {
 }
 
 /**
- * The most batches of one bank that may wait at a replica. Replicas admit only numbers up to {@link
- * BATCH_WINDOW} beyond the last executed one, so a leader has room for every batch that any replica admitted.
- * Otherwise a bank could send each replica different batches, and an honest leader would be suspected of
- * dropping them.
+ * The most batches of one bank that may wait at a replica. Replicas admit only batch numbers up to {@link
+ * BATCH_WINDOW} beyond the bank's last executed one, so a leader has room for every batch that any replica
+ * admitted. Otherwise a bank could overflow the leader's pool by sending each replica different batches, and
+ * an honest leader would be suspected of dropping them.
  */
 const MAX_WAITING = 2 * BATCH_WINDOW;
 /** An upper bound on the bytes that an entry needs in addition to its batches. */
@@ -142,7 +142,7 @@ export class BatchPool {
 const turn = (bank: number, last: number): number => (bank > last ? bank : bank + 2 ** 16);
 
 /**
- * Counts a batch's operations, and an empty batch as one. Otherwise it would never be proposed alone, and an
- * entry could exceed its limit of batches.
+ * Returns the number of operations in a batch, but at least 1. Otherwise an empty batch would never be
+ * proposed alone, and an entry could exceed its limit of batches.
  */
 const weightOf = ({ batch }: SignedBatch): number => Math.max(1, batch.operations.length);

@@ -21,21 +21,27 @@ import type { ExecutorTask } from '../operations/task.js';
 import { MAX_POSITIONS } from '../state/snapshot.js';
 
 /**
- * A message between the operations logs of two replicas. Engine messages share the link under another frame
- * byte.
+ * A message that one replica's operations log sends to another's, to pass on batches or to transfer state.
+ * The engine's messages use the same link; the first byte of each frame says which of the two it carries.
  */
 export type LogMessage = Decoded<typeof logMessageCodec>;
 
 const logMessageCodec = union<{
   /** Forwards batches to the presumed leader. */
   forward: { readonly batches: readonly SignedBatch[] };
-  /** Requests parts of the checkpoint at `index`. The response repeats `requestId`. */
+  /**
+   * Requests parts of the state at checkpoint `index`, by their positions in the state tree. The `parts`
+   * response repeats `requestId`.
+   */
   ask: { readonly requestId: number; readonly index: number; readonly positions: readonly string[] };
-  /** The parts for a prefix of the requested positions, or null if the checkpoint is no longer kept. */
+  /**
+   * The parts for the leading requested positions, as many as fit, or null if the checkpoint is no
+   * longer kept.
+   */
   parts: { readonly requestId: number; readonly parts: readonly Uint8Array[] | null };
   /**
-   * A batch that has waited too long at the sender. The receiver pools it too, and so starts to monitor the
-   * leader.
+   * A batch that has waited too long at the sender. The receiver adds it to its own pending batches, so that
+   * it too notices if the leader does not order it.
    */
   relay: { readonly batch: SignedBatch };
 }>({

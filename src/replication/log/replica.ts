@@ -38,8 +38,8 @@ export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'i
   /** The executor that will perform this replica's tasks. The replica reads only its starting position. */
   readonly executor: Pick<Executor, 'applied' | 'checkpoints'> & Partial<Pick<Executor, 'interval'>>;
   /**
-   * The milliseconds that a leader waits for more operations before it proposes fewer than a hundred.
-   * Default: 10.
+   * The milliseconds that a leader waits for more operations before it proposes an entry that is not full
+   * (under 100 operations). Default: 10.
    */
   readonly delay?: number;
   /**
@@ -108,8 +108,8 @@ export interface ReplicaStatus extends EngineStatus {
   /** The index of the checkpoint that is being fetched, or null. */
   readonly fetching: number | null;
   /**
-   * The numbers of state nodes and audit records that were found intact since the start. A corrupt one stops
-   * the replica.
+   * The numbers of state nodes and audit records that background checks of the store have found intact since
+   * the start. A corrupt one stops the replica.
    */
   readonly inspected: { readonly nodes: number; readonly records: number };
 }
@@ -119,22 +119,25 @@ export interface ReplicaStatus extends EngineStatus {
  */
 export const MAX_UNEXECUTED = 64;
 /**
- * The minimum number of entries between two inspections of the store. Under load every entry is a checkpoint,
- * and inspecting at each would take half the time.
+ * The minimum number of entries between two integrity checks of the store. Under load every entry ends in a
+ * checkpoint, and checking after each would take half of the running time.
  */
 const INSPECTION_INTERVAL = 12;
 const DELAY_TIMER = 'log/delay';
 const SLOW_LEADER_TIMER = 'log/slow-leader';
 const PIN_TIMER = 'log/pins';
 
-/** A pinned checkpoint is released once its reader has been idle for this long. */
+/**
+ * A checkpoint that is kept for a downloading peer is released once that peer has been idle for this long.
+ */
 const PIN_EXPIRY_MS = 30_000;
 
 /**
  * One replica of the operations log, on top of any engine.
  *
- * Drive it like an `Engine`: persist, send, timers, output. The state lives in an `Executor`, to which the
- * host passes the replica's tasks, so that a step never waits for the disk.
+ * Drive it like an `Engine`: carry out each step's effects in the order `persist`, `send`, `timers`,
+ * `output`. The state lives in an `Executor`, to which the host passes the replica's tasks, so that a step
+ * never waits for the disk.
  */
 export class Replica {
   readonly #outbox = new Outbox<ReplicaOutput>();
@@ -202,8 +205,8 @@ export class Replica {
   }
 
   /**
-   * The number of Byzantine replicas that the engine tolerates. A client needs one more matching reply than
-   * this.
+   * The number of Byzantine replicas that the engine tolerates. A client needs `maxByzantine + 1` matching
+   * replies.
    */
   get maxByzantine(): number {
     return this.#engine.maxByzantine;

@@ -72,8 +72,8 @@ export class RequestAdmission {
   }
 
   /**
-   * Handles batches that a peer forwarded to its presumed leader. Other replicas ignore them: the sender
-   * forwards again when it learns of the real leader.
+   * Handles batches that a peer forwarded because it believes that this replica leads. If it does not, they
+   * are ignored: the sender forwards them again when it learns of the real leader.
    */
   onForwarded(from: number, batches: readonly SignedBatch[]): void {
     if (this.status().role !== 'leader') return;

@@ -20,7 +20,7 @@ export class StateTransfer {
   #requestId: number;
   /** The number of sources that have failed since the last valid response. */
   #failedSources = 0;
-  /** Whether one of those sources has reported that it no longer has the checkpoint. */
+  /** Whether one of those sources no longer had the checkpoint, or sent too short a response. */
   #isGone = false;
   #later: { readonly checkpoint: Checkpoint; readonly sources: readonly number[] } | null = null;
   #positions: readonly string[] = [];
@@ -93,8 +93,8 @@ export class StateTransfer {
   }
 
   /**
-   * Repeats the open request to the next source, or gives the checkpoint up if all have failed and one has
-   * pruned it.
+   * Repeats the open request to the next source. Abandons the checkpoint instead if all sources have failed
+   * and at least one no longer serves it.
    */
   tryNextSource(): void {
     if (this.#positions.length === 0) return;
@@ -136,14 +136,14 @@ export class StateTransfer {
  */
 const MAX_BEHIND = 100_000;
 /**
- * The most requests of one peer that may wait for the store, where each is expensive. An honest peer has only
- * one open.
+ * The most requests for parts that one peer may have waiting for the store, because each is expensive to
+ * serve. An honest peer has only one open.
  */
 const MAX_OPEN_REQUESTS = 4;
 
 /**
- * Pins a checkpoint while another replica downloads it. Under load the next checkpoint is stable within a few
- * round trips, so without pinning no transfer would ever complete.
+ * Keeps a checkpoint from being deleted while another replica downloads it. Under load the next checkpoint is
+ * stable within a few round trips, so without this no transfer would ever complete.
  */
 export class SnapshotPins {
   /** The checkpoint that each peer reads, and whether the peer has asked for parts since the last expiry. */

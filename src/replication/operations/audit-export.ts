@@ -52,7 +52,8 @@ export interface VerifiedAudit {
   /** Whether the export begins with the consortium's first record. */
   readonly complete: boolean;
   /**
-   * The hash chain's head before the first record, equal to the `head` of the export that this one continues.
+   * The hash chain's head before the first record. If this export continues an earlier one, it equals that
+   * export's `head`.
    */
   readonly previous: Uint8Array;
   /** The hash chain's head after the last record. */

@@ -45,7 +45,10 @@ function checksumOf(batches: readonly SignedBatch[]): Uint8Array {
   return hash('operations', ...parts).subarray(0, CHECKSUM_LENGTH);
 }
 
-/** Caches decoded entries by array identity, so that replicas in one process share nothing through it. */
+/**
+ * Caches decoded entries. The key is the array object and not its contents, so replicas that run in one
+ * process share nothing through the cache.
+ */
 const previewed = new WeakMap<Uint8Array, readonly SignedBatch[]>();
 
 /** Decodes an entry and caches the result for {@link takeEntry}. The payload must not change until then. */

@@ -50,7 +50,10 @@ export type ExecutionError =
    * The entry does not decode: the local log is corrupt, or the leader of a crash-tolerant engine misbehaved.
    */
   | { readonly code: 'ENTRY_UNREADABLE'; readonly index: number; readonly reason: string }
-  /** The entry needs a newer state machine. Restart with one on the same store. */
+  /**
+   * The state machine does not support an operation in the entry. Restart with a newer state machine on the
+   * same store.
+   */
   | {
       readonly code: 'ENTRY_UNKNOWN_SCHEMA';
       readonly index: number;
@@ -75,8 +78,8 @@ export interface ExecutorOptions extends ExecutionRules {
 export const CHECKPOINT_INTERVAL = 100;
 
 /**
- * Encodes the result of the latest batch in a slot. Each bank has a ring of `BATCH_WINDOW` slots in the
- * state.
+ * Encodes a batch's result for the state. Each bank has a ring of `BATCH_WINDOW` slots there, so a result
+ * overwrites that of the batch `BATCH_WINDOW` numbers earlier.
  */
 const slotCodec = struct<{
   readonly number: number;
@@ -92,8 +95,8 @@ const slotKey = (bank: number, number: number): string =>
 /** Returns the state key of a bank's highest executed batch number. */
 const lastKey = (bank: number): string => `last/${bank}`;
 /**
- * The most garbage lists and old checkpoints that one `release` task removes. The rest goes with the next
- * checkpoint.
+ * The most old checkpoints, and the most lists of unused tree nodes, that one `release` task removes. The
+ * rest is removed after the next stable checkpoint.
  */
 const MAX_RELEASED = 1000;
 

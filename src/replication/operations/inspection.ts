@@ -48,7 +48,7 @@ export class StateInspector {
 }
 
 const RECORDS_PER_STEP = 16;
-/** The most state transfers that are considered between two consecutive audit records. */
+/** The most gaps left by state transfers that are looked up between two consecutive audit records. */
 const MAX_GAPS = 10_000;
 
 /**

@@ -42,8 +42,8 @@ export interface OperationBatch {
   /** Whether the operations succeed or fail together. Otherwise each is independent. */
   readonly atomic: boolean;
   /**
-   * Up to {@link BATCH_SIZE} operations. An empty batch consumes its number, which cancels any other batch
-   * sent under it.
+   * Up to {@link BATCH_SIZE} operations. Executing an empty batch only marks its number as used, which
+   * cancels any other batch sent under that number.
    */
   readonly operations: readonly Operation[];
 }
@@ -71,8 +71,8 @@ export const MAX_BATCH = 1 << 17;
 const MAX_REGIMES = 8;
 
 /**
- * The number of batches that a bank may have in flight. A batch's result is kept until the batch with a
- * number this much higher is executed; until then, retries are recognized and answered.
+ * The number of batches that a bank may have in flight. The result of batch k is kept until batch k +
+ * `BATCH_WINDOW` is executed; until then, retries are recognized and answered.
  */
 export const BATCH_WINDOW = 64;
 

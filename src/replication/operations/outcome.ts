@@ -145,8 +145,8 @@ function attempt(action: () => Uint8Array): OperationOutcome {
 }
 
 /**
- * Returns a failure's reason if it can be encoded. Otherwise writing the outcome would fail and stop the
- * replica.
+ * Returns a failure's reason, or `reason-out-of-bounds` if it cannot be encoded, because failing to write the
+ * outcome would stop the replica.
  */
 function reasonOf({ reason }: OperationError): string {
   const sound = typeof reason === 'string' && reason !== '' && reason.isWellFormed();

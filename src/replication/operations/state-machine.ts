@@ -40,8 +40,8 @@ export interface Change {
 export interface StateMachine {
   /**
    * The supported kinds of operation, each with the schema versions that the machine can read. A replica
-   * refuses submissions of any other. If it finds one in the order, it stops until it is restarted with a
-   * machine that supports it.
+   * refuses to admit any other kind or version. If one is committed anyway, the replica stops until it is
+   * restarted with a machine that supports it.
    */
   readonly kinds: Readonly<Record<string, readonly number[]>>;
   /**

@@ -12,8 +12,8 @@ export type ExecutorTask =
   /** Looks up the result of a batch. */
   | { readonly type: 'find'; readonly bank: number; readonly number: number }
   /**
-   * Deletes what only states before `index` need, and stores the proof of the `stable` checkpoint for audit
-   * exports.
+   * Deletes the checkpoints before `index` and the tree nodes that only they use. Also stores the proof of
+   * the `stable` checkpoint for audit exports.
    */
   | { readonly type: 'release'; readonly index: number; readonly stable?: Checkpoint }
   /** Reads parts of a checkpoint for another replica. */
@@ -38,8 +38,8 @@ export interface BatchResult {
   /** The batch number. */
   readonly number: number;
   /**
-   * The 32-byte digest of the executed batch, since a bank that lost its log may have signed two under one
-   * number. Null exactly when expired.
+   * The 32-byte digest of the batch that was executed under this number. It tells which one that was if a
+   * bank lost its log and signed two. Null exactly when expired.
    */
   readonly digest: Uint8Array | null;
   /** One of {@link BATCH_STATUSES}. */

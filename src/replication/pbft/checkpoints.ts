@@ -12,8 +12,8 @@ import type { WithPayload } from './wal.js';
 const TICKS_BEFORE_TRANSFER = 3;
 
 /**
- * Under load every entry ends in a checkpoint, and signing each would be a third of all signatures. Only one
- * in this many is then signed at once.
+ * Under load, only one checkpoint in this many is signed at once, and the others are deferred. Every entry
+ * then ends in a checkpoint, so signing each would account for a third of all signatures.
  */
 const STRIDE = 8;
 
@@ -24,8 +24,8 @@ const checkpointOf = (certificate: PbftCertificate): Checkpoint => ({
 });
 
 /**
- * Checkpoints and garbage collection (§4.3). A checkpoint that a quorum has signed moves the watermarks, and
- * is where a lagging replica resumes.
+ * Checkpoints and garbage collection (§4.3 of the PBFT paper). A checkpoint that a quorum has signed moves
+ * the watermarks, the range of indexes that may be voted on. It is also where a lagging replica resumes.
  */
 export class PbftCheckpoints {
   /** The latest known certified checkpoint, however far ahead. */
@@ -126,8 +126,8 @@ export class PbftCheckpoints {
   }
 
   /**
-   * Starts a state transfer if payloads cannot close the gap. The watermarks move at once, so the replica
-   * keeps voting during the transfer.
+   * Signs deferred checkpoints if ordering has paused, and starts a state transfer if this replica cannot
+   * catch up from payloads. The watermarks move at once, so the replica keeps voting during the transfer.
    */
   tick(stalled: boolean): void {
     const { wal, outbox, committee } = this.context;

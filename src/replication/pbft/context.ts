@@ -7,10 +7,13 @@ import { PbftWal } from './wal.js';
 
 /**
  * The timeouts and sizes of PBFT. Times are in milliseconds, and all except `retransmit` double with every f
- * + 1 failed views.
+ * + 1 failed views. The "next index" is the first that is not committed yet.
  */
 export interface PbftSettings {
-  /** The time that the oldest operation may wait at a backup. Default: 5,000. */
+  /**
+   * The time that the oldest operation may wait at a backup before the backup complains about the primary.
+   * Default: 5,000.
+   */
   readonly request: number;
   /** The time that the next index may lack a pre-prepare while a later index has one. Default: 3,000. */
   readonly prePrepare: number;
@@ -23,8 +26,8 @@ export interface PbftSettings {
   /** The time between checks for lost messages. Default: 500. */
   readonly retransmit: number;
   /**
-   * The distance between the watermarks. It must be equal at all replicas and at least the checkpoint
-   * interval. Default: 200.
+   * The number of indexes beyond the stable checkpoint that may be voted on: the distance between the
+   * watermarks. It must be equal at all replicas and at least the checkpoint interval. Default: 200.
    */
   readonly window: number;
   /** The most uncommitted payloads that a primary may have proposed. Default: 32. */
@@ -49,7 +52,10 @@ export const PBFT_DEFAULTS: PbftSettings = {
   kept: 1 << 20,
 };
 
-/** Per-peer limits between two ticks, on work that costs far more than the message that triggers it. */
+/**
+ * The work that one peer may cause between two retransmission ticks, for the kinds of work that cost far more
+ * than the message that triggers them.
+ */
 const ALLOWANCES = { answers: 4, 'view-changes': 2, 'new-views': 2, 'payload-bytes': 16 * MAX_PAYLOAD };
 
 /** The configuration, write-ahead log and outbox that all parts of one PBFT replica share. */

@@ -34,7 +34,10 @@ export interface ViewChangeClaims {
 /** One replica's view-change claims with its signature. */
 export interface SignedClaims extends ViewChangeClaims, ReplicaSignature {}
 
-/** The certificates that prove claims: those of one replica, or the highest among a quorum. */
+/**
+ * The certificates that prove view-change claims. A view change has one replica's own; a new-view message has
+ * the highest among a quorum's.
+ */
 export interface ClaimProofs {
   /** The stable checkpoint's certificate, or null before the first. */
   readonly checkpoint: PbftCertificate | null;
@@ -67,12 +70,15 @@ export interface PbftStatus {
   readonly complains: boolean;
   readonly stable: number;
   readonly committed: number;
-  /** The view of the last view change that the sender has from the receiver, or 0. */
+  /**
+   * The view of the last view-change message that the sender has received from this status's receiver, or 0.
+   */
   readonly lastViewChange: number;
   /** Whether the sender has committed nothing lately. Votes are retransmitted only then. */
   readonly stalled: boolean;
   /**
-   * Whether the receiver should also send what any replica could send: certificates and the new-view message.
+   * Whether the receiver should also resend certificates and the new-view message. Any replica could send
+   * those, so only some are asked.
    */
   readonly helper: boolean;
 }

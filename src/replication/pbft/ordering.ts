@@ -28,7 +28,7 @@ export interface DigestedPayload {
 export class Ordering {
   /** The index of the last payload that was delivered to the operations log or is included in its state. */
   committed: number;
-  /** The highest index that this replica has prepared in the current view. */
+  /** The highest index for which this replica has signed a prepare in the current view. */
   #last = 0;
   #plan: NewViewPlan;
   readonly #tallies = new Map<number, IndexVotes>();
@@ -50,7 +50,7 @@ export class Ordering {
     }
   }
 
-  /** The last index that is no longer free for a proposal. */
+  /** The highest index that is already taken. A new proposal gets the next one. */
   get last(): number {
     return Math.max(this.#last, this.#plan.end, this.committed, this.context.wal.stable);
   }
@@ -182,8 +182,8 @@ export class Ordering {
   }
 
   /**
-   * Prepares at most once per view, and never without the payload: the digest in the view's plan, or beyond
-   * the plan the primary's proposal.
+   * Signs a prepare for an index, at most once per view and only if the payload is here. It is for the digest
+   * that the new-view message requires, or else for the primary's proposal.
    */
   #prepare(index: number, tally: IndexVotes, received: DigestedPayload): void {
     const { wal, primary, options, outbox } = this.context;

@@ -41,8 +41,8 @@ import { ViewChanger } from './view-change.js';
 /** The options of {@link pbft}. */
 export interface PbftOptions extends Partial<PbftSettings> {
   /**
-   * Signs for this replica and verifies all. Its purpose must be unique to this log, because two logs under
-   * one purpose look like equivocation.
+   * Signs for this replica and verifies the signatures of all replicas. Its `purpose` must be unique to this
+   * log, because votes in two logs with one purpose look like equivocation.
    */
   readonly authenticator: Authenticator;
 }

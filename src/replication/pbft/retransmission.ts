@@ -49,8 +49,8 @@ export class Retransmission {
   }
 
   /**
-   * Sends this replica's status to all peers. Only the primary and one random peer are asked for what any
-   * replica could send.
+   * Sends this replica's status to all peers. Only the primary and one random peer are asked to resend
+   * certificates and the new-view message, which any replica could send.
    */
   broadcastStatus(stalled: boolean): void {
     const { primary, committee } = this.context;
@@ -84,8 +84,8 @@ export class Retransmission {
   }
 
   /**
-   * Retransmits commit certificates, if asked to help and as far as they are kept, and then this replica's
-   * later votes.
+   * Retransmits what a stalled peer lacks: the commit certificates that are still kept, if its status sets
+   * `helper`, and then this replica's votes for later indexes.
    */
   #resend(to: number, { committed, stable, helper }: PbftStatus): void {
     const { context, checkpoints } = this;

@@ -53,8 +53,8 @@ export const certificateCodec = struct<PbftCertificate>({
 });
 
 /**
- * The domain separation tag. Its first two bytes would name an impossible bank in a batch, so one
- * authenticator may sign both.
+ * The domain separation tag. A signed batch starts with its bank's index, which is never 0xffff, so one
+ * authenticator may sign both batches and statements.
  */
 const DOMAIN = Uint8Array.of(0xff, 0xff, ...utf8('pbft/1'));
 const signedCodec = struct<PbftStatement & { readonly tag: Uint8Array }>({
@@ -165,8 +165,8 @@ export const proofOf = (first: PbftVote, second: PbftVote): Uint8Array =>
   encode(proofCodec, { first, second });
 
 /**
- * Returns whether no honest replica signs both votes. Two view changes for one view do not conflict, because
- * the checkpoint may move between them.
+ * Returns whether two votes are an equivocation, which no honest replica signs. Two view changes for one view
+ * are not, because the checkpoint may move between them.
  */
 export function areConflicting(a: PbftVote, b: PbftVote): boolean {
   if (a.kind === 'view-change' || a.kind === 'new-view') return false;

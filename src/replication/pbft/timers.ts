@@ -47,8 +47,8 @@ export class PhaseTimers {
   }
 
   /**
-   * Sets what timer `id` waits for; a null phase cancels it. The timer restarts when the phase, subject or
-   * view changes.
+   * Sets what timer `id` waits for; a null phase cancels it. `subject` identifies the awaited thing, such as
+   * an index. The timer restarts when the phase, subject or view changes.
    */
   set(id: string, phase: TimedPhase | null, subject: number): void {
     const { wal, outbox, settings, committee } = this.context;

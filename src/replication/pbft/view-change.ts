@@ -33,7 +33,10 @@ export class ViewChanger {
   readonly #wishes: number[];
   /** Each replica's latest view change, for a view that this replica is to lead. */
   readonly #viewChanges = new Map<number, VerifiedViewChange>();
-  /** The payloads fetched for their certificates, by hexadecimal digest, while this replica waits to lead. */
+  /**
+   * The payloads that prepare certificates name and that this replica fetched as the next primary, by
+   * hexadecimal digest.
+   */
   readonly #fetched = new Map<string, DigestedPayload>();
   /** The digests that were requested since the last tick. */
   readonly #requested = new Set<string>();
@@ -169,8 +172,8 @@ export class ViewChanger {
   }
 
   /**
-   * Starts the view once a quorum of view changes have all their payloads here. A Byzantine replica may show
-   * a certificate whose payload nobody has.
+   * As the new primary, starts the view once it has a quorum of view changes and every payload that they
+   * name. Others are left out, because a Byzantine replica may show a certificate whose payload nobody has.
    */
   #tryNewView(): void {
     const { wal, committee, isPrimary } = this.context;

@@ -5,8 +5,8 @@ import type { Checkpoint, EngineOutput } from '../engine/engine.js';
 import type { RaftCheckpoint, RaftWal } from './wal.js';
 
 /**
- * Converts a checkpoint for the operations log. Without Byzantine replicas, the last entry's term is proof
- * enough.
+ * Converts a Raft checkpoint to the form that the operations log takes. Its `proof` is just the last entry's
+ * term, because Raft assumes no Byzantine replicas.
  */
 const toCheckpoint = ({ last, root }: RaftCheckpoint): Checkpoint => ({
   index: last.index,
@@ -61,7 +61,10 @@ export class EntryDelivery {
     return this.#delivered < this.wal.log.start.index;
   }
 
-  /** Abandons the state transfer because no peer has the state. Entries may have arrived instead. */
+  /**
+   * Abandons the state transfer because no peer has the state. Delivery resumes if the missing entries have
+   * arrived meanwhile.
+   */
   abortFetch(): void {
     this.#missing = [];
   }
@@ -95,7 +98,10 @@ export class EntryDelivery {
     return true;
   }
 
-  /** Records a durable local checkpoint, and compacts the log before it down to `kept` bytes. */
+  /**
+   * Records a durable local checkpoint, and drops the oldest entries up to it until the log takes at most
+   * `kept` bytes.
+   */
   save(index: number, root: Uint8Array, kept: number): void {
     const term = this.wal.log.term(index);
     // The checkpoint was reported again after a restart, or a state transfer has overtaken it.

@@ -84,8 +84,9 @@ export class RaftLog {
   }
 
   /**
-   * Returns the last position at or before `index` whose term is at most `term`. A log that has `term` at
-   * `index` cannot match this one any further, so one probe skips a whole term instead of one entry.
+   * Returns the last position at or before `index` whose term is at most `term`. Another log that has `term`
+   * at `index` cannot match this one beyond that position, so the leader's search for the match skips a whole
+   * term at a time.
    */
   lastOfTerm(index: number, term: number): RaftPosition {
     for (let at = Math.min(index, this.last.index); ; at--) {

@@ -39,8 +39,8 @@ export const messageCodec = union<{
   'pre-vote': { readonly term: number; readonly last: RaftPosition };
   'pre-vote-answer': { readonly term: number; readonly granted: boolean };
   /**
-   * RequestVote. `transferred` marks a leadership transfer, in which voters ignore the current leader's
-   * lease.
+   * RequestVote. `transferred` marks a leadership transfer, in which replicas vote even if they have recently
+   * heard from the current leader.
    */
   vote: { readonly term: number; readonly last: RaftPosition; readonly transferred: boolean };
   'vote-answer': { readonly term: number; readonly granted: boolean };

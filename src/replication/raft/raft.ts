@@ -74,8 +74,8 @@ export interface RaftSettings {
    */
   readonly preVote: boolean;
   /**
-   * Whether a leader steps down without a responsive majority, and followers with a live leader refuse to
-   * vote.
+   * Whether a leader steps down without a responsive majority, and followers that have recently heard from
+   * their leader refuse to vote for another.
    */
   readonly checkQuorum: boolean;
   /** The most unacknowledged append messages to one follower. */
@@ -240,8 +240,8 @@ export class RaftEngine implements Engine {
   }
 
   /**
-   * Handles the election timer. A leader checks its quorum. Any other replica first lets its lease expire,
-   * and campaigns after a further random wait.
+   * Handles the election timer. A leader checks that a majority still responds. Any other replica first stops
+   * regarding its leader as alive, and campaigns after a further random wait.
    */
   #electionTimeout(): void {
     const { election, checkQuorum } = this.settings;
@@ -297,8 +297,8 @@ export class RaftEngine implements Engine {
   }
 
   /**
-   * Becomes leader and appends an empty entry. Committing it also commits earlier terms' entries, which may
-   * not be committed by counting replicas.
+   * Becomes leader and appends an empty entry. Entries of earlier terms must not be committed by counting
+   * their replicas, but committing this entry commits them too.
    */
   #becomeLeader(): void {
     const { index, replicas } = this.options;

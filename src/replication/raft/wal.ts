@@ -30,7 +30,10 @@ export const recordCodec = union<{
   start: { readonly start: RaftPosition };
   /** The state after this entry is durable. */
   checkpoint: RaftCheckpoint;
-  /** This checkpoint's state was requested, so the store may have it before this log records that. */
+  /**
+   * This checkpoint's state was requested. After a crash the store may hold that state although no
+   * `checkpoint` record follows.
+   */
   fetching: RaftCheckpoint;
 }>({
   'hard-state': struct({ term: u53, vote: nullable(u16) }),

@@ -15,7 +15,7 @@ const sortable = (index: number): string => String(index).padStart(16, '0');
 /** A suffix that sorts after every name in a folder, for range queries. */
 export const END = '~';
 
-/** The name of the header after the last executed entry. */
+/** The store name of the state header as of the last executed entry. */
 export const APPLIED = 'meta/applied';
 /** The name of the last stable checkpoint's header and proof. */
 const ANCHOR = 'meta/anchor';
@@ -28,11 +28,11 @@ export const checkpointName = (index: number): string => `checkpoint/${sortable(
 /** Names the audit record of an entry. */
 export const auditName = (index: number): string => `audit/${sortable(index)}`;
 /**
- * Names the audit log's head after a state transfer up to `index`. The records of the skipped entries are
- * missing.
+ * Names the marker of a gap in the audit log, left by a state transfer that skipped the entries up to
+ * `index`. It holds the hash chain's head after the gap.
  */
 export const gapName = (index: number): string => `gap/${sortable(index)}`;
-/** Names the list of nodes that states from this entry on no longer use. */
+/** Names the list of tree nodes that became unused with the entry at `index`. */
 export const garbageName = (index: number): string => `garbage/${sortable(index)}`;
 
 /** Encodes the list that is stored under a {@link garbageName}. */

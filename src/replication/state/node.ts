@@ -15,7 +15,10 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 
-/** The most items in a leaf. A subtree has an inner node as its root exactly if it holds more. */
+/**
+ * The most items in a leaf. A subtree with more items always has an inner node as its root, and any other is
+ * a single leaf.
+ */
 export const LEAF_ITEMS = 8;
 /** The number of children of an inner node: one for each nibble of a path. */
 export const FANOUT = 16;
@@ -88,8 +91,8 @@ export const BATCH_RESULT_PREFIX = 'done/';
 
 /**
  * Returns a key's path in the tree. It is a hash, so that crafting keys with a long common prefix is
- * expensive. Batch results get the root's last child to themselves: they are long, and would be rehashed and
- * rewritten with every key that shared their leaf.
+ * expensive. The root's last child is reserved for batch results: they are long, and would otherwise be
+ * rehashed and rewritten whenever a key in the same leaf changed.
  */
 export function pathOf(key: string): Uint8Array {
   const path = hash('state', utf8(key));

@@ -62,8 +62,8 @@ export function readSnapshotParts(
 }
 
 /**
- * Returns whether a response is as long as an honest one from {@link readSnapshotParts}, in parts or in
- * bytes.
+ * Returns whether a response is as complete as an honest one from {@link readSnapshotParts}: it covers all
+ * positions, or reaches the size limit.
  */
 export const isFullAnswer = (parts: readonly Uint8Array[], positions: readonly string[]): boolean =>
   parts.length >= positions.length || parts.reduce((sum, { length }) => sum + length, 0) >= RESPONSE_BYTES;

@@ -259,8 +259,8 @@ export class Dkg {
   }
 
   /**
-   * Returns whether a dealing's constant commitment is the public key of the dealer's old share, or the part
-   * that it committed to.
+   * Returns whether a dealer dealt the secret that it had to. The polynomial's constant commitment must be
+   * the public key of its old share when resharing, and otherwise the key part that its offer committed to.
    */
   #isBoundTo(dealer: number, constant: Uint8Array): boolean {
     const bank = this.plan.banks[dealer]!;

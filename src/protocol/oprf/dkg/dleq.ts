@@ -31,9 +31,9 @@ export const deriveScalar = (key: Uint8Array, label: string, ...parts: Uint8Arra
 export const scalarOrNull = (bytes: Uint8Array): bigint | null => unlessRefused(() => decodeScalar(bytes));
 
 /**
- * Multiplies the generator and each of `bases` by `secret`, and proves in 64 bytes that one known secret is
- * behind all these images. Without bases this is a Schnorr proof of knowledge, and with one base a DLEQ
- * proof.
+ * Multiplies the generator and each of `bases` by `secret`. Returns the products (`images`) and a 64-byte
+ * proof that one known secret gives them all. Without bases this is a Schnorr proof of knowledge, and with
+ * one base a DLEQ proof.
  * @param context 32 bytes to which the proof is bound
  */
 export function proveDleq(

@@ -9,8 +9,8 @@ export interface DkgPlan extends Shareholders {
   /** The digest of the manifest proposal or the fingerprint of the rotation, 32 bytes. */
   readonly context: Uint8Array;
   /**
-   * The version of the resulting key: the predecessor's to reshare its key, or one more to generate a new
-   * key.
+   * The version of the resulting key. The predecessor's version means that its key is reshared; one higher
+   * means that a new key is generated.
    */
   readonly version: number;
   /** The manifest in force, or null for a first key. */
@@ -91,7 +91,10 @@ export const DEALING_FAULTS: Readonly<Record<DkgDealingFault, string>> = {
 
 /** The reasons why the OPRF key was not generated or reshared. */
 export type DkgError =
-  /** A bank is named twice, n < 3f + 1, the version cannot follow, or too few banks have a share. */
+  /**
+   * A bank is named twice, n < 3f + 1, the key version may not follow the previous one, or too few banks have
+   * a share.
+   */
   | { readonly code: 'OPRF_KEY_PLAN_INVALID' }
   /** The bank's offer is missing, malformed, not signed by it, or made for another predecessor. */
   | { readonly code: 'OPRF_KEY_OFFER_INVALID'; readonly bank: string }

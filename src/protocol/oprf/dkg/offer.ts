@@ -24,8 +24,8 @@ import { deriveScalar, dkgHash } from './dleq.js';
 import type { Shareholders } from './resharing-rules.js';
 
 /**
- * The parts of the manifest in force that concern its OPRF key. Every offer is signed for one, so no bank can
- * be shown a false one.
+ * The parts of the manifest in force that concern its OPRF key. Every offer's signature covers them, so no
+ * bank can be misled about the predecessor.
  */
 export interface DkgPredecessor extends Shareholders {
   /** The manifest's id, 32 bytes. */
@@ -92,8 +92,8 @@ const offerCodec = struct<DkgOffer>({
 export const OFFER_LENGTH = 129;
 
 /**
- * Derives the one-time decryption key. It depends on the predecessor, so that an offer re-signed for another
- * one is useless.
+ * Derives the one-time key that decrypts a bank's shares. It depends on the predecessor, so that an offer is
+ * useless if it is signed again for another predecessor.
  */
 export const receiverSecret = (oneTime: Uint8Array, predecessor: DkgPredecessor | null): bigint =>
   deriveScalar(expectBytes(oneTime, 32, 'oneTime'), 'receiver', encode(predecessorCodec, predecessor));

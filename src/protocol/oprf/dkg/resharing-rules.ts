@@ -37,7 +37,8 @@ export function shareholdersFault({ banks, faults }: Shareholders): string | nul
 
 /** Returns why the OPRF key cannot be reshared from one set of banks to another, or null if it can. */
 export function newKeyReason(before: Shareholders, after: Shareholders): string | null {
-  // A leaving bank cannot be forced to erase its share, and it no longer counts among the f.
+  // A leaving bank cannot be forced to erase its share, and the bound of f Byzantine banks no longer covers
+  // it.
   const gone = before.banks.find(({ id }) => !after.banks.some((bank) => bank.id === id));
   if (gone) return `${gone.id} leaves`;
   // Banks deal before anybody has signed the successor, so its proposer could have made up all newcomers.
@@ -50,8 +51,8 @@ export function newKeyReason(before: Shareholders, after: Shareholders): string 
 }
 
 /**
- * Returns whether this many shareholders can reshare the key. They include f + 1 honest banks, whose
- * randomness makes the shares fresh.
+ * Returns whether this many dealers can reshare the key. It takes 2f + 1, which include f + 1 honest banks
+ * whose randomness makes the shares fresh.
  */
 export const areEnoughDealers = (before: Shareholders, dealers: number): boolean =>
   dealers >= oprfThreshold(before.faults);

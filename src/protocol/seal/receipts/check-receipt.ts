@@ -39,8 +39,8 @@ export interface VerifiedReceipt
   /** The names of the fields of a present row that have no decided value. */
   readonly undecidedFields: readonly string[];
   /**
-   * The number of keys that overrides removed in that epoch, given only for an absent key, which may be one
-   * of them.
+   * The number of keys that overrides removed from that epoch's result. Given only if the receipt's key is
+   * absent, because it may be one of them.
    */
   readonly absentByOverride?: number;
 }
@@ -126,11 +126,12 @@ function provenEntry(
 }
 
 /**
- * Returns the name of a key in the result tree: its digest, or under the `private` profile its OPRF output.
+ * Returns the name under which the result tree stores a key: its digest, or under the `private` profile its
+ * OPRF output.
  *
- * An unproven OPRF element suffices for a row, because rows are stored under true OPRF outputs. Any other
- * claim needs a transcript. A made-up element would give an output that falls into a gap, or one that a
- * Byzantine bank had in its dataset and that is undecided.
+ * For a present row, an unproven OPRF element suffices, because only the true output matches the row's leaf.
+ * Any other claim needs a transcript. Otherwise a made-up element could give an output that is in no leaf
+ * ("absent"), or one that a Byzantine bank planted in its dataset ("undecided").
  */
 function leafNameOf(manifest: Manifest, { key, claim, witness, transcript }: ReceiptDocument): Uint8Array {
   const digest = digestOfKey(manifest.schema, key);
@@ -182,8 +183,8 @@ function provesClaim(
     return opens(rest, LEAF.undecided, id, classContent(claim.class === 'unvouched'));
   expectNormalKey(schema, key);
   /**
-   * Takes a name's neighbours off `rest`, and returns whether they are adjacent among the leaves from `first`
-   * to before `end`.
+   * Checks that no leaf from index `first` to before `end` has this name: takes the name's neighbours off
+   * `rest`, and returns whether they are adjacent.
    */
   const isGap = (kind: number, name: Uint8Array, first: number, end: number): boolean => {
     const below = rest[0]?.kind === kind && compareName(rest[0], name) < 0 ? rest.shift()!.index : first - 1;

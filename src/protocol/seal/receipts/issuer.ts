@@ -29,7 +29,7 @@ export interface SealedResult {
   readonly seal: Seal;
   /** All rows, in any order. */
   readonly rows: readonly Pick<OutcomeRow, 'values' | 'oprfElement'>[];
-  /** The `tree` member of the outcome. */
+  /** The data that rebuilds the Merkle tree from the rows: the `tree` member of the epoch's outcome. */
   readonly tree: TreeOpening;
 }
 
@@ -116,10 +116,11 @@ export class ReceiptIssuer {
   /**
    * Returns a receipt that proves what the result says about a key.
    * @param key the text of each key field, as `formatValue` writes it
-   * @param options `absence` permits a proof that the key is absent. Such a proof shows the digests of up to
-   * two other keys and the ids of up to two undecided ones, against which guessed keys can be tested, but
-   * none of their values. Under the `private` profile it shows OPRF outputs instead, and a key without a row
-   * needs the `transcript` of its own output; the error has the `digest` to request it for.
+   * @param options `absence` permits a proof that the key is absent. That proof reveals the digests of up to
+   * two other keys and the ids of up to two undecided ones, so a reader can test guesses of those keys. It
+   * reveals none of their values. Under the `private` profile it reveals OPRF outputs instead. There, a key
+   * without a row also needs `transcript`, the proof of its OPRF output; the error gives the `digest` to
+   * request it for.
    * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TRANSCRIPT` or `RECEIPT_NOT_PROVEN`;
    * `OprfProtocolError`; `ValueError`
    */

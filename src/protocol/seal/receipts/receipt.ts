@@ -38,7 +38,7 @@ export type ReceiptError = {
     | 'RECEIPT_KEY_ABSENT'
     /** The profile is `private`, the key has no row, and no transcript of its OPRF output was given. */
     | 'RECEIPT_NEEDS_TRANSCRIPT'
-    /** The rows and the tree's opening do not give the sealed root. */
+    /** The Merkle tree rebuilt from the given `rows` and `tree` does not have the sealed root. */
     | 'RESULT_NOT_SEALED';
   /** An explanation for human readers. */
   readonly reason: string;
@@ -54,15 +54,15 @@ export function receiptError(code: ReceiptError['code'], reason: string): never 
 /** The claim that a result makes about a key. */
 export type ReceiptClaim =
   /**
-   * The key has a row. It holds the text of each field by name, or null for an empty field. Undecided fields
-   * are omitted.
+   * The key has a row. `row` holds the text of each field by name, or null for an empty field. Undecided
+   * fields are omitted.
    */
   | {
       readonly state: 'present';
       readonly row: Readonly<Record<string, string | null>>;
       /**
-       * The number of the override that decided part of the row, in which case no bank need hold these
-       * values.
+       * The number of the override that decided part of the row. If it is set, it may be that no bank holds
+       * these values.
        */
       readonly override?: number;
     }
@@ -100,7 +100,10 @@ export interface ReceiptDocument {
   readonly leaves: readonly { readonly entry: string; readonly receipts: readonly string[] }[];
 }
 
-/** A custom check, because valibot's `record` silently drops some member names. */
+/**
+ * Validates the row of a claim. It is a custom check because valibot's `record` silently drops some member
+ * names.
+ */
 const row = v.custom<Record<string, string | null>>(
   (json) =>
     typeof json === 'object' &&
