@@ -4,8 +4,8 @@ import type { Pages } from '../../data/paged/paged-records.js';
 import { systemCode } from '../storage/log-error.js';
 
 /**
- * A disk failure or corruption under a dataset. It is deliberately not a `ConcordatError`, which during an
- * epoch would be blamed on the peer whose message was being processed.
+ * A disk failure, or corruption, in the file that holds a dataset. It is deliberately not a `ConcordatError`,
+ * which during an epoch would be blamed on the peer whose message was being processed.
  */
 export class StorageFault extends Error {
   /** The machine-readable error code. */
@@ -52,6 +52,7 @@ export class PageFile implements Pages {
   #ends = [0];
 
   /**
+   * @param bound the number of bytes above which the pages move from memory to the file
    * @param isNamed false to unlink the file as soon as it is created, so that it disappears with the process
    */
   constructor(
@@ -107,7 +108,7 @@ export class PageFile implements Pages {
     });
   }
 
-  /** Writes all pages and the metadata to the file durably, however small it is. The pages stay readable. */
+  /** Writes all pages and the metadata durably, even if they would fit in memory. The pages stay readable. */
   finish(about: unknown): void {
     onDisk(this.path, () => {
       if (this.#memory) this.#spill();

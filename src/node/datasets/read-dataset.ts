@@ -81,7 +81,10 @@ export async function readDataset(
   }
 }
 
-/** @param fault the reason for ignoring the state file, if any */
+/**
+ * Reads the source once.
+ * @param fault the reason for ignoring the state file, if any
+ */
 async function readOnce(
   schema: Schema,
   source: Source,
@@ -148,8 +151,8 @@ function rulesOf(schema: Schema, { header, dialect = PLAIN_DIALECT }: Source): s
 }
 
 /**
- * Creates the folder, and removes the temporary files of killed reads. A read that is still running keeps its
- * open file.
+ * Creates the state file's folder, and removes the temporary files left by reads that were killed. A read
+ * that is still running loses only the name of its file, which it has open.
  */
 function prepareStateFolder(state: string): void {
   const folder = dirname(state);

@@ -22,7 +22,7 @@ export type TableReadResult = TableFile &
 /**
  * Reads all files, even if some fail, so that all errors can be fixed in one go.
  * @param onProgress called with a line of progress for each file
- * @param folder a cache of each bank's records and digests, for the next read
+ * @param folder the folder that caches each bank's records and digests for the next read
  * @throws `USAGE_INVALID` if two arguments are the same file
  */
 export async function readTableFiles(
@@ -45,8 +45,8 @@ export async function readTableFiles(
       });
       results.push({ ...each, table, failure: null });
     } catch (failure) {
-      // A storage failure is not this file's fault. The next file would fail too, and `check` uses no cache,
-      // so it could not show the error.
+      // A storage failure is not this file's fault, so it is thrown at once. The next file would fail too,
+      // and the `check` command, which uses no cache, could not reproduce the error.
       if (!isConcordatError(failure) || isConcordatError(failure, 'STORAGE_FAILED')) throw failure;
       results.push({ ...each, table: null, failure });
     }

@@ -1,7 +1,7 @@
 import type { Input } from '../../protocol/wire/effects.js';
 import { RoundRobinQueue } from './round-robin-queue.js';
 
-/** The maximum number of peer messages in one batch of steps. A batch shares one write to the log. */
+/** The maximum number of peer messages in one batch of inputs. A batch shares one write to the log. */
 const MAX_BATCH = 64;
 /**
  * Limits a batch to this many messages for each waiting peer, which bounds the time for which a flooding peer
@@ -16,7 +16,7 @@ export const MAX_QUEUED_BYTES = 1 << 27;
 /** The bytes charged for each message on top of its length, so that empty messages are not free. */
 export const MESSAGE_COST = 1 << 12;
 
-/** An input that waits to be stepped. */
+/** An input that waits to be passed to the bank's state machine. */
 export interface QueuedInput {
   readonly input: Input;
   /** Called if the bank throws on this input. Without it, the error stops the node. */
@@ -24,9 +24,9 @@ export interface QueuedInput {
 }
 
 /**
- * The inputs that wait to be stepped. Local inputs (from the host, timers and disk) are few and go first.
- * Messages wait in one bounded queue for each peer, served round-robin, so a flooding peer mostly delays
- * itself. Messages that do not fit into their queue are dropped.
+ * The queue of inputs for the bank's state machine. Local inputs (from the host, timers and disk) are few and
+ * go first. Messages wait in one bounded queue for each peer, served round-robin, so a flooding peer mostly
+ * delays itself. Messages that do not fit into their queue are dropped.
  */
 export class Inbox {
   readonly #local: QueuedInput[] = [];
@@ -62,7 +62,8 @@ export class Inbox {
       return first ? 'full' : 'dropped';
     }
     peer.cost += bytes.length + MESSAGE_COST;
-    // Copies a view, which would keep the transport's whole read buffer alive.
+    // Copies bytes that are a view of a larger buffer, or they would keep the transport's whole read buffer
+    // alive.
     const owned = bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
     this.#messages.add(from, { from, bytes: owned });
     return 'taken';

@@ -15,7 +15,7 @@ export type NodeError =
   | { readonly code: 'NODE_EPOCH_OTHER'; readonly epoch: number; readonly next: number }
   /** An epoch is already in progress. */
   | { readonly code: 'NODE_BUSY'; readonly epoch: number }
-  /** The wait was aborted or timed out. If `began` is true, the epoch continues anyway. */
+  /** The wait was aborted or timed out. If the epoch had already started (`began`), it continues. */
   | {
       readonly code: 'NODE_WAIT_OVER';
       readonly epoch: number;

@@ -143,7 +143,7 @@ export class Node {
     return this.core.chain.epoch;
   }
 
-  /** Whether this bank lost its log, and therefore follows the protocol without signing. */
+  /** Whether this bank is following the protocol without signing, because it lost its log. */
   get abstains(): boolean {
     return this.core.abstains;
   }
@@ -163,7 +163,7 @@ export class Node {
     return this.store.chain.epoch * 2 ** 24 + this.store.entries.length;
   }
 
-  /** @internal The number of OPRF evaluations in the counts on disk, also used to detect a rollback. */
+  /** @internal The number of OPRF evaluations granted, as stored on disk. It also reveals a rollback. */
   get granted(): number {
     return this.#oprf?.granted ?? 0;
   }
@@ -237,7 +237,8 @@ export class Node {
 
   /**
    * Signs that `successor` replaces this manifest from `epoch` on, and resolves once that is durable. See
-   * `reconfigurationStatement` for what the signature promises. A quorum of them makes a `Reconfiguration`.
+   * `reconfigurationStatement` for what the signature promises. The signatures of a quorum make a
+   * `Reconfiguration`.
    * @throws `WAL_CONFLICT` if this bank has signed another successor, or anything in that epoch or a later
    * one; `WAL_TOO_FAR_AHEAD` if that epoch is more than one after the next to be sealed
    */
@@ -403,7 +404,8 @@ export class Node {
     if (event.type === 'prove') return;
     if (event.type === 'reconcile') this.#inBackground(this.#reconcile(event.epoch, event.request));
     if (event.type === 'history-request') this.#historyRequests.add(event.request);
-    // The bank dropped the epoch in progress. It restarts without signing, once other banks have replied.
+    // On amnesia the bank drops the epoch in progress. The epoch is started again, without signing, once
+    // other banks have replied.
     if (event.type === 'amnesia' && typeof this.#run?.epoch === 'number')
       this.#readyDataset = this.#run.dataset;
     emitOutput(this.options, event);

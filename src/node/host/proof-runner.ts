@@ -11,9 +11,9 @@ import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
 import { nodeError } from './node-error.js';
 import type { NodeOptions } from './node-options.js';
 
-/** The number of claims verified before yielding to messages and timers. */
+/** The number of proofs verified before yielding to messages and timers. */
 const CLAIMS_PER_BATCH = 16;
-/** The number of chunks proved before checking that the proofs are still needed. */
+/** The number of proofs made before checking that they are still needed. */
 const CHUNKS_PER_BATCH = 16;
 
 /**
@@ -33,7 +33,7 @@ export function expectProver({
 
 /** Makes and verifies zero-knowledge proofs in the background. Work is abandoned when its view ends. */
 export class ProofRunner {
-  /** Incremented whenever a view ends. */
+  /** A counter that grows whenever a view ends, so that running work can tell that it is obsolete. */
   #generation = 0;
   #closed = false;
 

@@ -133,7 +133,8 @@ export class RemoteSignerNode {
   }
 
   /**
-   * Returns the 64-byte signature that receipts need, on the root of a seal in the signer's own store.
+   * Returns the bank's 64-byte signature on an epoch's result root, which receipts need. The root comes from
+   * the seal in the signer's own store.
    * @throws `SIGNER_REFUSED`
    */
   signRoot(epoch: number): Promise<Uint8Array> {
@@ -141,8 +142,8 @@ export class RemoteSignerNode {
   }
 
   /**
-   * Waits for the seal of the epoch last requested since the signer started, or returns null if there was
-   * none. A host calls this after reconnecting.
+   * Waits for the seal of the last epoch that a host requested. Returns null if none was requested since the
+   * signer started. A host calls this after reconnecting.
    */
   latest(): Promise<SealedOutput | null> {
     return this.#epochs({ type: 'latest' });

@@ -99,11 +99,11 @@ export const replicaRequestCodec = union<{
 export interface VoteRequest {
   /** The decision's id, 1 to 128 bytes. */
   readonly id: string;
-  /** The question, up to 4,096 bytes. It must be the same in every attempt. */
+  /** The question, up to 4,096 bytes. It must be the same whenever the banks vote on this id. */
   readonly subject: string;
-  /** The attempt number, from 1. It must be higher than the previous one. */
+  /** The number of this attempt to reach the decision, from 1. It must be higher than the previous one. */
   readonly attempt: number;
-  /** The bank's choice. A locked bank votes for its lock instead. */
+  /** The bank's choice. If an earlier attempt locked the bank to a choice, it votes for that one instead. */
   readonly choice: DecisionChoice;
   /** A human-readable justification. */
   readonly reason: string;

@@ -11,14 +11,15 @@ export interface Signer {
   /** Passes on bytes received from bank `from`. The signer authenticates them itself. Never throws. */
   deliver(from: number, bytes: Uint8Array): void;
   /**
-   * Sends an encoded request to a service. The request waits until other banks have confirmed the signer's
-   * record, and is answered once all its effects are durable.
+   * Sends an encoded request to one of the signer's services, such as `epochs`. The request waits until other
+   * banks have confirmed that the signer was not restored from an old backup, and is answered once all its
+   * effects are durable.
    * @throws {@link SignerError}, an encoding error, or whatever the service throws
    */
   call(service: string, request: Uint8Array): Promise<unknown>;
   /**
-   * Signs, with the identity key, that a link key of at most 1,024 bytes belongs to this bank. This needs no
-   * confirmation from other banks.
+   * Signs, with the identity key, that a link key (the public key of a transport's handshake, at most 1,024
+   * bytes) belongs to this bank. This needs no confirmation from other banks.
    * @param transport the kind of link, such as `tls`; at most 64 bytes
    * @returns an endorsement for `verifyLinkEndorsement`, valid for the signer's `endorsementMs`
    */
@@ -40,8 +41,8 @@ export interface SignerListener {
 /** The errors of a signer. Its files throw `LogError` instead. */
 export type SignerError =
   /**
-   * The signer's record is older than messages that it has sent, or a copy of the signer runs elsewhere. `by`
-   * names what revealed this.
+   * The signer's record (its durable count of its own progress) is older than messages that it has sent, or a
+   * copy of the signer runs elsewhere. `by` names what revealed this.
    */
   | { readonly code: 'SIGNER_ROLLED_BACK'; readonly by: 'anchor' | 'log' | 'peer' }
   /** The record was declared lost, and this service has no safe way to vote again under this manifest. */
@@ -52,7 +53,7 @@ export type SignerError =
   | { readonly code: 'SIGNER_REFUSED'; readonly what: string }
   /** Another host is connected, or too many requests are pending. */
   | { readonly code: 'SIGNER_BUSY' }
-  /** A frame on the socket, or the backlog for an end that does not read, exceeds `limit` bytes. */
+  /** A frame on the socket, or the data that the other end has not read yet, exceeds `limit` bytes. */
   | { readonly code: 'SIGNER_TOO_LARGE'; readonly limit: number }
   /** The socket cannot be created or reached, or has closed. A pending request may have been executed. */
   | { readonly code: 'SIGNER_UNREACHABLE'; readonly path: string }

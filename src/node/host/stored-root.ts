@@ -7,8 +7,8 @@ import type { Node } from './node.js';
 import { signerError } from './signer.js';
 
 /**
- * Applies `signRoot` to a seal in the node's own store. The caller names only the epoch, so it cannot obtain
- * a signature on a root of its choice.
+ * Signs the result root of a seal in the node's own store. The caller names only the epoch, so it cannot
+ * obtain a signature on a root of its choice.
  * @returns the 64-byte signature
  * @throws `SIGNER_REFUSED` if the seal is missing or the bank was not one of its executors; `LogError`
  */

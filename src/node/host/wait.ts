@@ -8,7 +8,7 @@ import { nodeError } from './node-error.js';
 export interface WaitOptions {
   /** Ends the wait when it is aborted. */
   readonly signal?: AbortSignal;
-  /** The number of milliseconds, from 0, after which the wait ends. */
+  /** The number of milliseconds after which the wait ends; 0 or more. */
   readonly timeoutMs?: number;
   /**
    * The epoch that the records are meant for. If the next epoch is another one, the call fails with

@@ -9,7 +9,7 @@ import { inputError, usageError } from '../../system/errors.js';
 import { readJson, readText } from '../../system/input.js';
 import { nodeKeyDerivation } from '../host/key-derivation.js';
 
-/** The size limit of a password or a mnemonic. */
+/** The size limit of a password or a mnemonic, in bytes. */
 export const MAX_SECRET_BYTES = 4096;
 
 /** The environment variable that may hold the password. */

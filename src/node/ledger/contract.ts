@@ -81,7 +81,7 @@ export interface LedgerBreak {
   readonly status: 'open' | 'proposed' | 'overridden' | 'resolved' | 'cleared';
   /** The record's key, as text. */
   readonly key: string;
-  /** The field, or `(record)` or `(existence)`. */
+  /** The name of the field, or `(record)` or `(existence)` if the break concerns the whole record. */
   readonly field: string;
   /** The class of the break when it was last observed. */
   readonly class: 'unresolved' | 'unvouched' | 'divergent';
@@ -130,7 +130,7 @@ export interface LedgerAudit {
   readonly seals: number;
   /** The number of earlier epochs that have no folder. */
   readonly missing: number;
-  /** The epochs whose sealed override set is missing, and so was not checked. */
+  /** The epochs that sealed an override set whose file is missing here, so that it was not checked. */
   readonly withoutOverrideSet: readonly number[];
   /** The number of entries in the journal. */
   readonly statements: number;
@@ -153,8 +153,8 @@ export interface BreakLedger {
   /** The last epoch that was read, or −1 before the first. */
   readonly epoch: number;
   /**
-   * Returns the files, by name, that a custom host must write to the epoch's folder before the next
-   * `refresh`. They are as confidential as the records.
+   * Returns the files of a sealed epoch, by name. A host other than `concordat node` must write them to the
+   * epoch's folder before the next `refresh`. They are as confidential as the records.
    */
   filesOf(sealed: SealedOutput): Map<string, string>;
   /**
@@ -201,8 +201,8 @@ export interface BreakLedger {
    */
   offer(overrideSet: OverrideSet): boolean;
   /**
-   * Returns the override sets to start an epoch with. An unreadable file is reported to `onFault` and
-   * skipped.
+   * Returns the stored override sets, to pass to the next epoch. An unreadable file is reported to `onFault`
+   * and skipped.
    */
   offered(onFault: (error: unknown) => void): OverrideSet[];
   /**

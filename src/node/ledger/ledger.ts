@@ -72,7 +72,10 @@ export class Ledger {
   readonly epochs = new Map<number, StoredEpoch>();
   /** The last epoch that was read, or −1 before the first. */
   epoch = -1;
-  /** The number of breaks in the last result whose keys this bank may not know. */
+  /**
+   * The number of breaks in the last result that are not listed, because their keys are hidden from this
+   * bank.
+   */
   unnamed = 0;
   readonly #tracked = new Map<string, TrackedBreak>();
   readonly #promises = new Map<string, PromiseStatement & PromiseVerdict>();
@@ -145,8 +148,8 @@ export class Ledger {
       const observed = breaks.map(
         (observation) => [this.#pseudonym(observation.secret.identity), observation] as const,
       );
-      // Breaks in the oldest folder count as unchanged since epoch 0, so that resolutions survive the removal
-      // of older folders.
+      // Breaks in the oldest folder count as unchanged since epoch 0. A resolution is valid only while its
+      // break is unchanged, so it would otherwise lapse when older folders are removed.
       trackBreaks(this.#tracked, manifest, seal.header, observed, this.epoch < 0 ? 0 : epoch);
       this.unnamed = unnamed;
     }
@@ -163,8 +166,8 @@ export class Ledger {
   }
 
   /**
-   * Derives a short id from a digest. It is keyed with this ledger's secret, because record keys and values
-   * can be guessed.
+   * Derives a short id from a digest. The id is an HMAC under this ledger's secret, because guesses at record
+   * keys and values could be tested against a plain digest.
    */
   #pseudonym(digest: string): string {
     return createHmac('sha256', this.#ownSecret()).update(digest).digest('hex').slice(0, 16);
@@ -209,8 +212,8 @@ export class Ledger {
   }
 
   /**
-   * Returns the promises about a record key with any of these digests or OPRF outputs, or all promises if
-   * none is given.
+   * Returns the promises about any of these record keys, each given as a digest or an OPRF output. Without
+   * arguments, returns all promises.
    */
   promises(...keys: readonly string[]) {
     return [...this.#promises.values()]
@@ -283,7 +286,7 @@ export class Ledger {
     };
   }
 
-  /** Completes `body` to a statement, signs it and appends it to the journal. */
+  /** Adds the common members to `body`, signs the statement and appends it to the journal. */
   act(
     body: {
       readonly type: JournalAction['type'];

@@ -44,7 +44,7 @@ const observationShape = v.object({
     opening: v.optional(v.tuple([hex32, hex32])),
   }),
   key: v.string(),
-  /** The field, or `(record)` or `(existence)`. */
+  /** The name of the field, or `(record)` or `(existence)` if the break concerns the whole record. */
   field: v.string(),
   class: v.picklist(['unresolved', 'unvouched', 'divergent']),
   override: v.nullable(naturalNumber),
@@ -52,8 +52,8 @@ const observationShape = v.object({
 });
 
 /**
- * The shape of {@link OBSERVATIONS_FILE}. `unnamed` counts the breaks whose key this bank may not know, and
- * whose ids change with each epoch.
+ * The shape of {@link OBSERVATIONS_FILE}. `unnamed` counts the breaks that are not listed: their keys are
+ * hidden from this bank, and their ids change with each epoch.
  */
 export const observationsShape = v.object({
   version: v.literal(1),
@@ -66,7 +66,7 @@ export type BreakObservation = v.InferOutput<typeof observationShape>;
 
 /**
  * Returns the files that the ledger needs in an epoch's folder. They are as confidential as `reconciled.csv`,
- * and never served.
+ * and never served over HTTP.
  */
 export function ledgerFiles(
   manifest: Manifest,
@@ -89,7 +89,8 @@ export function ledgerFiles(
   const breaks = outcome.breaks.flatMap((found): BreakObservation[] => {
     const plain = nameBreak(schema, found, () => undefined);
     const shown = redactor.redact(plain);
-    // This comes after redaction, so that redacted keys are numbered as in breaks.csv.
+    // Breaks without a known key are skipped only after redaction, so that redacted keys are numbered as in
+    // breaks.csv.
     if (!found.entry) return [];
     const field = found.field ?? `(${found.about})`;
     // Agreeing banks are left out, so that the absence of one does not change the break.
@@ -132,7 +133,10 @@ export function ledgerFiles(
 export interface TrackedBreak {
   /** The latest observation. */
   readonly observation: BreakObservation;
-  /** All digests under which promises may name the break's key. An OPRF output changes with each OPRF key. */
+  /**
+   * The digests by which promises may name the break's key. There can be several, because each OPRF key gives
+   * another output.
+   */
   readonly keys: readonly string[];
   readonly first: number;
   readonly last: number;

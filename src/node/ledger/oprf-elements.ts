@@ -1,6 +1,6 @@
 /**
- * Looks up the OPRF elements that overrides need under the private profile, to name the keys of their
- * records.
+ * Looks up OPRF elements for overrides. Under the private profile, an override identifies its record by the
+ * OPRF element of the record's key.
  */
 
 import { existsSync } from 'node:fs';
@@ -17,8 +17,8 @@ type Proposed = Omit<Override, 'number'>;
 type Epochs = Pick<Ledger, 'epochs' | 'manifest'>;
 
 /**
- * Returns a lookup of an override's OPRF element, in hexadecimal, among the last breaks observed under the
- * current OPRF key.
+ * Returns a function that finds the OPRF element of an override's key, in hexadecimal. It searches the breaks
+ * of the last epoch that was observed under the current OPRF key.
  */
 function knownElements({ epochs, manifest }: Epochs): (override: Proposed) => string | undefined {
   const file = [...epochs.values()]

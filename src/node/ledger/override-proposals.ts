@@ -13,7 +13,8 @@ import type { Ledger } from './ledger.js';
 import { ledgerError } from './statements.js';
 
 /**
- * Builds the version that follows `last`. If `file` already holds a proposal of this bank, the change is added to it.
+ * Builds the version of the override set that follows `last`. If `file` already holds a proposal of this
+ * bank, the change is added to it.
  * @param within the number of epochs in which the version must be sealed
  * @throws `USAGE_INVALID`, `LEDGER_REFUSED`, `INPUT_UNREADABLE`
  */

@@ -32,7 +32,7 @@ export function overrideSetSummary(
       ? []
       : [[schema.fields[f]!.name, unredacted ? cell : redactValue(schema.fields[f], cell)] as const];
   return {
-    // The name `edition` is part of the file format, in which `version` is that of the format.
+    // The file format calls the set's version `edition`, because `version` is the version of the format.
     edition: version.number,
     until: version.until,
     signers: version.signatures.map(({ bank }) => banks[bank]?.id ?? `#${bank}`),

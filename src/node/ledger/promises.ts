@@ -43,10 +43,11 @@ export interface PromiseVerdict {
 }
 
 /**
- * Judges a promise by the conflict table of the first epoch, from the due epoch on, in which its bank is an
- * input. That bank attested its own column, so no other bank is trusted. No epoch can be skipped in favour of
- * a more convenient one.
+ * Judges a promise by one conflict table: that of the first epoch, from the due epoch on, in which the
+ * promising bank is an input. That bank attested its own column, so no other bank is trusted. No epoch can be
+ * skipped in favour of a more convenient one.
  * @param manifest the manifest under which the promise was made
+ * @param last the last epoch that the ledger has read
  * @throws `LEDGER_REFUSED` if a stored draft is not the sealed one
  */
 export function judgePromise(
@@ -82,8 +83,8 @@ export const haveSameOprfKey = (a: Manifest, b: Manifest): boolean =>
   equalOrAbsent(a.oprf?.commitments[0] ?? null, b.oprf?.commitments[0] ?? null);
 
 /**
- * Returns whether a promise was already fulfilled when it was made, as is any promise about a digest that
- * belongs to no key.
+ * Returns whether a promise was already fulfilled when it was made. A promise about an invented digest, which
+ * belongs to no key, always is.
  */
 function isVacuous(statement: PromiseStatement, made: StoredEpoch | undefined, suite: Suite): boolean {
   if (!made) return false;

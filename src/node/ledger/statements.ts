@@ -27,8 +27,8 @@ export const peopleShape = v.pipe(
 );
 
 /**
- * The members of every statement. `at` is only the signer's claim. `epoch` and `root` name the last seal,
- * which proves that the statement is no older.
+ * The members of every statement. The time `at` is only the signer's claim. `epoch` and `root` name the last
+ * seal, which proves that the statement was made after that seal.
  */
 const headerFields = {
   consortium: hex32,
@@ -74,8 +74,8 @@ export const signedShape = v.strictObject({
 export type SignedStatementText = v.InferOutput<typeof signedShape>;
 
 /**
- * The domain separation tag of statements. It makes them longer than the 32-byte digests that the protocol
- * signs with the same key.
+ * The domain separation tag of statements. It makes every signed statement longer than the 32-byte digests
+ * that the protocol signs with the same key, so neither can pass for the other.
  */
 export const STATEMENT_PREFIX = 'concordat/1/ledger-of-breaks/statement\n';
 

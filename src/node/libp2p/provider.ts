@@ -20,9 +20,12 @@ type Socket = Parameters<ReturnType<NonNullable<Libp2pOptions['connectionProtect
 type Stream = Awaited<ReturnType<Connection['newStream']>>;
 
 const PROTOCOL = '/concordat/1';
-/** Disables libp2p's own limits. Those of the link layer apply instead, and are reported by name. */
+/**
+ * A value so high that it disables libp2p's own limits. The link layer's limits apply instead, and each has
+ * its own reason in reports.
+ */
 const UNLIMITED = 2 ** 31 - 1;
-/** The number of bytes that the other end may send before the link layer first writes to it. */
+/** The number of bytes that the other end may send before the link layer's first write to the connection. */
 const MAX_UNADMITTED_BYTES = 2048;
 /** The limit on write buffers below the stream: twice the largest window of yamux. */
 const BUFFER_BYTES = 1 << 25;
@@ -150,9 +153,10 @@ function boundedYamux() {
 }
 
 /**
- * Sends a window update only after a quarter of the smallest window, as the yamux specification allows. This
- * implementation otherwise answers every frame with one, which doubles the cost of small messages. The method
- * is not part of libp2p's interface; if it is missing, only the saving is lost.
+ * Makes a stream send a window update only after it has read 64 KiB, a quarter of the smallest window, as the
+ * yamux specification allows. libp2p's yamux otherwise answers every frame with an update, which doubles the
+ * cost of small messages. `sendWindowUpdate` is not part of libp2p's interface; if it is missing, only the
+ * saving is lost.
  */
 function batchWindowUpdates(stream: Stream & { sendWindowUpdate?: () => void }): void {
   const update = stream.sendWindowUpdate?.bind(stream);
@@ -169,6 +173,7 @@ function batchWindowUpdates(stream: Stream & { sendWindowUpdate?: () => void }):
 }
 
 /**
+ * Adapts a libp2p stream to the link layer. Returns null unless the peer has an Ed25519 key.
  * @param onWrite called on every write; the link layer writes to an incoming connection only after admitting
  * it
  */

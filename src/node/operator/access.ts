@@ -65,8 +65,8 @@ export class AccessControl {
   }
 
   /**
-   * Issues a ticket for one path, valid for {@link TICKET_MS}. A browser needs it because it sends no
-   * `Authorization` header when following a link.
+   * Issues a ticket that grants access to one path for {@link TICKET_MS}. A browser needs it in the URL,
+   * because it sends no `Authorization` header when following a link.
    */
   ticket(path: string, until = Math.floor(this.now()) + TICKET_MS): string {
     return `${until}.${this.#mac(`${until} ${path}`).toString('hex')}`;

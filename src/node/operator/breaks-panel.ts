@@ -27,7 +27,7 @@ const TONES = {
 } as const;
 
 /**
- * Caches the rows, because the page polls every second while they change only with a new epoch, statement or
+ * Caches the rows, because the page polls every second but they change only with a new epoch, statement or
  * promise.
  */
 const rowCache = new WeakMap<Ledger, { stamp: string; lines: BreakRow[] }>();

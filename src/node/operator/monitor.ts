@@ -68,7 +68,7 @@ export interface PeerTraffic {
 
 /** The number of notices kept for each level, so that a flood of warnings does not push out an error. */
 export const MAX_NOTICES = 50;
-/** The maximum number of labels of a counter. Further labels are counted as `other`. */
+/** The maximum number of label values of one counter metric. Further values are counted as `other`. */
 export const MAX_LABELS = 128;
 /** The upper bounds of the buckets for epoch durations, in seconds. */
 const DURATION_BUCKETS = [0.25, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600];

@@ -34,7 +34,7 @@ interface Dependencies {
   fail(failure: unknown): void;
 }
 
-/** The bank's records as they were read from its export. */
+/** The bank's records as they were read from its export, the source that `node.json` names. */
 interface ExportSnapshot {
   readonly dataset: Dataset;
   isCurrent(): boolean;
@@ -93,16 +93,16 @@ export class OprfStatusTracker {
     return this.#request?.isOver === false;
   }
 
-  /** Whether no OPRF outputs are expected for now, so that other banks should not wait for this one. */
+  /** Whether this bank is waiting for OPRF budget, so that other banks should not wait for it. */
   get isOutOfBudget(): boolean {
     return this.wait !== null && Date.now() < (this.wait.renewsAt ?? Number.POSITIVE_INFINITY);
   }
 
   /**
-   * Returns how long to wait for banks that claim to be requesting evaluations: the time for one batch, plus
-   * the time for what this node has granted the busiest of them since the last seal. A node without its key
-   * share or its counters cannot judge, so it waits without limit and leaves the decision to f + 1 nodes that
-   * can.
+   * Returns how long to wait for banks that claim to be requesting OPRF evaluations. That is the time for one
+   * batch, plus the time for the most evaluations that this node has granted any of them since the last seal.
+   * A node without its key share or its counters cannot check the claim, so it waits without limit, until f +
+   * 1 other nodes end the wait.
    */
   allowedWaitMs(banks: readonly number[]): number {
     if (banks.length === 0) return 0;
@@ -114,7 +114,7 @@ export class OprfStatusTracker {
     return evaluationMs * (OPRF_BATCH_SIZE + 1 + Math.max(...granted));
   }
 
-  /** Resets the baseline, so that evaluations granted so far add no waiting time in the next epoch. */
+  /** Notes the evaluations granted so far, so that they do not lengthen `allowedWaitMs` in the next epoch. */
   onEpochSealed(): void {
     this.#grantedBefore = this.status?.usage.map(({ total }) => total);
   }
@@ -153,8 +153,8 @@ export class OprfStatusTracker {
   }
 
   /**
-   * Requests OPRF outputs before an epoch is wanted, as `epochs.oprfPrefetch` directs. An unreadable export
-   * is ignored, because it need not exist yet.
+   * Requests OPRF outputs ahead of an epoch, as the setting `epochs.oprfPrefetch` directs. An unreadable
+   * export is ignored, because it need not exist yet.
    */
   async prefetch(host: NodeOprf, epoch: number, read: () => Promise<ExportSnapshot>): Promise<void> {
     const start = performance.now();

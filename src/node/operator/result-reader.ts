@@ -117,8 +117,8 @@ export class ResultReader {
   }
 
   /**
-   * Reads the first rows of an epoch's `breaks.csv`, by column name. `isAll` is true if there are certainly
-   * no more. Never rejects.
+   * Reads the first rows of an epoch's `breaks.csv`, each as an object by column name. `isAll` is true if
+   * there are certainly no more rows. Never rejects.
    */
   async breaks(epoch: number): Promise<{ rows: Record<string, string | undefined>[]; isAll: boolean }> {
     const lines: (readonly string[])[] = [];

@@ -77,8 +77,8 @@ const COMMON_HEADERS = {
   'x-content-type-options': 'nosniff',
 };
 /**
- * A report contains text from other banks. This policy adds to its own and gives it a separate origin, out of
- * reach of the token.
+ * The content security policy for `report.html`, in addition to the report's own. A report contains text from
+ * other banks, so it runs in a separate origin, where it cannot read the token.
  */
 const REPORT_POLICY = "sandbox allow-scripts allow-modals; frame-ancestors 'none'";
 

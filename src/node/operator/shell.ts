@@ -44,8 +44,8 @@ dialog::backdrop { background: rgb(0 0 0 / .55); }
 `;
 
 /**
- * Returns the empty page, which reveals nothing about the node before sign-in, and its content security
- * policy.
+ * Returns the operator page without its content, and the page's content security policy. It reveals nothing
+ * about the node, because it is served before sign-in.
  */
 export function operatorShell(): { readonly body: string; readonly policy: string } {
   const script = scriptText(readFileSync(new URL('./live.js', import.meta.url), 'utf8'));

@@ -11,12 +11,15 @@ import { type OprfEvaluationResult, oprfHostError } from './types.js';
 type TaskEnd = OprfEvaluationResult['end'] | 'exhausted' | 'stalled';
 
 /**
- * The longest pause while the budget is exhausted, in units of `patienceMs`. It is bounded because a clock
- * may be corrected or a server repaired.
+ * The longest pause between retries while the budget is exhausted, in units of `patienceMs`. The client
+ * retries before the announced renewal, because a server's clock may be corrected or a server repaired.
  */
 const MAX_PAUSE = 10;
 
-/** A request for the evaluations that one dataset lacks or, if `dataset` is null, for a transcript. */
+/**
+ * A request for the evaluations that one dataset lacks or, if `dataset` is null, for the transcript of one
+ * key, which a receipt of absence needs.
+ */
 interface ClientTask {
   readonly dataset: Dataset | null;
   readonly resolve: (result: { end: TaskEnd; obtained: number; transcript: Uint8Array | null }) => void;
@@ -28,7 +31,7 @@ interface ClientTask {
   quietMs: number;
   /** The part of `quietMs` during which n − f servers replied without granting the request. */
   refusedMs: number;
-  /** The renewal time in the last `waiting` event; undefined if outputs have arrived since. */
+  /** The renewal time that the last `waiting` event reported; undefined if outputs have arrived since. */
   reported?: number | null | undefined;
 }
 
@@ -220,7 +223,7 @@ export class OprfClientHost {
     const { after, emit, party } = this.context;
     if (server === party.bank || this.#awaited.has(server)) return;
     const suspect = (): void => {
-      // The next request starts a new wait, so a server that stays silent is named again.
+      // The next request starts a new wait, so a server that stays silent is reported again.
       this.#awaited.delete(server);
       emit({ type: 'silent', server });
     };

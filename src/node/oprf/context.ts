@@ -25,7 +25,7 @@ export interface OprfHostContext {
   emit(event: OprfEvent): void;
 }
 
-/** Tracks asynchronous tasks. After the first failure, no serialised step starts. */
+/** Tracks asynchronous tasks and records the first failure. After it, no step of a `serializer` starts. */
 export class TaskTracker {
   failure: unknown = null;
   readonly tasks = new Set<Promise<unknown>>();

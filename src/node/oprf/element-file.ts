@@ -10,9 +10,9 @@ import { openOptionalFile } from './optional-file.js';
 
 const codec = union<{
   elements: { readonly rows: Uint8Array };
-  /** A batch that is about to be charged to the budget. */
+  /** A batch of inputs that is about to be sent, and so may be charged to the budget. */
   begun: { readonly inputs: Uint8Array };
-  /** The size of the largest dataset that went into an epoch. */
+  /** The number of records in the largest dataset that went into an epoch. */
   largest: { readonly records: number };
 }>({
   elements: struct({ rows: bytes(1 << 30, 'elements') }),
@@ -21,16 +21,18 @@ const codec = union<{
 });
 type Entry = Decoded<typeof codec>;
 
-/** The number of elements in each record when the file is rewritten. */
+/** The number of elements in each file record when the file is rewritten. */
 const SEGMENT = 1 << 13;
 /**
- * The number of begun batches remembered: more than a client has in flight, and fewer than a server answers
- * again for free.
+ * The number of `begun` batches to remember: more than a client has in flight, and fewer than a server
+ * remembers and so answers again for free.
  */
 const MAX_BEGUN = 8;
-/** The number of surplus elements that are tolerated before the file is rewritten. */
+/**
+ * A margin, in elements, on the size limits of the cache and the file, so that small ones are not rewritten.
+ */
 const SLACK = 1024;
-/** The file size for each element above which the file is rewritten. */
+/** The average number of bytes per element above which the file is compacted. */
 const ROW_BYTES = 256;
 
 /** Splits bytes into pieces of 32. */
@@ -80,9 +82,9 @@ export class OprfElementFile {
   }
 
   /**
-   * Groups the missing inputs into requests. A batch that may already have been charged is free only if it is
-   * repeated exactly, so such batches go first and whole, unless the dataset no longer needs most of their
-   * missing inputs.
+   * Groups the missing inputs into requests. Servers answer a batch that they have already charged for free,
+   * but only if it is repeated exactly. Unfinished batches therefore go first and unchanged, unless the
+   * dataset no longer needs most of the inputs that they still lack.
    */
   plan(lacking: Uint8Array): Uint8Array[] {
     const open = this.#begun

@@ -8,8 +8,8 @@ import { jsonText } from '../../report/files/formats.js';
 const FORMAT = 'concordat-tag-evidence';
 
 /**
- * Encodes the evidence of a false OPRF answer as a file. It reveals nothing about any record, and holds no
- * unverifiable claim.
+ * Returns the text of the evidence file for a false OPRF answer. The file reveals nothing about any record,
+ * and holds no unverifiable claim.
  */
 export const oprfEvidenceJson = (evidence: Uint8Array): string =>
   jsonText({ format: FORMAT, version: 1, evidence: toHex(evidence) });

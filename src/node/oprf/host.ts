@@ -83,7 +83,7 @@ export class OprfHost implements NodeOprf {
   readonly #inbox = new RoundRobinQueue<{ from: number; message: Uint8Array }>();
   #isReading = false;
   #isDraining = false;
-  /** Identifies the request that an epoch is waiting for, which `evaluate` must not supersede. */
+  /** Identifies the running call of `prepare`. An epoch waits for it, so `evaluate` must not supersede it. */
   #preparation: object | null = null;
   #lock: FileLock | null = null;
 
@@ -146,7 +146,7 @@ export class OprfHost implements NodeOprf {
     };
   }
 
-  /** The number of evaluations in the counts on disk. */
+  /** The number of evaluations that the server has granted, as stored on disk. */
   get granted(): number {
     return this.#server.granted;
   }
@@ -162,8 +162,8 @@ export class OprfHost implements NodeOprf {
   }
 
   /**
-   * Records the bank's progress in the counts before the log does, so that counts behind the log are known to
-   * be an old copy.
+   * Writes the bank's next epoch to the file of usage counts, before the write-ahead log reaches that epoch.
+   * A file that is behind the log is thus known to be an old copy.
    */
   recordProgress(): Promise<void> {
     return this.#server.recordProgress(this.bank);

@@ -15,7 +15,7 @@ let localGroup: Promise<Ristretto> | undefined;
 
 /**
  * A pool of threads for OPRF arithmetic, started on demand. Waiting jobs are served round-robin by bank. The
- * OPRF client and server bound their number.
+ * pool does not limit how many jobs wait: the OPRF client and server do.
  */
 export class OprfJobPool {
   /** The name of the group implementation that ran the last job. */

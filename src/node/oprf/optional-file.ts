@@ -4,8 +4,8 @@ import type { LogError } from '../storage/log-error.js';
 import { LogFile, type LogIdentity } from '../storage/log-file.js';
 
 /**
- * Opens a log file that a node can do without, or returns the reason why it is unusable. The records before a
- * damaged one have been passed to `onRecord` by then.
+ * Opens a log file that a node can do without, or returns the reason why it is unusable. If a record is
+ * damaged, the records before it are still passed to `onRecord`.
  * @throws `LOG_FAILED`; `LOG_FOREIGN` for a file of another bank or version, which must not be replaced
  */
 export async function openOptionalFile(

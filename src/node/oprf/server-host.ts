@@ -10,23 +10,25 @@ import { openOptionalFile } from './optional-file.js';
 import { type OprfEvent, oprfHostError } from './types.js';
 
 /**
- * The only record in the `counts` file. The file is always replaced whole, so a truncated file cannot pass
- * for an earlier state.
+ * The only record in the `counts` file, which stores the evaluations granted to each bank. The file is always
+ * replaced whole, so a truncated file cannot pass for an earlier state.
  */
 interface SavedCounts {
   /** The version of the OPRF key. */
   version: number;
   /**
-   * The bank's next epoch, written before the log reaches it. Counts that are behind the log are therefore an
-   * old copy.
+   * The bank's next epoch. It is written before the write-ahead log reaches that epoch, so a file that is
+   * behind the log is an old copy.
    */
   reached: number;
-  /** The total of the counts, which a bank without its share could not compute from them. */
+  /**
+   * The total of all granted evaluations. A bank without its share runs no server to read it from `counts`.
+   */
   granted: number;
   wereLost: boolean;
   /**
-   * The server's encoded counts. Null before the first are made, and after a loss until the bank has its
-   * share.
+   * The server's encoded counts. Null until a server has run, and after a loss until one runs again, which
+   * takes the bank's share.
    */
   counts: Uint8Array | null;
 }
@@ -44,7 +46,7 @@ const codec = struct<SavedCounts>({
  * durable.
  */
 export class OprfServerHost {
-  /** The number of evaluations in the counts on disk. */
+  /** The number of evaluations granted to all banks, as stored on disk. */
   granted = 0;
   readonly #serialized: ReturnType<TaskTracker['serializer']>;
   readonly #share: Uint8Array | null;
@@ -106,8 +108,8 @@ export class OprfServerHost {
     this.#hasAmnesia = bank.hasAmnesia;
     if (bank.hasAmnesia) this.#discardCounts('log-lost');
     else if (!found) {
-      // Assuming a first share would refill allowances. Assuming a loss, at f + 1 banks, would end them for
-      // everyone.
+      // Neither guess is safe. Assuming that this is the bank's first share would refill the allowances.
+      // Assuming that the counts were lost would, if f + 1 banks did so, end the allowances for everyone.
       if (!hasServed && isFirstShare === null && file === 'missing')
         throw oprfHostError(
           'OPRF_MISCONFIGURED',
@@ -125,7 +127,9 @@ export class OprfServerHost {
     });
   }
 
-  /** Records the bank's progress in the counts. It must be called before the log records that progress. */
+  /**
+   * Writes the bank's next epoch to the `counts` file. Call it before the write-ahead log reaches that epoch.
+   */
   async recordProgress({ next: { epoch }, hasAmnesia }: BankProgress): Promise<void> {
     const isLoss = hasAmnesia && !this.#hasAmnesia;
     this.#hasAmnesia = hasAmnesia;

@@ -44,8 +44,8 @@ const sharingId = ({ commitments }: OprfTerms): string =>
   toHex(dkgHash('sharing', ...commitments).subarray(0, 16));
 
 /**
- * Returns the file of a share. Each sharing has its own, so that a new share never replaces one that is still
- * needed.
+ * Returns the path of a bank's share. Each sharing of the key has its own file, so that a new share never
+ * replaces one that is still needed.
  */
 export const shareFile = (folder: string, terms: OprfTerms, bank: string): string =>
   fileOfBank(folder, bank, `${sharingId(terms)}.share`);
@@ -66,7 +66,7 @@ const cipherOf = (secrets: BankSecrets, salt: Uint8Array) =>
 /**
  * Encrypts a 32-byte secret under the bank's vault key, and writes it durably to a new file that only its
  * owner can read.
- * @param succeeded the terms in force, if the secret belongs to their successor
+ * @param succeeded the OPRF terms of the manifest in force, if the secret is for a successor manifest
  * @throws `OUTPUT_FAILED`
  */
 export function writeSecret(
@@ -115,7 +115,7 @@ export function eraseSecret(path: string): void {
 
 /**
  * Stores a share.
- * @param after the terms in force, if `terms` are to succeed them
+ * @param after the OPRF terms of the manifest in force, if `terms` belong to a successor manifest
  * @throws `OUTPUT_FAILED`
  */
 export function writeShare(
@@ -159,9 +159,10 @@ export function readShare(
 }
 
 /**
- * Erases a bank's share under `old`, and its secrets for any chain of successors that never came into force.
- * Those are shares of the same key, and a one-time secret decrypts them from the public dealings. Safe only
- * once `inForce` is in force. Nothing is erased if it has the same sharing.
+ * Erases a bank's share under the terms `old`, and its secrets for proposed successors of `old` (and of
+ * those, in turn) that never came into force. They must go too: they are shares of the same key, or a
+ * one-time secret that decrypts such a share from the public dealings. Call it only once the terms `inForce`
+ * have taken effect. Nothing is erased if both terms have the same sharing.
  * @returns the erased files
  * @throws `OUTPUT_FAILED`
  */
@@ -190,8 +191,8 @@ export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce
 }
 
 /**
- * Like {@link readShare}, but returns null if the file is missing, because a bank must run to take part in
- * the reconfiguration that replaces its share.
+ * Like {@link readShare}, but returns null if the file is missing. A bank that has lost its share must still
+ * run, to take part in the reconfiguration that gives it a new one.
  */
 export function readShareIfPresent(
   folder: string,

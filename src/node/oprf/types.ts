@@ -10,15 +10,15 @@ export interface OprfOptions {
    */
   readonly share: Uint8Array | null;
   /**
-   * The folder for the files `counts` and `witnesses`. It must be **the same under every manifest** of this
-   * bank, and not a store's directory.
+   * The folder for the files `counts` (the evaluations granted to each bank) and `witnesses` (the OPRF
+   * elements obtained). It must be **the same under every manifest** of this bank, and not a store's
+   * directory.
    */
   readonly directory: string;
   /**
-   * Whether the bank held no share of this key under an earlier manifest, so that no counts exist when this
-   * store is first opened. The default is true at genesis. Under a successor manifest it must be given if
-   * there are no counts; false treats them as lost. A wrong `true` with missing counts grants all allowances
-   * again.
+   * Whether this is the bank's first share of this OPRF key, so that no `counts` file is expected when the
+   * store is first opened. The default is true at genesis. Under a successor manifest it is required if the
+   * file is missing; false then treats the counts as lost. A wrong `true` then grants all allowances again.
    */
   readonly isFirstShare?: boolean | undefined;
   /**
@@ -68,7 +68,7 @@ export interface OprfWait {
    * The time at which the budget is renewed. Null if the servers refuse without saying that it is exhausted.
    */
   readonly renewsAt: number | null;
-  /** The time of the renewal whose budget covers the last missing output; null if `renewsAt` is. */
+  /** The time of the renewal whose budget covers the last missing output; null if `renewsAt` is null. */
   readonly completeAt: number | null;
 }
 
@@ -90,7 +90,7 @@ export interface OprfStatus {
   readonly cached: number;
   /** Whether the bank has not yet contributed records to an epoch under this key. */
   readonly isFirst: boolean;
-  /** The name of the group implementation; null before the first job. */
+  /** The name of the Ristretto implementation in use; null before the first job. */
   readonly backend: string | null;
   /** The number of threads started for OPRF arithmetic. */
   readonly threads: number;
@@ -108,8 +108,8 @@ export interface NodeOprf {
    */
   evaluate(dataset: Dataset): Promise<OprfEvaluationResult>;
   /**
-   * Returns the transcript for a plain 32-byte key digest, which a receipt of absence needs and
-   * `verifyOprfTranscript` checks. It costs one evaluation.
+   * Returns the publicly verifiable transcript of the OPRF evaluation of a plain 32-byte key digest. A
+   * receipt of absence needs it, and `verifyOprfTranscript` checks it. It costs one evaluation.
    */
   transcript(keyDigest: Uint8Array): Promise<Uint8Array>;
   /** Returns the state of the client and server. */

@@ -6,7 +6,8 @@ import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { type OprfJob, runOprfJob } from '../../protocol/oprf/effects.js';
 
 try {
-  // Gives epochs precedence. Only on Linux is a priority per thread; elsewhere it would slow the whole node.
+  // Lowers this thread's priority, so that epochs run first. Only Linux has a priority per thread; elsewhere
+  // this would slow the whole node.
   if (process.platform === 'linux') setPriority(Math.min(19, getPriority() + 5));
 } catch {
   // A sandbox may forbid this, and the thread then keeps the normal priority.

@@ -191,7 +191,7 @@ export class Token {
           secrets.use('identity', (key) =>
             library.C_CreateObject(session, template({ ...signing, value: view(key) })),
           );
-        // Tests the key now, while the operator still has the keystore. The signature is discarded.
+        // Tests the imported key now, while the operator still has the keystore. The signature is discarded.
         this.#sign(this.#key(CKO.privateKey, id), id, randomBytes(KEY));
         const wrapping = template({ ...kept, valueLength: KEY, encrypt: true, decrypt: true, wrap: false });
         if (this.#find(CKO.secretKey, id).length === 0)

@@ -8,8 +8,8 @@ import { Thread } from '../../system/thread.js';
 import { locateScheme } from './schemes.js';
 
 /**
- * The source of a thread that makes one signature and then exits, taking the key with it. It verifies the
- * signature first, because a faulty one can reveal the key.
+ * The source code of a thread that makes one signature and then exits, so that the key leaves memory with it.
+ * It verifies the signature before returning it, because a faulty one can reveal the key.
  */
 const THREAD = `import('node:worker_threads').then(async ({ parentPort, workerData: { url, member, seed, digest, key } }) => {
   const signer = (await import(url))[member];

@@ -53,8 +53,8 @@ export async function loadPostQuantum(name: PostQuantumName): Promise<PostQuantu
 }
 
 /**
- * Loads the banks' post-quantum scheme and verifies their cross-signatures. Returns null if they have no such
- * keys.
+ * Loads the banks' post-quantum scheme, and verifies the cross-signatures that bind each bank's post-quantum
+ * key to its other keys. Returns null if the banks have no post-quantum keys.
  * @throws `CROSS_SIGNATURE_INVALID`
  */
 export async function checkedScheme(banks: readonly KeyOwner[]): Promise<PostQuantumScheme | null> {

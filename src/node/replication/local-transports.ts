@@ -1,7 +1,7 @@
 import type { Transport } from '../host/transport.js';
 
 /**
- * Creates in-process transports for this many hosts, by index, for dry runs and tests. A message to a host
+ * Creates one in-process transport for each of `hosts` hosts, for dry runs and tests. A message to a host
  * that is not listening is lost.
  */
 export function localTransports(hosts: number): readonly Transport[] {

@@ -31,13 +31,13 @@ export interface ReplicaHostOptions extends Omit<ReplicaOptions, 'log' | 'execut
   /** Authenticated links to the other replicas. */
   readonly transport: Transport;
   /**
-   * Live counters of the signatures that the engine has made and verified. The metrics add them to those for
-   * batches.
+   * Live counters of the signatures that the engine has made and verified. The metrics add them to the host's
+   * own counts for batches of operations.
    */
   readonly engineWork?: { readonly signatures: number; readonly verifications: number };
   /** The source of timers; `nodeClock` by default. */
   readonly clock?: Clock;
-  /** Receives the outputs of each batch of steps, after it is durable. */
+  /** Receives the outputs of inputs that were handled together, once their effects are durable. */
   readonly onOutput?: (output: readonly ReplicaOutput[]) => void;
   /** Called once, with the cause, if the replica stops because its store failed or has to be replaced. */
   readonly onFailure?: (failure: unknown) => void;
@@ -81,7 +81,7 @@ const MAX_CLIENT_LOG = 256;
  * One replica in a process: its state machine, store, links and timers, and a client for the bank's own
  * operations.
  *
- * Inputs that arrive together are stepped as a batch, and become durable in one transaction.
+ * Inputs that arrive together are handled together, and become durable in one transaction.
  */
 export class ReplicaHost {
   readonly #executor: Executor;
@@ -99,7 +99,10 @@ export class ReplicaHost {
   #inbox: ReplicaInput[] = [];
   #scheduled = false;
   #stopped = false;
-  /** The last ticket issued. It starts above those of an earlier run, whose results may still arrive. */
+  /**
+   * The last ticket issued; a ticket matches a submission with its result. Tickets start above those of an
+   * earlier run, whose results may still arrive.
+   */
   #ticket: number;
 
   private constructor(private readonly options: ReplicaHostOptions) {

@@ -77,18 +77,18 @@ export const epochsSchema = strictSection({
   ),
   /** The banks to follow: this bank requests an epoch whenever one of them does. */
   follow: v.optional(v.array(text, 'must be a list of banks'), []),
-  /** The time that a ready quorum waits for the other banks. The default is 2Δ. */
+  /** The time to wait for the remaining banks once a quorum is ready. The default is 2Δ. */
   gatherMs: v.optional(integerIn(0)),
   /** The longest additional wait for banks that are still requesting OPRF evaluations. */
   oprfWaitMs: v.optional(integerIn(0)),
   /**
-   * The additional wait for each OPRF evaluation granted to such a bank. The default is 5 times the number of
-   * banks.
+   * The additional wait, in milliseconds, for each OPRF evaluation granted to such a bank. The default is 5
+   * times the number of banks.
    */
   evaluationMs: v.optional(integerIn(0)),
   /**
-   * Selects the exports whose OPRF outputs are requested before an epoch is wanted. The default is the
-   * `first` under each OPRF key.
+   * Controls when OPRF outputs are requested ahead of an epoch. The default, `first`, does so only for the
+   * first export under each OPRF key.
    */
   oprfPrefetch: v.optional(oneOf(['first', 'always', 'never'])),
 });
@@ -120,8 +120,8 @@ export const configSchema = strictSection({
   /** The folder of the break ledger: its journal, promises and overrides. It must be backed up. */
   ledger: v.optional(text, 'ledger'),
   /**
-   * Whether to also write `breaks-unmasked.csv` if the schema has sensitive fields. That file is never
-   * served.
+   * Whether to also write `breaks-unmasked.csv` if the schema has sensitive fields. That file is never served
+   * over HTTP.
    */
   unmaskedBreaks: v.optional(flag, false),
   /**
@@ -135,7 +135,9 @@ export const configSchema = strictSection({
   /** The address of each bank, by name. This bank may be included. */
   peers: v.record(text, address, 'must be an object of addresses by bank'),
   data: strictSection({
-    /** The export to read for each epoch. `{epoch}` stands for the epoch's number. */
+    /**
+     * The export: the source of the bank's records for each epoch. `{epoch}` stands for the epoch's number.
+     */
     source: text,
     skipBadRows: v.optional(flag, false),
     /** The last day whose rows are read: a date, or a number of days before the day of the epoch. */
@@ -198,7 +200,7 @@ const RENAMED_MEMBERS: ReadonlyMap<unknown, string> = new Map([
  */
 export class CheckedFile<T extends v.ObjectEntries> {
   readonly problems: ConfigProblem[] = [];
-  /** The top-level members that are valid, apart from unknown members inside them. */
+  /** The top-level members that passed validation. An unknown member inside one does not exclude it. */
   readonly valid: Partial<v.InferOutput<v.ObjectSchema<T, undefined>>>;
   readonly #text: string;
 

@@ -38,7 +38,7 @@ import { type CollectorHost, SealSignatureCollector } from './signature-collecto
 import { postQuantumTopic, rootTopic } from './signature-topics.js';
 import type { ConnectedBank, NodeSetup, SessionDependencies } from './types.js';
 
-/** The number of times in ten seconds that one link going up, or down, is logged. */
+/** The most times in ten seconds that a link is logged as going up, and likewise as going down. */
 const MAX_LOGGED_FLAPS = 8;
 
 /**
@@ -241,8 +241,8 @@ async function oprfOptionsOf(
 }
 
 /**
- * Returns whether the files next to the stores show that the bank has joined an epoch under this
- * configuration.
+ * Returns whether the bank has joined an epoch under this configuration, judging by `progress.json` and
+ * `records` in its state folder.
  * @throws `INPUT_UNREADABLE`
  */
 export function hasJoinedEpoch(directory: string, { manifest, chain }: ConsortiumConfiguration): boolean {
@@ -256,7 +256,8 @@ export function hasJoinedEpoch(directory: string, { manifest, chain }: Consortiu
 /**
  * Determines the expected state of a configuration's write-ahead log, if the operator did not state it. A
  * successor's log may start empty only if the predecessor's log records everything that the bank has signed.
- * A log that replaced a lost one cannot show that the bank never switched over.
+ * If the predecessor's log replaced a lost one, the bank may already have signed under the successor, so the
+ * successor's log counts as lost too.
  */
 async function logStateOf(
   { directory, bank }: NodeConfig,
@@ -321,7 +322,10 @@ function onLinkEvent(event: LinkEvent, session: Session, { log, monitor }: Sessi
   }
 }
 
-/** Supplies a bank with its override sets, stores those that are sealed, and warns if one was passed over. */
+/**
+ * Supplies a bank with its override sets, stores those that are sealed, and warns if a seal ignores the
+ * latest one offered.
+ */
 class OverrideProvider {
   #offered: OverrideSet[] = [];
 

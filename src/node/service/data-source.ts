@@ -23,8 +23,8 @@ export interface EpochRecords {
 interface ReadContext {
   readonly epochs?: { readonly timezone: string } | undefined;
   /**
-   * The epoch's scheduled time in Unix milliseconds, or 0 for none. A late bank thus selects the same day as
-   * the others.
+   * The epoch's scheduled time in Unix milliseconds, or 0 for none. `data.asOf` counts back from this time,
+   * so a bank that reads late selects the same day as the others.
    */
   readonly due?: number;
   /** The folder that caches digests for the next epoch. Without it nothing is written. */

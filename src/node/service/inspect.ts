@@ -46,7 +46,7 @@ export interface InspectOptions {
 
 type CheckedConfig = ReturnType<typeof readConfig>;
 
-/** The number of bad rows that are reported individually. The reader only counts the rest. */
+/** The number of bad rows that are reported individually. The rest are only counted. */
 const MAX_ROWS = 100;
 
 /**
@@ -190,8 +190,8 @@ async function checkKeys(
 }
 
 /**
- * Explains why the OPRF outputs for this many records under a new OPRF key need more than one budget period.
- * Returns null if they do not.
+ * Returns a warning if the first epoch under a new OPRF key needs more evaluations for this many records than
+ * the allowance and one period's budget grant. Otherwise returns null.
  */
 function firstEpochShortfall(
   { manifest, previous }: ConsortiumConfiguration,

@@ -9,8 +9,8 @@ import { keystoreFile } from './config.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
 
 /**
- * Opens each keystore of a node once. A password that did not come from a file is kept, because nobody is
- * there to type it when the keys change.
+ * Opens each keystore of a node once, and caches its secrets. A password that did not come from a file stays
+ * in memory, because nobody is there to type it when a reconfiguration brings a new keystore.
  */
 export class Keyring {
   readonly #open = new Map<string, BankSecrets>();

@@ -74,8 +74,8 @@ export const genesisConfiguration = (manifest: Manifest): ConsortiumConfiguratio
 });
 
 /**
- * Returns the configuration that `manifest` would have from `epoch` on, to check its keys in advance. Its
- * chain state is right only in the epoch.
+ * Returns the configuration that `manifest` would have from `epoch` on, to check its keys in advance. In its
+ * chain state, only the member `epoch` is valid.
  */
 export const proposedConfiguration = (
   { chain, earlierEpochs }: ConsortiumConfiguration,
@@ -213,7 +213,9 @@ export class ReconfigurationRound {
   }
 }
 
-/** The size limit of a forwarded reconfiguration. A larger one must be copied by hand. */
+/**
+ * The size limit of a reconfiguration that is forwarded to other banks. A larger one must be copied by hand.
+ */
 export const MAX_RECONFIGURATION_BYTES = 1 << 22;
 /** The shortest interval at which one peer is sent the reconfiguration. */
 const FORWARD_INTERVAL_MS = 4000;
@@ -246,8 +248,8 @@ export function storeForwarded(
 }
 
 /**
- * Accepts links under the previous manifest, and answers any message on them with the reconfiguration, for
- * banks that missed it. These links dial nobody and decode nothing.
+ * Forwards the reconfiguration to banks that missed it: accepts links under the previous manifest, and
+ * answers any message on them with the reconfiguration. These links dial nobody and decode nothing.
  */
 export async function openForwarding(
   links: PeerTransport,

@@ -38,9 +38,9 @@ export const resultState = ({ outcome, seal }: BankResult['sealed']) =>
 export interface NodeProgress {
   /** The first epoch whose results have not been written. */
   published: number;
-  /** The scheduled time of the last scheduled epoch, in Unix milliseconds. */
+  /** The scheduled time of the last scheduled epoch that this bank began, in Unix milliseconds. */
   served: number;
-  /** The time up to which no scheduled epoch is outstanding, in Unix milliseconds. */
+  /** The time after which scheduled times still call for an epoch, in Unix milliseconds. */
   since: number;
 }
 
@@ -126,7 +126,7 @@ export class ResultWriter {
 
   /**
    * Deletes the oldest result folder beyond `keepResults`, atomically by a rename. One call deletes one
-   * folder, so that a backlog does not delay an epoch. Only folders of epochs that this node has passed are
+   * folder, so that a backlog does not delay an epoch. Only folders of epochs before `progress.published` are
    * counted or touched.
    * @throws `OUTPUT_FAILED`
    */

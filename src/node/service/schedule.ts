@@ -1,23 +1,23 @@
 import { Cron } from 'croner';
 
 /**
- * Returns the earliest time for repeating work that began at `start` and has just ended, on the monotonic
- * clock. Repeated work thus
- * takes at most a tenth of the time, however expensive a peer or a file makes it.
+ * Returns the earliest time, on the monotonic clock, for repeating work that began at `start` and has just
+ * ended. The interval is at least ten times the work's duration, so repeated work takes at most a tenth of
+ * the time, however expensive a peer or a file makes it.
  */
 export const nextAttemptAt = (start: number, minIntervalMs = 1000): number =>
   start + Math.max(minIntervalMs, 10 * (performance.now() - start));
 
 /**
- * The tolerated clock skew. A served time that is further ahead is taken for a clock error, and does not
- * suppress the schedule.
+ * The tolerated clock skew. If the last epoch's scheduled time is further in the future than this, it is
+ * taken for a clock error, and does not hold back the schedule.
  */
 const MAX_SKEW_MS = 3_600_000;
 
 /**
  * Tracks which scheduled time is due, on a wall clock that may jump. Missed times collapse into the latest
- * one. A time that banks with faster clocks have already served is not requested again. All times are Unix
- * milliseconds.
+ * one. A time is not requested again if banks with faster clocks have already run its epoch. All times are
+ * Unix milliseconds.
  */
 export class Schedule {
   readonly #cron: Cron | null;
@@ -25,7 +25,7 @@ export class Schedule {
   #next: number;
   #lastChecked: number;
 
-  /** @param since the time up to which no epoch is outstanding */
+  /** @param since the time after which scheduled times still call for an epoch */
   constructor(
     { cron, timezone }: { readonly cron?: string | undefined; readonly timezone: string },
     since: number,
@@ -40,7 +40,10 @@ export class Schedule {
     return this.#next;
   }
 
-  /** Returns the scheduled time for which this bank requests an epoch, or 0 for none. */
+  /**
+   * Returns the scheduled time for which this bank requests an epoch, or 0 for none.
+   * @param served the latest scheduled time for which an epoch has already begun
+   */
   due(now: number, served: number): number {
     if (now >= this.#next) this.#due = this.#latest(now);
     if (now >= this.#next || now < this.#lastChecked) this.#next = this.#after(now);

@@ -104,8 +104,8 @@ export class NodeService {
   }
 
   /**
-   * Requests the next epoch, or the current one while it runs, so that requests at several banks lead to one
-   * epoch.
+   * Requests the next epoch. While an epoch runs, the request is for that one, so that requests at several
+   * banks lead to a single epoch.
    */
   request(): { epoch: number } | { refused: string } {
     if (this.#stopAt !== null || !this.#session || !this.#isResumed)
@@ -134,8 +134,9 @@ export class NodeService {
   stop(): void {
     this.#stopAt = this.#stopAt === null ? performance.now() + this.#config.stopMs : 0;
     this.log.write('info', 'stopping');
-    // A remote signer does not answer until other banks have confirmed it, so the wait is aborted here. The
-    // session closes the bank again and receives any error.
+    // A starting node may be waiting for its remote signer, which answers only once other banks have
+    // confirmed it. Closing the bank aborts that wait. The session closes the bank again, and receives any
+    // error.
     if (!this.#isResumed) this.#bank?.close().catch(() => {});
     this.#wake();
   }
@@ -223,7 +224,8 @@ export class NodeService {
     await this.#attempt('results not pruned', () =>
       this.#results.prune((old) => this.log.write('info', 'results pruned', { epoch: old })),
     );
-    // With `once`, a bank that only caught up on an epoch stays for the one that the others now request.
+    // With `once`, a bank that began its epoch only after the others had sealed it keeps running for the
+    // epoch that they now request.
     const isOnceDone = once && session.last && !(session.last.wasLate && session.barrier.isWanted(epoch));
     if (this.#stopAt === null && isWritten && (isOnceDone || epoch > until)) this.stop();
     const isSuccessorChecked = await this.#attempt('successor not taken', () =>
@@ -304,8 +306,8 @@ export class NodeService {
   }
 
   /**
-   * Returns whether the old links must stay open: until all banks have the reconfiguration plus Δ, but no
-   * longer than after any seal.
+   * Returns whether the links under the old manifest must stay open after a reconfiguration. They stay open
+   * until Δ after all banks have the reconfiguration, and at most for `lingerMs`.
    */
   #isLingering(
     { reconfiguration, barrier, consortium: { manifest } }: Session,
@@ -325,7 +327,7 @@ export class NodeService {
 
   /**
    * Verifies one forwarded reconfiguration, taking the peers in turn. This is rate-limited, because the
-   * sender chooses how many pairings it costs.
+   * sender controls how many BLS pairings the verification takes.
    */
   #checkForwarded({ forwarded, consortium }: Session): void {
     const [first] = forwarded;
@@ -384,8 +386,8 @@ export class NodeService {
   }
 
   /**
-   * Erases old OPRF key shares. They are still shares of the current key, or of an earlier key under which
-   * messages may have been recorded.
+   * Erases the OPRF key shares of earlier manifests. They remain useful to a thief: they are shares of the
+   * current key, or of an earlier key under which messages may have been recorded.
    */
   #eraseShares(): void {
     try {

@@ -48,13 +48,13 @@ interface EpochEntry {
 const isoTimeOrNull = (due: number): string | null => (due > 0 ? new Date(due).toJSON() : null);
 
 /**
- * The interval at which an unchanged status is resent. The links report possible losses, so this is a last
- * resort.
+ * The interval at which an unchanged start barrier status is resent. A status is also resent whenever a link
+ * reports a possible loss, so this is a last resort.
  */
 const REPEAT_MS = 60_000;
 /**
- * The first such interval after a link comes up. It exceeds the four seconds for which a bank that forwards a
- * reconfiguration ignores a peer.
+ * The delay before the first resend after a link comes up. It exceeds the four seconds for which a bank that
+ * forwards a reconfiguration ignores a peer.
  */
 const FIRST_REPEAT_MS = 5000;
 
@@ -92,7 +92,10 @@ export class Session {
     );
   }
 
-  /** Whether this bank has announced `go`, so that others may rely on it for the epoch. */
+  /**
+   * Whether this bank is bound to the epoch: it has announced `go` at the start barrier, so others may rely
+   * on it.
+   */
   get isBound(): boolean {
     return this.#entry.stage === 'go';
   }
@@ -157,7 +160,7 @@ export class Session {
 
   /**
    * Recovers after a restart: queues the seals whose results were not written, and reloads the records of an
-   * epoch to which the bank was bound.
+   * epoch for which the bank had announced `go`.
    */
   async resume(connected: ConnectedBank): Promise<void> {
     const { manifest, chain } = this.consortium;
@@ -189,7 +192,7 @@ export class Session {
   /**
    * Catches up if the bank is behind, advances the start barrier, and begins the epoch when the barrier
    * opens.
-   * @param mayEnter whether the bank may move towards an epoch to which it is not yet bound
+   * @param mayEnter whether the bank may move towards an epoch for which it has not yet announced `go`
    * @throws the errors of the store, the signer and the file system
    */
   async tick(connected: ConnectedBank, mayEnter: boolean): Promise<void> {
@@ -203,7 +206,7 @@ export class Session {
     const { faults, parameters } = this.consortium.manifest;
     if (barrier.epoch <= epoch) this.#catchUpAt = performance.now() + parameters.delta;
     else if (performance.now() >= this.#catchUpAt) {
-      // Allows time for f banks not to answer, because a new attempt starts with the first bank again.
+      // Leaves time for f banks to time out, because a new catch-up would start over with the first bank.
       this.#catchUpAt = performance.now() + 4 * parameters.delta * (faults + 1);
       await connected.catchUp();
     }
@@ -223,9 +226,9 @@ export class Session {
     const { consortiumId, parameters, banks } = this.consortium.manifest;
     schedule.due(Date.now(), barrier.served);
     const own = schedule.due(Date.now(), results.progress.served);
-    // A quorum may take days to form. Until then the records are reread for a later scheduled time, or when
-    // the export is stale. A scheduled time does not interrupt OPRF evaluation, or an evaluation that
-    // outlasts the schedule's period would never finish.
+    // A quorum may take days to form. Until then the records are reread whenever a later scheduled time
+    // arrives or the export is stale. A scheduled time does not interrupt OPRF evaluation, because an
+    // evaluation that outlasts the schedule's period would then never finish.
     const isLater = own > entry.due && !this.oprf?.isEvaluating;
     const isStale = !entry.timeout && (isLater || !entry.isCurrent?.());
     if (entry.stage === 'idle' || entry.stage === 'requested' || isStale) {
@@ -306,8 +309,8 @@ export class Session {
   }
 
   /**
-   * Returns whether a reread dataset equals the previous one, which is then kept together with its OPRF
-   * progress.
+   * Returns whether, under the private profile, a reread dataset equals the previous one. The caller then
+   * keeps the previous one, so that its OPRF evaluation need not start over.
    */
   #keepsOprfOutputs(before: Dataset | undefined, now: Dataset): boolean {
     if (!this.oprf || before?.size !== now.size) return false;
@@ -398,7 +401,7 @@ export class Session {
     return this.consortium.manifest.banks[bank]?.id ?? 'unknown';
   }
 
-  /** The file that holds the records of the epoch to which the bank is bound. */
+  /** The file that holds the records of the epoch for which the bank has announced `go`. */
   get #recordsFile(): string {
     return join(this.dependencies.config.directory, 'records');
   }

@@ -17,7 +17,7 @@ export interface SignatureSet {
   save(): void;
 }
 
-/** A kind of signature that executors add after the seal. */
+/** A kind of signature that executors add after the seal: on the result root, or post-quantum. */
 export interface SignatureTopic {
   /** The channel that carries its messages. */
   readonly channel: Channel;
@@ -42,7 +42,7 @@ export interface CollectorHost {
 /** The state of collection for one epoch. */
 interface Round {
   readonly set: SignatureSet;
-  /** The executors whose signature is outstanding. Each gets one attempt. */
+  /** The executors whose signature is outstanding. Only the first signature from each is verified. */
   readonly awaited: Set<number>;
   readonly requesters: Set<number>;
   saved: number;
@@ -53,15 +53,18 @@ interface Round {
 /** The number of recent epochs for which signatures are made, requested and sent. */
 const WINDOW = 8;
 const REPEAT_MS = 1000;
-/** The longest time that a node stays up to collect f + 1 signatures. */
+/**
+ * The longest time for which a node postpones stopping, or switching to the next manifest, to collect f + 1
+ * signatures on the last seal.
+ */
 const MAX_WAIT_MS = 120_000;
 /** A message carries the sender's own signature, or null to request the receiver's. */
 const codec = struct({ epoch: u53, signature: nullable(bytes(1 << 13, 'signature')) });
 
 /**
  * Collects one kind of signature on recent seals. Each executor sends its signature to all banks, and again
- * on request. No epoch waits for this. For each epoch in the window, a peer can make this node buffer and
- * verify one signature, and send one a second.
+ * on request. No epoch waits for this. A peer's cost to this node is bounded: for each recent epoch, the node
+ * buffers and verifies one signature from it, and sends it at most one signature a second on request.
  */
 export class SealSignatureCollector {
   /** The rounds by epoch. Null marks an epoch that the store has pruned. */
@@ -83,7 +86,7 @@ export class SealSignatureCollector {
     const message = unlessRefused(() => decode(codec, bytes));
     if (!message) this.host.onRefused(from, 'COSIGNATURE_MALFORMED');
     else if (!message.signature) this.#rounds.get(message.epoch)?.requesters.add(from);
-    // A signature that is further ahead is dropped, and requested later.
+    // A signature for an epoch further ahead is dropped, and requested later.
     else if (Math.abs(message.epoch - this.#next) <= WINDOW) {
       this.#arrived.set(
         message.epoch,

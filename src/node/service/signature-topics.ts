@@ -50,8 +50,8 @@ export const rootTopic = (
 });
 
 /**
- * Returns the path of an epoch's co-signatures. They lie next to its folder, which never changes, because
- * more can arrive later.
+ * Returns the path of an epoch's post-quantum co-signatures. The file is next to the epoch's folder and not
+ * in it, because more signatures can arrive later and the folder never changes.
  */
 export const cosignaturesBeside = (folder: string): string => `${resolve(folder)}.cosignatures.json`;
 

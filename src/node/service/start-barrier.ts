@@ -50,7 +50,7 @@ export interface BarrierStatus {
   readonly stage: BarrierStage;
   /** The scheduled time of this epoch in Unix milliseconds, or 0 for none. */
   readonly due: number;
-  /** The scheduled time of the last scheduled epoch. */
+  /** The scheduled time of the last scheduled epoch that the bank began, in Unix milliseconds. */
   readonly served: number;
   readonly consent: ReconfigurationConsent | null;
 }
@@ -95,7 +95,7 @@ export class StartBarrier {
     return this.#honestLowerBound((status) => status.epoch);
   }
 
-  /** The latest scheduled time that at least one honest bank regards as served. */
+  /** The latest scheduled time up to which at least one honest bank has begun epochs. */
   get served(): number {
     return this.#honestLowerBound((status) => status.served);
   }
@@ -143,8 +143,8 @@ export class StartBarrier {
   }
 
   /**
-   * Returns whether f + 1 honest banks have announced `go`, so that all will, or an honest bank is past the
-   * epoch.
+   * Returns whether the epoch may begin: 2f + 1 banks have announced `go`, or an honest bank is past the
+   * epoch. Of those 2f + 1, at least f + 1 are honest, which ends the wait at all other banks too.
    */
   mayBegin(epoch: number): boolean {
     return this.reached(epoch, 'go').length > 2 * this.thresholds.faults || this.epoch > epoch;
@@ -166,8 +166,8 @@ export class StartBarrier {
 }
 
 /**
- * Times a ready quorum's wait for the remaining banks. The wait is `gatherMs`. It restarts while one of them
- * requests OPRF evaluations, for at most `oprfWaitMs` in all.
+ * Times the wait for the remaining banks once a quorum is ready. The wait is `gatherMs`. It keeps restarting
+ * while one of those banks is requesting OPRF evaluations, for at most `oprfWaitMs` in all.
  */
 export class StragglerTimeout {
   #from: number;
@@ -181,7 +181,10 @@ export class StragglerTimeout {
     this.#from = since;
   }
 
-  /** @param allowedMs the time that the running OPRF evaluations may take, or 0 if there are none */
+  /**
+   * Returns whether the wait has ended.
+   * @param allowedMs the time that the running OPRF evaluations may take, or 0 if there are none
+   */
   isOver(now: number, allowedMs: number): boolean {
     const limit = this.since + Math.min(allowedMs, this.oprfWaitMs);
     this.#from = Math.max(this.#from, Math.min(now, limit));

@@ -127,7 +127,10 @@ export function expectNoOtherManifest(path: string, text: string): void {
     outputError(path, 'it differs from this manifest, and is not overwritten; choose another --out');
 }
 
-/** Trusts what the file says about itself. This guards against a mistake, not against tampering. */
+/**
+ * Returns whether a file claims to be the manifest of a dry run. Nothing is verified: this guards against a
+ * mistake, not against tampering.
+ */
 function isDryRunManifest(path: string): boolean {
   try {
     // The file format calls a dry run `rehearsal`.

@@ -1,5 +1,6 @@
 // The setup of a consortium as `concordat node init` runs it: three rounds in which every bank puts a file
-// into an exchange folder and waits for those of the others. The rounds publish keys, reveals and signatures.
+// into an exchange folder and waits for those of the others. The rounds publish each bank's public keys, its
+// reveal (its share of the genesis seed) and its signature on the manifest.
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -111,8 +112,8 @@ export async function runSetupExchange(
 }
 
 /**
- * Publishes a document and waits for those of all banks. The bank's own copy is written first, because it
- * prevents a reveal for a second proposal.
+ * Publishes a document and waits for those of all banks. The copy next to the bank's keystore is written
+ * first and never replaced, so that the bank cannot reveal its share for a second proposal.
  */
 async function round<K extends 'keys' | 'reveal' | 'signature', T extends { readonly id: string }>(
   { bank, ids, files, exchange, onStatus }: Exchange,

@@ -47,7 +47,7 @@ export class RotationFolder {
     private readonly suite: Suite,
   ) {}
 
-  /** Opens a folder that already has a request to rotate keys of the manifest `inForce`. */
+  /** Opens a folder that already holds a rotation request for the manifest `inForce`. */
   static open(paths: RotationPaths, inForce: Manifest, suite: Suite): RotationFolder {
     const shape = v.variant('format', [ROTATION_SHAPES.request, ROTATION_SHAPES.refresh]);
     const request = readDocument(requestFileIn(paths.folder), shape);
@@ -59,7 +59,10 @@ export class RotationFolder {
     return requestFileIn(this.paths.folder);
   }
 
-  /** Creates the folder and writes the request. Every bank writes the same request for a refresh. */
+  /**
+   * Creates the folder and writes the request. For a refresh of the OPRF key shares, every bank writes the
+   * same request.
+   */
   writeRequest(): void {
     const { request } = this.rotation;
     makeFolder(this.paths.folder);

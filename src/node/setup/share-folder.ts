@@ -31,7 +31,9 @@ import { writeOnce } from './bank-files.js';
 export class ShareFolder {
   /** The path of the one-time secret, to whose public key the other banks encrypt their dealings. */
   readonly #oneTime: string;
-  /** The path of the file that records the DKG plan for which the one-time secret has dealt. */
+  /**
+   * The path of the file that records for which DKG plan (its banks and one-time keys) this bank has dealt.
+   */
   readonly #dealt: string;
 
   constructor(
@@ -44,7 +46,8 @@ export class ShareFolder {
   }
 
   /**
-   * Starts a DKG, abandoning any unfinished one, and returns the bank's offer.
+   * Starts a DKG, abandoning any unfinished one, and returns the bank's offer, which publishes its one-time
+   * key.
    * @param withoutShare whether the bank's current share is lost or not needed
    */
   offer(predecessor: DkgPredecessor | null, withoutShare = false): Uint8Array {
@@ -64,8 +67,9 @@ export class ShareFolder {
   }
 
   /**
-   * Passes the bank's contribution to `deal` and returns the result. It refuses a second plan, because the bank that moves last
-   * in that one would already know this bank's part of the key.
+   * Passes the bank's contribution to `deal` and returns the result. It refuses to deal for a second plan
+   * with the same one-time secret, because the last bank to deal in that plan would already know this bank's
+   * part of the key.
    */
   deal<T>({ plan, keepsKey, dealers }: Dkg, deal: (contribution: DkgContribution) => T): T {
     const { folder, bank, secrets } = this;

@@ -1,5 +1,5 @@
-// Turns the settings of `concordat manifest` or of consortium.json into the terms of a proposal, and explains what is wrong
-// with them in the user's own spelling.
+// Turns the settings of `concordat manifest` or of consortium.json into the terms of a proposal. Errors name
+// each setting as the user wrote it: as an option or as a JSON member.
 
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
@@ -121,8 +121,9 @@ export function proposedTerms(settings: Settings, context: Context): ProposedTer
 }
 
 /**
- * A successor keeps the parameters that are not given. By default it opens no more statistics than its predecessor or its profile does.
- * Every parameter is named here, so the compiler reports a new one that has no setting.
+ * Returns the protocol parameters. A successor inherits those that are not given. By default it discloses no
+ * more statistics than its predecessor or its profile does. Every parameter is named here, so the compiler
+ * reports a new one that has no setting.
  */
 function parametersOf(
   settings: Settings,
@@ -139,7 +140,10 @@ function parametersOf(
   };
 }
 
-/** A limit that is given wins over one derived from `records`, and that wins over the limit of the manifest in force. */
+/**
+ * Returns the OPRF limits, or undefined under the `shared` profile. Each is taken from its own setting, else
+ * derived from `records`, else inherited from the manifest in force.
+ */
 function oprfLimits(
   { records, oprfBudget, oprfAllowance, oprfPeriod }: Settings,
   profile: Profile,
@@ -184,7 +188,10 @@ function expectProofSettings(
     usageError(`${required} needs ${spell('ceremony')}: see \`concordat ceremony --help\``);
 }
 
-/** Names the banks that made their public-key files for the other profile, in a sentence; null if there are none. */
+/**
+ * Returns a sentence that names the banks whose public-key files were made for the other profile, or null if
+ * there are none.
+ */
 export function banksOfOtherProfile(profile: Profile, banks: readonly ProposedBank[]): string | null {
   const isPrivate = profile === 'private';
   const ids = banks.filter(({ keyOffer }) => Boolean(keyOffer) !== isPrivate).map(({ id }) => id);

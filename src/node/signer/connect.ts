@@ -78,8 +78,8 @@ export async function connectSigner(path: string): Promise<Signer> {
       if (failure) next?.failed(failure);
       else send({ type: next ? 'attach' : 'detach' });
     },
-    // A message too long for a frame cannot be a valid envelope. The signer gets an empty one, and reports it
-    // as forged.
+    // A message too long for a frame cannot be authentic. The signer gets an empty message instead, and
+    // reports it as forged.
     deliver: (from, bytes) =>
       send({
         type: 'deliver',

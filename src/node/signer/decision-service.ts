@@ -24,7 +24,10 @@ import type { RunningService, ServiceContext, SignerService } from './service.js
  * all banks.
  */
 export interface DecisionServiceOptions extends Pick<DecisionOptions, 'rule' | 'rounds' | 'timeoutMs'> {
-  /** Decides whether the host may cast this vote for the bank. Only `true` permits it; a promise does not. */
+  /**
+   * Decides whether the host may cast this vote for the bank. It must return `true` synchronously: a
+   * `Promise` counts as a refusal.
+   */
   readonly permit: (vote: VoteRequest) => boolean;
 }
 

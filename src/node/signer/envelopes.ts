@@ -22,7 +22,10 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 export const INCARNATION_BYTES = 16;
 const MAC_LENGTH = 16;
 
-/** The count of a signer's record when it sent a message. Only that signer can create or verify the MAC. */
+/**
+ * The rollback counter that a signer attaches to each message. Peers keep the highest stamp, and return it
+ * when that signer restarts. Only that signer can create or verify the MAC.
+ */
 export interface Stamp {
   readonly count: number;
   readonly incarnation: Uint8Array;

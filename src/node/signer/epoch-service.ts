@@ -65,7 +65,7 @@ export function epochService({
             context.emit({ type: 'oprf', event });
           },
         },
-        // A missing log is created, and `resume` then finds that it is behind the record.
+        // A missing log is created empty. If the signer has run before, `resume` then reports a rollback.
         log: context.lost ? 'lost' : 'init',
         onOutput: (output) => {
           if (!WORK_OUTPUTS.has(output.type)) context.emit(output);

@@ -4,7 +4,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 
-/** A bank's signed claim that a link key belongs to it. */
+/** A bank's signed claim that a link key, the public key of a transport's handshake, belongs to it. */
 export interface LinkEndorsement {
   /** The bank's index in the manifest. */
   readonly bank: number;

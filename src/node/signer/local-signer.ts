@@ -1,7 +1,8 @@
 /**
  * The signer holds a bank's keys and runs every state machine that signs, so that a compromised host cannot
  * make the bank equivocate. It also detects being restored from an old backup: it stamps its messages with a
- * durable counter, and at startup asks the other signers for the highest stamp that they have seen.
+ * counter from a durable file, its record, and at startup asks the other signers for the highest stamp that
+ * they have seen. The record is confirmed once enough of them have seen nothing later.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -30,11 +31,12 @@ const MAX_CALL_BYTES = 1 << 29;
 const CALL_COST = 1 << 19;
 /**
  * The name under which the record stores the number of granted OPRF evaluations; part of the on-disk format.
- * It is separate from the log's position, because in a sum a newer log could hide rolled-back counts.
+ * The number is not added to the log's position, because in a sum a newer log could hide rolled-back OPRF
+ * counts.
  */
 const GRANTED = 'tags-granted';
 
-/** A message or event of a service, held back until the record covers it. */
+/** A message or event of a service, held back until the record is confirmed and saved. */
 interface HeldOutput {
   readonly cost: number;
   readonly release: (listener: SignerListener, stamp: Stamp) => void;
@@ -44,9 +46,10 @@ interface HeldOutput {
  * A {@link Signer} in this process. Passed to a `RemoteSignerNode`, it gives a bank with a local keystore;
  * behind `serveSigner`, it is isolated from the host.
  *
- * A service's messages and events are released only after n − f − 1 other signers have confirmed to this run
- * that they have seen nothing later than the record, and after log, record and anchor are durable. The signer
- * stops at the first failure of a file, a service or a token.
+ * To detect a restored backup, the signer keeps a durable counter, its record. A service's messages and
+ * events are released only after n − f − 1 other signers have confirmed to this run that they have seen no
+ * later count, and after the service's log, the record and the `anchor` copy are durable. The signer stops at
+ * the first failure of a file, a service or a PKCS#11 token.
  */
 export class LocalSigner implements Signer {
   readonly #incarnation = new Uint8Array(randomBytes(INCARNATION_BYTES));
@@ -81,8 +84,8 @@ export class LocalSigner implements Signer {
   ) {
     this.#initialCount = record.count;
     this.#envelopes = new EnvelopeAuthenticator(options.manifest, index, options.secrets);
-    // Stops the signer if a token fails. A state machine would mistake the failure for a bad message, and
-    // continue from the middle of a step.
+    // Stops the signer if a PKCS#11 token fails to sign. A state machine would mistake the failure for a bad
+    // message, and continue from the middle of a step.
     const sign: Suite['identity']['sign'] = (key, message) => {
       try {
         return suite.identity.sign(key, message);
@@ -127,7 +130,7 @@ export class LocalSigner implements Signer {
     }
   }
 
-  /** Whether enough other banks have confirmed the record. */
+  /** Whether n − f − 1 other signers have confirmed that this signer was not restored from an old backup. */
   get confirmed(): boolean {
     const { size, faults } = this.options.manifest;
     return this.#confirmers.size >= size - faults - 1;
@@ -250,8 +253,8 @@ export class LocalSigner implements Signer {
   }
 
   /**
-   * Starts a service's timer, but only after confirmation. Otherwise services would time out on banks that
-   * never received their messages.
+   * Starts a service's timer, but only once the record is confirmed. Until then the service's messages are
+   * held back, so it would time out on banks that never received them.
    */
   #after(milliseconds: number, callback: () => void): () => void {
     const { clock = nodeClock } = this.options;

@@ -8,14 +8,15 @@ import type { SignerService } from './service.js';
 /** The options of a signer. They come from its operator, never from its host. */
 export interface SignerOptions
   extends Pick<StoreOptions, 'directory' | 'manifest' | 'bank' | 'fileSystem' | 'processes'> {
-  /** The bank's keys, from a keystore or a token. The signer never erases them. */
+  /** The bank's keys, from a keystore or a PKCS#11 token. The signer never erases them. */
   readonly secrets: BankSecrets;
   /** The cryptographic suite; `defaultSuite` by default. With a token, pass the token's suite. */
   readonly suite?: Suite;
   /**
-   * The expected state of the signer's record. `existing`, the default, resumes from it. `new` means that no
-   * signer of this bank has run under this manifest. `lost` means that the record is missing, damaged or old:
-   * the bank then abstains from epochs like one that lost its log, and no other service may run.
+   * The expected state of the signer's record, the file with the counter by which it detects a rollback.
+   * `existing`, the default, resumes from it. `new` means that no signer of this bank has run under this
+   * manifest. `lost` means that the record is missing, damaged or old: the bank then abstains from epochs
+   * like one that lost its log, and no other service may run.
    */
   readonly record?: 'existing' | 'new' | 'lost';
   /**
@@ -40,14 +41,14 @@ export interface SignerOptions
 
 /** A notice from a signer to its operator. */
 export type SignerNotice =
-  /** Enough other banks have seen nothing later than the record, so the signer starts sending. */
+  /** Enough other banks have confirmed that the signer was not rolled back, so it starts sending. */
   | { readonly type: 'confirmed' }
   /**
-   * A message in this bank's name (−1 for an unknown bank) failed authentication: a host forged it, or that
-   * bank runs no signer.
+   * A message that claims to be from bank `from` (−1 for an unknown bank) failed authentication: a host
+   * forged it, or that bank runs no signer.
    */
   | { readonly type: 'forged'; readonly from: number }
-  /** This bank sent a message to a service that does not run here. */
+  /** Bank `from` sent a message to a service that does not run here. */
   | { readonly type: 'unserved'; readonly from: number }
   /** Too much output was waiting for a host or for confirmation, and the oldest was dropped. */
   | { readonly type: 'overflow' };

@@ -8,7 +8,7 @@ import { LogFile } from '../storage/log-file.js';
 import { type Stamp, stampCodec } from './envelopes.js';
 import type { SignerOptions } from './options.js';
 
-/** The file size in bytes at which a file of values is compacted to its latest value. */
+/** The size in bytes at which the record or anchor file is compacted to its latest value. */
 const COMPACT_AT = 1 << 20;
 
 const stateCodec = struct({
@@ -86,8 +86,9 @@ async function openDurableValue(
 
 /**
  * A signer's durable progress: a counter, the position of each service's log at that count, and the highest
- * stamp seen from each other bank. Writes go to the log, the record and the anchor in that order, so after a
- * crash none is behind a later one.
+ * stamp seen from each other bank. The anchor is a copy of the counter in a folder that is never restored
+ * from a backup. Writes go to the log, the record and the anchor in that order, so a crash never leaves the
+ * log behind the record, or the record behind the anchor.
  */
 export class SignerRecord {
   count = 0;
@@ -141,8 +142,8 @@ export class SignerRecord {
     }
     if (record === 'lost') {
       this.lost = true;
-      // Exceeds every earlier count, because no write takes less than a microsecond. If the clock is behind,
-      // the other banks reject the record.
+      // The time in microseconds exceeds every earlier count, because no write takes less than a microsecond.
+      // If the clock is behind, the other banks reject the record.
       this.count = Date.now() * 1000;
       return;
     }

@@ -14,14 +14,15 @@ export interface ReplicaServiceOptions
     'index' | 'replicas' | 'consortium' | 'transport' | 'clock' | 'onOutput' | 'onFailure'
   > {
   /**
-   * Decides whether the host may submit this operation for the bank. Only `true` permits it; a promise does
-   * not.
+   * Decides whether the host may submit this operation for the bank. It must return `true` synchronously: a
+   * `Promise` counts as a refusal.
    */
   readonly permit: (operation: Operation) => boolean;
 }
 
 /**
- * Refuses to run a service after a loss of the record, for services that cannot recover their past votes.
+ * Throws if the signer's record was declared lost. Services that cannot recover their past votes call it
+ * before they start.
  * @throws `SIGNER_CANNOT_RESUME`
  */
 export function expectRecordIntact({ lost }: ServiceContext, service: string): void {

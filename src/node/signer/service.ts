@@ -15,7 +15,10 @@ export interface ServiceContext {
   readonly bank: string;
   /** The bank's index in the manifest. */
   readonly index: number;
-  /** The bank's keys. With a token, `identity` is a placeholder, so always sign through `suite.identity`. */
+  /**
+   * The bank's keys. With a PKCS#11 token, `identity` is a placeholder, so always sign through
+   * `suite.identity`.
+   */
   readonly secrets: BankSecrets;
   /** The cryptographic suite to sign with. */
   readonly suite: Suite;
@@ -37,8 +40,8 @@ export interface ServiceContext {
   /** Whether the service may have signed something that is missing from its log. */
   readonly lost: boolean;
   /**
-   * Checks for a rollback. The service must call it with its initial position and `granted` count, before it
-   * writes anything.
+   * Checks for a rollback. Before it writes anything, the service must call this with the initial values of
+   * `position` and `granted` (see {@link RunningService}).
    * @throws `SIGNER_ROLLED_BACK`
    */
   resume(position: number, granted?: number): void;
@@ -58,11 +61,13 @@ export interface SignerService {
 
 /** A started {@link SignerService}. */
 export interface RunningService {
-  /** Returns a durable number that grows whenever the service's log does. */
+  /**
+   * Returns a durable number that grows whenever the service's log does, so that a rollback can be detected.
+   */
   position(): number;
   /**
-   * Returns the number of OPRF evaluations in the durable counts. Only the service with the OPRF server has
-   * this.
+   * Returns the number of OPRF evaluations granted, as stored on disk. Only the service that runs the OPRF
+   * server has this method.
    */
   granted?(): number;
   /** Answers an untrusted request of the host with plain data. */

@@ -33,7 +33,8 @@ export interface SerializedError {
 }
 
 /**
- * The frames that a signer sends. They are structured clones, which is safe because a host trusts its signer.
+ * The frames that a signer sends. They are structured clones and are not validated, which is safe because a
+ * host trusts its signer.
  */
 export type SignerFrame =
   | { readonly type: 'hello'; readonly version: number }

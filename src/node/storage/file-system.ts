@@ -48,7 +48,10 @@ export interface FileSystem {
   syncDirectory(path: string): Promise<void>;
 }
 
-/** The errors from syncing a directory in which no process of this bank can have created anything. */
+/**
+ * The errors that are ignored when syncing a parent directory that already existed. They show that no process
+ * of this bank can have created anything there.
+ */
 const FOREIGN_DIRECTORY_CODES: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EINVAL']);
 
 /** The real file system. */

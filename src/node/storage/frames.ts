@@ -13,7 +13,7 @@ export const HEAD = 8;
 export const TAIL = 16;
 /** The smallest unit that a disk writes atomically. */
 const SECTOR = 512;
-/** A shorter run of zeros at the edge of a frame may be real data. */
+/** The fewest zeros that show an unwritten sector. A shorter run at the edge of a frame may be real data. */
 const MIN_ZEROS = 16;
 
 /**

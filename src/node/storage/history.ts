@@ -15,9 +15,9 @@ export class HistoryFile {
   private constructor(
     readonly file: LogFile,
     readonly dropped: DroppedTail | null,
-    /** The file offset of every seal, including those before skipped epochs. */
+    /** The file offset of every seal, including those before a gap of skipped epochs. */
     private offsets: number[],
-    /** The contiguous epochs, from `first` up to but excluding `next`, that the last offsets belong to. */
+    /** The epochs since the last gap, from `first` to before `next`. The last offsets are their seals. */
     readonly span: { first: number; next: number },
   ) {}
 

@@ -7,7 +7,8 @@ import { nodeProcesses, type Processes, type ProcessIdentity } from './processes
 /** The maximum number of bytes read from a lock file. */
 const MAX_LOCK = 1024;
 /**
- * The maximum depth of guards on guards. Each level means that a process died while removing a stale lock.
+ * The maximum nesting of guard files (see `StaleLockRemover`). Each level means that a process died while
+ * removing a stale lock.
  */
 const MAX_GUARDS = 16;
 

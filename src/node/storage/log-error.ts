@@ -37,7 +37,7 @@ export type LogError =
   /** The store was closed. */
   | { readonly code: 'LOG_CLOSED'; readonly path: string };
 
-/** The advice for a log that lacks something which the bank has signed. */
+/** The advice that error messages give if a log may lack something that the bank has signed. */
 export const RECOVERY_ADVICE = "continue with log: 'lost', never with an older copy";
 
 /** Throws a {@link LogError}. */

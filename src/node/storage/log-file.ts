@@ -9,12 +9,12 @@ import { fileOperation, type LogError, RECOVERY_ADVICE, throwLogError } from './
 /** The version of the file format. Other versions are refused. */
 const FORMAT_VERSION = 1;
 /**
- * Starts with `0x89` so that no text file matches, and contains line ends that a text-mode transfer would
- * alter.
+ * The magic number. It starts with `0x89` so that no text file matches, and contains line ends that a
+ * text-mode transfer would alter.
  */
 const MAGIC = Uint8Array.of(0x89, ...Buffer.from('CONCORDAT\r\n\x1a\n', 'latin1'));
 const MAX_HEADER = 256;
-/** A kind is stored as its index, so new ones go at the end. */
+/** The kinds of file. A kind is stored as its index, so new ones go at the end. */
 const KINDS = ['log', 'history', 'record', 'anchor', 'counts', 'witnesses'];
 
 /** The owner and purpose of a file, stored in its header. A file with another identity is refused. */

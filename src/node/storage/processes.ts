@@ -54,9 +54,10 @@ const ROOT_PID_NAMESPACE = 'pid:[4026531836]';
  * either to this boot, or to an earlier boot outside any container. Other systems have only the host name and
  * pid, so two machines with the same name would be confused.
  *
- * An invisible process is also dead if this process holds the exclusive `flock` that it held. The kernel
- * grants that lock to one process at a time, across containers, and never takes it from a live process, even
- * a paused one. Whether the lock is held is read from `proc_pid_fdinfo(5)`.
+ * A process that is not visible from here is also declared dead if the current process now holds the
+ * exclusive `flock` that the other one held. The kernel grants that lock to one process at a time, across
+ * containers, and never takes it from a live process, even a paused one. Whether the lock is held is read
+ * from `proc_pid_fdinfo(5)`.
  */
 export function processesOf(system: OperatingSystem): Processes {
   const { platform, host, pid } = system;

@@ -61,8 +61,8 @@ export interface StoreOptions {
   readonly chain?: ChainState;
   /**
    * The number of sealed epochs to keep, at least 2; all by default. When the history holds twice as many,
-   * the older ones are pruned, along with the requests for which records were disclosed in them. A bank that
-   * was away for longer starts from a checkpoint.
+   * the older ones are pruned, along with the notes on why this bank disclosed records in them. Another bank
+   * that was away for longer restarts from a checkpoint.
    */
   readonly keepEpochs?: number;
   /** The file system; `nodeFileSystem` by default. */
@@ -275,8 +275,8 @@ async function create(fs: FileSystem, directory: string, options: StoreOptions):
 }
 
 /**
- * Removes an empty history. A bank with sealed epochs has signed something, so it must not start as a new
- * one.
+ * Removes a history file that has no log, provided that it is empty. Otherwise it throws: a bank with sealed
+ * epochs has signed something, so it must not start as a new one.
  */
 async function removeEmpty(fs: FileSystem, path: string, identity: LogIdentity): Promise<void> {
   let records = 0;

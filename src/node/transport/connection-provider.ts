@@ -2,8 +2,9 @@ import { isIPv6 } from 'node:net';
 import { badOption } from './link-error.js';
 
 /**
- * The length of the TCP accept queue, subject to the system's own limit. The system drops further
- * connections, from banks too, and no counter here sees them. The default of Node.js is 511.
+ * The length of the TCP accept queue, subject to the system's own limit. When the queue is full, the system
+ * drops further connections, even from banks, and the transport cannot count them. The default of Node.js is
+ * 511.
  */
 export const BACKLOG = 4096;
 

@@ -7,8 +7,8 @@ import type { VerifiedPeer } from './peer.js';
 import type { LinkRefusal, Membership } from './types.js';
 
 /**
- * Binds link keys to the identity keys of a manifest: obtains this bank's endorsement, and verifies those of
- * its peers.
+ * Binds link keys, the ephemeral keys of handshakes, to the identity keys of a manifest. It obtains this
+ * bank's endorsement (its identity key's signature on its link key), and verifies those of its peers.
  */
 export class Credentials {
   /** This bank's index. */

@@ -1,7 +1,7 @@
 /**
- * A frame starts with 4 · value + kind in unsigned LEB128, at most seven bytes long. For `message` and
- * `hello`, the value is the length of the body that follows. `ack` acknowledges all messages below this
- * sequence number, and `next` sets the sequence number of the next message.
+ * The kinds of frame. A frame starts with 4 · value + kind in unsigned LEB128, at most seven bytes long. For
+ * `message` and `hello`, the value is the length of the body that follows. For the others it is a sequence
+ * number: `ack` acknowledges all messages below it, and `next` assigns it to the next message.
  */
 const KINDS = ['message', 'hello', 'ack', 'next'] as const;
 export type FrameKind = (typeof KINDS)[number];
@@ -25,8 +25,8 @@ export interface LinkFrame {
 type FrameError = 'malformed' | 'too-large';
 
 /**
- * Splits a stream into frames. It buffers at most twice the bytes received of a frame, whatever length the
- * frame announces.
+ * Splits a stream into frames. A frame's buffer is at most twice the size of what has arrived of it, whatever
+ * length the frame announces.
  */
 export class FrameReader {
   #header = 0;

@@ -5,7 +5,7 @@ import { badOption } from './link-error.js';
  * `heartbeatMs`.
  */
 export interface LinkLimits {
-  /** The maximum size of a message. The default is 128 MiB, plus 1 KiB for a signer's envelope. */
+  /** The maximum size of a message. The default is 128 MiB, plus 1 KiB for the header that a signer adds. */
   readonly maxMessageBytes: number;
   /**
    * The maximum bytes queued for one peer, above which the oldest messages are dropped. It must be at least
@@ -15,8 +15,8 @@ export interface LinkLimits {
   /** The maximum number of messages queued for one peer; 16,384 by default. */
   readonly maxQueuedMessages: number;
   /**
-   * The maximum number of unauthenticated connections; 128 by default. Above it, the oldest connection from
-   * the address with the most is closed.
+   * The maximum number of unauthenticated connections; 128 by default. Above it, the host that has the most
+   * of them loses its oldest.
    */
   readonly maxHandshakes: number;
   /** The time that a connection has to authenticate, however many bytes it sends; 10 s by default. */

@@ -8,13 +8,14 @@ import type { LinkRefusal } from './types.js';
 /** The maximum size of a hello, which is all that is read from an unauthenticated peer. */
 const MAX_HELLO_BYTES = 256;
 /**
- * The highest sequence number accepted, so that counting on from a peer's `next` never overflows a header.
+ * The highest sequence number accepted. It leaves room to count on from any number that a peer sets with a
+ * `next` frame, without overflowing a frame header.
  */
 const MAX_NUMBER = 2 ** 46;
 
 /**
- * The first frame in each direction; the dialer sends its own first. It is sent again when the endorsement is
- * renewed.
+ * The frame that authenticates a bank. It is the first in each direction, and the dialer sends its hello
+ * first. It is sent again when the endorsement is renewed.
  */
 export interface Hello {
   readonly consortium: Uint8Array;
@@ -48,7 +49,7 @@ export interface LinkHandler {
 export class Link {
   #ended = false;
   #blocked = false;
-  /** The number of heartbeats, and of bytes received, since the last progress. */
+  /** The number of heartbeats, and of bytes received, since a frame was completed or enough bytes arrived. */
   #beats = 0;
   #bytes = 0;
 

@@ -9,8 +9,8 @@ const BATCH_BYTES = 1 << 18;
 /** The time for which an acknowledgement waits to be piggybacked on a message. */
 const ACK_DELAY_MS = 1000;
 /**
- * The maximum number of renewals in one heartbeat. Each costs a signature check, and an honest bank sends one
- * in half a day.
+ * The most renewed endorsements accepted from a peer in one heartbeat interval. Each costs a signature check,
+ * and by default an honest bank sends one every twelve hours.
  */
 const MAX_RENEWALS = 16;
 
@@ -60,9 +60,9 @@ export class Peer {
   readonly #received = { messages: 0, bytes: 0, framedBytes: 0 };
   readonly #counts = { since: Date.now(), connects: 0, queuedBytes: 0, dropped: 0 };
   #first = 0;
-  /** No message from this number on was ever written. */
+  /** The first sequence number whose message has never been written to a connection. */
   #written = 0;
-  /** The peer's incarnation, and the sequence number below which its messages were delivered. */
+  /** The id of the peer's current run, and the sequence number below which its messages were delivered. */
   #incarnation = '';
   #delivered = 0;
   #pendingAck: { messages: number; bytes: number; timer: NodeJS.Timeout } | null = null;
@@ -106,8 +106,8 @@ export class Peer {
   }
 
   /**
-   * Replaces the current link with a new one. If two banks dial each other at once, both keep the `preferred`
-   * link, which is the one dialed by the lower index.
+   * Makes `link` the current link. If two banks dial each other at once, both keep the `preferred` link,
+   * which is the one dialed by the bank with the lower index.
    */
   adopt(link: Link, { incarnation, expires }: VerifiedPeer, preferred: boolean): void {
     const old = this.#current;

@@ -123,8 +123,8 @@ export class SharedPort {
   }
 
   /**
-   * Closes the oldest pending connection from the address with the most. Refusing the newest instead would
-   * let idle connections lock every bank out.
+   * Closes the oldest pending connection of the host that has the most. Refusing the newest instead would let
+   * idle connections lock every bank out.
    */
   #evictOne(): void {
     const counts = new Map<string, number>();

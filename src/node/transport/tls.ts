@@ -11,9 +11,9 @@ import type { LinkOptions, PeerTransport } from './types.js';
 const ALPN = 'concordat/1';
 
 /**
- * Creates a transport over TLS 1.3 (RFC 8446). Each end proves an ephemeral key that its identity key in the
- * manifest endorses, so there is no certificate to manage and no authority to trust. Nothing is opened before
- * `start`.
+ * Creates a transport over TLS 1.3 (RFC 8446). Each end authenticates with an ephemeral key, signed by its
+ * identity key in the manifest, so there is no certificate to manage and no authority to trust. Nothing is
+ * opened before `start`.
  *
  * It does not work through a proxy that terminates TLS, and does not hide the sizes or timing of messages.
  * @throws `LINK_OPTION`

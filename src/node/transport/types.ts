@@ -50,7 +50,10 @@ export interface Membership {
   readonly manifest: Manifest;
   /** This bank's name in the manifest. */
   readonly bank: string;
-  /** The endorser of the link key: the bank's own secrets, or its signer. Each bank chooses for itself. */
+  /**
+   * The bank's own secrets, or its signer: whichever signs (endorses) the ephemeral key of its connections.
+   * Banks need not all make the same choice.
+   */
   readonly identity: BankSecrets | Pick<Signer, 'endorse'>;
   /**
    * Each bank's `host:port` or `[v6]:port`, by name. An omitted bank is not dialed, but may connect. This
@@ -80,7 +83,7 @@ export const LINK_REFUSALS = {
   'handshake-timeout': 'it did not authenticate in time',
   /** See `maxHandshakes`. */
   crowded: 'too many connections were waiting to authenticate',
-  /** Includes an endorsement copied from another connection. */
+  /** Also reported for an endorsement that was copied from another connection. */
   stranger: 'no bank of the manifest endorses its key',
   /** Expected for a while during a reconfiguration. */
   'other-manifest': 'it named a manifest that does not run here',
@@ -119,8 +122,8 @@ export type LinkEvent =
   /** The link to the bank has ended. */
   | { readonly type: 'down'; readonly bank: string; readonly reason: LinkRefusal | 'closed' }
   /**
-   * A connection or message was dropped. The first for each reason and bank is reported at once. Further ones
-   * are summed in `count` once a heartbeat, with the last `address`.
+   * A connection or message was dropped. The first drop for each reason and bank is reported at once. Further
+   * drops are merged into one event per heartbeat, with their `count` and the last `address`.
    */
   | {
       readonly type: 'refused';

@@ -46,7 +46,7 @@ export class Endpoint {
     return this.transport.status().peers.find(({ bank }) => bank === name)!;
   }
 
-  /** Returns the number of refusals with this reason that both the counters and the events show. */
+  /** Returns the number of refusals for this reason: the lower of what the counters and the events show. */
   refused(reason: LinkRefusal): number {
     const reported = this.events.reduce(
       (sum, event) => sum + (event.type === 'refused' && event.reason === reason ? event.count : 0),
