@@ -9,7 +9,10 @@ export interface SerializablePoint {
   toBytes(compress?: boolean): Uint8Array;
 }
 
-/** The part of `@chainsafe/blst` that is used, so that the types do not need the optional package. */
+/**
+ * The part of `@chainsafe/blst` that is used. It is declared here so that type checking does not need that
+ * optional package.
+ */
 export interface BlstModule<
   P extends SerializablePoint = SerializablePoint,
   S extends SerializablePoint = SerializablePoint,

@@ -64,8 +64,8 @@ const isReached = (threshold: number, count: number): boolean =>
  * malformed certificate: signers that are not ascending indices of `keys`, too few signers, two signers with
  * the same key, or an invalid signature.
  *
- * Not guaranteed: that the aggregate contains each signer's individual signature. Colluding signers can shift
- * parts among themselves; the aggregate proves only that they jointly endorse the message.
+ * It does not prove that each signer's individual signature was valid: colluding signers can submit errors
+ * that cancel out. The aggregate proves only that they jointly endorse the message.
  * @throws `ArgumentError` `ARGUMENT_WRONG_TYPE` if `bls` is not a backend, and nothing else.
  */
 export function verifyCertificate(
@@ -136,7 +136,8 @@ export class SignatureCollector {
   }
 
   /**
-   * The signers whose signature failed, ascending. This is not evidence: the network may have corrupted it.
+   * The signers whose signature was invalid, ascending. This is not evidence against them, since the network
+   * may have corrupted a signature.
    */
   get bad(): number[] {
     return [...this.#bad].sort((a, b) => a - b);
@@ -152,8 +153,8 @@ export class SignatureCollector {
         this.#good = new Set(signers);
         return { signers, signature };
       }
-      // Signatures that passed before are still valid, so only the others are suspects. Without suspects,
-      // nobody can be dropped.
+      // Signatures that passed before are still valid, so only the newer ones are suspects. If there are
+      // none, no signer can be dropped, so give up.
       const suspects = signers.filter((signer) => !this.#good.has(signer));
       if (suspects.length === 0) return null;
       // Two halves can pass separately and fail together only if their keys cancel out. Such keys all belong

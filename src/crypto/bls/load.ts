@@ -3,7 +3,7 @@ import { type BlstModule, blstBls } from './blst.js';
 import { nobleBls } from './noble.js';
 import { failedSelfTest } from './self-test.js';
 
-/** Computed at run time, so that a browser bundler neither resolves nor includes the native package. */
+/** The package's name is built at run time, so that a browser bundler neither resolves nor includes it. */
 const nativePackage: string = ['@chainsafe', 'blst'].join('/');
 
 /** The modules that have passed the self-test, which runs once per process. */

@@ -56,8 +56,8 @@ function pairingHolds(
   distinct: readonly DistinctMessage[],
   signature: SignaturePoint,
 ): boolean {
-  // A pair with a point at infinity contributes the factor one, and noble would throw on it. This happens if
-  // keys of one owner cancel out, or forged signatures in a batch do.
+  // Pairs with a point at infinity are dropped below: they contribute the factor one, and noble would throw
+  // on them. They arise if keys of one owner cancel out, or if forged signatures in a batch do.
   const pairs = [{ g1: G1.BASE.negate(), g2: signature }];
   for (const { message, indices } of distinct) {
     const key = sum(indices.map((index) => keys[index]!));
@@ -113,7 +113,7 @@ export const nobleBls: Bls = {
         );
       total = total.add(point);
     }
-    // noble can encode infinity only in the coordinates of its own constant.
+    // noble can encode infinity only as its constant `ZERO`, and not in other projective coordinates.
     return (total.is0() ? G2.ZERO : total).toBytes();
   },
 

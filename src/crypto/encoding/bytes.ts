@@ -44,8 +44,8 @@ export function toHex(bytes: Uint8Array): string {
 
 const HEX_DIGITS = '0123456789abcdef';
 /**
- * Up to this many bytes, `toHex` builds a flat string. Digests serve as map keys, and appending would make
- * each a chain of objects.
+ * Up to this many bytes, `toHex` builds its string in one step. Digests serve as map keys, and a string built
+ * by appending would be stored as a chain of objects.
  */
 const MAX_FLAT_HEX_BYTES = 128;
 

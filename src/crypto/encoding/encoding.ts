@@ -287,8 +287,9 @@ const MARKER = Uint8Array.of(0x80, 0);
 const markerCodec = fixed(2, 'escape');
 
 /**
- * Adds an optional member to a codec, at no cost when it is absent. If present, it comes first, after the
- * marker 0x80 0x00. No minimal varint, `u53` or `u16` bank index starts with those bytes.
+ * Extends an object's codec by the optional property `name`, which takes no bytes when it is absent. If
+ * present, it is written first, after the marker 0x80 0x00. No minimal varint, `u53` or `u16` bank index
+ * starts with those bytes.
  * @param base a codec whose output never starts with the marker
  */
 export function withOptionalMember<T, K extends keyof T>(

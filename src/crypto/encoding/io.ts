@@ -212,7 +212,7 @@ export class Reader {
    */
   constructor(bytes: Uint8Array) {
     if (!(bytes instanceof Uint8Array)) encodingError({ code: 'ENCODING_NOT_BYTES' });
-    // Avoid reading `buffer` where possible: it makes V8 move a small array off its heap.
+    // Avoid reading `buffer` where possible: that makes V8 move a small array off its heap, which is slow.
     const isPlain = bytes.constructor === Uint8Array;
     this.#bytes = isPlain ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }

@@ -4,16 +4,16 @@ import { babyjubjub } from '@noble/curves/misc.js';
 const { Point } = babyjubjub;
 const { Fp } = Point;
 
-/** T, of order 8. */
+/** The point T of order 8, with which {@link isInPrimeSubgroup} computes the pairing. */
 const TORSION = Point.fromAffine({
   x: 4342719913949491028786768530115087822524712248835451589697801404893164183326n,
   y: 4826523245007015323400664741523384119579596407052839571721035538011798951543n,
 });
 
-/** 1/x of 2T = (±1/√a, 0); the ordinate of 2T on the Montgomery form. */
+/** σ: 1/x of the point 2T = (±1/√a, 0). It is also the v-coordinate of 2T on the curve's Montgomery form. */
 const SLOPE_AT_2T = Fp.inv(TORSION.double().toAffine().x);
 
-/** Twice the slope of the tangent at T of the Montgomery form, which passes through −2T. */
+/** 2λ: twice the slope of the tangent at T on the Montgomery form. That tangent passes through −2T. */
 const TWICE_SLOPE_AT_T = (() => {
   const { x, y } = TORSION.toAffine();
   const u = Fp.div(Fp.add(Fp.ONE, y), Fp.sub(Fp.ONE, y));

@@ -5,10 +5,10 @@ import { ConcordatError } from '../encoding/error.js';
 import { hmacSha256, sha256Each, sha256Written, type WriteMessage } from './sha256.js';
 
 /**
- * All hash domains of the library, each with a description of its input. The strings are part of the format
- * and must not change. Keeping them in one list ensures that no two purposes share a preimage; tests check
- * that no length-prefixed domain separation tag is a prefix of another. If a domain has several uses, they
- * differ in the number of parts or in a leading byte.
+ * All hash domains of the library. Each comment lists the parts (byte strings) that are hashed; "keyed" means
+ * {@link keyedHash}. The strings are part of the format and must not change. Keeping them in one list ensures
+ * that no two purposes share a preimage; tests check that no length-prefixed domain separation tag is a
+ * prefix of another. If a domain has several uses, they differ in the number of parts or in a leading byte.
  */
 export const HASH_DOMAINS = [
   /** A schema's canonical bytes. */
@@ -25,8 +25,8 @@ export const HASH_DOMAINS = [
   /** A bank's secret for one epoch. Keyed with its vault key, over consortium, bank, epoch and records. */
   'epoch-secret',
   /**
-   * The key of the stream that salts the leaves under the data root. Keyed with the epoch secret, without
-   * parts.
+   * The key of the stream that generates salts for the Merkle leaves of a bank's dataset. Keyed with the
+   * epoch secret, without parts.
    */
   'leaf-salt',
   /** A view's sketch key, from the consortium and the output of the new-view message's second VRF proof. */
@@ -36,8 +36,8 @@ export const HASH_DOMAINS = [
   'sketch-version',
   'sketch-check',
   /**
-   * Two parts: the salt and entries of an override set. Three: consortium, terms and that digest, which banks
-   * sign.
+   * Two parts: the salt and entries of an override set. Three, which banks sign: the consortium, the set's
+   * terms and the two-part digest.
    */
   'overrides',
   /** A manifest without its signatures. */
@@ -49,9 +49,9 @@ export const HASH_DOMAINS = [
    */
   'statement',
   /**
-   * Parts of a draft proposal. One part, by its first byte: 0 the header, 1 the signed commitments. Two
-   * parts, the draft's salt and then, by its first byte: 2 the conflict table, 3 the symbols, 4 the plain
-   * root of the common records, 5 the totals.
+   * The pieces of a draft proposal. One part: the header (first byte 0) or the signed commitments (1). Two
+   * parts: the draft's salt, and then the conflict table (first byte 2), the symbols (3), the unsalted root
+   * of the common records (4) or the totals (5).
    */
   'draft',
   /**
@@ -70,8 +70,8 @@ export const HASH_DOMAINS = [
   /** A result row that is not a complete record: the schema's digest and the decided fields. */
   'result-row',
   /**
-   * One part: the secret for the result's leaves, from its salt. Two: a leaf's salt, from that secret and an
-   * index.
+   * One part: a secret derived from the result's salt. Two: the salt of one leaf of the result tree, from
+   * that secret and an index.
    */
   'result-salt',
   /** A leaf of the result tree: its salt and content. */
@@ -97,7 +97,7 @@ export const HASH_DOMAINS = [
   'slices',
   /** The digest that a dealer signs for one receiver: header root, receiver, slice and share. */
   'envelope',
-  /** The view's sketch key and the items that a dealer opens. */
+  /** The sketch items of the records that a dealer disperses, preceded by the view's sketch key. */
   'claims',
   /** All sketch items of a bank, sorted. An inclusion request commits to them. */
   'sketched-records',
@@ -110,11 +110,14 @@ export const HASH_DOMAINS = [
   /** An epoch's seed: the epoch, and a VRF output or the genesis seed. */
   'epoch-seed',
   /**
-   * A bank's rank in the leader order: the epoch's seed and the bank's index, or its VRF key in the first
-   * epoch.
+   * A bank's rank in the leader schedule: the epoch's seed and the bank's index. In the first epoch, the
+   * bank's VRF key replaces its index.
    */
   'ticket',
-  /** The blinding of a statistics commitment. Keyed with the bank's epoch secret, over mode and half. */
+  /**
+   * The blinding of a statistics commitment. Keyed with the bank's epoch secret, over the statistics mode and
+   * which half of the 64 bytes is derived.
+   */
   'blinding',
   /**
    * Proofs of statistics, with a label first: a proof's binding, a row's salt, a digest of rows, a signed
@@ -122,25 +125,25 @@ export const HASH_DOMAINS = [
    */
   'proving',
   /**
-   * A bank's statement about its link key: consortium, bank and content. Without parts: a token's proof of
-   * possession.
+   * A bank's endorsement of the key for its transport links: consortium, bank and content. Without parts: a
+   * probe that a hardware token signs to show that it holds the identity key.
    */
   'link-key',
   /**
-   * The key for envelopes between two signers. Keyed with their X25519 secret, over consortium, sender and
-   * receiver.
+   * The key that authenticates messages between two signers. Keyed with their shared X25519 secret, over
+   * consortium, sender and receiver.
    */
   'signer-envelope',
   /**
-   * The authenticator of a signer's stamp. Keyed with the bank's vault key, over consortium, count and
-   * lifetime.
+   * The MAC of the counter that a signer puts on its messages. Keyed with the bank's vault key, over
+   * consortium, counter and the id of the signer's current run.
    */
   'signer-stamp',
   /** A generator for Pedersen commitments: label and counter. */
   'generator',
   /**
    * Keyed with a vault key: an OPRF batch's seed, from public key, purpose and inputs. Keyed with that seed:
-   * the key of its blinds.
+   * the key from which the batch's blinds are generated.
    */
   'tag-blinds',
   /**
@@ -164,15 +167,18 @@ export const HASH_DOMAINS = [
    */
   'proof-binding',
   /**
-   * Keyed with a prover's secret. One part: the seed of blindings, from the context. Three, with width and
-   * opening: the seed of nonces.
+   * Keyed with a prover's secret. One part, the context: the seed of the chunks' blindings. Three parts,
+   * context, width and opening: the seed of the nonces in a proof of equal openings.
    */
   'proof-nonce',
   /**
    * The seed of the challenge in a proof of equal openings: context, width, commitments and announcements.
    */
   'proof-link',
-  /** A scalar from one of those seeds. Keyed with the seed, over index and half. */
+  /**
+   * A scalar from a `proof-nonce` or `proof-link` seed. Keyed with the seed, over an index and which half of
+   * the 64 bytes is derived.
+   */
   'proof-scalar',
   /** One part: the terms of a ceremony. Two: the head of its transcript and a step. Three: head, phase and beacon. */
   'ceremony',
@@ -214,9 +220,15 @@ export const HASH_DOMAINS = [
    * log.
    */
   'audit',
-  /** Two parts: consortium and terms of a decision. One: their digest and a vote, which is signed. */
+  /**
+   * Two parts: the consortium and the terms of a decision. One part, which a voter signs: that digest and a
+   * vote.
+   */
   'decision',
-  /** The text of each key field, which assigns a key to a partition where partitions have no bounds. */
+  /**
+   * The text of each key field. The hash assigns the key to a partition if partitions are not defined by key
+   * ranges.
+   */
   'partition',
   /** The root of a seal over all partitions: each one's consortium and link to its next epoch, in order. */
   'partitions',
@@ -326,8 +338,8 @@ export function hashEach(
 }
 
 /**
- * Returns a writer of `shared` followed by the output of `write`, whose length replaces the last 8 bytes of
- * `shared`.
+ * Returns a writer that emits `shared` and then the output of `write`. The last 8 bytes of `shared` are a
+ * placeholder, which it fills with the length of that output.
  */
 function lastPart(shared: Uint8Array, write: WriteMessage): WriteMessage {
   return (index, memory, at) => {

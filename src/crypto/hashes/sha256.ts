@@ -9,8 +9,8 @@ import { nodeCrypto } from './node-crypto.js';
 const DIGEST_LENGTH = 32;
 
 /**
- * Writes the message with this index into `memory`, starting at `at`, at most {@link MAX_WRITTEN} bytes. It must not hash
- * anything itself, because all hashes share that buffer.
+ * A callback that writes message number `index` into `memory` at the offset `at`. It may write at most {@link
+ * MAX_WRITTEN} bytes, and must not hash anything itself, because all hashes share that buffer.
  * @returns the offset at which the message ends
  */
 export type WriteMessage = (index: number, memory: Uint8Array, at: number) => number;
@@ -30,15 +30,17 @@ function digestInto(message: Uint8Array, out: Uint8Array, at: number): void {
     out.set(nobleSha256(message), at);
     return;
   }
-  // For a short message, allocating a Buffer takes longer than the hash. A string with one character per byte does not.
+  // Request the digest as a latin1 string, one character per byte. For a short message, allocating a Buffer
+  // would take longer than the hash.
   const digest = native.hash('sha256', message, 'latin1');
   for (let i = 0; i < DIGEST_LENGTH; i++) out[at + i] = digest.charCodeAt(i);
 }
 
 /**
- * SHA-256 of a message.
+ * Computes SHA-256 of a message.
  *
- * Not guaranteed: that the digest can be erased. Under Node it passes through a string, which stays until it is collected.
+ * The digest cannot be erased reliably: under Node it passes through a string, which stays in memory until it
+ * is garbage-collected.
  * @returns 32 bytes
  */
 export function sha256(bytes: Uint8Array): Uint8Array {
@@ -63,9 +65,9 @@ export function sha256Written(length: number, write: (memory: Uint8Array, at: nu
 }
 
 /**
- * SHA-256 of the byte 0x01 and two hashes, for every pair of neighbours: one layer of a Merkle tree.
- * @param hashes an even number, 32 bytes each
- * @param out takes half as many
+ * Computes one layer of a Merkle tree: `SHA-256(0x01 ‖ left ‖ right)` for each consecutive pair of hashes.
+ * @param hashes an even number of concatenated hashes, 32 bytes each
+ * @param out receives half as many hashes
  */
 export function sha256Pairs(hashes: Uint8Array, out: Uint8Array): void {
   const pairLength = 2 * DIGEST_LENGTH;
@@ -93,7 +95,7 @@ export function sha256Each(count: number, write: WriteMessage, out: Uint8Array):
       digestInto(message, out, DIGEST_LENGTH * index);
     }
   } catch (error) {
-    // A writer that throws does not say how far it got.
+    // After an exception it is unknown how much `write` wrote, so erase the whole buffer.
     longest = MAX_WRITTEN;
     throw error;
   } finally {

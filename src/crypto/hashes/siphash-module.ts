@@ -4,8 +4,8 @@
 import { at, type Code, get, I32, I64, i32, i64, instantiate, plain, repeat, set } from './wasm-code.js';
 
 /**
- * The offsets in memory, in 32-bit lanes, of the key, the output, the length of a variable message and the
- * message.
+ * The layout of the module's memory, as offsets in 32-bit lanes: the key, the output, the message's length in
+ * bytes (`end`, read only by `words`) and the message.
  */
 export const LANE = { key: 8, out: 12, end: 16, message: 18 } as const;
 
@@ -19,7 +19,10 @@ export interface SipHashModule {
   readonly item: () => void;
   /** Hashes a message of 32 bytes. */
   readonly digest: () => void;
-  /** Hashes as many bytes as `LANE.end` holds, in whole words. The caller supplies the final length word. */
+  /**
+   * Hashes a message of whole 64-bit words, whose length in bytes is at `LANE.end`. The caller appends
+   * SipHash's final length word.
+   */
   readonly words: () => void;
 }
 

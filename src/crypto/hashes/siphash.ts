@@ -30,9 +30,10 @@ export function sipHashKey(key: Uint8Array): Uint32Array {
 }
 
 /**
- * SipHash-2-4-128 of `message[from .. from + length)` lanes, a whole number of 64-bit words, into `out[0..4)`.
+ * Computes SipHash-2-4-128 of the `length` lanes of `message` that start at lane `from`, and writes four
+ * lanes to `out`.
  *
- * The inner loop of sketches: it neither allocates nor checks its arguments.
+ * This is the inner loop of sketches, so it neither allocates nor checks its arguments.
  * @param key from {@link sipHashKey}
  * @param length in 32-bit lanes, even, at most 2^26
  */
@@ -167,7 +168,8 @@ function sipHash(
   let v3h = key[3]! ^ 0x74656462;
 
   const words = length >>> 1;
-  // Steps 0 .. words: a word of the message and the last one; then the two halves of the output.
+  // Steps below `words` absorb a word of the message, and step `words` the final word. The last two steps
+  // each produce half of the output.
   for (let step = 0; step < words + 3; step++) {
     let low = 0;
     let high = 0;
@@ -180,8 +182,8 @@ function sipHash(
     else v1 ^= 0xdd;
     v3 ^= low;
     v3h ^= high;
-    // The carry of a sum out of its lowest 32 bits is the majority of both top bits and the sum's complement: staying
-    // in 32-bit integers is worth a third of the time.
+    // 64-bit additions are done in 32-bit halves, which saves a third of the time. The carry out of the low
+    // half is the majority of three top bits: those of both operands and of the sum's complement.
     for (let round = 0; round < rounds; round++) {
       let sum = (v0 + v1) | 0;
       v0h = (v0h + v1h + (((v0 & v1) | ((v0 | v1) & ~sum)) >>> 31)) | 0;

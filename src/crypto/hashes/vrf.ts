@@ -83,7 +83,10 @@ interface Proof {
   readonly s: bigint;
 }
 
-/** §5.5 string_to_point: RFC 8032 §5.1.3, so y ≥ p and a sign on x = 0 are refused (ZIP-215 would take both). */
+/**
+ * §5.5 string_to_point, as in RFC 8032 §5.1.3. It rejects y ≥ p, and x = 0 with the sign bit set; ZIP-215
+ * would accept both.
+ */
 function stringToPoint(string: Uint8Array): EdwardsPoint | undefined {
   try {
     return Point.fromBytes(string, false);
@@ -127,7 +130,7 @@ function ecvrf(suite: string, suiteString: number, encodeToCurve: EncodeToCurve)
     return k;
   };
 
-  /** §5.1. */
+  /** §5.1 ECVRF_prove. */
   const proofOf = (
     { scalar: x, prefix, pointBytes: publicKey }: ExtendedKey,
     alpha: Uint8Array,
@@ -193,7 +196,8 @@ function ecvrf(suite: string, suiteString: number, encodeToCurve: EncodeToCurve)
 }
 
 /**
- * §5.4.1.1 ECVRF_encode_to_curve_try_and_increment. The number of tries depends on `alpha`: not for secret inputs.
+ * §5.4.1.1 ECVRF_encode_to_curve_try_and_increment. Do not use it for secret inputs: the number of tries
+ * depends on `alpha`.
  */
 function tryAndIncrement(salt: Uint8Array, alpha: Uint8Array): EdwardsPoint | undefined {
   for (let counter = 0; counter < 256; counter++) {

@@ -12,11 +12,11 @@ type ImportSecret = (node: NodeCrypto, secretKey: Uint8Array) => NodeKey;
 
 /**
  * Imports a secret key as a JWK (RFC 8037), because Node 20's OpenSSL takes longer to parse DER than to sign.
- * The string cannot be erased, but neither could the bigint that JavaScript would sign with.
+ * The base64 string cannot be erased, but neither could the bigint that the JavaScript signer would use.
  *
- * The public key `x` is required but a placeholder, since the runtime derives its own from the secret. A
- * runtime that signed with the given `x` would leak the secret; it fails the self-test, whose secret is
- * worthless.
+ * A JWK must include the public key `x`. A placeholder is enough, since the runtime derives the real one from
+ * the secret. A runtime that signed with the placeholder would leak the secret, but it fails the self-test
+ * first, which uses a dummy secret.
  */
 const importAsJwk: ImportSecret = (node, secretKey) => {
   const base64 = btoa(String.fromCharCode(...secretKey));

@@ -56,7 +56,10 @@ const PURPOSES = Object.keys(KEY_PATHS) as readonly (keyof SecretBytes)[];
  */
 export class BankSecrets implements SecretBytes {
   readonly #bytes: SecretBytes;
-  /** Weak references to the returned copies and derived objects that `erase` must also erase. */
+  /**
+   * Weak references to the copies that getters returned and to the objects of `alsoErase`, so that `erase`
+   * reaches them.
+   */
   #dependents: WeakRef<Uint8Array | Erasable>[] = [];
   /** The length of `#dependents` at which dead references are next removed. */
   #pruneAt = 64;

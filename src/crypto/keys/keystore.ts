@@ -1,4 +1,5 @@
-// Password-encrypted keystores of EIP-2335, version 4. Both key derivations are read; only scrypt is written.
+// Password-encrypted keystores of EIP-2335, version 4. Keystores with scrypt or PBKDF2 can be opened; new
+// ones always use scrypt.
 import { ctr } from '@noble/ciphers/aes.js';
 import { pbkdf2 } from '@noble/hashes/pbkdf2.js';
 import { scrypt } from '@noble/hashes/scrypt.js';
@@ -15,8 +16,8 @@ export type KeystoreError =
   /** The document is not a supported keystore. */
   | { readonly code: 'KEYSTORE_MALFORMED'; readonly reason: string }
   /**
-   * `cost` is below {@link MIN_KEYSTORE_COST} or above {@link MAX_KEYSTORE_COST}; for `maxCost`, the upper
-   * bound is {@link MAX_OPENING_COST}.
+   * The option `cost` is outside {@link MIN_KEYSTORE_COST} to {@link MAX_KEYSTORE_COST}, or `maxCost` is
+   * outside that minimum to {@link MAX_OPENING_COST}.
    */
   | { readonly code: 'KEYSTORE_COST_INVALID'; readonly cost: number }
   /** The keystore's cost (scrypt's n or PBKDF2's iterations) exceeds `limit`. No key was derived. */
@@ -45,7 +46,8 @@ export const MIN_KEYSTORE_COST = 10;
  */
 export const MAX_KEYSTORE_COST = 20;
 /**
- * The maximum of `maxCost`: 2^22 iterations of PBKDF2. scrypt is still limited to {@link MAX_KEYSTORE_COST}.
+ * The largest allowed `maxCost`, which permits 2^22 iterations of PBKDF2. scrypt is still limited to {@link
+ * MAX_KEYSTORE_COST}.
  */
 export const MAX_OPENING_COST = 22;
 /** The minimum number of PBKDF2 iterations that is accepted. */
@@ -367,9 +369,9 @@ function decryptWith(
 const withoutControls = (text: string): string => text.replace(/\p{Cc}/gu, '');
 
 /**
- * Counts the code points of a password, without the control characters that EIP-2335 drops. It takes the
- * smaller count of the text as passwordData and in NFKC, so that a letter with a combining accent counts once, and
- * so does a character that normalization expands, such as U+FDFA.
+ * Counts the code points of a password, without the control characters that EIP-2335 drops. It counts both
+ * the text as given and its NFKC form, and takes the smaller number. So a letter with a combining accent
+ * counts once, and so does a character that normalization expands, such as U+FDFA.
  */
 export function passwordLength(password: string): number {
   return Math.min(...[password, password.normalize('NFKC')].map((text) => [...withoutControls(text)].length));

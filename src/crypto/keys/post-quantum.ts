@@ -2,7 +2,10 @@ import { eraseBytes, utf8 } from '../encoding/bytes.js';
 import { keyedHash } from '../hashes/hash.js';
 import type { BankSecrets } from './keys.js';
 
-/** ML-DSA-65 (FIPS 204), and SLH-DSA-SHA2-128s (FIPS 205): both pure, with an empty context. */
+/**
+ * The supported schemes: ML-DSA-65 (FIPS 204) and SLH-DSA-SHA2-128s (FIPS 205). Both sign without pre-hashing
+ * and with an empty context.
+ */
 export const POST_QUANTUM_NAMES = ['ml-dsa-65', 'slh-dsa-128s'] as const;
 /** One of {@link POST_QUANTUM_NAMES}. */
 export type PostQuantumName = (typeof POST_QUANTUM_NAMES)[number];
@@ -26,9 +29,9 @@ export interface PostQuantumScheme {
 }
 
 /**
- * Derives the seed of a bank's post-quantum key, which the caller should erase. It depends only on the vault
- * key, which has no public key and is a hardened sibling of the other secrets. An attacker who recovers the
- * other four from the manifest therefore learns nothing about it.
+ * Derives the seed of a bank's post-quantum key, which the caller should erase. The seed depends only on the
+ * vault key, which has no public key and its own hardened derivation path. So a quantum attacker who recovers
+ * the bank's other four secret keys from their public keys learns nothing about the seed.
  */
 export function postQuantumSeed(secrets: BankSecrets, name: PostQuantumName): Uint8Array {
   const seed = new Uint8Array(POST_QUANTUM_SIZES[name].seed);

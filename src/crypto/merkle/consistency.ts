@@ -50,7 +50,7 @@ export function consistencyPath(oldSize: number, newSize: number): ConsistencySt
   const path: ConsistencyStep[] = node > 0 ? [{ side: 'start', height, node }] : [];
   for (; last > 0; climb()) {
     if (node % 2 === 1) path.push({ side: 'left', height, node: node - 1 });
-    // Otherwise `node` is the last one, and was promoted.
+    // A left child without a right sibling is promoted to the next height, and adds no hash.
     else if (node < last) path.push({ side: 'right', height, node: node + 1 });
   }
   return path;

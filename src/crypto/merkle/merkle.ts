@@ -99,7 +99,7 @@ function siblings(layers: Uint8Array[][], index: number): Uint8Array[] {
   return path;
 }
 
-/** The height of a bucket's root over the leaves. */
+/** The height of a bucket: a subtree over 2^10 consecutive leaves, whose inner nodes are not stored. */
 const BUCKET_HEIGHT = 10;
 
 /**
@@ -155,8 +155,8 @@ export class MerkleTree {
   }
 
   /**
-   * Returns the audit path of the leaf at `index` (RFC 6962 §2.1.1). The last bucket is cached, so
-   * consecutive calls for nearby indices are cheap.
+   * Returns the audit path of the leaf at `index` (RFC 6962 §2.1.1). The most recently used bucket is cached,
+   * so consecutive calls for nearby indices are cheap.
    * @throws {@link MerkleError} `MERKLE_INDEX_OUT_OF_RANGE`.
    */
   proof(index: number): Uint8Array[] {
@@ -190,8 +190,8 @@ export class MerkleTree {
   }
 
   /**
-   * Returns a copy of a proof's node. Such a node has a sibling or is complete, so its bucket has a layer at
-   * that height.
+   * Returns a copy of the node at a position that a proof needs. Even a partly filled bucket has a layer at
+   * that height, because such a node has a sibling or covers a complete subtree.
    */
   #node({ height, node }: NodePosition): Uint8Array {
     if (height >= BUCKET_HEIGHT) return Uint8Array.from(this.#top[height - BUCKET_HEIGHT]![node]!);

@@ -30,7 +30,7 @@ const COMPOSITE = utf8('Composite');
 const CHALLENGE = utf8('Challenge');
 const NONCE = utf8('concordat/1/oprf-nonce');
 
-/** The weights of ComputeComposites. */
+/** Derives the weights that fold a batch into one composite element, as in the RFC's ComputeComposites. */
 function weightsOf(publicKey: Uint8Array, blinded: Uint8Array[], evaluated: Uint8Array[]): bigint[] {
   const seed = prefixed(sha512(joinBytes(prefixed(publicKey, SEED))));
   return blinded.map((element, i) =>
@@ -42,8 +42,8 @@ const challengeOf = (...elements: Uint8Array[]): bigint =>
   hashToScalar([...prefixed(...elements), CHALLENGE]);
 
 /**
- * Derives the nonce from the key and the composite. These also determine the challenge, so no nonce is used
- * with two challenges.
+ * Derives the proof's nonce from the key and the composite element. These also determine the challenge, so no
+ * nonce is used with two challenges.
  */
 function derivedNonce(key: bigint, composite: Uint8Array): bigint {
   const secret = encodeScalar(key);

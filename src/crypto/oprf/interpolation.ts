@@ -27,8 +27,8 @@ export function publicShare(
 }
 
 /**
- * Returns the Lagrange coefficients at 0 for distinct holders, in their order: Σ coefficient·share is the
- * OPRF key.
+ * Returns the Lagrange coefficient at 0 for each of `holders`, which must be distinct. Σ coefficient·share is
+ * the OPRF key.
  * @throws `OprfError` `OPRF_BAD_SHAPE`
  */
 export function lagrange(holders: readonly number[]): bigint[] {

@@ -3,7 +3,7 @@ import { GENERATOR, ORDER, type Ristretto } from './ristretto.js';
 import { nobleRistretto } from './ristretto-noble.js';
 import { type SodiumModule, sodiumRistretto } from './ristretto-sodium.js';
 
-/** Computed at run time, so that a browser bundler neither resolves nor includes the package. */
+/** The package's name is built at run time, so that a browser bundler neither resolves nor includes it. */
 const sodiumPackage: string = ['libsodium', 'wrappers', 'sumo'].join('-');
 
 /** Uses every function of libsodium that the backend calls, and compares the result with noble's. */

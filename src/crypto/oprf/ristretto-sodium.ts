@@ -31,10 +31,16 @@ const MAX_REPEATED = 4n;
 
 const identity = (): Uint8Array => new Uint8Array(ELEMENT_LENGTH);
 
-/** Reads every byte, so that the time does not show where a secret's first nonzero byte is. */
+/**
+ * Whether all bytes are zero. It reads every byte, so that timing does not reveal a secret's first nonzero
+ * byte.
+ */
 const isZero = (bytes: Uint8Array): boolean => bytes.reduce((bits, byte) => bits | byte, 0) === 0;
 
-/** Checked before each call: the wrapper would read a string as bytes, and older versions of libsodium ignore the top bit. */
+/**
+ * Whether `bytes` is 32 bytes with the top bit clear. This is checked before each call, because libsodium's
+ * wrapper would accept a string, and older versions of libsodium ignore the top bit.
+ */
 const isWellFormed = (bytes: Uint8Array): boolean =>
   bytes instanceof Uint8Array && bytes.length === ELEMENT_LENGTH && bytes[ELEMENT_LENGTH - 1]! < 0x80;
 
@@ -43,7 +49,10 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
   const isValid = (bytes: Uint8Array): boolean =>
     isWellFormed(bytes) && sodium.crypto_core_ristretto255_is_valid_point(bytes);
 
-  /** Runs an operation that decodes these elements itself. They are validated separately only to explain a failure. */
+  /**
+   * Runs a libsodium operation on these encoded elements. libsodium validates them while decoding, so they
+   * are validated again only after a failure, to throw `OPRF_BAD_ELEMENT`.
+   */
   function decoding(elements: readonly Uint8Array[], operation: () => Uint8Array): Uint8Array {
     if (!elements.every(isWellFormed)) refuse({ code: 'OPRF_BAD_ELEMENT' });
     try {
@@ -59,7 +68,7 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
   const subtract = (a: Uint8Array, b: Uint8Array) =>
     decoding([a, b], () => sodium.crypto_core_ristretto255_sub(a, b));
 
-  /** scalar·element, for the 32 bytes of a reduced scalar, which are erased. */
+  /** Returns scalar·element, and erases `scalar`, the 32-byte encoding of a reduced scalar. */
   function times(scalar: Uint8Array, element: Uint8Array): Uint8Array {
     try {
       return decoding([element], () => {
@@ -77,7 +86,10 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
 
   const multiply = (scalar: bigint, element: Uint8Array) => times(encodeScalar(scalar), element);
 
-  /** total + scalar·element for a public scalar. Lagrange's coefficients among a few holders are mostly small integers. */
+  /**
+   * Returns total + scalar·element for a public scalar. Small scalars use repeated addition, because the
+   * Lagrange coefficients of a few holders are mostly small integers.
+   */
   function addTerm(total: Uint8Array, scalar: bigint, element: Uint8Array): Uint8Array {
     const isNegative = scalar > ORDER / 2n;
     const magnitude = isNegative ? ORDER - scalar : scalar;

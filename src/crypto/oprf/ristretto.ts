@@ -55,7 +55,8 @@ export interface Ristretto {
   /** a + b. */
   add(a: Uint8Array, b: Uint8Array): Uint8Array;
   /**
-   * Σ scalars[i]·elements[i], for public scalars only: it is faster for small scalars and their negatives.
+   * Σ scalars[i]·elements[i]. The scalars must be public, because the running time depends on them: it is
+   * shorter for small scalars and their negatives.
    */
   sum(scalars: readonly bigint[], elements: readonly Uint8Array[]): Uint8Array;
   /** Σ weights[i]·elements[i], for weights of 16 bytes each, little-endian. They may be secret. */
@@ -93,8 +94,8 @@ export const isIdentity = (element: Uint8Array): boolean => element.every((byte)
  */
 export function encodeScalar(scalar: bigint): Uint8Array {
   expectScalar(scalar);
-  // Avoids hexadecimal text, whose parsing branches on each digit. A secret share is encoded once per
-  // element.
+  // Avoids going through hexadecimal text, whose parsing branches on each digit. That matters because a
+  // secret share is encoded again for every element that it evaluates.
   const view = new DataView(new ArrayBuffer(ELEMENT_LENGTH));
   for (let at = 0; at < ELEMENT_LENGTH; at += 8) view.setBigUint64(at, scalar >> BigInt(8 * at), true);
   return new Uint8Array(view.buffer);

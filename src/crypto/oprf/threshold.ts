@@ -33,11 +33,13 @@ export interface ShareEvaluation extends Evaluation {
   readonly holder: number;
 }
 
-/** The result of combining evaluations: either OPRF elements or culprits. */
+/**
+ * The result of combining evaluations: either the OPRF elements, or the holders that evaluated incorrectly.
+ */
 export interface CombinedEvaluations {
   /**
-   * The unblinded OPRF elements, concatenated, 32 bytes each, for the prefix of inputs that all holders
-   * evaluated.
+   * The unblinded OPRF elements, concatenated, 32 bytes each. If some holder evaluated only the first inputs
+   * of the batch, only those are covered.
    */
   readonly elements: Uint8Array;
   /** The holders whose proofs are invalid. */
@@ -45,12 +47,12 @@ export interface CombinedEvaluations {
 }
 
 /**
- * Returns the number of blinded elements for a batch. Batches of several inputs have one more, the check
- * element.
+ * Returns the number of blinded elements for a batch. A batch of several inputs has an extra one, the check
+ * element, with which {@link combine} verifies the whole batch at once.
  */
 export const blindedCount = (inputs: number): number => (inputs > 1 ? inputs + 1 : inputs);
 
-/** The number of bytes that are reduced to one blind. */
+/** The number of random bytes from which one blind is derived, by reduction modulo the group order. */
 const WIDE = 64;
 
 /** Derives a blind and a weight for each input, and the blind of the check element. */

@@ -28,7 +28,8 @@ export const expectGroup = (group: Ristretto): Ristretto =>
   expectObject(group, 'group', 'multiply', 'fromUniform', 'sum');
 
 /**
- * Returns 32 bytes if they do not encode the identity. The backend validates the encoding when it is used.
+ * Returns `element` if it is 32 bytes long and not the identity. The backend validates the rest of the
+ * encoding when it uses the element.
  */
 export const expectNoIdentity = (element: Uint8Array): Uint8Array =>
   isIdentity(expectBytes(element, ELEMENT_LENGTH, 'element'))

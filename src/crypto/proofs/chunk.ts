@@ -52,7 +52,7 @@ export interface ChunkRow {
 export interface ChunkWitness extends ChunkStatement {
   /** The opening of each row commitment. */
   readonly rows: readonly ChunkRow[];
-  /** The blinding of the chunk commitment, in [0, 2^252). */
+  /** The blinding factor of the chunk commitment, in [0, 2^252). */
   readonly blinding: bigint;
 }
 

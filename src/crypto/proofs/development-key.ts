@@ -18,8 +18,8 @@ export const trapdoor = (name: 'tau' | 'alpha' | 'beta' | 'delta'): bigint =>
 
 const inG1 = (scalar: bigint): Uint8Array => encodeG1(bn254.G1.Point.BASE.multiplyUnsafe(scalar));
 /**
- * Multiplies a copy of the generator, because the original would first build a table that costs more than
- * three products.
+ * Encodes scalar·G in G2. It multiplies a copy of the generator, because noble's own would first build a
+ * table of multiples, which costs more than the three multiplications needed here.
  */
 const inG2 = (scalar: bigint): Uint8Array =>
   encodeG2(bn254.G2.Point.fromAffine(bn254.G2.Point.BASE.toAffine()).multiplyUnsafe(scalar));

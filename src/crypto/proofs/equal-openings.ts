@@ -5,12 +5,12 @@ import { linearCombination } from '../groups/scalars.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { pedersen } from '../sharing/basis.js';
 
-// A proof that one commitment to `width` figures hides the same figures as a list of commitments to six
-// figures each, which use the first six generators. It is Schnorr's proof of a preimage under a homomorphism
-// (Maurer, AFRICACRYPT 2009) with the Fiat-Shamir transform. An opening consists of the figures, the blinding
-// of the whole, and the blinding of each part.
+// A proof that one Pedersen commitment to `width` figures (the whole) hides the same figures as a list of
+// commitments to six figures each (the parts), which all use the first six generators. It is Schnorr's proof
+// of a preimage under a homomorphism (Maurer, AFRICACRYPT 2009) with the Fiat-Shamir transform. An opening
+// consists of the figures, the blinding of the whole, and the blinding of each part.
 
-/** The homomorphism: the commitment to the whole, then those to the parts. */
+/** Maps an opening to its commitments: the whole first, then each part. This is the proof's homomorphism. */
 function commitmentsOf(width: number, opening: readonly bigint[]): GroupPoint[] {
   const figures = opening.slice(0, width);
   return opening.slice(width).map((blinding, i) => {

@@ -17,8 +17,8 @@ const KEY_HEAD = 224;
 /** The maximum length of a verification key in bytes, for a circuit with 255 public signals. */
 export const MAX_KEY_LENGTH = KEY_HEAD + 32 * 256;
 /**
- * The number of proofs per Miller loop. It bounds the memory of a batch, since each proof's lines take about
- * 40 kB.
+ * The number of proofs that share one Miller loop. It bounds the memory of a batch, since each proof's
+ * precomputed pairing lines take about 40 kB.
  */
 const PROOFS_PER_LOOP = 32;
 
@@ -45,8 +45,8 @@ type Lines = ReturnType<typeof bn254.utils.calcPairingPrecomputes>;
 const linesOf = (point: G2): Lines => bn254.utils.calcPairingPrecomputes(point);
 
 /**
- * Computes a product of pairings without the final exponentiation. Pairs with infinity, which a sum may be,
- * contribute one.
+ * Computes a product of pairings without the final exponentiation. A pair whose G1 point is infinity, as a
+ * sum of points can be, contributes the factor one and is skipped.
  */
 const millerLoop = (pairs: readonly (readonly [G1, Lines])[]) =>
   bn254.millerLoopBatch(
@@ -157,7 +157,7 @@ export class VerificationKey implements Verifier {
       })),
     );
     if (!proofs) return false;
-    // The signals are combined as numbers, so a batch multiplies each IC once.
+    // Sum the weighted signals as scalars first, so that each IC point is multiplied only once per batch.
     const scalars = this.#inputs.map(
       (_, j) =>
         claims.reduce((sum, { signals }, i) => sum + weights[i]! * (j === 0 ? 1n : signals[j - 1]!), 0n) %

@@ -26,11 +26,14 @@ import { proofError } from './error.js';
 import { type Claim, PROOF_LENGTH } from './groth16.js';
 import { isElement } from './poseidon.js';
 
-/** The maximum number of columns. Each takes three of a Pedersen commitment's 4,096 values. */
+/**
+ * The maximum number of columns. A Pedersen commitment holds 4,096 values, and each column takes three
+ * figures: its count, sum and sum of squares.
+ */
 const MAX_COLUMNS = 1365;
 /**
- * The filler that completes the last pair if the number of columns is odd. The link shows that its figures
- * are zero.
+ * The rules of a dummy column, which completes the last pair if the number of columns is odd. The `link`
+ * proof shows that its figures are zero.
  */
 const NO_COLUMN: ColumnRules = { mandatory: false, min: 0n, max: 0n };
 
@@ -56,13 +59,16 @@ export interface CommittedRows {
   readonly rows: readonly Uint8Array[];
   /** The commitment of each chunk: all chunks of the first pair of columns, then those of the next. */
   readonly commitments: readonly Uint8Array[];
-  /** The proof that the chunk commitments sum to the statistics commitment, less the common figures. */
+  /**
+   * The proof that the chunk commitments sum to the statistics commitment, minus the common figures: those of
+   * all records outside `rows`.
+   */
   readonly link: readonly bigint[];
 }
 
 /**
- * A proof that a commitment hides the common figures plus those of committed rows, which satisfy their
- * columns' rules.
+ * A proof that a statistics commitment hides the figures of the committed rows plus those of the common
+ * records, and that the committed rows satisfy their columns' rules.
  */
 export interface StatisticsProof extends CommittedRows {
   /** One Groth16 proof per chunk, in the order of `commitments`. */
@@ -72,7 +78,9 @@ export interface StatisticsProof extends CommittedRows {
 const pairsOf = (columns: number): number => Math.ceil(columns / 2);
 const linkLength = (columns: number): number => 2 + 3 * columns + pairsOf(columns);
 const upTo = (length: number): number[] => Array.from({ length }, (_, i) => i);
-/** Takes 248 bits of a digest, which are a field element without reduction. */
+/**
+ * Converts a digest to a field element by dropping its first byte. The remaining 248 bits need no reduction.
+ */
 const elementOf = (digest: Uint8Array): bigint => bytesToNumberBE(digest.subarray(1));
 
 /** Returns the number of Groth16 proofs for a table of this size. */
@@ -121,7 +129,7 @@ function expectSubject(subject: ProofSubject): void {
   expectColumns(subject.columns, MAX_COLUMNS);
 }
 
-/** Hashes all public input that precedes the chunk commitments. */
+/** Returns the proof's context: a hash of the binding, the column rules and the row commitments. */
 export function contextOf({ binding, columns }: ProofSubject, rows: readonly Uint8Array[]): Uint8Array {
   const rules = columns.flatMap(({ mandatory, min, max }) => [BigInt(mandatory), min, max]);
   const encoded = joinBytes(rules.map((x) => numberToBytesBE(BigInt.asUintN(64, x), 8)));
@@ -152,8 +160,7 @@ function byPair<T>(items: readonly T[], columns: number): T[][] {
 }
 
 /**
- * A proof before the {@link Prover} has run. The complete {@link StatisticsProof} is `{ ...committed, proofs
- * }`.
+ * A proof of statistics that still lacks its Groth16 proofs. A {@link Prover} creates them from `witnesses`.
  */
 export interface PreparedProof {
   /** The public part. */

@@ -29,8 +29,8 @@ const BLINDING_LABEL = 'concordat/1/pedersen/blinding';
 const valueLabel = (index: number): string => `concordat/1/pedersen/value/${index}`;
 
 /**
- * The number of value generators that get a table of multiples, which noble builds at their first
- * multiplication.
+ * The number of value generators that get a precomputed table of multiples, for speed. noble builds each
+ * table when its generator is first multiplied.
  */
 const TABLES = 64;
 /** The window width of those tables, in bits. A wider one takes longer to build and is no faster to use. */

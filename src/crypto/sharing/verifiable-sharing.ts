@@ -67,7 +67,7 @@ export interface VerifiableSharing {
 }
 
 /**
- * Shares scalars with one polynomial of degree threshold − 1 each, and commits to the coefficients.
+ * Shares each secret with its own polynomial of degree threshold − 1, and commits to the coefficients.
  * Commitment j is Σ (coefficient j of polynomial i)·(generator i), so the first one commits to the secrets.
  *
  * Each receiver must check its share with {@link SharingCommitments.verify}. The arithmetic is not
@@ -210,8 +210,8 @@ export class SharingCommitments {
   }
 
   /**
-   * Whether these are the shared scalars, with the blinding last. Returns false for malformed input and never
-   * throws.
+   * Whether `scalars` are the secrets that were shared, with the blinding last in a Pedersen sharing. Returns
+   * false for malformed input and never throws.
    */
   opens(scalars: readonly bigint[]): boolean {
     return this.#isVector(scalars) && linearCombination(this.basis, scalars).equals(this.#points[0]!);
@@ -277,8 +277,8 @@ export class SharingCommitments {
   }
 
   /**
-   * Selects the first `threshold` shares with distinct x-coordinates that pass `fits`, without testing any
-   * more.
+   * Selects the first `threshold` shares with distinct x-coordinates that pass `fits`. It stops calling
+   * `fits` once it has enough.
    */
   #selectShares(shares: readonly VectorShare[], fits = (_: VectorShare) => true): VectorShare[] {
     const byCoordinate = new Map<number, VectorShare>();

@@ -39,7 +39,9 @@ export interface DispersalShape {
   readonly n: number;
   /** The number of fragments that reconstruct the ciphertext, at least f + 1. */
   readonly k: number;
-  /** The number of key shares that reveal nothing about the key; f + 1 reconstruct it. */
+  /**
+   * The number of Byzantine receivers tolerated: f key shares reveal nothing, and f + 1 reconstruct the key.
+   */
   readonly f: number;
 }
 

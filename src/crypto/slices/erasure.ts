@@ -69,7 +69,8 @@ function expectDone(result: number): void {
 }
 
 /**
- * Splits the `columns` bytes of n fragments into stripes, and calls `each` with the bounds of every stripe.
+ * Splits the byte range [0, `columns`) of a fragment into stripes, and calls `each` with the bounds of every
+ * stripe. One stripe of all n fragments together has at most `STRIPE` bytes.
  */
 function byStripes(columns: number, n: number, each: (from: number, to: number) => void): void {
   const width = Math.floor(STRIPE / n);

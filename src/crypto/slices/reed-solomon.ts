@@ -72,8 +72,8 @@ export function fillParity(shards: Uint8Array, data: number, parity: number): nu
  * Reconstructs in place the data shards whose flag is 0, from the shards whose flag is 1. The conditions of
  * {@link fillParity} apply.
  *
- * The module frees the flags itself. The package's wrapper frees them a second time and corrupts the heap,
- * which is why it is not used.
+ * The WebAssembly module frees the flags itself. The npm package's JavaScript wrapper is not used, because it
+ * frees them a second time and corrupts the heap.
  */
 export function fillData(shards: Uint8Array, data: number, parity: number, flags: Uint8Array): number {
   const rs = coder();

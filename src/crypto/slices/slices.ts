@@ -48,9 +48,10 @@ export {
 const NONCE = new Uint8Array(12);
 
 /**
- * Derives the encryption key from the shared scalar, which is uniform among 2^250.6 values but has zero top
- * bits. With the hash modelled as a random function, distinguishing the key from a uniform one takes about
- * 2^250 evaluations, or about 2^125 group operations to recover the scalar from its Feldman commitment.
+ * Derives the encryption key by hashing the shared scalar. The scalar itself is no uniform key: it takes one
+ * of 2^250.6 values, so its top bits are zero. With the hash modelled as a random function, distinguishing
+ * the key from a uniform one takes about 2^250 evaluations, or about 2^125 group operations to recover the
+ * scalar from its Feldman commitment.
  */
 function keyOf(secret: bigint, binding: Uint8Array): Uint8Array {
   const bytes = numberToBytesBE(secret, SCALAR_LENGTH);
@@ -74,8 +75,8 @@ function withCipher(
 }
 
 /**
- * Derives all randomness of a dispersal: the shared scalar, and {@link WIDE_LENGTH} bytes per further
- * coefficient.
+ * Derives all randomness of a dispersal: the scalar that is secret-shared, and {@link WIDE_LENGTH} bytes for
+ * each of the f other coefficients of its polynomial.
  */
 function deriveRandomness(entropy: Uint8Array, binding: Uint8Array, payload: Uint8Array, f: number) {
   const seed = keyedHash('dealing-seed', entropy, binding, payload);
@@ -99,8 +100,8 @@ export interface DealOptions extends DispersalShape {
   /** The payload, possibly empty. It stays secret until the slices are released. */
   readonly payload: Uint8Array;
   /**
-   * Bytes that identify the occasion of this dispersal. They are not in the header, so receivers must know
-   * them.
+   * Bytes that identify the occasion of this dispersal, such as its epoch and slot. They are not in the
+   * header, so receivers must already know them.
    */
   readonly context: Uint8Array;
   /**

@@ -5,7 +5,7 @@ const { Chart } = window;
 const colour = (name) => getComputedStyle(root).getPropertyValue(`--${name}`).trim();
 Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
 
-/** Returns the powers of ten that span the values. */
+/** Returns the consecutive powers of ten that enclose the values, as ticks for a logarithmic axis. */
 function decades(values) {
   const low = Math.floor(Math.log10(Math.min(...values)));
   const high = Math.max(low + 1, Math.ceil(Math.log10(Math.max(...values))));

@@ -17,7 +17,7 @@ import {
   textbookValue,
 } from './words.js';
 
-/** The style of each protocol's series. They differ in shape as well as in colour. */
+/** The style of each protocol's line in a chart. Shapes differ as well as colours. */
 const LOOKS = [
   { colour: 'blue', mark: '●', point: 'circle' },
   { colour: 'amber', mark: '■', point: 'rect' },

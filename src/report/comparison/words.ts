@@ -1,8 +1,8 @@
-// Groups the rows of a comparison of protocols and words them, for both the terminal and the page.
+// Groups the rows of a protocol comparison and turns them into text, for both the terminal and the HTML page.
 import type { Comparison, ComparisonRow, OperationsRow } from '../model/comparison.js';
 import { byteSize, counted, duration, grouped } from '../text/numbers.js';
 
-/** A row of either part of a comparison. */
+/** One run of a comparison: of a replication engine, or of a reconciliation protocol. */
 export type AnyRow = ComparisonRow & Partial<OperationsRow>;
 
 /** A quantity by which protocols are compared. */
@@ -65,7 +65,7 @@ export function partsOf({
   ].filter(({ faultFree }) => faultFree.length > 0);
 }
 
-/** Returns the distinct values of a member, in order of first appearance. */
+/** Returns the distinct values that the rows have for the property `key`, in order of first appearance. */
 export const distinct = <K extends keyof AnyRow>(rows: readonly AnyRow[], key: K): AnyRow[K][] => [
   ...new Set(rows.map((row) => row[key])),
 ];
@@ -88,7 +88,9 @@ const DATASET_FAULTS: Readonly<Record<string, string>> = {
   falsify: 'f banks falsify records',
 };
 
-/** The faults of a comparison of replication engines, by name. The simulator defines them. */
+/**
+ * The descriptions of the faults that the simulator injects into replication engines, by the fault's name.
+ */
 export type FaultDescriptions = Readonly<Record<string, { readonly description: string }>>;
 
 /** Returns the description of a fault. */

@@ -5,7 +5,9 @@ import { csvLine, joinedNames, neutralise } from './formats.js';
 export interface BreaksStyle {
   /** The bank for which the file is written. Null, the default, if the datasets of all banks are shown. */
   readonly reportOf?: string | null;
-  /** True, the default, if cells that a spreadsheet would run are escaped with `neutralise`. */
+  /**
+   * Whether cells that a spreadsheet would run as formulas are escaped with `neutralise`. True by default.
+   */
   readonly isNeutral?: boolean;
 }
 
@@ -31,9 +33,9 @@ const COLUMNS = [
 ] as const;
 
 /**
- * Generates `breaks.csv`, in the order of {@link sortedBreaks}. For an unvouched key the column `key` always
- * has the id, because banks that do not hold the key must not learn it. `key_text` has its text if the reader
- * may know it.
+ * Generates `breaks.csv`, in the order of {@link sortedBreaks}. For an unvouched key, the column `key` always
+ * shows the key's id, because banks that do not hold the key must not learn it. `key_text` shows the key
+ * itself if the reader may know it.
  */
 export function* breaksCsv(breaks: readonly NamedBreak[], style: BreaksStyle = {}): Generator<string> {
   const { reportOf = null, isNeutral = true } = style;
@@ -65,7 +67,10 @@ export function* breaksCsv(breaks: readonly NamedBreak[], style: BreaksStyle = {
   }
 }
 
-/** Describes what a side holds: a quoted value, a losing record as JSON, or a word if no value is shown. */
+/**
+ * Describes what one side of a break (a group of banks that agree) holds: a quoted value, a losing record as
+ * JSON, or a word such as `hidden` if no value is shown.
+ */
 function heldText({ holds, hasRecord, value, record }: NamedSide): string {
   if (holds === 'empty') return 'empty';
   if (value !== null) return JSON.stringify(value);
@@ -90,14 +95,16 @@ function agreedText({ agreed, agreedRecord, sides, field }: NamedBreak): string 
 export const isAgreedAbsent = (sides: readonly NamedSide[]): boolean =>
   sides.some(({ holds, hasRecord }) => holds === 'agreed' && !hasRecord);
 
-/** Returns the side of the bank `reportOf`, or null if no bank is named or it was not an input. */
+/**
+ * Returns the side that the bank `reportOf` is on. Null if `reportOf` is null or that bank was not an input.
+ */
 export function ownSide({ sides }: Pick<NamedBreak, 'sides'>, reportOf: string | null): NamedSide | null {
   return (reportOf !== null && sides.find(({ banks }) => banks.includes(reportOf))) || null;
 }
 
 /**
- * Returns the sides among which a person has to choose for an unresolved break, the largest first. The banks
- * without a record are a candidate only if the key's existence is in question.
+ * Returns the sides among which a person has to choose for an unresolved break, the side with the most banks
+ * first. The banks without a record are a candidate only if the key's existence is in question.
  */
 function candidatesOf({ state, about, sides }: Pick<NamedBreak, 'state' | 'about' | 'sides'>): NamedSide[] {
   if (state !== 'unresolved') return [];
@@ -124,7 +131,7 @@ export function shownKey({ key, id, state }: Pick<NamedBreak, 'key' | 'id' | 'st
   return state === 'unvouched' || key === null ? id : key;
 }
 
-/** Matches a numeric key, up to the most digits that a field can have. */
+/** Matches a key that is a decimal number, with at most as many digits as a field can have. */
 const NUMBER = /^(-?)([0-9]{1,154})(?:\.([0-9]{1,38}))?$/;
 
 /**

@@ -22,8 +22,8 @@ function csvCell(cell: string): string {
 
 /**
  * Escapes a cell against formula injection. An apostrophe is put before a cell that starts with `=`, `+`,
- * `-`, `@` (also in full width), a tab or a line end. Such a cell gets one more if it starts with apostrophes
- * already, so that different cells stay different. Numbers such as `-5.00` are left alone.
+ * `-`, `@` (also in full width), a tab or a line end. This applies even if apostrophes already precede that
+ * character, so that different cells stay different. Numbers such as `-5.00` are left alone.
  *
  * Invisible characters are written as `<U+200B>`, because two cells that differ only in them would look
  * alike.

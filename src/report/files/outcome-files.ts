@@ -17,7 +17,9 @@ import { TREE_FILE, treeJson } from './tree-file.js';
 export type OutcomeError =
   /** The bank has the seal but not the result, because it was down or is behind. */
   | { readonly code: 'OUTCOME_MISSING'; readonly epoch: number }
-  /** The bank computed another result than the sealed one, because its rules differ from the others'. */
+  /**
+   * The bank computed a result that differs from the sealed one, because its rules differ from the others'.
+   */
   | { readonly code: 'OUTCOME_UNSEALED'; readonly epoch: number };
 
 /** A sealed epoch as one bank holds it. */
@@ -33,18 +35,19 @@ export interface BankResult {
 /** The options for writing the files of a result. */
 export interface ResultStyle {
   /**
-   * The files in which cells that a spreadsheet would run get an apostrophe. The default, `breaks`, covers
-   * breaks.csv. `all` also covers reconciled.csv, whose text then differs from the agreed values.
+   * The files in which cells that a spreadsheet would run as formulas get a leading apostrophe. The default,
+   * `breaks`, covers breaks.csv. `all` also covers reconciled.csv, whose text then differs from the agreed
+   * values.
    */
   readonly neutralise?: 'none' | 'breaks' | 'all';
   /**
-   * If true and the schema has sensitive fields, `breaks-unmasked.csv` is written with their values. False by
-   * default.
+   * Whether to also write `breaks-unmasked.csv`, which shows the values of sensitive fields. It has no effect
+   * if the schema has none. False by default.
    */
   readonly unmaskedBreaks?: boolean;
   /**
-   * If true, `advice.json` is written with the patterns behind breaks and the advice for open cells. The page
-   * always has them.
+   * Whether to also write `advice.json`: the systematic errors behind breaks, and suggested values for
+   * undecided cells. report.html always shows both.
    */
   readonly advice?: boolean;
 }

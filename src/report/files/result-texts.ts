@@ -1,5 +1,5 @@
 // The texts of reconciled.csv, rejects.csv and explain.jsonl. They are generated line by line, because a
-// table can be longer than a string.
+// table can exceed the maximum length of a string.
 
 import type { FieldDecision } from '../../data/outcome/decide.js';
 import { compareValues } from '../../data/resolve/claims.js';
@@ -40,8 +40,8 @@ const lineOf = (cells: readonly string[], { isNeutral }: CellStyle): string =>
   csvLine(isNeutral ? cells.map(neutralise) : cells);
 
 /**
- * Generates `rejects.csv`: one line for each faulty cell of the rows that were left out, in the order of the
- * files.
+ * Generates `rejects.csv`: one line for each faulty cell in the input rows that could not be read, in the
+ * order of the input files.
  */
 export function* rejectsCsv(
   rows: readonly BadRow[],

@@ -23,19 +23,21 @@ export const TREE_FILE = 'tree.json';
 export const SIGNERS_FILE = 'signers.json';
 
 /**
- * Returns the path of a node's signers file. It is beside the result's folder, because signatures arrive
- * after the folder has been written, and the folder never changes.
+ * Returns the path of the signers.json for a node's result folder. The file lies outside the folder, because
+ * signatures arrive after the folder has been written, and the folder never changes.
  */
 export const signersPathOf = (folder: string): string => `${resolve(folder)}.${SIGNERS_FILE}`;
 
-/** The size limit of these files, which allows for the OPRF elements of four million keys. */
+/**
+ * The maximum size of tree.json and signers.json in bytes, enough for the OPRF elements of four million keys.
+ */
 const MAX_BYTES = 1 << 28;
 
 type Rows = SealedResult['rows'];
 const note = v.union([v.picklist(['undecided', 'empty']), v.array(v.number())]);
 /**
- * Resolves an ambiguity in a cell's text: why it is empty, or at which offsets "<U+" is literal text and not
- * an escape.
+ * A note in tree.json on a cell of reconciled.csv whose text is ambiguous. It says whether an empty cell is
+ * undecided or an empty string, or lists the offsets at which "<U+" is literal text and not an escape.
  */
 type Note = v.InferOutput<typeof note>;
 
@@ -49,8 +51,8 @@ const treeShape = v.strictObject({
   undecided: v.array(v.strictObject({ id: hex(8), unvouched: v.boolean() })),
   overridden: v.exactOptional(v.strictObject({ rows: v.array(v.tuple([whole, whole])), absent: whole })),
   /**
-   * The OPRF element of each row's key, in the order of the table. The member's name is part of the file
-   * format.
+   * The OPRF element of each row's key, in the order of reconciled.csv. The name `witnesses` is fixed by the
+   * file format.
    */
   witnesses: v.exactOptional(v.array(hex(32))),
   neutralised: v.boolean(),
@@ -127,7 +129,8 @@ function cellValue(
 }
 
 /**
- * Returns a function that decodes the next piece of whole rows, because a table can be longer than a string.
+ * Returns a function that decodes CSV piece by piece, because a table can exceed the maximum length of a
+ * string. Each call returns the next whole rows, or null at the end.
  */
 function piecesOf(bytes: Buffer): () => string | null {
   let at = 0;
@@ -144,8 +147,8 @@ function piecesOf(bytes: Buffer): () => string | null {
 
 /**
  * Reads reconciled.csv and tree.json, and returns a function that rebuilds the rows. That function throws
- * `RESULT_NOT_SEALED`, `CSV_…` or `VALUE_INVALID` unless the table is, byte for byte, what would be written
- * for these rows. It does not check the rows against a seal.
+ * `RESULT_NOT_SEALED`, `CSV_…` or `VALUE_INVALID` unless writing the rebuilt rows reproduces reconciled.csv
+ * byte for byte. It does not check the rows against a seal.
  * @throws `INPUT_UNREADABLE`
  */
 export function readResult(

@@ -29,11 +29,13 @@ export type ShownBreak = Pick<
 };
 
 /**
- * The most characters of markup for decided breaks. The tables of decisions, patterns and advice get a
- * fraction of it.
+ * The size limit of the table rows for decided breaks, in characters of HTML. The sections on decisions,
+ * patterns and advice each get a fraction of it.
  */
 const MAX_MARKUP = 600_000;
-/** The most characters of markup for open breaks. It is larger, because these need a person's attention. */
+/**
+ * The same limit for unresolved and unvouched breaks. It is larger, because these need a person's attention.
+ */
 const MAX_OPEN_MARKUP = 4_000_000;
 /** The most bank names that are listed in one cell. */
 const MAX_NAMES = 6;
@@ -46,13 +48,13 @@ const STATES: Readonly<Record<NamedBreak['state'], string>> = {
   unvouched: 'so few banks hold it that all of them may be Byzantine',
 };
 
-/** The note that follows a side's value. */
+/** The note that is appended to a side's value, by the value's relation to the agreed one. */
 const NOTE: Readonly<Partial<Record<NamedSide['holds'], string>>> = {
   agreed: ', as agreed',
   near: ', within tolerance',
 };
 
-/** Describes what the banks of a side hold. */
+/** Describes what the banks on one side of a break hold. */
 function holdingOf(side: NamedSide, sides: readonly NamedSide[]): Html | string {
   const { holds, value, record } = side;
   if (holds === 'empty') return 'empty, which is no claim';
@@ -75,11 +77,11 @@ function unshown(side: NamedSide, sides: readonly NamedSide[]): string {
   return isOther ? 'another record, hidden' : 'a record, hidden';
 }
 
-/** The facts beyond the breaks that their table depends on. */
+/** The facts about a run that {@link breaksTable} needs besides the breaks. */
 export interface BreaksContext {
   /** The number of banks, including those that were not inputs and so are in no side. */
   readonly banks: number;
-  /** The end of the note on breaks that did not fit, such as ` in breaks.csv`. */
+  /** The text after "and N more" if some breaks do not fit the page, such as ` in breaks.csv`. */
   readonly rest: string;
   /** True if every key is unanimous. */
   readonly isHeldByAll: boolean;
@@ -192,8 +194,8 @@ function sidesList(sides: readonly NamedSide[], all: number): Html {
 }
 
 /**
- * Renders a list of banks briefly: by name, as "all but" a few, or as a count. "All but" is used only if it
- * is true of the whole consortium.
+ * Renders the banks in `names` briefly: by name, as "all but" a few, or as a count. "All but" is used only if
+ * `names` and `others` together are the whole consortium.
  * @param banks the number of banks in the consortium
  * @param scope whether `names` and `others` together are all inputs, or only some
  */
@@ -233,7 +235,9 @@ function* decisionRows(decided: readonly ContestedField[], banks: number): Gener
   }
 }
 
-/** Renders the patterns: systematic transformations from the agreed values to a bank's values. */
+/**
+ * Renders the patterns: systematic errors in a bank's values, such as amounts that are 100 times too large.
+ */
 export function patternsList({ patterns }: BreakAnalysis): Html {
   const items = rowsWithin(
     MAX_MARKUP / 4,
@@ -242,7 +246,7 @@ export function patternsList({ patterns }: BreakAnalysis): Html {
   return html`<p class="soft">Each row was tested against the agreed value. Records that are hidden here are not counted.</p><ul>${items}</ul>${omitted(patterns.length - items.length, '')}`;
 }
 
-/** Renders the values that truth discovery would choose for open cells. */
+/** Renders the values that truth discovery suggests for undecided cells. */
 export function adviceTable({ advice: { note, cells } }: BreakAnalysis, all: number): Html {
   const rows = rowsWithin(
     MAX_MARKUP / 4,

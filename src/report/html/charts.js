@@ -25,10 +25,13 @@ function shortened(name, width) {
 /** Returns the height of one bank's row. It shrinks so that a hundred banks still fit one chart. */
 const rowHeight = (rows) => (rows <= 6 ? 46 : rows <= 16 ? 34 : rows <= 40 ? 16 : rows <= 128 ? 8 : 5);
 
-/** The pixels that two names need between them so as not to touch. */
+/** The vertical distance in pixels that two row names need so as not to overlap. */
 const NAME_HEIGHT = 14;
 
-/** Chooses as many rows to label as fit: first those with a mark, then others from the top. */
+/**
+ * Returns the rows to label, as many as fit: first those of banks with a state mark, then others from the
+ * top.
+ */
 function namedRows(marks, row) {
   const apart = Math.ceil(NAME_HEIGHT / row);
   const named = [];
@@ -40,7 +43,10 @@ function namedRows(marks, row) {
   return named.sort((a, b) => a - b);
 }
 
-/** Returns an axis with a row for each name, `row` pixels high. `marks` has a character for each row, or none. */
+/**
+ * Returns a vertical axis with one row per name, each `row` pixels high. `marks` has each row's state mark,
+ * or ''.
+ */
 function rowAxis(names, row, marks = names.map(() => ''), strong = () => false) {
   return {
     type: 'linear',
@@ -63,7 +69,10 @@ function rowAxis(names, row, marks = names.map(() => ''), strong = () => false) 
   };
 }
 
-/** The pixels between the names and the plot. Every row shows its mark there, even without a name. */
+/**
+ * The width in pixels of the gap between the names and the plot. State marks go there, also in unlabelled
+ * rows.
+ */
 const MARK_WIDTH = 22;
 /** The colours of the marks, as in the terminal. */
 const MARK_COLOURS = { '✘': 'red', '≠': 'amber', '…': 'amber', '·': 'soft' };
@@ -94,7 +103,9 @@ function powerOfTen(value) {
   return `${10 ** (power - 3 * unit)} ${UNITS[unit]}`;
 }
 
-/** The pixels that a size label needs on an axis, allowing for spacing and for the row names. */
+/**
+ * The width in pixels that a label such as `10 kB` needs on the axis, allowing for spacing and the row names.
+ */
 const SIZE_WIDTH = 80;
 
 function byteAxis(sizes) {
@@ -136,7 +147,9 @@ const tooltip = (linesOf) => ({
   callbacks: { title: () => '', label: ({ dataset, dataIndex }) => linesOf(dataset, dataIndex) },
 });
 
-/** Returns a plugin that draws a vertical line for each baseline. */
+/**
+ * Returns a plugin that draws a dashed vertical line at the bytes of each baseline, such as naive broadcast.
+ */
 const references = (lines) => ({
   id: 'references',
   beforeDatasetsDraw({ ctx, chartArea, scales }) {
@@ -203,7 +216,7 @@ function timeline({ names, marks, deltaMs, endMs, linked, steps, flows }, shown)
         borderWidth: linked ? 1.25 : Math.max(2, row * 0.35),
         backgroundColor: faded(phase, linked ? 1 : 0.75),
         pointBorderWidth: 0,
-        // The dot is at the receiver, or at the sender if receivers are merged.
+        // The dot is at the receiver, or at the sender if the chart does not show individual receivers.
         pointRadius: ({ dataIndex: i }) => (i % 3 === (linked ? 1 : 0) ? dot(own[Math.floor(i / 3)][6]) : 0),
         pointHitRadius: 4,
         pointHoverRadius: ({ dataIndex: i }) =>
@@ -247,7 +260,9 @@ function timeline({ names, marks, deltaMs, endMs, linked, steps, flows }, shown)
   };
 }
 
-/** Configures one bar for all keys, and an enlarged one for those that are not unanimous. */
+/**
+ * Configures the chart of keys by class: one bar for all keys, and an enlarged one for those not unanimous.
+ */
 function keys({ bars, parts }) {
   return {
     height: 46 + 46 * bars.length,

@@ -28,7 +28,10 @@ export function figureMarkup({ name, finding, legend, table }: Figure): Html {
 export const legendItem = (mark: string, colour: string, text: string | Html): Html =>
   html`<li><span class="mark ${colour}" aria-hidden="true">${mark}</span>${text}</li>`;
 
-/** Returns the labels of an axis of banks: their names, and a mark for each whose state is not `agreed`. */
+/**
+ * Returns the labels for a chart with one row per bank: the names, and a mark for every state except
+ * `agreed`.
+ */
 export const bankAxis = (
   banks: readonly BankReport[],
 ): { readonly names: readonly string[]; readonly marks: readonly string[] } => ({

@@ -15,7 +15,7 @@ import { nextSteps } from '../text/next-steps.js';
 import { byteSize, comparedWith, counted, grouped, percent } from '../text/numbers.js';
 import { bulletList, type Html, html } from './html.js';
 
-/** The note on the page of a dry run. */
+/** The warning on the page of a dry run that its seal proves nothing. */
 export const DRY_RUN_NOTE =
   'A dry run: one process had the keys of all banks, so the seal of this run proves nothing to others.';
 
@@ -26,7 +26,10 @@ export interface FirstScreen {
   readonly findings: Findings;
   /** A sentence on where the result comes from, or null for none. */
   readonly origin: string | null;
-  /** A clause that follows the verdict on a sound result, such as "sealed in epoch 3", or null for none. */
+  /**
+   * A clause that is appended to the verdict unless the run failed, such as "sealed in epoch 3". Null for
+   * none.
+   */
   readonly assurance: string | null;
 }
 
@@ -75,7 +78,9 @@ const ownTile = (own: BankTotal | undefined): [string, string] =>
       ]
     : ['0', 'keys on which you differ'];
 
-/** Returns the caption of the tile on the bank that differs most. */
+/**
+ * Returns the caption of the tile for the bank that differs most. `isShared` means that several banks tie.
+ */
 function mostTile(most: BankTotal, all: readonly BankTotal[], isShared: boolean): string {
   const keys = most.keys === 1 ? 'key' : 'keys';
   if (!isShared)
@@ -84,7 +89,7 @@ function mostTile(most: BankTotal, all: readonly BankTotal[], isShared: boolean)
   return `${keys} on which each of ${counted(equal.length, 'bank')} differs, more than any other: ${fewNames(equal.map(({ bank }) => bank))}`;
 }
 
-/** Returns the caption of the tile on open keys. */
+/** Returns the caption of the tile that counts the open keys: the unresolved and the unvouched ones. */
 function openTile({ keys: { unresolved, unvouched } }: ResultSummary): string {
   if (unresolved + unvouched === 0) return 'keys open';
   if (unresolved === 0) return 'keys open, unvouched';

@@ -17,7 +17,7 @@ import { resultSections, shownResultOf, statisticsSections } from './result-sect
 import { parametersTable } from './run-tables.js';
 import { dataTable } from './table.js';
 
-/** A sealed result as one bank holds it. */
+/** A sealed result as one bank holds it, with its rows and breaks in readable form. */
 export interface NamedResult {
   readonly manifest: Manifest;
   /** The name of the bank. */
@@ -26,7 +26,10 @@ export interface NamedResult {
   readonly details: ReturnType<typeof nameOutcome>;
 }
 
-/** Renders the result of one epoch as a bank's node knows it. A node cannot measure the others' costs, so the page has none. */
+/**
+ * Renders the HTML page of one epoch's result, as a bank's node knows it. The page shows no costs, because a
+ * node cannot measure those of other banks.
+ */
 export function outcomePage({ manifest, bank, sealed, details }: NamedResult): string {
   const title = details.schema.name;
   const summary = summaryOf(manifest, sealed);

@@ -68,7 +68,10 @@ const NAIVE: Readonly<Record<string, StepInfo>> = {
   records: { phase: 'records', meaning: 'a bank’s whole dataset' },
 };
 
-/** Returns the description of a message type. Unknown types are bytes that an adversary made up. */
+/**
+ * Returns the description of a message type. An unknown type is described as invalid bytes, as an adversary
+ * may send.
+ */
 export function stepOf(name: string, protocol = 'concordat'): StepInfo {
   const known = protocol === 'naive' ? NAIVE : STEPS;
   return Object.hasOwn(known, name)

@@ -32,7 +32,8 @@ export interface ReportPage
 }
 
 /**
- * Returns the members of a {@link ReportPage} that come from a run's details.
+ * Returns the properties of a {@link ReportPage} that come from a run's details: breaks, decisions, timeline
+ * and parameters.
  * @param details null for naive broadcast, which has none
  * @param options options of the command that the report does not list
  */

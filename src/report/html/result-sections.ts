@@ -18,17 +18,17 @@ import { totalsTables } from './totals.js';
 export interface ShownResult {
   /** Null if the run has no breaks to show. */
   readonly breaks: readonly ShownBreak[] | null;
-  /** The contested fields of disputed keys that were decided. Null if the run has none to show. */
+  /** The decided fields of disputed keys on which some bank dissented. Null if the run has none to show. */
   readonly decided: readonly ContestedField[] | null;
   /** The totals of the breaks. */
   readonly differences?: Differences | null;
-  /** The patterns behind breaks, and the advice for open cells. */
+  /** The systematic errors behind breaks, and the suggested values for undecided cells. */
   readonly analysis?: BreakAnalysis | undefined;
   /** The bank for which the page is made. Null or omitted if it shows the records of all banks. */
   readonly reportOf?: string | null;
   /** True if breaks.csv and explain.jsonl are written beside the page. */
   readonly hasFiles: boolean;
-  /** The file that has all breaks, if `hasFiles` is false and there is one. */
+  /** The file to which all breaks were written, if any. Used only if `hasFiles` is false. */
   readonly breaksFile?: string | null;
 }
 

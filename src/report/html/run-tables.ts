@@ -48,8 +48,8 @@ export function banksTable(
 }
 
 /**
- * Explains a bank's state. A `divergent` bank with listed differences lost on those; one without computed
- * another result.
+ * Explains a bank's state. A `divergent` bank that differs on some `keys` is described as having lost
+ * unusually often. Otherwise it gets the general text, since it may instead have computed another result.
  */
 const meaningOf = ({ state }: BankReport, keys: number): string =>
   state === 'divergent' && keys > 0
@@ -107,7 +107,10 @@ export function parametersTable(
   return dataTable(['Parameter', 'Value'], rows, caption);
 }
 
-/** Renders each bank's proof, its cost, and the rows that nobody else can check. */
+/**
+ * Renders each bank's proof of its statistics: the status, the cost, and the rows that no other bank can
+ * check.
+ */
 export function proofsTable(report: Report): Html {
   const rows = (report.proofs ?? []).map(
     (each) =>
@@ -126,7 +129,10 @@ export function proofsTable(report: Report): Html {
   return html`<p>Proofs: ${proverInWords(report)}. Other banks know of an unchecked row only that it is within the schema’s bounds.</p>${dataTable(heads, rows, 'What each bank proved', { isLong: rows.length > 12, stacks: true })}`;
 }
 
-/** Renders the cost of the OPRF, its bound on guesses, and each bank's outputs. */
+/**
+ * Renders the cost of the OPRF, the number of guesses that it allows, and the outputs that each bank
+ * obtained.
+ */
 export function oprfTable(report: Report): Html {
   const facts = oprfFacts(report).map(([name, text]) => html`<li>${name ? `${name}: ` : ''}${text}</li>`);
   const rows = (report.oprf?.perBank ?? []).map(

@@ -9,7 +9,7 @@ export interface PageScript {
   readonly source: string;
 }
 
-/** The build's bundle of Chart.js. The path leads there from both `src` and `dist`. */
+/** The bundle of Chart.js that the build creates. This relative path is valid from both `src` and `dist`. */
 const CHART_LIBRARY = new URL('../../../dist/report/html/chart-library.js', import.meta.url);
 
 /** Returns the scripts of a page in the order in which they run: Chart.js, the script that draws, and the one that sorts tables. */
@@ -31,8 +31,9 @@ function inline(kind: PageScript['kind'], code: string): PageScript {
 }
 
 /**
- * Escapes code for a `<script>` element. A `<` that would end the element or open a comment becomes `\x3c`, which means the same in
- * strings and regular expressions. Source map comments are removed, because a browser would fetch the map.
+ * Escapes code for a `<script>` element. A `<` that would end the element or open a comment becomes `\x3c`,
+ * which JavaScript reads as `<` in strings and regular expressions. Source map comments are removed, because
+ * a browser would fetch the map.
  */
 export function scriptText(code: string): string {
   return code.replace(/^\/\/# sourceMappingURL=.*$/gm, '').replace(/<(?=\/script|!--|script)/gi, '\\x3c');

@@ -1,6 +1,8 @@
 import { html } from './html.js';
 
-/** The colours for paper and light screens. Text has a contrast ratio of at least 4.5, and marks of 3. */
+/**
+ * The colours for print and light mode. The contrast ratio is at least 4.5 for text and 3 for chart marks.
+ */
 export const LIGHT = html`--page: #f6f6f4; --card: #ffffff; --line: #dedcd4; --ink: #191914; --soft: #5b5a53;
   --blue: #2563b8; --green: #19794b; --teal: #0b7480; --amber: #965b00; --red: #bd2f2f;
   --inputs: #2563b8; --draft: #8a5a2b; --slices: #7a49bd; --votes: #19794b; --records: #0b7480;

@@ -104,7 +104,10 @@ function stepRow(step: StepTimes, deltaMs: number): Html {
   return html`<tr><td><b>${name}</b></td><td>${meaning}</td><td class="number">${inDelta(sentMs, deltaMs)}</td><td class="number">${inDelta(arrivedMs, deltaMs)}</td>${numberCell(senders.size)}${numberCell(messages)}${bytesCell(bytes)}</tr>`;
 }
 
-/** Explains how to read the timeline, which shows links among few banks and only senders among many. */
+/**
+ * Renders the note on how to read the timeline. With few banks the chart draws a line for each message; with
+ * many it shows only the senders.
+ */
 export function timelineNote({ flows, deltaMs, resolutionMs }: Timeline): Html {
   const linked = flows.every(({ to }) => to !== null);
   const how = linked

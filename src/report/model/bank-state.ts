@@ -33,11 +33,11 @@ export function bankStates(
 }
 
 /**
- * Returns the inputs whose version lost on unusually many settled keys: more than the median of all inputs
- * plus five times the median absolute deviation, which counts as at least 2. Fewer than half of the inputs
- * cannot move either figure far.
- * @param isPartial true if a record may leave a field empty without a claim; a differing version has then not
- * necessarily lost
+ * Returns the inputs whose version lost on unusually many settled keys. The threshold is the median count of
+ * all inputs plus five times the median absolute deviation, taken as at least 2. Medians are used because a
+ * minority of inputs cannot shift them far.
+ * @param isPartial true if the schema treats some empty fields as abstentions; a version that differs from
+ * the winner has then not necessarily lost
  */
 export function divergentInputs(
   table: ConflictTable,

@@ -1,4 +1,6 @@
-/** The value that the literature predicts for a figure without faults. It is never a measurement. */
+/**
+ * The value that the literature predicts for a figure, such as messages, in a fault-free run. Never measured.
+ */
 export interface Expectation {
   /**
    * The formula, in terms of n banks, a quorum q, e entries of P bytes in total, D bytes of records per bank,
@@ -24,8 +26,8 @@ export interface ComparisonRow {
   /** The bytes of those messages, without transport headers. */
   readonly bytes: number;
   /**
-   * The latency in message delays: to the commit for reconciliation, and to the first batch's result (or the
-   * end of the run) for operations.
+   * The latency in message delays. For reconciliation it runs until the commit. For a replication engine it
+   * runs until the first batch's result, or else the end of the run.
    */
   readonly delays: number;
   /**
@@ -33,13 +35,16 @@ export interface ComparisonRow {
    * is none.
    */
   readonly certificateBytes: number;
-  /** Whether the honest banks have the same result, or the same order and state. */
+  /** Whether the honest banks have the same result or, for a replication engine, the same order and state. */
   readonly agreement: boolean;
-  /** The invariant checker's findings. For operations, only the first for each guarantee. */
+  /**
+   * The violations that the invariant checker found. For a replication engine, only the first of each
+   * guarantee.
+   */
   readonly violations: readonly string[];
   /** Whether the protocol claims to tolerate this fault. */
   readonly promised: boolean;
-  /** The textbook values by the name of the figure. Empty under a fault. */
+  /** The predicted values, by the name of the figure, such as `messages`. Empty if a fault was injected. */
   readonly textbook: Readonly<Record<string, Expectation>>;
 }
 
@@ -61,7 +66,7 @@ export interface OperationsRow extends ComparisonRow {
   readonly clientMessages: number;
   /** The bytes of client requests and replies. */
   readonly clientBytes: number;
-  /** The most views or terms by which an honest bank advanced. */
+  /** The largest number of view changes (new terms, in Raft) that any honest bank went through. */
   readonly viewChanges: number;
   /** The number of banks that an honest bank proved faulty. */
   readonly proven: number;

@@ -12,13 +12,13 @@ export interface Tally {
 export interface FieldTotal {
   /** The field's name; null for breaks about whole records. */
   readonly field: string | null;
-  /** The number of keys that stay open in this field. */
+  /** The number of keys for which this field is left undecided. */
   readonly open: number;
-  /** The number of keys on which this field was decided against some bank. */
+  /** The number of keys for which this field was decided, and some bank holds another value. */
   readonly decided: number;
   /** The number of values that differ from the agreed ones within tolerance. They are not breaks. */
   readonly tolerated: number;
-  /** The largest known distance and its key; null if no numbers differ. */
+  /** The largest known numeric difference in this field, and its key; null if no numbers differ. */
   readonly largest: (Distance & { readonly key: string }) | null;
   /** The banks that differ from the agreed values, most keys first. */
   readonly banks: readonly Tally[];
@@ -40,12 +40,14 @@ export interface BankTotal {
 export interface Differences {
   /** The number of keys with a break of any kind. */
   readonly keys: number;
-  /** The number of keys that are unresolved, in a field or entirely. */
+  /** The number of unresolved keys: those for which no rule decided some field, or the whole record. */
   readonly unresolved: number;
   readonly unvouched: number;
-  /** The number of keys with a decision against some bank. They may be open in another field. */
+  /**
+   * The number of keys on which some bank differs from a decision. Another of their fields may be undecided.
+   */
   readonly divergent: number;
-  /** The number of divergent keys that are open in no field. */
+  /** The number of `divergent` keys that have no undecided field. */
   readonly decided: number;
   /** The number of rows in the result. */
   readonly rows: number;
@@ -53,7 +55,10 @@ export interface Differences {
   readonly rowsAgreed: number;
   /** The number of values that differ from the agreed ones within tolerance. */
   readonly tolerated: number;
-  /** The banks whose claimed versions of disputed keys could not be opened, with the number of such keys. */
+  /**
+   * The banks that claimed versions of disputed keys which could not be opened, each with the number of such
+   * keys.
+   */
   readonly unopened: readonly { readonly bank: string; readonly keys: number }[];
   /** The banks that hold unvouched keys, most keys first. */
   readonly unvouchedOf: readonly Tally[];
@@ -63,7 +68,7 @@ export interface Differences {
   readonly byBank: readonly BankTotal[];
 }
 
-/** The names that take the place of a field for differences in whole records. */
+/** The labels that are shown instead of a field's name when a bank differs in a whole record. */
 export const WHOLE_RECORD = {
   lacks: 'records it lacks',
   extra: 'records agreed not to exist',
@@ -163,8 +168,8 @@ class Tallies {
 }
 
 /**
- * Returns the members that a run's JSON has beyond its report: the reader, the totals of the breaks, patterns
- * and advice.
+ * Returns the properties that a run's JSON output adds to its report: the bank that it is written for, the
+ * totals of the breaks, the patterns and the advice.
  */
 export function detailsJson(details: OutcomeDetails): object {
   const { byField, ...rest } = differencesOf(details);

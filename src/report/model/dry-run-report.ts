@@ -28,9 +28,14 @@ export interface ReconcileOutcome extends OutcomeDetails {
   readonly manifest: ManifestDocument;
   /** The seal, or null if no agreement was reached; `report.agreement` is then false. */
   readonly seal: SealDocument | null;
-  /** The secrets that, with `rows`, receipts are made from. Keep them as confidential as the rows. Omitted without a seal. */
+  /**
+   * The secrets needed to make receipts for `rows`. Keep them as confidential as the rows. Omitted without a
+   * seal.
+   */
   readonly tree?: TreeOpening;
-  /** The signatures for receipts, from each executor that follows the protocol and has the seal. */
+  /**
+   * The signatures of the result root that receipts need, one from each honest executor that has the seal.
+   */
   readonly rootSignatures?: readonly RootSignature[];
 }
 
@@ -47,7 +52,10 @@ export interface FinishedRun {
   readonly startedAt: number;
 }
 
-/** Returns real milliseconds, for the few figures of a report that are not in virtual time. */
+/**
+ * Returns a reading of the real clock in milliseconds, for the few figures of a report that are not in
+ * simulated time.
+ */
 export const wallClock = (): number => globalThis.performance.now();
 
 /**

@@ -66,7 +66,7 @@ export function epochReport(
   };
 }
 
-/** Returns one figure of the traffic by message type, in alphabetical order. */
+/** Returns the number of messages or of bytes for each message type, with the types in alphabetical order. */
 export function stepCounts(
   byLabel: Readonly<Record<string, Volume>>,
   figure: 'messages' | 'bytes',
@@ -117,8 +117,8 @@ function suspicionsOf(
 }
 
 /**
- * Lists the banks whose records differ too much from others'. If a leader differs from a few banks, those banks are listed. If it
- * differs from more than f, an honest bank is among them, so the leader is listed.
+ * Lists the banks whose records differ from a leader's on more keys than the manifest allows. If a leader
+ * finds more than f such banks, an honest bank is among them, so the leader is listed instead.
  */
 function tooDifferentOf(
   { tooDifferent }: EpochRecord,

@@ -38,7 +38,7 @@ export interface Distance {
   readonly text: string;
 }
 
-/** A break with texts in place of digests and values. */
+/** A break in readable form: its key, id and values are text. */
 export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agreed'> {
   /** The key's text, or null if its holders did not have to disclose it. */
   readonly key: string | null;
@@ -63,7 +63,8 @@ export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agre
    */
   readonly difference?: Distance | null;
   /**
-   * The side that truth discovery would believe, for an unresolved field. The field stays open regardless.
+   * The side that truth discovery considers most credible, for an unresolved field. This is only advice: the
+   * field stays unresolved.
    */
   readonly advice?: Advice;
 }

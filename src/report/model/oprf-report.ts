@@ -4,7 +4,7 @@ import { guessBound, type OprfTerms, oprfThreshold } from '../../protocol/oprf/t
 
 /** The OPRF evaluations that preceded an epoch under the `private` profile. */
 export interface OprfReport {
-  /** The number of servers needed for one OPRF output: 2f + 1. */
+  /** The number of servers (banks with a share of the OPRF key) needed for one OPRF output: 2f + 1. */
   readonly threshold: number;
   /** The evaluations that a server grants each bank in each period. */
   readonly budget: number;
@@ -12,11 +12,11 @@ export interface OprfReport {
   readonly allowance: number;
   /** The length of a period, in seconds. */
   readonly period: number;
-  /** The number of budget renewals that the epoch waited for. */
+  /** The number of times that the epoch had to wait for the next period's budget. */
   readonly periodsWaited: number;
   /**
-   * The most guesses that f banks can test: with the budgets of one period, and with all budgets and
-   * allowances so far.
+   * The most guessed records or keys that f colluding banks can test: `perPeriod` with the budgets of one
+   * period, and `soFar` with all budgets and allowances granted so far.
    */
   readonly bound: { readonly perPeriod: number; readonly soFar: number };
   /** The OPRF outputs that Byzantine banks have obtained so far, including those for their own datasets. */

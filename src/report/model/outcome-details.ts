@@ -19,15 +19,15 @@ import type { Timeline } from './report.js';
 
 export type { Distance, NamedBreak, NamedRecord, NamedSide } from './named-break.js';
 
-/** An explanation with its key as text. */
+/** The explanation of how a value was decided, with the key as text instead of a digest. */
 export interface NamedExplanation extends Omit<Explanation, 'keyDigest'> {
   /** The key's text. */
   readonly key: string;
 }
 
 /**
- * The result of an epoch in readable form, with its breaks and explanations. These draw on the datasets of
- * all banks, unless `reportOf` names one.
+ * The result of an epoch in readable form, with its breaks and explanations. The breaks and explanations show
+ * the datasets of all banks or, if `reportOf` is set, only what that bank may know.
  */
 export interface OutcomeDetails {
   /**
@@ -42,8 +42,8 @@ export interface OutcomeDetails {
   /** The differences between the inputs and the result; empty without agreement. */
   readonly breaks: readonly NamedBreak[];
   /**
-   * The same breaks with their sensitive values. Present only if the schema has sensitive fields, which
-   * `breaks` and `explanations` redact.
+   * The same breaks without redaction. Present only if the schema has sensitive fields, whose values `breaks`
+   * and `explanations` hide.
    */
   readonly unmaskedBreaks?: readonly NamedBreak[];
   /** The systematic errors behind the breaks, as far as the visible records show them. */

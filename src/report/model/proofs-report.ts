@@ -13,8 +13,9 @@ export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStatus, 'ban
   /** True if the bank's figures are included in the totals. */
   readonly summed: boolean;
   /**
-   * The range of the contribution of the bank's `unchecked` rows to the sum of each numeric field, as text in
-   * the field's scale. An end is null if the schema has no such bound, so that only 64 bits limit a value.
+   * For each numeric field, the least and the most that the bank's `unchecked` rows can add to the sum, as
+   * decimal text. Either is null if the schema lacks that bound, so that only the 64-bit range limits a
+   * value.
    */
   readonly uncheckedSums: readonly {
     readonly field: string;
@@ -56,7 +57,8 @@ export function proofReports(
 }
 
 /**
- * Returns a sentence that explains why a failed proof withheld the totals of an epoch, or null if none did.
+ * Returns a sentence on which failed proof prevented the epoch's statistics totals from being opened, or null
+ * if none did.
  */
 export function totalsWithheldByProofs(
   { banks }: Pick<Manifest, 'banks'>,
@@ -65,7 +67,7 @@ export function totalsWithheldByProofs(
   const failed = proofs.filter(({ bank, state }) => state !== 'proven' && seal.agreed.summed.includes(bank));
   const cause = failed.find(({ state }) => state === 'false-rows') ?? failed[0];
   if (!cause) return null;
-  // This message names no bank, because the holder of a version need not be the bank that was to open it.
+  // This message names no bank, because the bank that should have opened the version need not be its holder.
   if (cause.state === 'unopened-rows')
     return 'no totals: a version that is in the sum was not opened, so that it could not be checked';
   return cause.state === 'not-asked'

@@ -6,8 +6,8 @@ import type { NamedBreak, NamedRecord } from './named-break.js';
 /**
  * Redacts sensitive values in the breaks and explanations of one outcome.
  *
- * Keys with a sensitive part get running numbers, which replace their ids too. An id is a hash of the key, so
- * anyone who knows the epoch's sketch key could test guesses against it.
+ * If a key field is sensitive, keys are numbered `#1`, `#2` and so on, and the number also replaces the key's
+ * id. An id is a hash of the key, so anyone who knows the epoch's sketch key could test guesses against it.
  */
 export class Redactor {
   readonly #numbers = new Map<string, number>();

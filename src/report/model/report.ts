@@ -22,7 +22,7 @@ export interface BankReport {
    * The bank's state. Only `faulty` is an accusation.
    *
    * - `agreed`: it sealed the common result.
-   * - `divergent`: it sealed too, but its records differ on unusually many keys, or it computed another result.
+   * - `divergent`: it sealed, but differs on unusually many keys or computed a different result.
    * - `behind`: it sent messages, but did not seal in time.
    * - `silent`: it sent nothing, or stopped before the inputs were agreed.
    * - `faulty`: evidence proves that it broke the protocol.
@@ -30,7 +30,7 @@ export interface BankReport {
   readonly state: BankState;
   /** The evidence that an honest bank holds against this one. `verified` is true if this run verified it again. */
   readonly evidence: readonly { readonly kind: string; readonly verified: boolean }[];
-  /** The number of the bank's raw records that it sent in a form that another bank can read, each counted once. */
+  /** The number of distinct records that the bank sent in a form that another bank can read. */
   readonly disclosed: number;
   /** The root of the result that the bank sealed, in hex, or null if it did not seal. */
   readonly resultRoot: string | null;
@@ -38,9 +38,15 @@ export interface BankReport {
   readonly bytesSent: number;
   /** The bytes that the bank received. */
   readonly bytesReceived: number;
-  /** The bytes that the bank would have sent and received under naive broadcast. Null without the baseline. */
+  /**
+   * The bytes that the bank would have sent and received under naive broadcast. Null if that was not
+   * measured.
+   */
   readonly naiveBytes: number | null;
-  /** The canonical bytes of the result that the bank lacked and had to receive. Null without the baseline and for a Byzantine bank. */
+  /**
+   * A lower bound on the bytes that the bank had to receive: the encoded size of the parts of the result that
+   * it lacked. Null for a Byzantine bank, and if the baseline was not measured.
+   */
   readonly lowerBoundBytes: number | null;
   /** The number of signatures and VRF proofs that the bank made. */
   readonly signatures: number;
@@ -66,7 +72,10 @@ export interface SuspicionReport {
 
 /** A bank whose records differ from others' on more keys than the manifest's `maxDifferences` allows. */
 export interface DifferenceReport {
-  /** The name of a leader that differs from more than f banks, or of a bank whose records leaders could not use. */
+  /**
+   * The name of the bank: one whose records a leader could not use, or a leader that differs from more than f
+   * banks.
+   */
   readonly bank: string;
   /** The names of the banks that it differs from. */
   readonly from: readonly string[];
@@ -113,7 +122,10 @@ export interface EpochReport {
   readonly agreement: boolean;
   /** The root of the sealed result, in hex; empty without a seal. */
   readonly resultRoot: string;
-  /** The message delays from the first new-view message to the last honest bank's commit certificate, over all views. */
+  /**
+   * The latency in message delays, from the first new-view message until the last honest bank has the commit
+   * certificate. It includes any failed views.
+   */
   readonly rounds: number;
   /** The message delays until every honest bank has sealed. Null if one has not, and for naive broadcast. */
   readonly roundsToSeal: number | null;
@@ -129,29 +141,44 @@ export interface EpochReport {
     readonly maxPerBank: number;
     readonly byStep: Readonly<Record<string, number>>;
   };
-  /** The canonical bytes of the result that honest banks lacked, and so had to receive. Null without the baseline. */
+  /**
+   * A lower bound on the traffic in bytes: the encoded size of the parts of the result that honest banks
+   * lacked. Null if the baseline was not measured.
+   */
   readonly lowerBoundBytes: number | null;
   /** The size of the commit certificate in bytes. */
   readonly certificateBytes: number;
   /** The keys of the union by class. */
   readonly keys: KeyCounts;
-  /** The number of raw records that left their bank in a form that another bank can read, counted once for each bank and key. */
+  /**
+   * `rawRecords` counts the records that left their bank in a form that another bank can read, once per bank
+   * and key. `ofRecords` counts the records in all datasets.
+   */
   readonly disclosed: { readonly rawRecords: number; readonly ofRecords: number };
   /** The column statistics that were opened, or null if none were. */
   readonly statistics: StatisticsReport | null;
-  /** A sentence that explains why no totals were opened although the mode is `aggregate`; otherwise null. */
+  /**
+   * A sentence on why no statistics totals were opened although the statistics mode is `aggregate`; otherwise
+   * null.
+   */
   readonly statisticsWithheld: string | null;
-  /** The proofs of each input. Present if proofs are required and an honest bank has the result. */
+  /**
+   * Each input's proof of its statistics. Present if proofs are required and an honest bank has the result.
+   */
   readonly proofs?: readonly ProofReport[];
   /** The OPRF evaluations that preceded the epoch. Present under the `private` profile. */
   readonly oprf?: OprfReport;
   /** The suspicions of honest banks, sorted by suspect and reason. */
   readonly suspicions: readonly SuspicionReport[];
-  /** The banks that differ too much. Such a bank cannot be an input under these leaders, and inclusion is not guaranteed for it. */
+  /**
+   * The banks whose records differ from a leader's on more than `maxDifferences` keys. Such a bank cannot be
+   * an input under that leader, and its inclusion is not guaranteed.
+   */
   readonly tooDifferent: readonly DifferenceReport[];
   /**
-   * The share of right cells among those of the truth and of invented rows; null if the truth is unknown. An undecided cell and
-   * every cell of an invented row count as wrong. A number within its field's tolerance counts as right.
+   * The share of correct cells, from 0 to 1; null if the true table is unknown. It is taken over the cells of
+   * the true table and of `inventedRows`. Undecided cells and all cells of invented rows count as wrong. A
+   * number within its field's tolerance counts as correct.
    */
   readonly accuracy: number | null;
   /** The number of cells that have a decided value. */
@@ -168,7 +195,10 @@ export interface NaiveReport {
   readonly messages: number;
   /** The bytes sent. */
   readonly bytes: number;
-  /** The bytes sent if records are compressed by brotli at quality 9. Null in a browser, and as the option `compress` says. */
+  /**
+   * The bytes sent if records are compressed by brotli at quality 9. Null if this was not measured: in a
+   * browser, if the option `compress` is false, or by default for datasets above 2 MiB.
+   */
   readonly compressedBytes: number | null;
 }
 
@@ -196,7 +226,7 @@ export interface Report extends Omit<EpochReport, 'epoch'> {
   readonly invariantsChecked: boolean;
   /** The violations of guarantees that the invariant checker found. */
   readonly violations: readonly string[];
-  /** The cost of naive broadcast. Null without the baseline. */
+  /** The cost of naive broadcast, the baseline. Null if it was not measured. */
   readonly naive: NaiveReport | null;
   /** Every bank, in the order of the manifest. */
   readonly perBank: readonly BankReport[];
@@ -216,7 +246,10 @@ export interface Report extends Omit<EpochReport, 'epoch'> {
 export interface SimulationReport extends Report {
   /** The cost of naive broadcast. */
   readonly naive: NaiveReport;
-  /** The canonical bytes of the result that honest banks lacked, and so had to receive. */
+  /**
+   * A lower bound on the traffic in bytes: the encoded size of the parts of the result that honest banks
+   * lacked.
+   */
   readonly lowerBoundBytes: number;
   /** Every bank, in the order of the manifest. */
   readonly perBank: readonly (BankReport & { readonly naiveBytes: number })[];
@@ -224,13 +257,16 @@ export interface SimulationReport extends Report {
   readonly byEpoch: readonly (EpochReport & { readonly lowerBoundBytes: number })[];
 }
 
-/** Messages of one type that took the same route at the same time. Times are in milliseconds since the epoch began. */
+/**
+ * A group of messages with the same type, sender, receiver and sending time. Times are in milliseconds since
+ * the epoch began.
+ */
 export interface Flow {
   /** The message type. */
   readonly step: string;
   /** The index of the sender. */
   readonly from: number;
-  /** The index of the receiver, or null if the flow merges several receivers. */
+  /** The index of the receiver, or null if messages to several receivers are grouped together. */
   readonly to: number | null;
   /** The time of sending, rounded down to a multiple of {@link Timeline.resolutionMs}. */
   readonly sentMs: number;

@@ -8,7 +8,8 @@ import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 /**
  * Computes the breaks and explanations of a result from the datasets of all banks, which only a dry run has.
  * A real bank sees only the records that were opened to it. The result itself is unchanged.
- * @returns null if a custom function computed the whole result, or the bank's request was not recorded
+ * @returns null if a custom reconcile function computed the whole result, or the bank's `ReconcileRequest`
+ * was not recorded
  */
 export function explainWithAllRecords(
   record: Pick<EpochRecord, 'datasets' | 'requests'>,
@@ -44,8 +45,8 @@ function revealedRecords(
 }
 
 /**
- * Returns true if an input's record equals those of the inputs with the same version number, and differs from
- * all others.
+ * Checks an input's record against a row of the conflict table. It must equal the records of the inputs that
+ * the row gives the same version number, and differ from those of the other holders.
  */
 function fits({ column }: ConflictRow, entries: readonly (Entry | null)[], place: number): boolean {
   const own = entries[place];

@@ -9,8 +9,8 @@ import { minSummedDealers } from '../../protocol/proposal/draft.js';
 import type { StatisticsReport } from './report.js';
 
 /**
- * Returns a sentence that explains why a sealed epoch has no totals although the mode is `aggregate`;
- * otherwise null.
+ * Returns a sentence on why a sealed epoch has no statistics totals although the statistics mode is
+ * `aggregate`; otherwise null.
  */
 export function statisticsWithheld(
   manifest: Pick<Manifest, 'parameters' | 'schema' | 'banks' | 'quorum' | 'faults'>,

@@ -6,8 +6,8 @@ import { label } from './layout.js';
 import type { Paint } from './paint.js';
 
 /**
- * Returns the terminal lines on breaks: their counts, why keys stayed open, whose view is shown, and any
- * patterns and advice.
+ * Returns the terminal lines on breaks: their counts, why keys stayed unresolved, which banks' records are
+ * shown, and any patterns and advice.
  */
 export const breakLines = (outcome: OutcomeDetails, paint: Paint): string[] => [
   ...label('Breaks', breaksInWords(outcome.breaks), paint),
@@ -17,7 +17,7 @@ export const breakLines = (outcome: OutcomeDetails, paint: Paint): string[] => [
   '',
 ];
 
-/** Lists the patterns behind breaks, and counts the open cells that have advice. */
+/** Lists the systematic errors behind breaks, and counts the undecided cells that have a suggested value. */
 function adviceLines({ breaks, patterns = [] }: OutcomeDetails, paint: Paint): string[] {
   const rest = patterns.length - MAX_REASONS;
   const advised = breaks.filter(({ advice }) => advice).length;

@@ -6,9 +6,9 @@ import { printable } from './printable.js';
 
 /** The width of a summary, in columns. */
 export const PAGE_WIDTH = 80;
-/** The columns that precede the text of a labelled fact. */
+/** The width in columns of the label, with its indent, in a line that {@link label} formats. */
 export const LABEL_WIDTH = 14;
-/** The columns that a shrinking table column keeps at least. */
+/** The minimum width to which a table column is narrowed. */
 const MIN_WIDTH = 6;
 
 /** A column of a table. */
@@ -107,8 +107,8 @@ function padded(text: string, width: number, align: 'left' | 'right'): string {
 }
 
 /**
- * Returns the lines of a labelled fact: the name in bold, then the text, wrapped to the page. A hex string that is longer than a line
- * is split. Other words are not, because half of a path is useless.
+ * Formats a labelled fact: the name in bold, then the text, wrapped to the page width. A hex string that is
+ * longer than a line is split. Other long words stay whole, so that file paths remain usable.
  */
 export function label(name: string, text: string, paint: Paint): string[] {
   const broken = printable(text).replace(/\b[0-9a-f]{67,}\b/g, (hex) => hex.replaceAll(/.{66}(?=.)/g, '$& '));

@@ -14,8 +14,8 @@ export function printable(text: string): string {
 }
 
 /**
- * Cuts a text to at most `most` code points. A text that was cut ends in `…`. The time does not depend on the
- * text's length.
+ * Cuts a text to at most `most` code points. A text that was cut ends in `…`. The running time depends only
+ * on `most`, however long the text is.
  */
 export function clipped(text: string, most: number): string {
   const points = [...text.slice(0, 2 * (most + 1))];

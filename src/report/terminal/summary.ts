@@ -49,7 +49,10 @@ import {
 import type { Paint } from './paint.js';
 import { printable } from './printable.js';
 
-/** The most banks in the table. In a larger consortium, honest banks that agreed are only counted. */
+/**
+ * The most rows in the table of banks. In a larger consortium, honest banks that agreed are counted but not
+ * listed.
+ */
 const MAX_LISTED = 20;
 
 /** Returns the summary of a run as lines for a terminal of 80 columns. */
@@ -177,7 +180,7 @@ function bankRow(
   ];
 }
 
-/** The most columns for a bank's name and for the title, so that the rest of their lines still fits. */
+/** The maximum widths of a bank's name and of the title, so that the rest of their lines still fits. */
 const MAX_NAME = 24;
 const MAX_TITLE = 48;
 

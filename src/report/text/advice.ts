@@ -7,7 +7,10 @@ import { counted, grouped } from './numbers.js';
 /** The caveat that accompanies advice wherever it is shown. */
 export const ADVICE_ONLY = 'advice only: not agreed, not sealed, and a Byzantine bank can steer it';
 
-/** The patterns behind breaks and the advice for open cells. Neither is agreed or sealed. */
+/**
+ * The systematic errors behind breaks (patterns), and suggested values for undecided cells (advice). Neither
+ * is agreed or sealed.
+ */
 export interface BreakAnalysis {
   readonly patterns: readonly BreakPattern[];
   readonly advice: {
@@ -17,8 +20,8 @@ export interface BreakAnalysis {
 }
 
 /**
- * Collects the patterns and the advice. Keys and values are taken from the breaks, so the advice reveals
- * nothing that they do not.
+ * Collects the patterns and the advice. Keys and values are taken from the breaks, so the advice reveals no
+ * more than the breaks do.
  */
 export function analysisOf({
   breaks,

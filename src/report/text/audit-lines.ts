@@ -29,7 +29,7 @@ export function auditFacts(manifest: Manifest, audit: VerifiedAudit) {
   };
 }
 
-/** The same for people. */
+/** Formats the result of {@link auditFacts} for the terminal. */
 export function auditLines(audit: ReturnType<typeof auditFacts>, paint: Paint): string[] {
   const reservations = [
     ...(audit.certified ? [] : ['is one bank’s word']),

@@ -21,7 +21,10 @@ export const STATE_MEANING: Readonly<Record<BankState, string>> = {
   faulty: 'proven to have broken the protocol',
 };
 
-/** The displayed name of each state. `divergent` is replaced, because it is also a state of breaks. */
+/**
+ * The displayed name of each state. `divergent` is shown as "differs much", because breaks have a state of
+ * that name too.
+ */
 export const STATE_WORD: Readonly<Record<BankState, string>> = {
   agreed: 'agreed',
   divergent: 'differs much',
@@ -82,7 +85,7 @@ export function toleranceInWords(banks: number, faults: number): string {
     : `${all}, of which ${faults} may be Byzantine`;
 }
 
-/** Returns a sentence if adversaries control more than f banks, and null otherwise. */
+/** Returns a warning that no guarantee holds if adversaries control more than f banks, and null otherwise. */
 export function excessInWords({
   perBank,
   faults,
@@ -103,7 +106,10 @@ export function suspicionInWords({ bank, reason, by }: SuspicionReport): string 
   return `${bank}: ${reason}, say ${listedNames(by)}; this is no proof`;
 }
 
-/** Describes a bank that differs too much, and what to do about it. */
+/**
+ * Describes a bank whose records differ from others' on too many keys to be compared, and what to do about
+ * it.
+ */
 export function differenceInWords({ bank, from, keys, limit }: DifferenceReport): string {
   return (
     `${bank}: its records differ from those of ${listedNames(from)} on ${counted(keys, 'key')} or more, where ` +

@@ -47,7 +47,10 @@ export function consortiumLines(
   ];
 }
 
-/** Returns labelled facts on the profile and, under `private`, on the OPRF limits and key. */
+/**
+ * Returns label and text pairs that describe the privacy profile and, under `private`, the OPRF's limits and
+ * key.
+ */
 export function profileFacts(terms: Shareholders & Pick<ManifestProposal, 'oprf'>): [string, string][] {
   const { banks, faults, oprf } = terms;
   const profile: [string, string] = ['Profile', profileOf(terms)];

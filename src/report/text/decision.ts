@@ -5,7 +5,10 @@ import type { Paint } from '../terminal/paint.js';
 import { DRY_RUN_FACT, headlinePage } from './facts.js';
 import { counted } from './numbers.js';
 
-/** Returns the facts about a decision's question, its rule and what the rule guarantees. */
+/**
+ * Returns label and text pairs that describe a decision: its subject, its voting rule, and the faults that
+ * the rule tolerates.
+ */
 export function decisionFacts(
   { size, faults }: Manifest,
   terms: DecisionTerms,

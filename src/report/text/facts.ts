@@ -6,7 +6,7 @@ import type { Paint } from '../terminal/paint.js';
 /** A label and its text. A fact without a text is left out of the page. */
 export type Fact = readonly [label: string, text: string | null | undefined];
 
-/** The fact that is shown with everything that was made or verified under the manifest of a dry run. */
+/** The warning that is shown with everything that was made or verified under the manifest of a dry run. */
 export const DRY_RUN_FACT: [string, string] = [
   'Dry run',
   'one process generated the keys of all banks, so this proves nothing to others',

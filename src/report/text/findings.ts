@@ -6,8 +6,8 @@ import { counted, grouped } from './numbers.js';
 import type { ParseWarning } from './parse-warnings.js';
 
 /**
- * The facts about a result that the verdict and the next steps are based on. A node knows the required members from its seal. The
- * optional ones are measured in a dry run, whose `Report` is a summary too.
+ * The facts about a result on which the verdict and the next steps are based. A node can fill in the required
+ * properties from its seal. Only a dry run measures the optional ones; its `Report` satisfies this interface.
  */
 export interface ResultSummary
   extends Pick<
@@ -66,8 +66,8 @@ export interface Verdict {
 export const openKeys = ({ keys }: Pick<ResultSummary, 'keys'>): number => keys.unresolved + keys.unvouched;
 
 /**
- * Returns the verdict on a run. It is good only if the table is complete and all rows were read without a
- * warning.
+ * Returns the verdict on a run. It is `good` only if the result is not empty, no key is left open, and all
+ * input rows were read without a warning.
  */
 export function verdictOf(
   report: ResultSummary,
@@ -96,7 +96,10 @@ export function verdictOf(
 export const rowsInWords = (report: Pick<ResultSummary, 'keys'>, differences: Differences): string =>
   `${grouped(differences.rowsAgreed)} agreed${restOfRows(report, differences)}`;
 
-/** Describes the keys that are not fully agreed rows, as the end of a sentence: `, 1 in part, of 9 keys`. */
+/**
+ * Returns the text that follows the count of fully agreed rows and accounts for the other keys, such as `, 1
+ * in part, of 9 keys`.
+ */
 export function restOfRows({ keys }: Pick<ResultSummary, 'keys'>, { rowsAgreed, rows }: Differences): string {
   const partly = rows - rowsAgreed;
   const partlyAgreed = partly === 0 ? '' : `, ${grouped(partly)} in part`;
@@ -133,8 +136,8 @@ export const bankInWords = (total: BankTotal): string =>
   `${quotedName(total.bank)} on ${counted(total.keys, 'key')}: ${fieldsInWords(total)}`;
 
 /**
- * Lists the fields in which a bank differs most: `qty (2), records it lacks (1)`. With `you` it addresses the
- * bank itself.
+ * Lists the fields in which a bank differs most: `qty (2), records it lacks (1)`. If `whom` is `you`, the
+ * text addresses that bank.
  */
 export function fieldsInWords({ fields }: BankTotal, whom: 'it' | 'you' = 'it'): string {
   const nameOf = (name: string): string =>

@@ -37,7 +37,10 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
     : ['Nothing: the table is complete, and no bank is known to differ from it'];
 }
 
-/** Returns the steps for open keys, which people of several banks have to settle. */
+/**
+ * Returns the steps for unresolved, unvouched and unopened keys, which people of several banks have to
+ * settle.
+ */
 function stepsOfOpenKeys(
   { keys }: ResultSummary,
   { differences, breaksLocation, reportOf = null }: Findings,
@@ -87,8 +90,8 @@ const provenIn = ({ perBank }: Pick<ResultSummary, 'perBank'>): string[] =>
   perBank.filter(({ state }) => state === 'faulty').map(({ id }) => id);
 
 /**
- * Returns the step for decided differences. It addresses every bank that differs, not only the one with the
- * most keys.
+ * Returns the step that asks banks to correct or explain the keys on which they differ from the result. It
+ * covers all such banks that are not proven faulty, or only `reportOf` if that is set.
  */
 function stepsOfDifferences(
   report: ResultSummary,

@@ -25,8 +25,8 @@ const WORDS: {
 };
 
 /**
- * Runs `check`, and rethrows any `ConcordatError` as `NOT_VERIFIED` for `file`. The verifiers themselves do
- * not know which file their bytes came from.
+ * Runs `check`, and rethrows any `ConcordatError` as `NOT_VERIFIED`. This adds the name of `file` to the
+ * error, which the verifiers themselves do not know.
  */
 export function asVerification<T>(file: string, check: () => T): T {
   try {

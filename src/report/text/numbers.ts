@@ -13,7 +13,8 @@ export function groupedText(value: string): string {
 const DAY = 86_400;
 
 /**
- * Formats the text of a distance between values. Two days or more, given in seconds, are shown as whole days.
+ * Formats the difference between two values, such as `0.05` or `90 s`, with thousands separators. A number of
+ * seconds that amounts to two days or more is shown as whole days.
  */
 export function distance(text: string): string {
   const [figure = '', unit] = text.split(' ');
@@ -24,7 +25,7 @@ export function distance(text: string): string {
 
 const UNITS = ['kB', 'MB', 'GB', 'TB'] as const;
 
-/** Formats bytes in decimal units with three digits: `812 B`, `4.31 kB`, `98.1 MB`. */
+/** Formats bytes in decimal units with three significant digits: `812 B`, `4.31 kB`, `98.1 MB`. */
 export function byteSize(bytes: number): string {
   if (bytes < 1000) return `${bytes} B`;
   let value = bytes;

@@ -6,7 +6,8 @@ const STATISTICS_LEAK =
   'statistics are opened: a series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will; --statistics none closes that';
 
 /**
- * Returns labelled facts on the cost of the OPRF and its bound on guesses; none under the `shared` profile.
+ * Returns label and text pairs on the cost of the OPRF and the number of guesses that it allows. Empty under
+ * the `shared` profile.
  */
 export function oprfFacts({ oprf, bytes, faults, statistics }: Report): [string, string][] {
   if (!oprf) return [];

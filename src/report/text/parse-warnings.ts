@@ -14,9 +14,9 @@ export interface ParseWarning {
 }
 
 /**
- * Returns what should be checked before a bank is told that its records are wrong: an optional field without
- * a column, and decimals whose surplus digits are all zeros, which suggests a thousands separator. Only
- * fields that matter are reported: those on which banks differ, and those that no file has.
+ * Returns warnings that a file may have been misread: no column matched an optional field, or a decimal has
+ * zeros beyond the field's scale, which suggests that a thousands separator was read as a decimal point. A
+ * field gets a warning only if banks differ on it, or if no file has it.
  */
 export function parseWarningsOf(files: readonly BankColumns[], { byField }: Differences): ParseWarning[] {
   const differs = new Set(
@@ -57,7 +57,10 @@ export const parseWarningsFor = (reader: string, warnings: readonly ParseWarning
 /** The most skipped rows that are listed in a summary. The JSON lists all. */
 const MAX_SKIPPED = 10;
 
-/** Returns the notices about how the files were read, merging equal ones, and then the rows that were left out. */
+/**
+ * Returns lines on how the files were read: each distinct notice with its banks, then the rows that were
+ * skipped.
+ */
 export function noticeLines({ notices, badRows }: BankTables): string[] {
   const banksOf = new Map<string, string[]>();
   for (const { bank, text } of notices) banksOf.set(text, [...(banksOf.get(text) ?? []), bank]);

@@ -20,7 +20,8 @@ export const proverInWords = ({ parameters }: Report): string =>
   `${parameters.prover === 'stand-in' ? 'by a stand-in for the prover' : 'Groth16'}, with ${DEVELOPMENT}`;
 
 /**
- * Describes how much of a bank's sums may come from rows that nobody else can check; empty without such rows.
+ * Describes how much the rows that no other bank can check may add to each of a bank's sums. Empty if it has
+ * no such rows.
  */
 export function uncheckedInWords({ unchecked, uncheckedSums }: ProofReport): string {
   if (unchecked === 0) return '';
@@ -30,7 +31,7 @@ export function uncheckedInWords({ unchecked, uncheckedSums }: ProofReport): str
     .join(', ');
 }
 
-/** Returns labelled facts on each bank's proof; none without proofs. */
+/** Returns label and text pairs on each bank's proof of its statistics. Empty if the run has no proofs. */
 export function proofFacts(report: Report): [string, string][] {
   if (!report.proofs) return [];
   const lines = report.proofs.map((each): [string, string] => {
@@ -47,7 +48,9 @@ export function proofFacts(report: Report): [string, string][] {
   return [['Proofs', proverInWords(report)], ...lines];
 }
 
-/** Returns labelled facts on the proof terms and keys of a manifest; none without proofs. */
+/**
+ * Returns label and text pairs on a manifest's limits and keys for proofs. Empty if it requires no proofs.
+ */
 export function proofKeyFacts(terms: ProofTerms | undefined): [string, string][] {
   if (!terms) return [];
   const { keys, key, circuit, transcript, contributors, maxRows, provingTime } = proofTermsSummary(terms);

@@ -1,4 +1,5 @@
-// The JSON and the terminal page of a verified seal, and of a verified seal over the seals of all partitions.
+// Describes a verified seal as JSON and for the terminal: an ordinary seal, or one that combines the seals of
+// all partitions.
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
@@ -97,7 +98,8 @@ export function sealJson(manifest: Manifest, seal: VerifiedSeal): object {
 
 /**
  * Formats a verified seal for the terminal.
- * @param history the id of the genesis manifest and the first epochs of its successors, if they were followed
+ * @param history the id of the genesis manifest and the first epoch of each successor; null if the chain of
+ * manifests was not followed
  * @param signatures a description of the classical and post-quantum signatures, if the manifest has both
  */
 export function sealLines(

@@ -38,13 +38,13 @@ export interface CeremonyTerms {
   /** All banks of the consortium, 1 to 256. */
   readonly banks: readonly CeremonyBank[];
   /**
-   * A description, in at most 500 characters, of the two future public random values that will close the
-   * phases.
+   * A description of the two beacons, in at most 500 characters. A beacon is a future public random value
+   * that will close a phase.
    */
   readonly beaconSource: string;
   /**
-   * Whether to use a circuit of three constraints, which takes seconds but whose keys cannot prove
-   * statistics.
+   * Whether this is a rehearsal, on a circuit of three constraints. It takes only seconds, but its keys
+   * cannot prove statistics.
    */
   readonly practice?: boolean;
 }
@@ -59,11 +59,11 @@ export interface Contributor {
 
 /** The state of one of the two phases. */
 export interface CeremonyPhase {
-  /** The banks that have contributed, in their order. */
+  /** The names of the banks that have contributed, in order of contribution. */
   readonly contributors: readonly string[];
   /**
-   * The beacon that closed the phase, in hex, or null. A person must check that it is the value that the
-   * terms describe.
+   * The public random value that closed the phase, in hex, or null if the phase is not closed. A person must
+   * check that it is the value that `beaconSource` describes.
    */
   readonly beacon: string | null;
 }
@@ -165,8 +165,8 @@ export async function startCeremony(
 }
 
 /**
- * Verifies the ceremony and creates the next file. The transcript is written last, so an interrupted step has
- * no effect.
+ * Verifies the ceremony, runs `jobs` to create the next step's file, and appends the step to the transcript.
+ * The transcript is written last, so an interrupted step has no effect.
  */
 async function takeStep(
   options: CeremonyOptions,
@@ -194,9 +194,9 @@ async function takeStep(
 }
 
 /**
- * Verifies the ceremony, and adds this bank's signed contribution to the open phase unless it already has
- * one. The secret comes from the system's random generator, in a process that exits after the step. It may
- * still reach swap space or a core dump.
+ * Verifies the ceremony, and adds this bank's signed contribution to the open phase, unless the bank has
+ * already contributed to it. The contribution's secret comes from the system's random generator, in a process
+ * that exits after the step. The secret may still reach swap space or a core dump.
  * @throws {@link CeremonyError}, {@link ZkError}
  */
 export async function contribute(
@@ -224,8 +224,8 @@ export async function contribute(
 
 /**
  * Verifies the ceremony and closes the open phase with a public random value. Anybody may do this. Closing
- * phase 2 writes `proving.zkey` and `verification-key.json`. Repeating the last step's beacon closes nothing,
- * and only rewrites those files if the ceremony is finished.
+ * phase 2 writes `proving.zkey` and `verification-key.json`. Calling it again with the beacon of the last
+ * step is safe: it adds no step, and rewrites those two files if the ceremony is finished.
  * @param beacon 16 to 128 bytes in lower-case hex
  * @throws {@link CeremonyError}, {@link ZkError}
  */
@@ -263,9 +263,11 @@ function close(options: CeremonyOptions, state: CeremonyState, beacon: string) {
 }
 
 /**
- * Verifies a finished or unfinished ceremony. It checks the signatures and numbers of contributors, that each
- * phase's last file contains exactly the signed contributions and follows from them, that the keys are for
- * this version's circuit, and the output files.
+ * Verifies a finished or unfinished ceremony. It checks:
+ * - the signatures and the number of contributors in each phase;
+ * - that each phase's last file contains exactly the signed contributions and follows from them;
+ * - that the keys are for the circuit of this version of the package;
+ * - that the output files of a finished ceremony are its result.
  * @param banks the banks that the terms must list. Without them the result says nothing about who
  * contributed, since anybody can invent banks.
  * @throws {@link CeremonyError}, {@link ZkError}

@@ -20,8 +20,8 @@ import {
 export const transcriptIn = (folder: string): string => join(folder, 'transcript.json');
 
 /**
- * Returns the name of a step's file. It includes the digest, so that a concurrent step cannot overwrite the
- * file.
+ * Returns the name of a step's file. It includes part of the file's digest, so that a concurrent step with
+ * the same number cannot overwrite it.
  */
 export const fileName = (phase: 1 | 2, { number, step }: Pick<NumberedStep, 'number' | 'step'>): string =>
   `${String(number).padStart(3, '0')}-${step.file.slice(0, 8)}.${phase === 1 ? 'ptau' : 'zkey'}`;
@@ -47,8 +47,9 @@ export function circuitFor(practice: boolean, { progress }: CeremonyOptions): Pr
 }
 
 /**
- * Reads the last file of a phase, and checks that it records exactly the phase's steps. Internal consistency
- * is not enough: its author could have restarted the phase and made every contribution alone.
+ * Reads the last file of a phase, and checks that it contains exactly the contributions that the transcript
+ * lists. Verifying the file alone is not enough: its author could have restarted the phase and made every
+ * contribution alone.
  */
 function latestFile(folder: string, phase: 1 | 2, steps: readonly NumberedStep[], circuit: Circuit): Buffer {
   const last = steps.at(-1)!;

@@ -4,14 +4,14 @@ import type { Circuit } from '../tools/compile.js';
 import { digestOf, fitsCircuit, headerOf, pointsAt, sectionsOf, zkeySections } from '../tools/formats.js';
 
 /**
- * The binary logarithm of how often snarkjs hashes a beacon. This is its minimum, and provides no meaningful
+ * snarkjs hashes a beacon 2^BEACON_DELAY times. 10 is the least that it accepts, and provides no meaningful
  * delay.
  */
 export const BEACON_DELAY = 10;
 
 /**
- * The layout of a contribution record in each phase: the groups of its points, and its length before the type
- * and parameters.
+ * The layout of the record that snarkjs appends to its file for each contribution, by phase. `groups` says
+ * whether each point is in G1 or G2. `length` is the number of bytes before the record's type and parameters.
  */
 const RECORD = {
   1: { groups: [1, 2, 1, 1, 2, 1, 1, 1, 1, 1, 1, 2, 2, 2], length: 1496 },
@@ -49,8 +49,8 @@ const listInKey = (bytes: Buffer, circuit: Circuit): Buffer | null =>
 
 /**
  * Returns the digest of each contribution record in a file. Returns null unless the file has the sizes that
- * the circuit requires and exactly the expected contributions, with valid points. No number in an accepted
- * file can therefore prolong its verification.
+ * the circuit requires and exactly the expected contributions, with valid points. A hostile file therefore
+ * cannot use a large size or count to slow down its verification.
  * @param seeds for each contribution, its beacon's seed, or null for a bank's contribution
  */
 export function recordsOf(
@@ -67,8 +67,8 @@ export function recordsOf(
     const digests: string[] = [];
     let at = 4;
     for (const seed of seeds) {
-      // The record ends with its type, the length of its parameters and the parameters: 2 is the delay, and 3
-      // the length-prefixed seed.
+      // The record ends with its type, the length of its parameters, and the parameters. Parameter 2 is the
+      // delay, and parameter 3 the length-prefixed seed.
       const tail =
         seed === null
           ? headerOf(0, 0)

@@ -7,7 +7,9 @@ import { unusable } from '../tools/zk-error.js';
 
 /** The errors of a ceremony. */
 export type CeremonyError =
-  /** The ceremony does not verify. `step` counts from 1, and 0 stands for the terms. */
+  /**
+   * The ceremony does not verify. `step` is the faulty step, counted from 1, or 0 if the terms are at fault.
+   */
   | { readonly code: 'CEREMONY_INVALID'; readonly step: number; readonly reason: string }
   /** The requested operation is not possible in the ceremony's current state. */
   | { readonly code: 'CEREMONY_REFUSED'; readonly reason: string };
@@ -31,8 +33,8 @@ export const BEACON = /^([0-9a-f]{2}){16,128}$/;
 const hex = (bytes: number) => v.pipe(v.string(), v.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`)));
 const text = v.pipe(v.string(), v.minLength(1), v.maxLength(500));
 /**
- * The SHA-256 digests of a step's file and of its contribution record, which all later files of the phase
- * repeat.
+ * The SHA-256 digests of a step's file and of the contribution record in it. All later files of the phase
+ * contain the same record.
  */
 const made = { file: hex(32), record: hex(32) };
 
@@ -79,8 +81,8 @@ export function parseTranscript(json: string, file: string): Transcript {
 }
 
 /**
- * Returns the head of the hash chain after a step, which the contributor signs. It covers the terms and all
- * steps so far.
+ * Returns the head of the transcript's hash chain after a step. The step's contributor signs this head, which
+ * covers the terms and all steps so far.
  */
 export const headAfter = (head: Uint8Array, step: Step): Uint8Array =>
   hash(

@@ -17,9 +17,10 @@ import { developmentZkey, developmentZkeyFile } from './development-zkey.js';
 /** The options of {@link openProver}. */
 export interface ProverOptions {
   /**
-   * The `proving.zkey` of a ceremony that this bank has verified; under a malicious key, proofs may leak
-   * their witnesses. Alternatively `'development'`, under which anybody can prove anything. An installed
-   * package must first generate that key with `concordat ceremony development-key`.
+   * The proving key: a file, or `'development'`. The file must be the `proving.zkey` of a ceremony that this
+   * bank has verified, because proofs under a malicious key may leak their witnesses. Under the development
+   * key anybody can prove anything. The published package omits it; generate it with `concordat ceremony
+   * development-key`.
    */
   readonly keys:
     | 'development'
@@ -43,7 +44,9 @@ export interface ProverOptions {
 export interface SnarkProver extends Prover {
   /** The verification key for this prover's proofs. Compare it with the key that the banks agreed on. */
   readonly key: VerificationKey;
-  /** A blocking `prove`, for simulations. One process creates the proofs in turn, each on all cores. */
+  /**
+   * A blocking `prove`, for simulations. A single process creates one proof after another, using all cores.
+   */
   proveSync(witnesses: readonly ChunkWitness[]): Uint8Array[];
 }
 
@@ -86,8 +89,8 @@ export async function openProver(options: ProverOptions): Promise<SnarkProver> {
     }));
 
   /**
-   * Verifies the new proofs. A signed invalid proof is evidence against its signer, so a damaged key must not
-   * produce one.
+   * Encodes and verifies the new proofs. A bank that signs an invalid proof is provably faulty, so a damaged
+   * key must cause an error here instead.
    */
   function verified(witnesses: readonly ChunkWitness[], answers: readonly unknown[]): Uint8Array[] {
     const proofs = unlessRefused(() => (answers as SnarkjsProof[]).map(proofOf)) ?? unfit();

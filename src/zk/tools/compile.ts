@@ -32,9 +32,12 @@ export interface Circuit {
   readonly digest: string;
   readonly constraints: number;
   readonly wires: number;
-  /** The number of public wires, without the constant one. */
+  /** The number of public signals, not counting the wire that is always 1. */
   readonly signals: number;
-  /** The binary logarithm of the number of coefficients in the circuit's polynomials. */
+  /**
+   * The binary logarithm of the evaluation domain's size: the circuit's polynomials have 2^power
+   * coefficients.
+   */
   readonly power: number;
 }
 
@@ -80,7 +83,7 @@ export async function compile(
     constraints,
     wires: header.readUInt32LE(36),
     signals,
-    // The setup adds a constraint for each public wire and for the constant one.
+    // The setup adds a constraint for each public signal and for the wire that is always 1.
     power: 32 - Math.clz32(constraints + signals),
   };
 }

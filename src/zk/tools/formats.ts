@@ -75,12 +75,12 @@ export function fitsCircuit(
   );
 }
 
-/** Coordinates are stored times 2^256, little-endian. */
+/** The factor that undoes Montgomery form. snarkjs stores coordinates multiplied by 2^256, little-endian. */
 const FROM_MONTGOMERY = Fp.inv(Fp.create(1n << 256n));
 
 /**
- * Reads consecutive points from offset `at`, one per entry of `groups`. Returns them validated and in our
- * encoding.
+ * Reads consecutive points from offset `at`. Each entry of `groups` says whether the next point is in G1 or
+ * G2. Returns the points validated, in Concordat's compressed encoding.
  * @throws `PROOF_POINT_INVALID`
  */
 export function pointsAt(bytes: Buffer, at: number, groups: readonly (1 | 2)[], what: string): Uint8Array[] {
@@ -110,7 +110,7 @@ export function keyOf(zkey: Buffer, file: string): VerificationKey {
   return VerificationKey.decode(joinBytes([alpha!, beta!, gamma!, delta!, ...ic]));
 }
 
-/** A proof as snarkjs gives it: affine coordinates in decimals. */
+/** A proof in the format of snarkjs: affine coordinates as decimal strings. */
 export interface SnarkjsProof {
   readonly pi_a: readonly string[];
   readonly pi_b: readonly (readonly string[])[];

@@ -14,7 +14,9 @@ import { zkError } from './zk-error.js';
 
 /** One task for snarkjs. All strings except `kind` and `beacon` are file paths. */
 export type Job =
-  /** Returns a proof. With `alone` it uses a single thread, because other processes use the other cores. */
+  /**
+   * Creates a proof. If `alone` is true it uses a single thread, because other processes use the other cores.
+   */
   | {
       readonly kind: 'prove';
       readonly input: object;

@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { zkError } from './zk-error.js';
 
 /**
- * The exact versions of the optional packages. Another compiler may number the wires differently, which would
- * invalidate the keys.
+ * The exact versions of the optional packages. Another version of circom may number the wires differently,
+ * which would invalidate the Groth16 keys.
  */
 export const PEERS = { snarkjs: '0.7.6', circom2: '0.2.23' } as const;
 
