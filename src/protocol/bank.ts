@@ -49,9 +49,9 @@ export interface BankOptions {
    */
   readonly incarnation?: Uint8Array;
   /**
-   * @internal The number of symbols that the bank sends or requests first when it has no estimate of the
-   * difference, from 8 to the default, `FIRST_SYMBOLS`. Campaigns and tests lower it, so that small datasets
-   * need further symbols.
+   * @internal The number of sketch symbols that the bank first sends or requests when it cannot estimate how
+   * much the datasets differ: from 8 to the default, `FIRST_SYMBOLS`. Campaigns and tests lower it, so that
+   * small datasets need further symbols.
    */
   readonly initialSymbols?: number | undefined;
 }
@@ -167,7 +167,7 @@ export class Bank {
     return this.#chain;
   }
 
-  /** Returns the complete draft with this digest, if the bank stores it in the current epoch. */
+  /** Returns the complete draft with this digest, if the bank has stored it in the current epoch. */
   draft(digest: Uint8Array): DraftProposal | undefined {
     return this.#epoch?.draft(digest);
   }
@@ -242,8 +242,8 @@ export class Bank {
   }
 
   /**
-   * Whether this bank lost its log and has not yet heard from enough other banks. Until then it starts no
-   * epoch.
+   * Whether this bank lost its write-ahead log and has not yet learned from enough other banks which epoch
+   * they are in. Until it has, it starts no epoch.
    */
   get hasAmnesia(): boolean {
     return this.#wal.hasAmnesia;
@@ -338,7 +338,8 @@ export class Bank {
   }
 
   /**
-   * Delivers the bank's messages to itself, and buffered messages that have become due, until none is left.
+   * Delivers the messages that the bank sent to itself, and buffered messages that it can now handle, until
+   * none is left.
    */
   #drain(): void {
     for (;;) {
@@ -440,8 +441,8 @@ export class Bank {
   }
 
   /**
-   * Passes a signed statement to the equivocation detector, unless it shows that this bank's own log is
-   * incomplete.
+   * Passes a signed statement to the equivocation detector. If the statement has this bank's own signature
+   * but is missing from its log, reports amnesia instead.
    */
   #observe(bank: number, statement: Statement, signature: Uint8Array, verified: boolean): void {
     if (

@@ -33,8 +33,8 @@ export interface EpochContext extends BankContext {
   readonly secrets: BankSecrets;
   readonly own: OwnData;
   /**
-   * The number of symbols that this bank sends or requests first when it has no estimate of the difference.
-   * Banks need not agree on it.
+   * The number of sketch symbols that this bank first sends or requests when it cannot estimate how much the
+   * datasets differ. Banks need not agree on it.
    */
   readonly initialSymbols: number;
   /** The override set that this bank offers with its commitment. */

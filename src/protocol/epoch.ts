@@ -34,9 +34,9 @@ import type { EpochPhase } from './wire/routing.js';
 import type { LogEntry } from './wire/write-ahead-log.js';
 
 /**
- * The state that exists only in some phases of an epoch. The view divides `agreeing` into the phases
- * `awaiting-new-view` and `active`. The finalizer divides `closing` into `decided`, `finalizing` and
- * `finished`.
+ * The stage of an epoch, with the state that exists only in that stage. An `EpochPhase` is finer: the view
+ * divides `agreeing` into `awaiting-new-view` and `active`, and the finalizer divides `closing` into
+ * `decided`, `finalizing` and `finished`.
  */
 type EpochState =
   | { readonly stage: 'rejoining' }
@@ -166,7 +166,8 @@ export class Epoch implements ConsensusApplication {
 
   /**
    * Restores a draft that this bank voted for, or slices that it attested to hold. Other banks rely on both:
-   * a dispersal needs q − f honest holders, and there may be no more than that.
+   * opening a dispersal takes the slices of q − f honest banks, and this bank may be one of exactly that
+   * many.
    */
   #restore(entry: LogEntry): void {
     const { epoch } = this.context.chain;
@@ -184,7 +185,7 @@ export class Epoch implements ConsensusApplication {
     this.#activeBanks.add(bank);
   }
 
-  /** Buffers a message that the routing table assigns to the buffer for records. */
+  /** Buffers a `records` message until the decided draft has arrived. */
   bufferRecords(from: number, message: Message): void {
     invariant(message.type === 'records', 'only records are routed to the buffer for records');
     this.#finalizer.bufferRecords(from, message);
@@ -347,8 +348,8 @@ export class Epoch implements ConsensusApplication {
   }
 
   /**
-   * Handles a draft and its new-view message that another bank forwards. Only the leader's signatures are
-   * trusted.
+   * Handles a draft that another bank forwards together with the leader's new-view message. The forwarder is
+   * not trusted, only the leader's signatures.
    */
   #onForward(from: number, message: MessageOf<'forward'>): string | null {
     const { newView, draft } = message;
@@ -357,8 +358,8 @@ export class Epoch implements ConsensusApplication {
     const leader = this.leader(newView.view);
     if (this.context.isProvenFaulty(leader)) this.context.sendEvidence(leader, from);
     const fresh = this.#mayBeFresh(newView);
-    // The justification is unsigned, so the forwarder may have replaced it. A bank that is already in the
-    // view keeps the one that it has.
+    // The leader does not sign the justification (the previous view's timeout certificate), so the forwarder
+    // may have replaced it. A bank that is already in the view keeps the one that it has.
     const justification = newView.view === this.view ? this.#consensus.justification : newView.justification;
     const refusal = this.#onNewView(leader, { type: 'new-view', ...newView, justification });
     if (refusal || slot.view !== this.view) return refusal;
@@ -366,8 +367,8 @@ export class Epoch implements ConsensusApplication {
   }
 
   /**
-   * Whether a forwarded justification proves that fresh drafts are allowed in this view, although this bank's
-   * own demands a reproposal.
+   * Whether a forwarded timeout certificate proves that the leader may propose a new draft in this view,
+   * although the one that this bank holds obliges the leader to repropose a prepared value.
    */
   #mayBeFresh({ view, justification }: NewViewMessage): boolean {
     const { manifest, suite, chain } = this.context;

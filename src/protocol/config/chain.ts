@@ -27,8 +27,8 @@ export interface ChainState {
   /** The bank indices in the order in which they lead. */
   readonly schedule: readonly number[];
   /**
-   * The number of records by which each bank's disclosure rate limit is lowered in this epoch, because it
-   * claimed versions in earlier epochs and never opened them.
+   * The number of records by which each bank's disclosure rate limit is lowered in this epoch. A bank is
+   * penalised for record versions that it claimed to hold in earlier epochs and then failed to disclose.
    */
   readonly disclosurePenalties: readonly number[];
   /** The last sealed version of the override set, if any. No earlier version can apply again. */
@@ -58,7 +58,10 @@ export const chainCodec: Codec<ChainState> = withOptionalMember<ChainState, 'ove
   }),
 );
 
-/** The strict codec of a host's checkpoints. There are at most two for each bit of an epoch number. */
+/**
+ * The strict codec of a host's checkpoints. There are at most 106: two for each of the 53 bits of an epoch
+ * number.
+ */
 export const checkpointsCodec = list(chainCodec, 106, 'checkpoints');
 
 /**
@@ -92,7 +95,7 @@ export interface ChainLink {
   readonly view: number;
   /** The banks whose data is in the result, ascending. */
   readonly inputs: readonly number[];
-  /** The number of versions that each input claimed and had to open, but never did. */
+  /** The number of record versions that each input claimed to hold and had to disclose, but never did. */
   readonly unopened: readonly number[];
   /** The version of the override set in the agreed draft, if it has one. */
   readonly overrides?: OverrideSetId | undefined;

@@ -1,5 +1,5 @@
 // Valibot schemas that several JSON documents share. No entry point exports them, because valibot's type
-// declarations need those of a platform.
+// declarations depend on platform-specific types.
 import * as v from 'valibot';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { POST_QUANTUM_NAMES, POST_QUANTUM_SIZES } from '../../crypto/keys/post-quantum.js';
@@ -28,7 +28,7 @@ export const hexOf = (least: number, most = least): v.GenericSchema<string> =>
     ),
   );
 
-/** The `format` and `version` members that every document starts with. */
+/** Returns the schemas of the `format` and `version` members that every document starts with. */
 export const header = <F extends string>(format: F) => ({ format: v.literal(format), version: v.literal(1) });
 
 /** A schema for a bank's optional post-quantum key. */

@@ -29,8 +29,8 @@ export interface ProposedOprfTerms extends OprfLimits {
 }
 
 /**
- * A manifest without shares and signatures. It is fixed before any share is revealed, so no choice in it can
- * depend on the seed.
+ * A manifest that still lacks the banks' shares of the genesis seed and their signatures. It is fixed before
+ * any share is revealed, so no choice in it can depend on the seed.
  */
 export interface ManifestProposal extends Omit<ManifestBody, 'banks' | 'dryRun' | 'oprf'> {
   /** The privacy profile. Under `private`, `oprf` is present and every bank has a `keyOffer`. */
@@ -57,7 +57,10 @@ export interface ManifestProposalOptions extends Omit<ManifestProposal, 'profile
   readonly parameters?: Partial<ProtocolParameters> | undefined;
 }
 
-/** A bank's share of the genesis seed, revealed for one proposal: its second message. */
+/**
+ * A bank's share of the genesis seed, revealed for one proposal. It is the second of the bank's three setup
+ * messages.
+ */
 export interface GenesisReveal {
   /** The bank's name. */
   readonly id: string;

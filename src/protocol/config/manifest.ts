@@ -229,7 +229,7 @@ export class Manifest {
   /**
    * Whether the manifest is marked as a dry run: one process had every bank's keys, so its seals prove
    * nothing to others. All signatures cover the mark. Its absence does not prove that the banks are
-   * independent, because whoever makes all keys can omit it; trust a manifest only for where it comes from.
+   * independent, because whoever makes all keys can omit it; trust a manifest only if you trust its source.
    */
   get dryRun(): boolean {
     return this.body.dryRun ?? false;
@@ -336,7 +336,10 @@ export class Manifest {
     return profileOf(this.body);
   }
 
-  /** The recipients of a bank's final votes: all banks in a consortium of up to 32, otherwise only the leader. */
+  /**
+   * The recipients of the votes for a view's last proposal: all banks in a consortium of up to 32, otherwise
+   * only the leader.
+   */
   get votes(): VoteRoute {
     return this.size <= MAX_BANKS_VOTING_TO_ALL ? 'all' : 'leader';
   }

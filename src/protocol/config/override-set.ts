@@ -44,9 +44,11 @@ export interface OverrideSetVersion {
   readonly number: number;
   /** The digest of the version that it replaces, 32 bytes; the consortium's id for the first version. */
   readonly previous: Uint8Array;
-  /** The last epoch in which it can take effect. It then applies until it is replaced. */
+  /**
+   * The last epoch in which this version can first take effect. Once it has, it applies until it is replaced.
+   */
   readonly until: number;
-  /** The highest number that has been given to an override. */
+  /** The highest number given to an override so far. Overrides are numbered from 1. */
   readonly issued: number;
   /** The numbers of the active overrides, ascending. The others up to `issued` were reversed. */
   readonly active: readonly number[];
@@ -252,8 +254,8 @@ export function overrideSetChange(last: OverrideSet | null, { version, overrides
 }
 
 /**
- * Adds one bank's signature to an override set. The set must follow from `last` by reversals and new numbers
- * alone, so that no number returns or changes its meaning.
+ * Adds one bank's signature to an override set. The set may differ from `last` only by reversed overrides and
+ * by new ones with unused numbers, so that no number is reused or changes its meaning.
  * @param sign signs with the bank's Ed25519 identity key
  * @throws the errors of {@link nextOverrideSet}
  */

@@ -14,7 +14,7 @@ export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
 /** A mode of column statistics: see {@link ProtocolParameters.statistics}. */
 export type StatisticsMode = (typeof STATISTICS_MODES)[number];
 
-/** The recipients of a bank's final votes: `all` banks, or only the `leader`. */
+/** The recipients of the votes for a view's last proposal: `all` banks, or only the `leader`. */
 export type VoteRoute = 'all' | 'leader';
 /**
  * The largest consortium in which votes go to all banks. That saves two message delays and costs 270 bytes
@@ -38,22 +38,23 @@ export interface ProtocolParameters {
    */
   readonly maxDifferences: number;
   /**
-   * The most records of disputed or narrowly settled keys that one bank can be made to disclose in an epoch. It bounds the work
-   * that Byzantine banks can cause. It is renewed in every epoch, so it is not a privacy bound. Null, the default, stands for as
-   * many records of the schema as always fit into one payload of 16 MiB. With a higher limit, a bank whose records do not fit
-   * opens none of them.
+   * The most records that one bank can be made to disclose in an epoch, for keys that are disputed or were
+   * settled with fewer than 2f + 1 holders. It bounds the work that Byzantine banks can cause. It is renewed
+   * in every epoch, so it is not a privacy bound. Null, the default, stands for as many records of the schema
+   * as always fit into one payload of 16 MiB. With a higher limit, a bank whose records do not fit opens none
+   * of them.
    */
   readonly disclosureRateLimit: number | null;
 }
 
 /**
- * Below this, a decoder would accept fewer symbols (`symbolsForBound`) than the 256 that a commitment or a
- * partial draft carries.
+ * The smallest `maxDifferences`. Below it, a decoder would accept fewer symbols (`symbolsForBound`) than the
+ * 256 that a commitment or a partial draft carries.
  */
 export const MIN_DIFFERENCES = 32;
 /**
- * Above this, the four symbols for each difference that a leader may accept would exceed what a sketch can
- * produce.
+ * The largest `maxDifferences`. A leader may accept four symbols for each differing key, and above this limit
+ * that is more than a sketch can produce.
  */
 const MAX_DIFFERENCES = 1 << 18;
 

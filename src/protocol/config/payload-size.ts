@@ -10,7 +10,9 @@ import type { Schema } from '../../data/schema/schema.js';
  */
 export const MAX_PAYLOAD = 1 << 24;
 
-/** The most hashes that a multiproof needs for one leaf: the length of a path in a tree of 2^53 leaves. */
+/**
+ * The most hashes that a Merkle multiproof needs for one leaf: the length of a path in a tree of 2^53 leaves.
+ */
 export const MAX_DEPTH = 53;
 
 /** The most bytes that a payload has apart from its records and statistics: list lengths and a presence byte. */
@@ -30,8 +32,9 @@ export const statisticsWidth = (schema: Schema): number => 3 * statisticsFields(
 export const openedStatisticsLength = (schema: Schema): number => 32 * (statisticsWidth(schema) + 1);
 
 /**
- * The disclosure rate limit of a manifest that states none: the number of records of this schema that always fit into one
- * payload, under either profile and with any statistics. It is about 240 for the longest records and 9,000 for short ones.
+ * Returns the default disclosure rate limit: the number of records of this schema that always fit into one
+ * payload, under either profile and with any statistics. It is about 240 for the longest records and 9,000
+ * for short ones.
  */
 export function defaultDisclosureRateLimit(schema: Schema): number {
   const room = MAX_PAYLOAD - PAYLOAD_OVERHEAD - openedStatisticsLength(schema);

@@ -12,8 +12,8 @@ import {
 } from '../../crypto/keys/post-quantum.js';
 
 /**
- * A bank's key for co-signing seals. The bank's Ed25519 key signs it as part of the manifest, and it signs
- * the classical keys in turn.
+ * A bank's post-quantum key for co-signing seals. The bank's Ed25519 key signs it as part of the manifest,
+ * and it signs the bank's classical keys in turn.
  */
 export interface PostQuantumKey {
   /** The signature scheme, which is the same for all banks of a manifest. */
@@ -41,8 +41,8 @@ export interface CrossSignatureError {
 }
 
 /**
- * The codec only bounds the lengths. {@link postQuantumFault} checks that they are exactly those of the
- * scheme.
+ * The codec of a post-quantum key. It only bounds the lengths; {@link postQuantumFault} checks that they are
+ * exactly those of the scheme.
  */
 export const postQuantumKeyCodec = struct<PostQuantumKey>({
   scheme: oneOf(POST_QUANTUM_NAMES),

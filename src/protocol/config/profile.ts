@@ -17,7 +17,7 @@ export const profileOf = ({ oprf }: Pick<PrivacyTerms, 'oprf'>): Profile => (opr
 export type ProfileError =
   /** The profile is `private` and f is 0, so every bank would hold the whole OPRF key. */
   | { readonly code: 'PROFILE_PROTECTS_NOTHING' }
-  /** The profile is `private` and the schema is one of `partitions` partitions by hash. */
+  /** The profile is `private` and the schema splits its keys by hash into `partitions` partitions. */
   | { readonly code: 'PROFILE_HASH_PARTITION'; readonly partitions: number }
   /** The profile is `private`, and neither a number of records nor OPRF limits are given. */
   | { readonly code: 'PROFILE_RECORDS_MISSING' }
@@ -32,8 +32,9 @@ export function profileError(detail: ProfileError, message: string): never {
 }
 
 /**
- * Explains why a consortium that tolerates `faults` Byzantine banks cannot have this profile, or returns null if it can.
- * @param remedy how the reader chooses the `shared` profile
+ * Explains why a consortium that tolerates `faults` Byzantine banks cannot have this profile, or returns null
+ * if it can.
+ * @param remedy the option that the message suggests for choosing the `shared` profile
  */
 export const profileFault = (profile: Profile, faults: number, remedy = '--profile shared'): string | null =>
   profile === 'private' && faults === 0
@@ -104,8 +105,9 @@ export interface PrivacyTerms {
 }
 
 /**
- * States in five plain lines what other members can learn about a bank's records under these terms: which records, how many
- * guesses, which metadata, which totals, and what the limits do not promise. A host shows them before the bank signs.
+ * Returns a notice of five lines, for people, on what other members can learn about a bank's records under
+ * these terms: which records, how many guesses, which metadata, which totals, and what the limits do not
+ * promise. A host shows it before the bank signs.
  *
  * @param terms a proposal, or the body of a manifest
  */
@@ -131,7 +133,10 @@ export function privacyNotice(terms: PrivacyTerms): readonly string[] {
   ];
 }
 
-/** Partitions share one OPRF key but count separately, so the budgets of all of them can be spent on one. */
+/**
+ * Describes how many guesses Byzantine banks can test. Partitions share one OPRF key but have separate
+ * budgets, so the budgets of all partitions can be spent on guesses about one.
+ */
 function guessBoundText({ banks, faults, schema }: PrivacyTerms, limits: OprfLimits): string {
   const { budget, allowance, period = DEFAULT_BUDGET_PERIOD } = limits;
   const partitions = schema.partition?.count ?? 1;

@@ -18,13 +18,19 @@ import type { Schema } from '../../data/schema/schema.js';
 import type { ProtocolParameters } from './parameters.js';
 import { ascending, labelCodec } from './roles.js';
 
-/** The choices for whether a bank's statistics count only with a proof. */
+/**
+ * The values of the `proofs` setting: whether a bank must give a zero-knowledge proof of its column
+ * statistics before they are added to the totals.
+ */
 export const PROOFS_MODES = ['none', 'required'] as const;
 
 /** One of {@link PROOFS_MODES}. */
 export type ProofsMode = (typeof PROOFS_MODES)[number];
 
-/** The manifest's terms for proofs of statistics. */
+/**
+ * The manifest's settings for the zero-knowledge (Groth16) proofs that each bank's statistics match its
+ * records.
+ */
 export interface ProofTerms {
   /**
    * The milliseconds within which every honest bank can prove `maxRows` rows for two drafts and verify the
@@ -76,12 +82,15 @@ export const maxProvenRows = (schema: Schema): number =>
     CHUNK_ROWS * Math.floor(MAX_CHUNKS / chunkCount(1, statisticsFields(schema).length)),
   );
 
-/** Limits that suit one pair of numeric columns. */
+/**
+ * The default `provingTime` (in milliseconds) and `maxRows`. They suit a schema with up to two numeric
+ * columns, which is as many as one Groth16 proof covers.
+ */
 export const DEFAULT_PROOF_LIMITS = { provingTime: 180_000, maxRows: 1024 } as const;
 
 /**
- * Returns the default proving time in milliseconds, scaled up if these rows and columns take more proofs than
- * the default limits.
+ * Returns the default proving time in milliseconds. It is scaled up in proportion if `maxRows` and the
+ * schema's numeric columns need more Groth16 proofs than `DEFAULT_PROOF_LIMITS` assumes.
  */
 export const defaultProvingTime = (schema: Schema, maxRows: number): number =>
   DEFAULT_PROOF_LIMITS.provingTime *
@@ -114,8 +123,8 @@ export const provenColumns = (schema: Schema): ColumnRules[] =>
   }));
 
 /**
- * Explains why proofs cannot be used with this schema or these parameters, as a phrase that follows "proofs".
- * Returns null if they can.
+ * Returns the reason why proofs cannot be used with this schema or these parameters, or null if they can. The
+ * reason completes a sentence that starts with "proofs".
  */
 export function proofsConflict(
   schema: Schema,

@@ -39,7 +39,10 @@ export interface RequiredPermissions {
   readonly classification: Classification;
   /** The compliance regimes that its data falls under, ascending. */
   readonly compliance: readonly string[];
-  /** The name of a role that the submitter must have; null if any role that covers the rest suffices. */
+  /**
+   * The name of a role that the submitter must have; null if any role that permits the kind, classification
+   * and regimes suffices.
+   */
   readonly access: string | null;
 }
 

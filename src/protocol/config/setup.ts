@@ -82,9 +82,9 @@ export type SetupError =
 /** The public keys that a bank publishes during setup: the first of its three messages. */
 export interface SetupKeys extends ProposedBank {
   /**
-   * A random nonce of 32 bytes. The bank's share of the genesis seed is derived from it and the vault key, so
-   * the share need not be stored. It must be new each time, because a share that was revealed in another
-   * setup is no longer secret.
+   * A random nonce of 32 bytes. The bank derives its share of the genesis seed from this nonce and its secret
+   * vault key, so the share need not be stored. The nonce must be new each time, because a share that was
+   * revealed in another setup is no longer secret.
    */
   readonly genesisNonce: Uint8Array;
 }

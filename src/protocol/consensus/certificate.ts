@@ -28,7 +28,7 @@ export const VOTE_PHASES = ['prepare', 'commit'] as const;
 export type VotePhase = (typeof VOTE_PHASES)[number];
 
 /**
- * The content of a vote. With an `electorate`, the value is made of the data of exactly those banks, each
+ * The content of a vote. With an `electorate`, the value is built from the data of exactly those banks, each
  * voter confirms its own part, and all of them must vote. Without one, any quorum certifies the value.
  */
 export interface Ballot {
@@ -91,7 +91,10 @@ export interface QuorumCertificate {
   readonly slot: Slot;
   /** The value that was voted for, 32 bytes. */
   readonly value: Uint8Array;
-  /** Whether the votes had an electorate; it is then exactly `signers`. */
+  /**
+   * Whether the votes were attestations, that is, named an electorate. The electorate is then exactly
+   * `signers`.
+   */
   readonly attested: boolean;
   /** The ascending indices of the voters. */
   readonly signers: readonly number[];

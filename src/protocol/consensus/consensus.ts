@@ -10,7 +10,8 @@
  *
  * Three things are our own. A view has several slots, so that a leader can replace its proposal without a
  * view change. A prepare vote can name an electorate, all of which must vote. With up to 32 banks, final
- * votes go to all banks, which saves two message delays.
+ * votes (those after which an honest leader proposes no other value in the view) go to all banks, which saves
+ * two message delays.
  *
  * docs/security.md has the safety argument. This folder depends only on `signing/` and the manifest.
  */
@@ -68,7 +69,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   #waiting: QuorumCertificate | null = null;
   /** Milliseconds that the current view allows for proofs: none until it has a draft that requires them. */
   #provingTime = 0;
-  /** Whether the limit of the current view has been postponed by that time. */
+  /** Whether the overall time limit of the current view has already been extended by `#provingTime`. */
   #limitPostponed = false;
   readonly #voting: VoteRouter<V, A>;
   readonly #timeouts: TimeoutCollector;
@@ -159,8 +160,8 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   /**
    * Restarts the progress timer after a new proposal in the current view. The overall limit of the view still
    * applies, so a leader cannot keep its view by proposing again and again.
-   * @param requiresProofs whether the proposal is a draft that requires proofs. From then on each slot, and
-   * the view's limit once, are extended by `provingTime`.
+   * @param requiresProofs whether the proposal is a draft that requires proofs. From then on, `provingTime`
+   * is added to every slot's timeout, and once to the view's limit.
    */
   extend(requiresProofs = false): void {
     const { manifest, timers, safety } = this.deps;
@@ -203,7 +204,8 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /**
-   * Called when the application has obtained the contents of a value, which a commit vote may be waiting for.
+   * Retries a commit vote that was waiting for the contents of its value. The application calls it when it
+   * has obtained new contents.
    */
   recheck(): void {
     if (this.#waiting) this.#onPrepared(this.#waiting);
@@ -261,9 +263,9 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /**
-   * Handles a new-view message, whose justification takes this bank into that view if it is behind. Returns a
-   * refusal code, or null, also for a message that is merely late. The application checks the rest of the
-   * message.
+   * Handles a new-view message, whose timeout certificate takes this bank into that view if it is behind.
+   * Returns a refusal code, or null if the message is valid or merely late. The application checks the rest
+   * of the message.
    */
   onNewView(from: number, { view, justification }: NewView): string | null {
     if (from !== this.deps.application.leader(view)) return 'not-the-leader';
@@ -313,9 +315,9 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     this.deps.timers.timer(PROGRESS_TIMER, firstProposalTimeout(pace, view));
     if (justification) this.deps.safety.enter(justification);
     if (justification?.certificate) this.#learn(justification.certificate);
-    // A bank that enters by somebody else's timeout certificate must still send its own timeout for the
+    // A bank that enters on a timeout certificate from another bank must still send its own timeout for the
     // previous view: the others may be one timeout short of a quorum, and this bank cannot sign it once it
-    // abandons this view. The timeout carries the justification, because without it some banks would enter Δ
+    // abandons this view. The timeout carries that certificate, because without it some banks would enter Δ
     // later, a delay that Byzantine banks could cause in every view.
     if (this.deps.safety.abandoned < view - 1) this.#giveUp(view - 1, justification);
     else if (justification) this.#resendTimeout();

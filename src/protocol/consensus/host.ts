@@ -32,9 +32,9 @@ export interface CheckedProposal<A> {
    */
   readonly validated: boolean;
   /**
-   * Whether an honest leader, while Δ holds, proposes no other value in the view once this one can be
-   * certified. Only a final vote may go to all banks: a bank that locks on a value without the leader's
-   * knowledge would refuse its next proposal. False by default.
+   * Whether this is the view's last proposal: while Δ holds, an honest leader proposes no other value once
+   * this one can be certified. Only such a final vote may go to all banks, because a bank that locks on a
+   * value without the leader's knowledge would refuse the leader's next proposal. False by default.
    */
   readonly final?: boolean;
 }

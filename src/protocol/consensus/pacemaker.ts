@@ -72,7 +72,7 @@ export const newViewTimeout = (pace: Pace, view: number): number => 3 * deltaIn(
 /**
  * Returns the milliseconds that a bank waits for the first proposal of a view: Δ for all banks to enter it,
  * 2Δ for commitments, 6Δ for three more parts of sketches, and Δ for the proposal. A leader that must
- * repropose a value needs up to 10Δ to fetch its draft instead.
+ * repropose a value needs up to 10Δ to fetch its draft in place of the middle 8Δ, which makes 12Δ.
  */
 export const firstProposalTimeout = (pace: Pace, view: number): number => 12 * deltaIn(pace, view);
 
@@ -101,13 +101,13 @@ export function resendInterval(delta: number): number {
 }
 
 /**
- * The multiples of Δ in which a leader learns whom its draft wrongly leaves out: the draft reaches all banks
- * (Δ), they forward it and receive inclusion requests (2Δ), and they refuse it (Δ).
+ * The time, in units of Δ, within which a leader learns which banks its draft wrongly leaves out: the draft
+ * reaches all banks (Δ), they forward it and receive inclusion requests (2Δ), and they refuse it (Δ).
  */
 export const OBJECTION_DELAYS = 4;
 
 /**
- * The multiples of Δ in which a leader learns that its proposal of the agreed slices lacks an
+ * The time, in units of Δ, within which a leader learns that its proposal of the agreed slices lacks an
  * acknowledgement: the proposal reaches all banks (Δ), they wait for missing acknowledgements (4Δ, once for
  * each draft), and they refuse it (Δ). Later refusals are ignored: each Byzantine bank could otherwise force
  * another proposal, at a cost of 2Δ that the view does not have.
@@ -135,7 +135,10 @@ export class TimeoutCollector {
     private readonly epoch: number,
   ) {}
 
-  /** Keeps a bank's timeout if it is for a higher view than its last. The caller has verified its certificate. */
+  /**
+   * Keeps a bank's timeout if it is for a higher view than that bank's last. The caller has verified the
+   * prepare certificate in it.
+   */
   add(bank: number, timeout: Timeout): void {
     const earlier = this.#latest.get(bank);
     if (!earlier || earlier.view < timeout.view) this.#latest.set(bank, timeout);

@@ -54,7 +54,10 @@ export class Safety {
     return this.#abandoned;
   }
 
-  /** The lock as the timeout for {@link abandoned} reported it; the lock may have moved since. */
+  /**
+   * The lock that this bank reported in its timeout for view {@link abandoned}. The lock may have moved
+   * since.
+   */
   get reported(): QuorumCertificate | null {
     return this.#reported;
   }
@@ -93,8 +96,8 @@ export class Safety {
     const { slot, value } = ballot;
     if (slot.view <= this.#abandoned) return 'view-abandoned';
     if (this.#highestSigned && compareSlots(slot, this.#highestSigned) <= 0) return 'slot-passed';
-    // A lock from a later view has replaced any lock of this view, so the next check would be blind. Nothing
-    // new can be decided below a prepared view anyway.
+    // A lock from a later view has replaced any lock of this view, so the next check would miss a conflict.
+    // Nothing new can be decided in a view earlier than a prepared one anyway.
     if (this.#lock && this.#lock.slot.view > slot.view) return 'view-abandoned';
     if (this.#lock?.slot.view === slot.view && !equalBytes(this.#lock.value, value)) return 'against-lock';
     if (slot.view > 0 && (justification?.view !== slot.view - 1 || justification.epoch !== this.epoch))

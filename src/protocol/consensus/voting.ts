@@ -186,9 +186,10 @@ export class VoteRouter<V extends SignedBallot, A> {
   }
 
   /**
-   * Relays a verified certificate to the leader, which broadcasts it. The leader may lack it, because
-   * Byzantine banks can send their votes to a single bank, which then casts no further vote in that phase. An
-   * attested certificate needs no relay, since the leader receives the vote of every honest signer.
+   * Relays a verified certificate to the leader, which broadcasts it. The leader may lack it: Byzantine banks
+   * can send their votes to a single bank, which completes the certificate alone and casts no further vote in
+   * that phase. A certificate of attestations needs no relay, since the leader receives the vote of every
+   * honest signer.
    * @param from the bank that sent the certificate, if known
    */
   relay(certificate: QuorumCertificate, from?: number): void {

@@ -54,9 +54,15 @@ export interface DealSlicesOptions {
   readonly slot: Slot;
   /** The sketch key of the view, 32 bytes. */
   readonly key: Uint8Array;
-  /** The key ids (8 bytes each) of the versions that the bank must open, in row order. */
+  /**
+   * The key ids (8 bytes each) of the records that the bank must disperse, in the order of the conflict
+   * table.
+   */
   readonly ids: readonly Uint8Array[];
-  /** The `namedRowsDigest` of the bank (32 bytes), if the manifest requires proofs. */
+  /**
+   * The bank's `namedRowsDigest` (32 bytes), if the manifest requires proofs. It binds the bank's commitments
+   * to the rows whose version the conflict table shows.
+   */
   readonly namedRows?: Uint8Array | null;
 }
 
@@ -65,7 +71,7 @@ export interface DealtSlices {
   readonly header: SlicesHeader;
   /** The `slicesRoot` of the header, 32 bytes. */
   readonly root: Uint8Array;
-  /** The versions that the header claims, computed from the bank's own records. */
+  /** The record versions that the header claims to contain, computed from the bank's own records. */
   readonly claims: Claims;
   /** The contents of each bank's envelope, by bank index. Secret. */
   readonly fragments: readonly AvidFragment[];
@@ -75,11 +81,11 @@ export interface DealtSlices {
  * Disperses a bank's versions of disputed keys to all banks, along with its statistics as the statistics mode
  * requires. The result passes `acceptSlices` and `checkEnvelope` at every bank, and can be opened.
  *
- * The function is deterministic in its arguments and the bank's vault, so a bank that restarts deals the same
- * bytes and its one signature for the slot stays valid. All randomness is a keyed pseudo-random function of
- * the slot, the draft and the commitment. The statistics use separate randomness, so opening the payload
- * reveals nothing about them. Under another draft they are shared with other polynomials, so f shares of each
- * sharing still reveal nothing.
+ * The function is deterministic in its arguments and the bank's secret vault key, so a bank that restarts
+ * deals the same bytes and its one signature for the slot stays valid. All randomness is a keyed
+ * pseudo-random function of the slot, the draft and the commitment. The statistics use separate randomness,
+ * so opening the payload reveals nothing about them. Under another draft they are shared with other
+ * polynomials, so f shares of each sharing still reveal nothing.
  *
  * @throws {@link DealerError}; `OWN_DATA_NO_RECORD` for an id that the bank does not hold;
  * `DISPERSAL_BAD_SHAPE` with more than 256 banks.

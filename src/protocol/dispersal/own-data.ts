@@ -47,8 +47,8 @@ export interface RecordOpenings {
 }
 
 /**
- * Everything except the records that can differ between two uses of one vault. It separates the derived
- * secrets.
+ * The consortium, bank and epoch for which secrets are derived from a bank's vault key. Different scopes give
+ * independent secrets, even for the same records.
  */
 export interface OwnDataScope {
   /**
@@ -68,16 +68,19 @@ export function ownDataScope({ consortiumId }: Manifest, bank: number, epoch: nu
 /**
  * A bank's own dataset in one epoch, with the Merkle tree, statistics and secrets that are derived from it.
  *
- * Salts, blindings and the randomness for dispersal come from one secret, which depends on the vault, the
- * scope and the records. Two Pedersen commitments with the same blinding reveal the difference of their
- * values, which can be guessed. So no secret may repeat if anything differs, and every secret must repeat if
- * nothing does, as after a restart.
+ * Salts, blinding factors and the randomness for dispersal come from one secret, which depends on the vault
+ * key, the scope and the records. Two Pedersen commitments with the same blinding reveal the difference of
+ * their values, which can be guessed. So no secret may repeat if anything differs, and every secret must
+ * repeat if nothing does, as after a restart.
  */
 export class OwnData implements Erasable {
   readonly #secret: Uint8Array;
   #isErased = false;
   #keyed: KeyedRecords | null = null;
-  /** The data tree, built on first use. It stores no leaves: a proof recomputes those of its bucket. */
+  /**
+   * The Merkle tree over the salted records, built on first use. It stores no leaves: a proof recomputes the
+   * nearby leaves that it needs.
+   */
   #tree: merkle.MerkleTree | null = null;
   #columns: readonly bigint[] | null = null;
   #common: CommonRecords | null = null;

@@ -20,8 +20,8 @@ import {
 import { checkPayload, type OpenedPayload, type PayloadFault, payloadLimit } from './slice-payload.js';
 
 /**
- * A slices header whose shape and curve points have been checked. It is needed to check envelopes and to open
- * slices.
+ * A slices header whose shape and curve points have been checked. It is needed to check envelopes (each
+ * receiver's signed portion) and to open slices.
  */
 export interface AcceptedSlices extends SlicesId {
   readonly manifest: Manifest;
@@ -34,7 +34,10 @@ export interface AcceptedSlices extends SlicesId {
    * `aggregate`.
    */
   readonly statistics: SharingCommitments | null;
-  /** The dealer's `namedRowsDigest`, if the manifest requires proofs. */
+  /**
+   * The digest of the dealer's commitments to the rows whose version the conflict table shows, if the
+   * manifest requires proofs.
+   */
   readonly namedRows?: Uint8Array;
 }
 
@@ -75,8 +78,8 @@ export const dispersalShape = ({ size, quorum, faults }: Manifest): DispersalSha
  * The caller must have verified both signatures, that the header and the commitment are of the same bank and
  * epoch, and that the header's draft and claims are those of the draft at hand.
  *
- * @returns the accepted header, or a fault that proves the dealer faulty together with the signed header and
- * commitment
+ * @returns the accepted header, or a fault. In that case the signed header and commitment prove the dealer
+ * faulty.
  */
 export function acceptSlices(
   manifest: Manifest,

@@ -52,7 +52,7 @@ export function maxFragment(banks: number): number {
   return fragmentLength(MAX_PAYLOAD + TAG_LENGTH, quorum(banks, faults) - faults, banks);
 }
 
-/** The versions that a dealer opens, as the conflict table lists them. */
+/** The record versions that a dealer claims to hold and must disperse, as the conflict table lists them. */
 export interface Claims {
   /** The view's sketch key (32 bytes), under which the items are computed. */
   readonly key: Uint8Array;
@@ -93,13 +93,15 @@ export interface SlicesHeaderPart extends Pick<SlicesHeader, 'dispersal' | 'stat
   readonly signature: Uint8Array;
 }
 
-/** One receiver's portion of a dealer's dispersal (AVID). It stays secret until the release. */
+/**
+ * One receiver's portion of a dealer's dispersal. The receiver keeps it secret until consensus has decided.
+ */
 export interface AvidFragment {
   /** The receiver's slice of the payload, or null if no payload is dispersed. */
   readonly slice: Slice | null;
   /**
-   * The receiver's VSS share (at x = receiver + 1) of the statistics and, last, of their blinding. Null if
-   * they are not shared.
+   * The receiver's VSS shares (at x = receiver + 1) of each of the statistics, followed by its share of their
+   * blinding factor. Null if statistics are not shared.
    */
   readonly share: readonly bigint[] | null;
 }
@@ -113,8 +115,8 @@ export interface Envelope extends AvidFragment {
 }
 
 /**
- * The signed form of an {@link AvidFragment}, in which a digest replaces the possibly long erasure-coded
- * bytes.
+ * An {@link AvidFragment} in the form that the dealer signs: a digest replaces the possibly long
+ * erasure-coded bytes.
  */
 export interface AvidFragmentDigest extends Pick<AvidFragment, 'share'> {
   /** The digest of the slice, or null if no payload is dispersed. */
@@ -127,7 +129,7 @@ export interface EnvelopeDigest extends AvidFragmentDigest {
   readonly signature: Uint8Array;
 }
 
-/** Returns the signed form of a receiver's fragment. */
+/** Returns a receiver's fragment in the form that the dealer signs. */
 export const digestAvidFragment = ({ slice, share }: AvidFragment): AvidFragmentDigest => ({
   slice: slice && digestSlice(slice),
   share,

@@ -79,8 +79,8 @@ const statisticsCodec = struct<StatisticsOpening>({
 });
 
 /**
- * Returns the canonical encoding of a payload of at most `records` records. It rejects a longer proof than
- * these can need.
+ * Returns the canonical codec of a payload of at most `records` records. It rejects a Merkle proof that is
+ * longer than so many records can need.
  */
 export function payloadCodec(records: number): Codec<Payload> {
   return struct<Payload>({
@@ -133,8 +133,8 @@ export function payloadLimit(
 }
 
 /**
- * Returns the leaf of a record in its bank's data tree. It is salted, because records can be guessed and a
- * proof shows neighbours.
+ * Returns the leaf of a record in its bank's Merkle tree. It is salted, because records can be guessed and a
+ * proof reveals the hashes of neighbouring leaves.
  */
 export const recordLeaf = ({ salt, record }: Pick<OpenedRecord, 'salt' | 'record'>): Uint8Array =>
   leafHash(concatBytes(salt, record));

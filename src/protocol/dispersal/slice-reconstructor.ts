@@ -101,9 +101,9 @@ export class SliceReconstructor {
   /**
    * Releases this bank's slices and starts reconstructing.
    *
-   * Every bank needs k slices, and gets them unasked from itself and the k − 1 banks before it in the ring of
-   * indices. Sending all slices to all banks would cost n/k times as much. The other banks get only the
-   * commit certificate, so that they start too.
+   * Every bank needs k = q − f slices of each dispersal, and gets them unasked from itself and the k − 1
+   * banks before it in the ring of indices. Sending all slices to all banks would cost n/k times as much. The
+   * other banks get only the commit certificate, so that they start too.
    */
   begin(): void {
     if (this.#dispersals.size === 0) return;
@@ -188,7 +188,7 @@ export class SliceReconstructor {
     return true;
   }
 
-  /** Requests the overdue slices from the next k banks in the ring. */
+  /** Requests the overdue slices from k more banks, going further back in the ring of indices each time. */
   onTimer(): void {
     if (this.complete) return;
     const { chain, wal, sender, manifest, self } = this.context;
@@ -204,8 +204,8 @@ export class SliceReconstructor {
   }
 
   /**
-   * Returns the record of each version of a row, taken from the first of its dealers whose payload opened, or
-   * null.
+   * Returns the record of each version of a row, taken from the first dealer of that version whose payload
+   * opened. The entry is null if none opened.
    */
   versions(row: ConflictRow): (Entry | null)[] {
     const { read } = this.options;

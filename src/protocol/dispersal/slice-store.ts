@@ -33,7 +33,8 @@ export interface HeldSlices {
 
 /**
  * Deals this bank's slices in an epoch, and checks and stores those that other banks deal to it. A signed
- * header or envelope that is invalid becomes evidence at once, without waiting for the release.
+ * header or envelope (a receiver's portion) that is invalid becomes evidence at once, before any slices are
+ * released.
  */
 export class SliceStore {
   /** The dispersals that are expected under each draft of the current view, by slot. */
@@ -189,8 +190,8 @@ export class SliceStore {
   }
 
   /**
-   * Stops accepting slices of the current view, and drops those of every draft whose digest (hex) `kept`
-   * rejects.
+   * Stops accepting slices of the current view, and keeps only the slices of drafts for whose digest (hex)
+   * `kept` returns true.
    */
   prune(kept: (digest: string) => boolean): void {
     this.close();
@@ -248,8 +249,8 @@ export const sliceSize = (slice: Slice | null): number =>
   slice ? slice.fragment.length + 32 * slice.proof.length : 0;
 
 /**
- * The dispersals that a draft calls for. The conflict table is not retained, because it can be ten times as
- * large.
+ * The dispersals that a draft calls for. The decoded conflict table is not retained, because it can be ten
+ * times as large as the encoded one.
  */
 interface ExpectedDispersals {
   /** The draft's digest. */

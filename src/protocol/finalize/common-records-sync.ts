@@ -19,11 +19,11 @@ import { requestRecords } from './record-exchange.js';
 
 /** The timer that fires when requested symbols or records are overdue. */
 export const CATCH_UP_TIMER = 'catch-up';
-/** The timer that limits the total time spent on one holder, whatever it answers. */
+/** The timer that limits the total time spent on one holder (the input being asked), whatever it answers. */
 export const HOLDER_TIMER = 'catch-up-holder';
 /**
- * The maximum number of symbol requests to one holder. An honest holder needs 2Δ for each and 2Δ for the
- * records, which is less than {@link HOLDER_TIMEOUT_DELTAS}.
+ * The maximum number of symbol requests to one holder. With 2Δ for each and 2Δ for the records, an honest
+ * holder is done in 10Δ, within {@link HOLDER_TIMEOUT_DELTAS}.
  */
 const MAX_ROUNDS = 4;
 /**
@@ -38,16 +38,16 @@ const MAX_PAUSES = 8;
 export const HOLDER_TIMEOUT_DELTAS = 12;
 
 /**
- * Gives a bank that the decided draft excludes the common records, which every input holds, and serves them
- * to such banks.
+ * Fetches the common records, which every input holds, if the decided draft excludes this bank. At an input,
+ * it serves them to excluded banks.
  *
  * The excluded bank compares its records with an input's by a rateless sketch, fetches those that it lacks,
  * drops the extra ones and checks the result against the agreed common root. Because of that check it can use
  * any single input.
  *
- * The first symbols come with the draft. If they do not decode, the bank requests more. A holder sends the
- * plain list of items instead when that is shorter, because a requester proves nothing and may not lack
- * anything.
+ * The first symbols come with the draft. If they do not decode, the bank requests more. The input sends the
+ * plain list of items instead when that is shorter, because it cannot verify that the requester needs so many
+ * symbols.
  */
 export class CommonRecordsSync {
   #entries: readonly Entry[] | null = null;
@@ -191,8 +191,8 @@ export class CommonRecordsSync {
     const whole = SKETCH_ITEM_LENGTH * size;
     const listed = whole < MIN_SYMBOL_LENGTH * count;
     const amount = listed ? whole : MIN_SYMBOL_LENGTH * count;
-    // The burst covers the list plus as many bytes of symbols before it, which suffices because an estimate
-    // is rarely wrong twice.
+    // The bucket holds twice the size of the list: enough for the list and as many bytes of symbols before
+    // it. That suffices because an estimate is rarely wrong twice.
     const cost = { to: bank, resource: `common/${chain.epoch}`, amount, burst: 2 * whole, refill: whole };
     if (!this.context.rateLimiter.take(cost)) return true;
     const symbols = listed ? this.#sketch.items.list() : this.#sketch.symbols(from, count);
@@ -214,8 +214,8 @@ export class CommonRecordsSync {
   }
 
   /**
-   * Runs after a pass over all inputs. Gives up if an honest one answered. Otherwise pauses, because answers
-   * may have been lost.
+   * Runs after a failed pass over all inputs. Gives up if more than f inputs, and so an honest one, answered
+   * uselessly, or after `MAX_PAUSES` pauses. Otherwise pauses, because answers may have been lost.
    */
   #pause(): void {
     const { manifest, outbox } = this.context;

@@ -79,7 +79,7 @@ export class Finalizer {
   #decided: Decided | null = null;
   #reconciling = false;
   #outcome: Outcome | null = null;
-  /** The `ResultClaim.unopened` of the result that the host is computing. */
+  /** The number of versions that each input failed to disclose, for the result that the host is computing. */
   #unopened: readonly number[] = [];
   #seal: Seal | null = null;
   #finished = false;
@@ -257,7 +257,10 @@ export class Finalizer {
     this.#advance();
   }
 
-  /** Expands a compact seal, without verifying it. Returns null if this bank has not voted. */
+  /**
+   * Expands a compact seal into a full one, without verifying it. Returns null if this bank has not voted for
+   * a result.
+   */
   completeSeal(message: MessageOf<'compact-seal'>): Seal | null {
     return this.#sealBuilder.completeSeal(message);
   }
@@ -294,7 +297,10 @@ export class Finalizer {
     return this.#next;
   }
 
-  /** Takes every step whose inputs are complete. */
+  /**
+   * Moves finalization on as far as the data allows: asks the host for the result, assembles the seal, ends
+   * the epoch.
+   */
   #advance(): void {
     const { outbox, chain } = this.context;
     if (!this.#decided || this.#finished) return;

@@ -9,7 +9,7 @@ import { fetchStatement, MAX_FETCH } from '../wire/statements.js';
 
 /** The timer that fires when records are overdue. */
 export const FETCH_TIMER = 'fetch';
-/** A response is cut into another message once its records exceed this many bytes. */
+/** A response continues in a further message once its records exceed this many bytes. */
 const MAX_RESPONSE_BYTES = 1 << 20;
 
 /** The winning version of a settled row, which is sent as a plain record to the banks that lack it. */
@@ -70,8 +70,8 @@ export class RecordExchange {
   }
 
   /**
-   * Pushes to each input the records that it lacks and for which this bank is its first holder. Then waits
-   * for this bank's own.
+   * Pushes records to the inputs that lack them, wherever this bank is the input's first holder: the next
+   * holder after it in the ring of indices. Then waits for the records that this bank lacks.
    */
   begin(): void {
     const { self, wal, chain } = this.context;
@@ -182,9 +182,10 @@ export class RecordExchange {
   }
 
   /**
-   * Charges a response to a bank's rate limit, and returns whether it may be sent. The burst covers the
-   * bank's whole entitlement once, because it tries every other holder before it asks again. Every requested
-   * id counts too, even one without a record, because the whole request is logged.
+   * Charges a response to a bank's rate limit, and returns whether it may be sent. The limit lets the bank
+   * get every record that it is entitled to once, which suffices because it tries every other holder before
+   * it asks again. Every requested id counts too, even one without a record, because the whole request is
+   * logged.
    */
   #chargeRateLimit(from: number, ids: number, entitled: readonly Entry[]): boolean {
     const { rateLimiter, chain } = this.context;
@@ -213,8 +214,8 @@ const sizeOf = (entries: readonly Entry[]): number =>
   entries.reduce((sum, { bytes, oprfElements }) => sum + bytes.length + (oprfElements?.length ?? 0), 0);
 
 /**
- * Returns the first of the ascending `holders` after `bank` in the ring of indices. This spreads the load
- * with few messages.
+ * Returns the first of the ascending `holders` after `bank`, wrapping around at the end. This spreads the
+ * load with few messages.
  */
 const nextAfter = (bank: number, holders: readonly number[]): number | undefined =>
   holders.find((holder) => holder > bank) ?? holders[0];

@@ -29,12 +29,12 @@ interface Tally {
 /**
  * Runs the last step of an epoch: the executors sign the result, and a collector aggregates 2f + 1 equal
  * votes into the seal. The first collector is the leader of the deciding view, and collectors rotate until
- * one seals. A bank without a vote asks each collector for the seal, because a Byzantine collector could
- * withhold it.
+ * one seals. A bank that has cast no vote asks each collector for the seal, because a Byzantine collector
+ * could withhold it.
  *
- * An executor that the draft excludes may lack the data. It signs a result that f + 1 executors signed, of
- * which one is honest. Otherwise a leader that excludes f honest banks and then withholds f votes would leave
- * fewer than 2f + 1.
+ * An executor that the draft excludes may lack the data. It then signs a result that f + 1 executors have
+ * signed, since one of them is honest. Otherwise a leader that excludes f honest banks and then withholds f
+ * votes would leave fewer than 2f + 1.
  */
 export class SealBuilder {
   /** The first vote of each bank. Which banks are executors is known only once the draft is. */

@@ -42,9 +42,9 @@ import {
 } from './draft.js';
 
 /**
- * An input that did not attest a draft. It signed the digest of all its records with the first part of its
- * sketch, so any bank that holds the common records can check its column. The leader need neither wait for it
- * nor redraft without it.
+ * The stand-in for an input's missing attestation. The input signed the digest of all its records with the
+ * first part of its sketch, so any bank that holds the common records can check its column. The leader need
+ * neither wait for that input nor redraft without it.
  */
 export interface NonAttester {
   /** The index of the bank. */
@@ -55,7 +55,7 @@ export interface NonAttester {
   readonly symbols: Uint8Array;
   /** The bank's Ed25519 signature over that part, 64 bytes. */
   readonly signature: Uint8Array;
-  /** The bank's versions in the rows where the conflict table hides them, 16 bytes each, concatenated. */
+  /** The bank's version digests that the conflict table omits, 16 bytes each, concatenated in row order. */
   readonly versions: Uint8Array;
 }
 
@@ -79,8 +79,8 @@ export interface HashedSketchPart {
 }
 
 /**
- * Returns the statement for a part of a sketch. It has the symbols by digest, so the signature can be
- * verified without them.
+ * Returns the statement that a bank signs for a part of its sketch. It contains only the digest of the
+ * symbols, so the signature can be verified without them.
  */
 export function hashedSketchStatement({ epoch, view, part, symbols, records }: HashedSketchPart): Statement {
   const body = records ? hash('statement', symbols, records) : symbols;
@@ -99,8 +99,8 @@ function verifyNonAttester(
 }
 
 /**
- * The signed list of slices that an input holds under a draft that it has not attested, or need not attest.
- * It is not a vote, and counts only towards the agreed slices. A bank therefore signs one for each slot
+ * An input's signed list of the slices that it holds under a draft, given in place of an attestation. It is
+ * not a vote, and counts only towards the agreed slices. A bank may therefore sign one for each slot
  * regardless of its votes and timeouts.
  */
 export interface Acknowledgement {
@@ -140,11 +140,14 @@ function verifyAcknowledgement(
 }
 
 /**
- * A vote with the attachment that an epoch adds to it. A vote with an `electorate` is an attestation of a
- * draft.
+ * A consensus vote that may also list the slices that the voter holds. A vote with an `electorate` is an
+ * attestation of a draft.
  */
 export interface EpochVote extends SignedBallot {
-  /** The slices that an attester holds, from which its value follows; null in other votes. */
+  /**
+   * The slices that an attester holds, which with the draft determine the vote's `value`; null in other
+   * votes.
+   */
   readonly holdings: readonly Holding[] | null;
 }
 
@@ -152,8 +155,8 @@ export interface EpochVote extends SignedBallot {
 export type EpochConsensus = Consensus<EpochVote, readonly Holding[]>;
 
 /**
- * The proof that a quorum of a draft's electorate attested it, with the slices that each holds, and what the
- * remaining inputs signed.
+ * The proof that a quorum of a draft's electorate attested the draft. It lists the slices that each attester
+ * holds, and what the remaining inputs signed instead.
  */
 export interface Attestations {
   /** Every pair of dealer and root that any bank lists, sorted by dealer and then by root. */
@@ -179,11 +182,11 @@ export interface PackedAcknowledgement {
 }
 
 /**
- * Returns the strict codec for a consortium of `banks` banks. A list is a bitmap over the pairs, with at most
- * `banks` bits set.
+ * Returns the strict codec of `Attestations` for a consortium of `banks` banks. Each bank's holdings are
+ * encoded as a bitmap over `pairs`, with at most `banks` bits set.
  *
  * It allows n² pairs, because each Byzantine bank can list its own made-up root for every dealer. With a
- * lower bound they could keep a leader from proposing anything.
+ * smaller limit they could keep a leader from proposing anything.
  */
 export function attestationsCodec(banks: number): Codec<Attestations> {
   const pairs = list(holdingCodec, banks * banks, 'pairs');
@@ -246,8 +249,9 @@ function attestedBallot(manifest: Manifest, header: DraftHeader, vote: EpochVote
 
 /**
  * Verifies a bundle of attestations and returns the agreed slices, or null if it is invalid. A quorum of the
- * electorate must have signed their lists, every other member must have signed for its records in that view,
- * and every acknowledgement must be signed. With fewer attesters, no honest bank need have checked the draft.
+ * electorate must have signed their holdings, every other member must have signed the digest of its records
+ * in that view, and every acknowledgement must be signed. With fewer attesters, there is no guarantee that an
+ * honest bank checked the draft.
  *
  * Only inputs can check the columns of the non-attesting banks: see `matchesSignedColumn`.
  */

@@ -46,7 +46,10 @@ interface AcceptedDraft {
 
 /** The draft that waits for this bank's attestation. */
 interface PendingDraft extends AcceptedDraft {
-  /** The stage of the wait: for slices, for the dealers to which the draft was forwarded, or over. */
+  /**
+   * The stage of the wait for slices: the first 2Δ, the 2Δ after forwarding the draft to silent dealers, or
+   * over.
+   */
   waiting: 'slices' | 'dealers' | 'nothing';
   awaitsInclusion: boolean;
   done: boolean;
@@ -96,13 +99,13 @@ export class Attester {
     this.#ackSender = new AcknowledgementSender(context, slices, this.deadlines);
   }
 
-  /** The last fresh draft of the view that passed this bank's checks. */
+  /** The last new (not reproposed) draft of the view that passed this bank's checks. */
   get decoded(): DecodedDraft | null {
     return this.#accepted?.decoded ?? null;
   }
 
   /**
-   * Handles a fresh draft that passed the checks. The bank deals, forwards and acknowledges for every draft,
+   * Handles a new draft that passed the checks. The bank deals, forwards and acknowledges for every draft,
    * but attests only the one in the highest slot.
    */
   onDraft(decoded: DecodedDraft, forward: ForwardedDraft, commitment: SignedCommitment): void {
@@ -151,9 +154,9 @@ export class Attester {
   }
 
   /**
-   * Whether this bank may vote for a proposal that lists non-attesting banks. It must hold the draft, so that
-   * it can forward it to them. If it is an input, their columns must also match what they signed. Every
-   * quorum of voters contains an honest input.
+   * Whether this bank may vote for a proposal that lists non-attesting banks. This bank must hold the draft,
+   * in order to forward it to them. If this bank is an input, it also checks their columns against what they
+   * signed. Other voters cannot check that, but every quorum contains an honest input.
    */
   verifyNonAttesters({ header, attestations: { nonAttesters } }: MessageOf<'proposal'>): boolean {
     if (nonAttesters.length === 0) return true;
@@ -280,8 +283,8 @@ export class Attester {
     const ballot = attestationBallot(manifest, header, holdings);
     const agreed = agreedUnanimously(manifest, holdings);
     this.drafts.addValue(decoded.digest, agreed);
-    // If the electorate has q honest banks, no second draft follows. If they also list the same slices, any
-    // later proposal for this draft has the same value.
+    // If the electorate is so large that it has q honest banks, the leader makes no second draft. If those
+    // banks also list the same slices, any later proposal for this draft has the same value.
     const final = !isPartial(manifest, electorateOf(header));
     if (this.consensus.vote({ ballot, attachment: holdings, validated: false, final })) {
       this.drafts.pin(this.context, { draft: decoded.draft, agreed });
@@ -301,7 +304,8 @@ export class Attester {
       return;
     }
     const ballot = { phase: 'prepare', epoch: header.epoch, slot, value, electorate: null } as const;
-    // The leader proposes again only to add a missing list, so the vote is final if none is missing.
+    // The leader proposes again only to add a missing acknowledgement, so the vote is final if none is
+    // missing.
     if (!this.consensus.vote({ ballot, attachment: null, validated: true, final: lacking.length === 0 }))
       return;
     const contents = this.drafts.get(value);
@@ -332,8 +336,9 @@ export class Attester {
   }
 
   /**
-   * Broadcasts the signed header of each dealer that the proposal lists with two roots. A bank that holds the
-   * other header then has evidence.
+   * Exposes dealers that signed two different slices headers. For each dealer that the proposal lists with
+   * two roots, it broadcasts the signature on the header that this bank holds. A bank that holds the other
+   * header then has evidence.
    */
   #exposeDoubleDispersals(header: DraftHeader, pairs: readonly { dealer: number }[]): void {
     const { epoch, slot, inputs } = header;

@@ -18,7 +18,7 @@ import {
 import { isSignedBy, type Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
-/** A bank's commitment to its dataset. It makes one in each epoch, and uses it in every view. */
+/** A bank's commitment to its dataset. The bank makes one in each epoch, and uses it in every view. */
 export interface Commitment {
   /** The index of the bank. */
   readonly bank: number;

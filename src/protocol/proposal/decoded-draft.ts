@@ -71,7 +71,10 @@ function decodeTable(manifest: Manifest, draft: DraftProposal, rule: TableRule):
   return unlessRefused(() => decode(codec, draft.table));
 }
 
-/** Returns the versions that a dealer has to open under a draft, according to its column. */
+/**
+ * Returns a dealer's claims: the record versions that it must disperse under a draft, according to its column
+ * of the conflict table.
+ */
 export function claimsOf({ draft, newView, table, plan }: DecodedDraft, dealer: number): Claims {
   const place = draft.header.inputs.indexOf(dealer);
   const items = dealtBy(table, plan, place).map(({ row, version }) =>
@@ -86,8 +89,8 @@ export function commitmentIn({ draft }: DecodedDraft, bank: number): SignedCommi
 }
 
 /**
- * Returns the overrides that apply under a draft, by the row of their key. The result is empty if the draft
- * has no override set.
+ * Returns the overrides that apply under a draft, each indexed by the conflict-table row of its key. The
+ * result is empty if the draft has no override set.
  */
 export function overridesUnder(
   { manifest, own }: EpochContext,

@@ -44,8 +44,8 @@ export type DraftRefusal =
   | 'inclusion-request-wrong';
 
 /**
- * Runs the checks that precede an attestation, and returns the first failure or null. If all inputs pass
- * them, the inputs hold identical records outside the conflict table, and every column is correct.
+ * Checks a draft before this bank attests it, and returns the first failure or null. If the checks pass at
+ * every input, the inputs hold identical records outside the conflict table, and every column is correct.
  *
  * @param decoded the draft as decoded under this view's sketch key; null if it does not decode
  * @param commitment this bank's own commitment
@@ -107,7 +107,7 @@ function sameCommitment(a: SignedCommitment, b: SignedCommitment): boolean {
 
 /**
  * Whether a non-attesting bank's column matches the digest of records that it signed. Only inputs can check
- * this, because it takes the common records.
+ * this, because the check needs the common records.
  */
 export function matchesSignedColumn(
   context: EpochContext,
@@ -125,7 +125,7 @@ export function matchesSignedColumn(
   for (const row of rowsWithHiddenVersion(decoded.table.rows, place)) {
     const version = versions.subarray(from, from + VERSION_DIGEST_LENGTH);
     from += VERSION_DIGEST_LENGTH;
-    // A hidden version must not be one that the table shows for another class.
+    // A version that the table hides must differ from every version that the row shows.
     if (from > versions.length || !mayBeVersion(row, row.column[place]!, version)) return false;
     held.set(toHex(row.id), version);
   }
@@ -141,8 +141,9 @@ export function matchesSignedColumn(
 }
 
 /**
- * Restores an abridged conflict table from this bank's own records. Returns null if the result is malformed
- * or too long to forward. The caller must still check it with `matchesHeader`.
+ * Rebuilds a draft's abridged conflict table, from which the leader left out the digests that this bank can
+ * compute from its own records. Returns null if the result is malformed or too long to forward. The caller
+ * must still check it with `matchesHeader`.
  */
 export function restoreDraft(
   { manifest, self, own }: EpochContext,

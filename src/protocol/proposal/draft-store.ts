@@ -11,9 +11,9 @@ import {
 } from './draft.js';
 
 /**
- * Stores the drafts of one epoch by digest, and the values that are known to be made of them. Drafts stay
- * encoded: a decoded conflict table takes ten times the memory or more, and at most one draft is ever
- * decided.
+ * Stores the drafts of one epoch by digest, and maps each known consensus value to its contents: a draft and
+ * agreed slices. Drafts stay encoded: a decoded conflict table takes ten times the memory or more, and at
+ * most one draft is ever decided.
  */
 export class DraftStore {
   readonly #drafts = new Map<string, DraftProposal>();
@@ -49,7 +49,9 @@ export class DraftStore {
     this.#drafts.set(toHex(draftDigest(draft.header)), draft);
   }
 
-  /** Records the value of a draft with these agreed slices, and returns it. */
+  /**
+   * Computes the consensus value of a draft with these agreed slices, remembers its contents, and returns it.
+   */
   addValue(digest: Uint8Array, agreed: AgreedSlices): Uint8Array {
     const value = agreedValue(digest, agreed);
     this.#values.set(toHex(value), { digest, agreed });
@@ -60,8 +62,8 @@ export class DraftStore {
    * Stores the contents of a certified value. An honest attester has checked them, so this only checks that
    * the draft matches its header, and returns whether it does.
    *
-   * The commitments go to the equivocation detector: if nothing is dealt, an input that the leader skipped
-   * sees them nowhere else.
+   * The draft's commitments go to the equivocation detector: if no bank deals, an input to which the leader
+   * never sent the draft sees them nowhere else.
    */
   addCertified(context: Pick<EpochContext, 'observe'>, contents: ProposalContents): boolean {
     if (!this.#addIfComplete(contents)) return false;
@@ -78,9 +80,9 @@ export class DraftStore {
   }
 
   /**
-   * Keeps a draft that this bank voted for until the seal, across restarts too. Its certificate may be known
-   * to a single bank, which reports it views later. If the voters had dropped the draft by then, no leader
-   * could repropose it and no view would ever decide.
+   * Keeps a draft that this bank voted for until the seal, across restarts too. The draft's prepare
+   * certificate may be known to a single bank, which reports it several views later. If the voters had
+   * dropped the draft by then, no leader could repropose it and no view would ever decide.
    */
   pin({ wal }: EpochContext, contents: ProposalContents): void {
     wal.write({ type: 'draft-stored', contents });

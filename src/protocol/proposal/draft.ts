@@ -44,7 +44,7 @@ export interface DraftHeader {
    * the sketch key.
    */
   readonly vrfProof: Uint8Array;
-  /** The common set: the banks whose data is an input of the epoch, ascending. */
+  /** The indices of the banks whose datasets are part of the draft, ascending. */
   readonly inputs: readonly number[];
   /**
    * The inputs that joined by an inclusion request, ascending. The other inputs check their columns against
@@ -84,13 +84,13 @@ export interface DraftProposal {
   /** The signed commitments of the inputs, in the order of `header.inputs`. */
   readonly commitments: readonly SignedCommitment[];
   /**
-   * The encoded conflict table. In a `draft` message it may be abridged for the receiver, who must restore
-   * it.
+   * The encoded conflict table. In a `draft` message it may be abridged: the leader leaves out the digests
+   * that the receiver can compute from its own records.
    */
   readonly table: Uint8Array;
   /**
    * The first symbols of the sketch of the common records if the draft is partial, and otherwise empty. A
-   * bank that was left out estimates its difference from them.
+   * bank that was left out uses them to estimate how much its records differ from the common ones.
    */
   readonly symbols: Uint8Array;
 }
@@ -110,8 +110,8 @@ export const MAX_TABLE_BYTES = 1 << 25;
 export const MAX_TABLE_ROWS = 1 << 19;
 
 /**
- * Returns the most keys on which an input may differ from the leader. It is `maxDifferences`, or less if f
- * Byzantine banks with that many could fill the longest table and leave no room for honest banks.
+ * Returns the most keys on which an input may differ from the leader. It is `maxDifferences`, lowered where f
+ * Byzantine banks that each differ so much could fill `MAX_TABLE_ROWS` and leave no room for honest banks.
  */
 export function differenceLimit({ faults, parameters }: Pick<Manifest, 'faults' | 'parameters'>): number {
   return Math.min(parameters.maxDifferences, Math.floor(MAX_TABLE_ROWS / (faults + 2)));
@@ -154,7 +154,9 @@ export function draftCodec(banks: number): Codec<DraftProposal> {
   });
 }
 
-/** The preimage of a value: the draft, and the agreed slices that were dealt under it. */
+/**
+ * The data that a consensus value is the hash of: a draft, and the agreed slices that were dealt under it.
+ */
 export interface ProposalContents {
   /** The draft with its commitments and its conflict table. */
   readonly draft: DraftProposal;
@@ -173,7 +175,7 @@ export function commitmentsDigest(commitments: readonly SignedCommitment[]): Uin
   return hash('draft', concatBytes(Uint8Array.of(1), encode(commitmentsCodec, [...commitments])));
 }
 
-/** Derives the salt of a header's digests over records, 32 bytes. */
+/** Derives the salt, 32 bytes, for the digests in a draft header that depend on records. */
 export function draftSalt(saltProof: Uint8Array): Uint8Array {
   return hash('draft-salt', saltProof);
 }
@@ -231,8 +233,9 @@ export function draftDigest(header: DraftHeader): Uint8Array {
 
 /**
  * Whether a draft is partial: it leaves out a bank and has fewer than q + f inputs. With so few, f Byzantine
- * inputs could keep an honest dealer's slices from being agreed, and with 2f + 1 they break the bound that
- * reconciliation rests on. The banks that a partial draft leaves out are therefore asked first.
+ * inputs could keep an honest dealer's slices from being agreed. With only 2f + 1 they would also be half of
+ * a bank's fellow inputs, and reconciliation needs them to be fewer. The banks that a partial draft leaves
+ * out therefore get the chance to request inclusion.
  */
 export function isPartial(manifest: Manifest, inputs: readonly number[]): boolean {
   return inputs.length < Math.min(manifest.size, manifest.quorum + manifest.faults);
@@ -268,8 +271,8 @@ export function proposalStatement(epoch: number, slot: Slot, subject: Uint8Array
 }
 
 /**
- * Returns the rule that decides which rows of a draft's conflict table are closed, and so which digests the
- * table shows.
+ * Returns the rule that decides which rows of a draft's conflict table are closed (their records are not
+ * disclosed), and so which version digests the table shows.
  */
 export function tableRule(
   manifest: Manifest,
@@ -356,15 +359,15 @@ export const minSummedDealers = ({ quorum, faults }: Pick<Manifest, 'quorum' | '
   Math.max(quorum, faults + 3);
 
 /**
- * Computes the agreed slices from the lists that the banks signed. The same lists always give the same
- * result.
+ * Computes the agreed slices from the lists of holdings that the banks signed. The same lists always give the
+ * same result.
  *
  * A holding is agreed if at least q banks list it. At least q − f of them are honest, which is enough to
  * reconstruct the payload, and two roots of one dealer cannot both be agreed.
  *
- * A sum needs banks that hold shares from all its dealers. The q banks that list the most agreed holdings
- * (lowest index first on a tie) include f + 1 honest ones, and the dealers that all q list are summed.
- * Nothing is summed if those are fewer than {@link minSummedDealers}.
+ * Opening a sum of statistics needs f + 1 banks that hold shares from every dealer in the sum. The q banks
+ * that list the most agreed holdings (lowest index first on a tie) include f + 1 honest ones, so the dealers
+ * that all q list are summed. Nothing is summed if those are fewer than {@link minSummedDealers}.
  *
  * @param lists the holdings of each bank, sorted by dealer
  */

@@ -61,7 +61,7 @@ export class InclusionTracker {
    * attempt.
    */
   readonly #decodedBanks = new Set<number>();
-  /** The banks to which this bank has sent its request, keyed by slot index and bank. */
+  /** The banks to which this bank has sent its own request, keyed by slot index and bank. */
   readonly #answered = new Set<string>();
   /** The last request that this bank made. */
   #own: { readonly digest: string; readonly request: InclusionRequest | null } | null = null;
@@ -123,12 +123,18 @@ export class InclusionTracker {
     return null;
   }
 
-  /** Whether a draft leaves out a bank that has not already let its time for a request pass in this view. */
+  /**
+   * Whether this bank must wait for inclusion requests: the draft leaves out a bank that has not yet missed a
+   * deadline for one in this view.
+   */
   mustWait({ inputs }: Pick<DraftHeader, 'inputs'>): boolean {
     return this.#outside(inputs).some((bank) => !this.#unresponsive.has(bank));
   }
 
-  /** Ends the wait for requests, and returns those for which this bank refuses the draft. */
+  /**
+   * Ends the wait, and returns the requests that are grounds for refusing the draft: those of banks that
+   * never missed a deadline in this view.
+   */
   endWait(): readonly InclusionRequest[] {
     const timely = this.wronglyLeftOut().filter(
       ({ request }) => !this.#unresponsive.has(request.commitment.bank),
@@ -198,8 +204,8 @@ export function commonSketch(context: EpochContext, decoded: Pick<DecodedDraft, 
 }
 
 /**
- * Returns the most symbols that one bank accepts from another about a draft. They always fit into one
- * message.
+ * Returns the most symbols that a bank accepts in an inclusion request or a partial draft. So many always fit
+ * into one message.
  */
 function symbolLimit(manifest: Manifest): number {
   const fitting = Math.floor(MAX_SKETCH_BYTES / MAX_SYMBOL_LENGTH);
@@ -207,8 +213,8 @@ function symbolLimit(manifest: Manifest): number {
 }
 
 /**
- * Returns the digest of all of a bank's records and its versions in the conflict table, as an inclusion
- * request states them.
+ * Returns two fields of an inclusion request: the digest of all the bank's records, and the bank's versions
+ * of the keys in the conflict table.
  */
 export function recordsIn(own: OwnData, decoded: DecodedDraft): Pick<InclusionRequest, 'records' | 'rows'> {
   const keyed = own.keyed(decoded.newView.sketchKey);
@@ -224,9 +230,9 @@ export function recordsIn(own: OwnData, decoded: DecodedDraft): Pick<InclusionRe
  * request. Returns null if the bank signed a different request in this slot before a restart.
  *
  * The number of symbols is estimated from the draft's symbols; if those were false, no honest input would
- * attest the draft. The versions in the conflict table are listed explicitly: the leader knows the sketch key
- * and chooses the rows, so it could pick two items that fall into the same symbols and cannot be decoded. It
- * does not choose the common records.
+ * attest the draft. The bank's versions of keys in the conflict table are listed explicitly: the leader knows
+ * the sketch key and chooses the rows, so it could pick two items that fall into the same symbols and cannot
+ * be decoded. The leader cannot choose the common records in that way.
  */
 export function makeInclusionRequest(
   context: EpochContext,
@@ -281,16 +287,16 @@ export function decodeInclusionRequest(
   const seen = new Set<string>();
   for (const item of decoder.remoteOnly) {
     const id = toHex(item.subarray(0, 8));
-    // A second version of a common record cancels with nothing, so its key must be among those whose common
-    // version the sender lacks.
+    // If the sender holds another version of a common record, it must lack the common version, so the key is
+    // already among the differences. Otherwise the sender would hold two versions of one key.
     if (decoded.rows.has(id) || seen.has(id) || (keyed.find(id) && !differences.has(id))) return null;
     seen.add(id);
     differences.set(id, item.subarray(8));
   }
   if (differences.size > differenceLimit(manifest)) return null;
   if (decoder.received > maxRequestSymbols(differences.size)) return null;
-  // An estimate from few symbols can allow far more than would decode both datasets entirely, which is where
-  // an honest bank stops.
+  // The limit above rests on an estimate from few symbols, and can be far too high. An honest bank never
+  // sends more symbols than would decode both datasets entirely.
   if (decoder.received > symbolsForBound(decoder.remoteCount + decoded.draft.header.commonRecords))
     return null;
   // Keys in the conflict table are not common records, so the sender lacks those that it does not list.
@@ -300,12 +306,12 @@ export function decodeInclusionRequest(
 
 /**
  * Whether a draft describes a bank exactly as its inclusion request does: the same commitment, the common
- * records, and a matching class in every row, checked against the signed digest of all its records. The
+ * records, and a matching version in every row, checked against the signed digest of all its records. The
  * request thus confirms the bank's column as an attestation would.
  *
- * Versions that the table or the request states are assumed while decoding, and cost no symbols. The rest are
- * in rows that this bank alone added to the table, and the request has enough symbols for those, whichever
- * draft it answered.
+ * Versions that the table or the request states are given to the decoder as known, and cost no symbols. The
+ * rest are in rows that the requesting bank alone added to the table, and the request has enough symbols for
+ * those, whichever draft it answered.
  *
  * @param common the sketch of the common records
  */
@@ -327,7 +333,7 @@ export function matchesInclusionRequest(
   for (const item of decoder.remoteOnly) {
     const id = toHex(item.subarray(0, 8));
     const row = hidden.get(id);
-    // A hidden version must not be one that the table shows for another class.
+    // A version that the table hides must differ from every version that the row shows.
     if (!row || !mayBeVersion(row, row.column[place]!, item.subarray(8))) return false;
     hidden.delete(id);
     held.set(id, item.subarray(8));
@@ -374,8 +380,9 @@ function rowsOf(decoded: DecodedDraft, rows: readonly Uint8Array[]): Map<string,
 }
 
 /**
- * Splits an input's column into the sketch items whose version is known (from the table, from this bank's own
- * record in the same class, or from the inclusion request) and the rows whose version is hidden.
+ * Splits an input's column in two: the sketch items whose version digest is known (from the table, from this
+ * bank's own record of the same version, or from the inclusion request), and the rows whose digest is
+ * unknown.
  */
 function columnOf(
   { own, self }: EpochContext,
@@ -401,14 +408,14 @@ function columnOf(
   return { known, hidden };
 }
 
-/** The smallest number of symbols that an inclusion request is tried with. */
+/** The smallest number of symbols that `symbolsToList` tries. */
 const MIN_SYMBOLS = 8;
 
 /**
  * Returns the number of symbols to put into an inclusion request. The request reaches every bank twice, so it
  * should have barely enough to decode the sender's differences from the common records. Usually the draft's
- * symbols already reveal those. Otherwise it gets twice as many as suffice in 999 of 1,000 cases, because a
- * bank cannot send a second request in the slot.
+ * symbols already reveal those differences, and the number is found by trial. Otherwise it is twice as many
+ * as suffice in 999 of 1,000 cases, because a bank cannot send a second request in the slot.
  *
  * @param decoder a decoder that has received the draft's symbols
  */
@@ -439,9 +446,9 @@ export function maxRequestSymbols(keys: number): number {
 }
 
 /**
- * Whether the inclusion requests of a draft are no longer than their senders can need. A bank that is not an
- * input cannot check more than this, but relays them. The bound holds because all of a sender's differences
- * from the common records are rows of the conflict table.
+ * Whether a draft's inclusion requests are no longer than an honest sender could need. This is the only check
+ * available to a bank that is not an input, which still relays them. The bound holds because all of a
+ * sender's differences from the common records are rows of the conflict table.
  */
 export function areInclusionRequestsBounded(
   { draft, rows }: Pick<DecodedDraft, 'draft' | 'rows'>,

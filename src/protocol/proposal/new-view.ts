@@ -10,7 +10,10 @@ import type { DraftProposal } from './draft.js';
 export interface VerifiedNewView {
   readonly view: number;
   readonly proof: Uint8Array;
-  /** The second proof, which appears in no header. */
+  /**
+   * The VRF proof from which the sketch key and the salts derive. It appears in no draft header, so seals do
+   * not reveal it.
+   */
   readonly saltProof: Uint8Array;
   /** The VRF output of `proof`, 64 bytes. */
   readonly output: Uint8Array;
@@ -107,8 +110,8 @@ export const newViewBodyCodec = struct<NewViewBody>({
 });
 
 /**
- * Returns the statement that a leader signs to start a view. It does not cover the justification, which can be
- * verified on its own.
+ * Returns the statement that a leader signs to start a view. It does not cover the justification (the
+ * previous view's timeout certificate), which can be verified on its own.
  */
 export function newViewStatement(
   message: NewViewBody & { readonly epoch: number; readonly view: number },

@@ -34,8 +34,8 @@ const latest = <T extends OverrideOffer>(all: readonly T[]): T | undefined =>
   all.filter(({ overrides }) => overrides).sort((a, b) => precedence(a.overrides!, b.overrides!))[0];
 
 /**
- * Whether the version that a commitment names, if any, is attached, has enough signatures and may apply in
- * this epoch.
+ * Whether a commitment offers either no override set, or one that is attached, has enough signatures and may
+ * apply in this epoch.
  */
 export function isValidOffer(
   { manifest, suite, chain }: ChainContext,
@@ -91,8 +91,8 @@ export const overrideSetIn = ({ commitments }: Pick<DraftProposal, 'commitments'
   latest(commitments)?.overrideSet;
 
 /**
- * Whether a draft has exactly the latest version that any of its inputs names. The leader has no choice in
- * this.
+ * Whether a draft uses exactly the latest version of the override set that any of its inputs offers. The
+ * leader has no choice in this.
  */
 export function hasRightOverrides(place: ChainContext, { header, commitments }: DraftProposal): boolean {
   const carrier = latest(commitments);

@@ -24,8 +24,8 @@ export class ProposalTracker {
   constructor(private readonly context: Pick<EpochContext, 'manifest' | 'suite' | 'chain' | 'observe'>) {}
 
   /**
-   * Verifies the leader's signature on a proposal, and remembers it if it is the first in a slot of `view`. A
-   * proposal for a future view or a nonexistent slot is ignored and passes.
+   * Returns whether the leader signed a proposal, and remembers the proposal if it is the first in a slot of
+   * `view`. For a future view or a nonexistent slot, it returns true without checking.
    */
   check(notice: ProposalNotice, view: number): boolean {
     const { slot, subject, signature } = notice;
@@ -61,9 +61,10 @@ export class ProposalTracker {
   }
 
   /**
-   * Uses up a sender's attempt at a slot, and returns whether it had one. Parts of a proposal are not signed
-   * by the leader, so a bad copy must not block the slot. Until the slot is marked as examined, each bank has
-   * one attempt, and the leader has one more with an abridged table.
+   * Returns whether a sender's copy of a slot's proposal should be checked, and records that it was tried.
+   * Parts of a proposal are not signed by the leader, so a bad copy must not keep a good one from being
+   * checked. Until the slot is marked as examined, one copy from each bank is tried, and one abridged copy
+   * (with a shortened conflict table) from the leader.
    */
   takeAttempt(slot: Slot, from: number | 'abridged'): boolean {
     const first = this.#first.get(slotKey(slot));
@@ -86,10 +87,10 @@ export class ProposalTracker {
   }
 
   /**
-   * Returns the proposal that this bank saw in a slot if other banks attested or prepared something else in
-   * it, at most once.
-   * @param draft the digest of the value's draft. If it is null because this bank does not know it, the draft
-   * may be a different one.
+   * Returns the proposal that this bank saw in a slot if other banks attested or prepared a different one, so
+   * that it can be broadcast to expose the leader. Each proposal is returned at most once.
+   * @param draft the digest of the certified value's draft. Null if this bank does not know it; the drafts
+   * are then assumed to differ.
    */
   contradictedBy(
     { slot, value }: Pick<QuorumCertificate, 'slot' | 'value'>,

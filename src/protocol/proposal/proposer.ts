@@ -50,12 +50,15 @@ import { MAX_PARTS, makeSketchPart, SketchCollector, type SketchProgress } from 
 /** Fires when commitments or parts of sketches are overdue. */
 export const COLLECT_TIMER = 'collect';
 /**
- * Fires when objections to a draft are overdue, then when attestations are, and then when refusals of the
- * agreed slices are.
+ * Ends each of the leader's three waits in turn: for objections to a draft (refusals with inclusion
+ * requests), for attestations, and for refusals of the agreed slices.
  */
 export const ATTEST_TIMER = 'attest';
 
-/** The most waits of 2Δ for commitments and parts of sketches, however late Byzantine banks send theirs. */
+/**
+ * The most times that the leader waits 2Δ for commitments and sketch parts, however late Byzantine banks send
+ * theirs.
+ */
 const MAX_COLLECT_WAITS = 4;
 
 /** The leader's last draft. */
@@ -67,13 +70,13 @@ interface OwnDraft {
   /** The banks that have refused it. */
   readonly refusing: Set<number>;
   /**
-   * The stage of the wait: for objections, for all attestations, for those that proofs delay, or only for a
-   * quorum.
+   * The stage of the leader's wait: for objections, for all attestations, for those that are late because of
+   * proofs, or only for a quorum.
    */
   waiting: 'objections' | 'attestations' | 'proofs' | 'quorum';
   /**
-   * The banks whose acknowledgements are in the last proposal of its agreed slices; null before the first
-   * proposal.
+   * The banks whose acknowledgements are in the last proposal of this draft's agreed slices; null before the
+   * first such proposal.
    */
   proposed: readonly number[] | null;
   /** Whether refusals of that proposal from honest banks may still arrive: see `AcknowledgementTracker`. */
@@ -85,8 +88,9 @@ interface OwnDraft {
  * once more if banks were wrongly left out, and proposes the agreed slices if the attestations do not form a
  * certificate.
  *
- * Any number of Byzantine banks costs it no more time than one: all banks that were left out object to the
- * same draft, non-attesting banks are covered by what they signed earlier, and no bank is awaited twice.
+ * Many Byzantine banks delay the leader no longer than one does: all banks that were left out object to the
+ * same draft, a missing attestation is replaced by what that bank signed earlier, and no bank is awaited
+ * twice.
  */
 export class Proposer {
   readonly #newView: VerifiedNewView;
@@ -144,8 +148,9 @@ export class Proposer {
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
     if (!isValidOffer(this.context, commitment)) return false;
     if (!verifyAndObserve(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
-    // A Byzantine bank can forward another justification and so make banks send commitments in a view that
-    // reproposes. A draft would then take the slot of the reproposal.
+    // In a view that must repropose a prepared value, a Byzantine bank can forward a different timeout
+    // certificate and so make banks send commitments. Ignore them: a new draft would take the slot of the
+    // reproposal.
     if (this.justification?.certificate) return true;
     if (this.#lastDraft || this.#collector.commitment(from)) return true;
     this.#progress(from, this.#collector.add(from, commitment, sketch));
@@ -288,7 +293,8 @@ export class Proposer {
     const { manifest, suite, chain, sender, wal, outbox } = this.context;
     const acknowledged = this.attester.acknowledgements.received(header);
     if (!this.attester.acknowledgements.isOver(header, header.includedByRequest)) return;
-    // The leader itself may be non-attesting, if it attested something else in this slot before a restart.
+    // The leader's own attestation may be missing, if it attested something else in this slot before a
+    // restart.
     const own = () => makeSketchPart(this.context, this.#newView, 0, 0, 0);
     const nonAttester = (bank: number) =>
       this.#collector.nonAttester(bank, rows, header.inputs.indexOf(bank), own);
@@ -371,9 +377,9 @@ class DraftBuilder {
   }
 
   /**
-   * Drops the inputs that differ from the leader on more keys than half of its records, unless that makes the
-   * draft partial. The threshold doubles with every view. An unrelated dataset would make the conflict table
-   * long for everybody.
+   * Drops the inputs that differ from the leader on more keys than half the leader's record count, unless
+   * that makes the draft partial. The threshold doubles with every view. An unrelated dataset would make the
+   * conflict table long for everybody.
    */
   withoutOutliers(decoded: readonly number[]): readonly number[] {
     const { manifest, own, initialSymbols } = this.context;
@@ -452,12 +458,15 @@ class DraftBuilder {
   }
 }
 
-/** A conflict table with fewer bytes than this is not abridged. */
+/**
+ * A conflict table with fewer bytes than this is sent whole, not shortened for each receiver: see
+ * `sendDraft`.
+ */
 const MIN_ABRIDGED_BYTES = 200;
 
 /**
- * Sends a draft to every bank. Each member of the electorate gets a conflict table without the digests that
- * it already knows.
+ * Sends a draft to every bank. Each member of the electorate gets an abridged conflict table, without the
+ * digests that it can compute from its own records.
  */
 function sendDraft(
   { manifest, self, sender }: EpochContext,

@@ -39,16 +39,16 @@ import type { VerifiedNewView } from './new-view.js';
 
 /**
  * Returns the most symbols that may accompany a commitment to `records` records. The leader has revealed
- * nothing yet, and may have differed on purpose in the previous epoch, so they must decode only a small part
- * of the dataset.
+ * nothing of its own yet, and may have inflated the difference in the previous epoch to get more symbols now.
+ * So these symbols must decode only a small part of the dataset.
  */
 const maxFirstSymbols = (records: number, initial = FIRST_SYMBOLS): number =>
   Math.max(initial, Math.floor(records / 4));
 
 /**
- * Returns the number of symbols to send with this bank's commitment. They cover as many differences as the
- * bank had from this leader in the previous epoch, or the median of all inputs if that is more. Without that
- * history it is `initialSymbols`. This is only a heuristic: too few symbols cost one more request.
+ * Returns the number of symbols to send with this bank's commitment. They cover this bank's differences from
+ * the leader in the previous epoch, or the median input's if that had more. Without that history it is
+ * `initialSymbols`. This is only a heuristic: too few symbols cost one more request.
  */
 function firstSymbols(
   { manifest, lastAgreed, self, own, initialSymbols }: EpochContext,
@@ -76,8 +76,8 @@ export const MAX_PARTS = 3;
 /** The most symbols in one part for each symbol that the leader has revealed so far. */
 const MAX_GROWTH = 16;
 /**
- * The symbols that one part may always have, 120 kB. With them the difference can be estimated to a few per
- * cent.
+ * The number of symbols (120 kB) that a part may have however few the leader has revealed. With so many, the
+ * difference can be estimated to a few per cent.
  */
 const ALWAYS_ALLOWED = 1 << 12;
 /** The most symbols in total for each estimated difference. */
@@ -85,8 +85,8 @@ const MAX_PER_DIFFERENCE = 3;
 /** The symbols allowed on top of that, because a low estimate from few symbols would cost another round. */
 const MAX_EXTRA = 64;
 /**
- * The smallest part, as a fraction of the symbols received so far. A sketch that did not decode may lack very
- * few.
+ * The smallest size of a further part, as a fraction of the symbols received so far. A sketch that did not
+ * decode may lack very few symbols.
  */
 const MIN_GROWTH = 1 / 4;
 
@@ -95,9 +95,9 @@ const MIN_GROWTH = 1 / 4;
  * too many keys. Both sides compute it from the same symbols, so the leader cannot ask for more, nor the bank
  * send fewer.
  *
- * A part has at most 16 times as many symbols as the leader revealed, or 4,096. The total is at most three
- * for each estimated difference plus 64, or a quarter more than before. Starting from 8 symbols, three parts
- * decode 2^18 changed keys.
+ * A part has at most 16 times as many symbols as the leader revealed, or 4,096 if that is more. All parts
+ * together have at most three for each estimated difference plus 64, or a quarter more than before if that is
+ * more. Starting from 8 symbols, three parts decode 2^18 changed keys.
  *
  * @param keys the most keys on which a bank may differ from the leader
  */
@@ -116,21 +116,24 @@ export function furtherSymbols(
 }
 
 /**
- * The further symbols allowed beyond one for each record before a list is sent instead. Small differences
- * have a long tail.
+ * The number by which the requested symbols may exceed a bank's record count before it sends a plain list
+ * instead. Small differences occasionally need many more symbols than average.
  */
 const LIST_MARGIN = 128;
 
 /**
- * Whether a bank sends the list of its items in place of the next part, and nothing after it. A leader can
- * inflate the estimate by claiming records that nobody has, but both sides know the bank's record count from
- * its commitment.
+ * Whether a bank sends a plain list of all its sketch items in place of the next part, because the requested
+ * symbols would outnumber its records. No part follows the list. A leader can inflate the estimate by
+ * claiming records that nobody has, but both sides know the bank's record count from its commitment.
  *
  * @param further the number of symbols after part 0, including the next part
  */
 const shouldSendList = (further: number, records: number): boolean => further > records + LIST_MARGIN;
 
-/** Returns a decoder's current estimate of the difference. */
+/**
+ * Returns a decoder's estimate of the number of differing items, with the difference between the sizes of the
+ * two sets (`surplus`) and the number of symbols received.
+ */
 export function observedDifference(decoder: SketchDecoder): {
   readonly estimate: number;
   readonly surplus: number;
@@ -190,10 +193,10 @@ export type SketchResponse =
   | { readonly refused: string | null; readonly suspected?: string };
 
 /**
- * A follower's side of set reconciliation in one view. It sends the first symbols unasked. It sends more only
- * in exchange for as many of the leader's own, from which it computes how many the leader needs. A leader
- * thus gets no more than its claimed difference requires; {@link LeaderSketchAudit} checks that claim
- * afterwards.
+ * A follower's side of set reconciliation in one view. It sends the first symbols unasked. Before it sends
+ * more, the leader must reveal as many symbols as it has received, from which the follower computes how many
+ * the leader needs. A leader thus gets no more than its claimed difference requires;
+ * {@link LeaderSketchAudit} checks that claim afterwards.
  */
 export class SketchResponder {
   readonly #decoder: SketchDecoder;
@@ -263,9 +266,9 @@ export class SketchResponder {
 }
 
 /**
- * Detects leaders that requested symbols for a dataset other than their own. While a leader asks, nobody
- * knows what it holds. The agreed conflict table later shows on how many keys it differs from this bank; if
- * its symbols differed on more, it made this bank reveal records for nothing.
+ * Detects leaders that requested symbols for a dataset other than their own. At the time of a request, nobody
+ * knows which records the leader holds. The agreed conflict table later shows on how many keys the leader
+ * differs from this bank; if its symbols differed on more, it made this bank reveal records needlessly.
  */
 export class LeaderSketchAudit {
   readonly #differences = new Map<number, number>();
@@ -309,8 +312,8 @@ export class LeaderSketchAudit {
 interface BankSketch {
   readonly commitment: SignedCommitment;
   /**
-   * Part 0, with which the bank signed for its records; null for the leader and for banks included by
-   * request.
+   * The first part of the sketch, which has the signed digest of the bank's records; null for the leader and
+   * for banks included by request.
    */
   readonly sketch: SketchPart | null;
   readonly decoder: SketchDecoder;
@@ -402,8 +405,8 @@ export class SketchCollector {
   }
 
   /**
-   * Called when the leader's timer fires. Returns whether to keep waiting, which it does only for parts
-   * requested since the timer last fired.
+   * Called when the leader's timer fires. Returns whether to keep waiting, which is only if a part that was
+   * requested since the timer last fired is still outstanding.
    */
   wait(): boolean {
     let waiting = false;
@@ -433,8 +436,8 @@ export class SketchCollector {
     if (decoder.remoteCount !== entry.commitment.records) return this.#giveUp(bank);
     if (entry.parts > 0 && decoder.received !== before + entry.due) return this.#giveUp(bank);
     if (decoder.complete) return this.#found(bank, entry, decoder);
-    // The leader reveals as many symbols as it received, so without this bound the sender could choose how
-    // many.
+    // The leader must reveal as many symbols as it received, so without this bound the sender could choose
+    // how many it reveals.
     const limit = maxFirstSymbols(entry.commitment.records);
     if (entry.parts === 0 && decoder.received > limit) return this.#giveUp(bank);
     const observed = observedDifference(decoder);

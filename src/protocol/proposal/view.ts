@@ -3,9 +3,12 @@
  * construction; docs/protocol.md specifies it.
  *
  * The leader finds each bank's differences from its own dataset by set reconciliation (`sketch-exchange.ts`),
- * and proposes a draft with the common set and its conflict table (`proposer.ts`). Every input checks its own
+ * and proposes a draft with the inputs and their conflict table (`proposer.ts`). Every input checks its own
  * column, disperses its disputed records and attests (`attester.ts`). Banks that the leader left out can
  * demand to be included (`inclusion.ts`). This file dispatches the messages of one view to those roles.
+ *
+ * A view's justification is the timeout certificate of the previous view. If it contains a prepare
+ * certificate, the leader must repropose that value; otherwise it proposes a fresh (new) draft.
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -90,8 +93,8 @@ interface ActiveState {
   /** The leader's signed message, which this bank attaches to the drafts that it forwards. */
   readonly message: NewViewMessage;
   /**
-   * The leader's last reproposal that the current justification does not demand. It may have overtaken the
-   * justification that does.
+   * The leader's last reproposal, if the current justification does not call for it. It is kept because the
+   * justification that does may still arrive.
    */
   unjustified: MessageOf<'reproposal'> | null;
 }
@@ -206,8 +209,10 @@ export class View {
   }
 
   /**
-   * Acts on the view's current justification. The leader's signature does not cover it, so a Byzantine bank
-   * may have brought this bank into the view with a different one before the leader's own arrived.
+   * Acts on the view's current justification: retries a reproposal that was waiting for it, or sends the
+   * commitment if a fresh draft is allowed. The leader's signature does not cover the justification, so a
+   * Byzantine bank may have brought this bank into the view with a different one before the leader's own
+   * arrived.
    */
   #onJustified(state: ActiveState): void {
     if (state.unjustified) this.#onReproposal(state, this.#leader, state.unjustified);
@@ -292,8 +297,8 @@ export class View {
   }
 
   /**
-   * Records a certified value if it is that of the accepted draft in its slot, with the slices that this bank
-   * holds.
+   * Links a certified value to this bank's accepted draft, if the value is the hash of that draft and the
+   * slices that this bank holds. The draft then need not be fetched.
    */
   recognize({ slot, value }: QuorumCertificate): void {
     const decoded = this.#attester.decoded;
@@ -304,8 +309,8 @@ export class View {
   }
 
   /**
-   * The proposer, for events that may occur in any phase; null at other banks than the leader, and after the
-   * view has ended.
+   * The proposer, for events that may occur in any phase. Null if this bank is not the leader, or the view
+   * has ended.
    */
   get #proposer(): Proposer | null {
     const state = this.#state;
@@ -341,8 +346,9 @@ export class View {
   }
 
   /**
-   * Restores and handles an abridged draft. The abridgement is unsigned, so a wrong one uses up the leader's
-   * attempt but not the slot.
+   * Rebuilds a draft's abridged conflict table, which omits the digests that this bank can compute from its
+   * own records, then handles the draft. The abridgement is unsigned, so only one is tried per slot; if it is
+   * wrong, the full draft is still accepted.
    */
   #onAbridged(state: ActiveState, from: number, message: MessageOf<'draft'>): string | null {
     const { header } = message.draft;
@@ -423,12 +429,12 @@ export class View {
     const value = agreedValue(digest, agreed);
     const refusal = this.#checkProposal(from, slot, value, signature);
     if (refusal) return refusal;
-    // The leader may have sent this bank a different draft. The attesters then hold the other half of the
-    // evidence.
+    // The leader may have sent this bank a different draft than the attesters. If so, broadcast that
+    // proposal: together with theirs it proves equivocation.
     const notice = proposals.contradictedBy({ slot: header.slot, value }, digest);
     if (notice) this.context.sender.broadcast({ type: 'proposal-notice', ...notice });
-    // The leader's signature does not cover what the non-attesting banks signed, so the leader gets only one
-    // attempt.
+    // The leader's signature does not cover the data of the non-attesting banks, so it could send many
+    // variants. Only the first is checked.
     if (!proposals.takeAttempt(slot, from)) return null;
     if (!this.#attester.verifyNonAttesters(message)) return 'input-not-vouched-for';
     proposals.markExamined(slot);

@@ -1,4 +1,7 @@
-/** The waits of an attester that outlast a single draft: for proofs, and for acknowledgements of slices. */
+/**
+ * The waits of an attester that continue when a later draft or proposal arrives: for proofs, and for
+ * acknowledgements of slices.
+ */
 
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { deltaIn, paceOf, provingTimeIn } from '../consensus/pacemaker.js';
@@ -12,7 +15,10 @@ import { areHoldings, type DraftHeader, draftDigest } from './draft.js';
 /** The prefix of the timers that mark the proof deadlines of a draft. */
 export const PROOF_TIMER = 'proofs/';
 
-/** The deadlines of a draft in order. They pass 4Δ, 6Δ, 8Δ and 10Δ plus `provingTime` after this bank took the draft. */
+/**
+ * The deadlines of a draft, in order. They pass 4Δ, 6Δ, 8Δ and 10Δ after this bank accepted the draft, each
+ * plus `provingTime`.
+ */
 const DEADLINES = ['proofs', 'attestations', 'acknowledgements', 'refusals'] as const;
 
 /** A deadline, named after the messages that are awaited until it passes. */
@@ -43,7 +49,7 @@ export class ProofDeadlines {
     private readonly slices: SliceStore,
   ) {}
 
-  /** Starts the deadlines of a draft that this bank has just taken. */
+  /** Starts the deadlines of a draft that this bank has just accepted. */
   begin(decoded: DecodedDraft, forward: ForwardedDraft): void {
     const { manifest, outbox } = this.context;
     const name = toHex(decoded.digest);
@@ -57,7 +63,10 @@ export class ProofDeadlines {
     return draft !== undefined && draft.passed <= DEADLINES.indexOf(deadline);
   }
 
-  /** Whether proofs can still explain why one of these banks is late: its slices have arrived, and the deadline has not passed. */
+  /**
+   * Whether any of these banks may be late only because proofs take time: its slices have arrived, and the
+   * deadline has not passed.
+   */
   excusesAny(header: DraftHeader, banks: readonly number[], deadline: ProofDeadline): boolean {
     return (
       banks.some((bank) => this.slices.proofs.hasDealt(header.slot, bank)) && this.isBefore(header, deadline)
@@ -113,8 +122,9 @@ interface PendingAcknowledgement {
  * Sends this bank's acknowledgements in one view. A bank that was included by request sends one to all banks.
  * Any other input sends one to the banks that ask, which they do if a proposal lists it as non-attesting.
  *
- * It does so regardless of its votes. A leader could otherwise keep its slices from being counted, by sending
- * it another slot, ignoring its attestation, or letting its view time out.
+ * A bank acknowledges regardless of how it voted. A leader could otherwise keep the slices that the bank
+ * holds from being counted, by sending it a proposal for another slot, ignoring its attestation, or letting
+ * its view time out.
  */
 export class AcknowledgementSender {
   /** The drafts that are yet to be acknowledged, by slot index. */
@@ -170,7 +180,8 @@ export class AcknowledgementSender {
   }
 
   /**
-   * Waits at most 2Δ for slices, because the banks that forwarded the draft wait 4Δ for the acknowledgement.
+   * Prepares to acknowledge a draft. It waits at most 2Δ for slices, because the banks that forwarded the
+   * draft wait only 4Δ for the acknowledgement.
    */
   #begin(decoded: DecodedDraft, forward: ForwardedDraft, askers: Set<number> | null): void {
     const { manifest, outbox, sender } = this.context;
@@ -224,13 +235,13 @@ interface DraftAcknowledgements {
 /**
  * Collects the acknowledgements of one view, and tracks which are still awaited.
  *
- * A bank votes for the agreed slices only if they count every input's attestation or acknowledgement, except
- * those that have not answered 4Δ after it forwarded them the draft. So a leader cannot drop an honest bank's
- * list, and with it an honest dealer. Byzantine banks that acknowledge later cannot get one proposal after
- * another refused.
+ * A bank votes for the agreed slices only if they take into account every input's attestation or
+ * acknowledgement. The exception is an input that has not answered within 4Δ of being forwarded the draft. So
+ * a leader cannot ignore an honest bank's holdings and thereby drop an honest dealer. Nor can Byzantine banks
+ * get one proposal after another refused by acknowledging late.
  */
 export class AcknowledgementTracker {
-  /** The drafts for which a bank was asked, by digest in hex. */
+  /** The state of each draft whose acknowledgements this bank has started to wait for, by digest in hex. */
   readonly #waits = new Map<string, DraftAcknowledgements>();
   /** The acknowledgements of other drafts: the first of each bank in each slot. */
   readonly #early = new Map<string, AcknowledgementMessage>();
@@ -276,7 +287,7 @@ export class AcknowledgementTracker {
     this.expire();
   }
 
-  /** Stops waiting for the overdue banks that proofs no longer excuse. */
+  /** Stops waiting for overdue banks, except those that may still be waiting for proofs. */
   expire(): void {
     for (const { header, overdue, received: held, late } of this.#waits.values())
       for (const bank of overdue) if (!held.has(bank) && !this.isExcused(header, bank)) late.add(bank);

@@ -30,8 +30,8 @@ export function compareSlots(a: Slot, b: Slot): number {
 }
 
 /**
- * The last slot index for a fresh draft. A view has at most two: the second adds the banks that the first
- * wrongly left out.
+ * The last slot index in which a leader may propose a new draft. A view has at most two drafts: the second
+ * adds the banks that the first wrongly left out.
  */
 export const LAST_DRAFT_INDEX = 1;
 

@@ -48,9 +48,9 @@ export const STATEMENT_TYPES = [
 export type StatementType = (typeof STATEMENT_TYPES)[number];
 
 /**
- * The types of which a bank may sign any number: requests, envelopes (one for each receiver) and claims
- * (their proofs are randomised). A bank signs at most one statement of any other type for each epoch and
- * slot.
+ * The statement types that a bank may sign any number of times: requests, envelopes (one for each receiver)
+ * and claims (their proofs are randomised). A bank signs at most one statement of any other type for each
+ * epoch and slot.
  */
 export const REPEATABLE: ReadonlySet<StatementType> = new Set([
   'symbols',

@@ -4,17 +4,18 @@ import { type ChainState, chainCodec } from '../config/chain.js';
 import type { CheckpointOffer } from '../wire/messages.js';
 
 /**
- * The minimum number of sealed epochs that a host keeps. A bank that is less far behind never skips to a
- * checkpoint.
+ * The minimum number of sealed epochs that a host keeps. A bank that is fewer epochs behind than this never
+ * skips to a checkpoint.
  */
 export const MIN_KEPT_EPOCHS = 2;
 
 /**
- * Returns the checkpoints that a host keeps when its bank moves on to `chain`, oldest first.
+ * Returns the checkpoints (chain states that lagging banks can skip to) that a host keeps when its bank moves
+ * on to `chain`, oldest first.
  *
- * The checkpoint of an epoch is kept for four times the largest power of two that divides the epoch's number.
- * That keeps the last four, and two more for each doubling of age, at most 106 in all. Hosts that prune
- * differently, or are asked at different times, therefore have some checkpoints in common.
+ * The checkpoint of an epoch is kept for 4p epochs, where p is the largest power of two that divides the
+ * epoch's number. That keeps the last four, and two more for each doubling of age, at most 106 in all. Hosts
+ * that prune differently, or are asked at different times, therefore have some checkpoints in common.
  */
 export function checkpointsAt(chain: ChainState, before: readonly ChainState[]): ChainState[] {
   const stays = ({ epoch }: ChainState): boolean =>

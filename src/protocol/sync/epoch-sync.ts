@@ -19,7 +19,10 @@ import { INCARNATION_LENGTH } from '../wire/statements.js';
 import { MAX_RECONFIGURATION_LEAD } from '../wire/write-ahead-log.js';
 import { CHECKPOINT_TIMER, HISTORY_TIMER, HistorySync, type SyncedEpochs } from './history-sync.js';
 
-/** The error for a bank that is created with amnesia but without an incarnation. */
+/**
+ * The error for a bank that has lost its log but is created without an `incarnation`, the nonce that its
+ * recovery needs.
+ */
 export type BankError = { readonly code: 'BANK_WITHOUT_INCARNATION' };
 
 /**
@@ -60,7 +63,10 @@ interface EpochSyncHost {
  */
 export class EpochSync {
   readonly #history: HistorySync;
-  /** The verified seal of the epoch that this bank is running or about to start. */
+  /**
+   * The verified seal of the epoch that this bank is running or about to start, if other banks have already
+   * sealed it.
+   */
   #sealedAhead: SyncedEpochs | null = null;
   #waiting = false;
   #extensions = 0;
@@ -186,13 +192,15 @@ export class EpochSync {
     const { wal } = this.context;
     const synced = this.#history.onHistory(from, message);
     const { length } = synced.epochs;
-    // If the following epoch is sealed too, no bank needs this one in the current epoch any more.
+    // If the following epoch is sealed too, the other banks have moved on, so skip ahead without a grace
+    // period.
     const adopted = length > 1 || (length === 1 && wal.hasAmnesia);
     if (adopted && this.#adopt(synced)) return; // The recovery from amnesia has queried all peers.
     if (!adopted && length === 1) {
       const known = this.#sealedAheadOf(synced.epochs[0]!.seal.header.epoch) !== null;
       this.#sealedAhead = synced;
-      // A running grace period was started by an unproven hint, so it starts again.
+      // Any running grace period was started by a peer's unverified message. Restart it now that the seal is
+      // verified.
       if (!known) this.#waiting = false;
       this.onEpochStarted();
       this.onPeerAhead();
@@ -225,10 +233,10 @@ export class EpochSync {
   /**
    * Ends the recovery from amnesia, and logs the last epoch in which this bank must abstain.
    *
-   * The bank signed in an epoch p only after it had the seal of p − 1, which q banks decided. The recovery
-   * quorum includes an honest one of these, which had sealed p − 2 by then. So p is at most the epoch after
-   * the next one, and a reconfiguration that the bank signed starts at most {@link MAX_RECONFIGURATION_LEAD}
-   * epochs after p.
+   * The bank signed in an epoch p only after it had the seal of p − 1, which q banks decided. The peers that
+   * answered (the recovery quorum) include an honest one of these, which had sealed p − 2 by then. So p is at
+   * most one more than the first epoch not known to be sealed, and a reconfiguration that the bank signed
+   * starts at most {@link MAX_RECONFIGURATION_LEAD} epochs after p.
    */
   #recover(): void {
     const { wal, outbox } = this.context;

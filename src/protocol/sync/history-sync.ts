@@ -12,15 +12,15 @@ import { selectCheckpoint } from './checkpoints.js';
 /** The timer that fires when a peer has not answered a request for sealed epochs. */
 export const HISTORY_TIMER = 'recall';
 
-/** The timer that ends a checkpoint poll. */
+/** The timer that ends a checkpoint poll, in which all peers are asked for their checkpoints. */
 export const CHECKPOINT_TIMER = 'survey';
 
 /** The error for an answer to a history request that is refused. */
 export type HistorySyncError = {
   readonly code: 'HISTORY_INVALID';
   /**
-   * `not-asked`: it matches no open request of this incarnation. `out-of-order`: its epochs are not
-   * consecutive.
+   * The problem. `not-asked`: the answer matches no open request of this run of the bank. `out-of-order`: its
+   * epochs are not consecutive.
    */
   readonly reason: 'not-asked' | 'out-of-order';
 };
@@ -67,8 +67,8 @@ export class HistorySync {
   /** The peers for which the host is preparing an answer. */
   readonly #serving = new Set<number>();
   /**
-   * Set while all peers are polled because one has pruned: this bank's epoch at the start, and each peer's
-   * offer.
+   * The checkpoint poll, which asks all peers after one has pruned the requested epoch: this bank's epoch
+   * when it began, and each peer's offer. Null if none is running.
    */
   #checkpointPoll: { readonly since: number; readonly offers: Map<number, CheckpointOffer> } | null = null;
   #hasAmnesia = false;
@@ -196,8 +196,8 @@ export class HistorySync {
   }
 
   /**
-   * Returns whether to answer a peer's request. A peer gets each epoch once without any limit, as fast as it
-   * asks for the next page. Repeated or concurrent requests are rate-limited.
+   * Returns whether to answer a peer's request for the epochs starting at `from`. A peer that pages through
+   * the history in order is never throttled. Repeated or concurrent requests are rate-limited.
    */
   admitRequest(bank: number, from: number): boolean {
     if (!this.#serving.has(bank) && from >= (this.#servedUpTo.get(bank) ?? 0)) {

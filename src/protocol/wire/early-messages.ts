@@ -12,7 +12,7 @@ export interface EncodedMessage {
 /** A buffered message, with the fields that are needed to route it without decoding it again. */
 interface Buffered extends EncodedMessage {
   readonly address: MessageAddress;
-  /** Whether it counts against the bound on a leader's proposals. */
+  /** Whether the message counts against `MAX_PROPOSAL_BYTES` instead of `MAX_EARLY_BYTES`. */
   readonly isProposal: boolean;
   /** The slot of the draft if the message is a `forward`, otherwise null. */
   readonly slot: Slot | null;
@@ -29,8 +29,8 @@ const MAX_PROPOSAL_BYTES = 1 << 27;
 
 /**
  * Buffers messages that arrive before the bank can handle them. It keeps one message of each sender and type,
- * so flooding cannot fill it. Votes are kept for each phase, and slices and proofs for each draft slot,
- * because a dealer sends those only once.
+ * so flooding cannot fill it. As exceptions, it keeps a sender's vote for each phase, and its slices and
+ * proof for each draft slot, because a dealer sends those only once.
  *
  * Messages are stored encoded: a decoded list of many small items can take ten times as much memory.
  */
@@ -84,7 +84,10 @@ export class EarlyMessages {
     return total;
   }
 
-  /** Removes and returns the next message that the routing table no longer buffers. */
+  /**
+   * Removes and returns the next message that need not wait any longer, because the routing table now handles
+   * or drops it.
+   */
   take(chain: ChainState, progress: EpochPosition | null): EncodedMessage | undefined {
     for (const [name, { from, encoded, address }] of this.#buffered) {
       if (routeOf(address, chain.epoch, progress).action === 'buffer') continue;
@@ -106,8 +109,8 @@ function isFromUpcomingLeader(
 }
 
 /**
- * Whether the buffered `forward` of the same sender is for a higher slot. The sender waits only for the
- * answer to its highest.
+ * Whether a `forward` is obsolete, because the one already buffered from the same sender is for a higher
+ * slot. The sender waits only for the answer to its highest.
  */
 function isSuperseded({ slot, address }: Pick<Buffered, 'slot' | 'address'>, earlier: Buffered): boolean {
   if (!slot || !earlier.slot) return false;

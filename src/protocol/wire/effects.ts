@@ -41,9 +41,9 @@ export type Input =
    */
   | { readonly type: 'catch-up' }
   /**
-   * Signs that `successor` replaces the current manifest from this epoch on. The host must first make sure
-   * that the banks agree on it, because a bank that signs no longer takes part in that epoch under the old
-   * manifest.
+   * Asks the bank to sign that `successor` replaces the current manifest from `epoch` on. The host must first
+   * make sure that the banks agree on it, because a bank that signs no longer takes part in that epoch under
+   * the old manifest.
    */
   | { readonly type: 'reconfigure'; readonly epoch: number; readonly successor: Manifest }
   /** The answer to a `history-request` output: one page of the stored epochs, or none if there are none. */
@@ -100,8 +100,8 @@ export type Output =
   | { readonly type: 'reconcile'; readonly epoch: number; readonly request: ReconcileRequest }
   /**
    * The epoch is over. `outcome` is null if the bank has the seal but not the data, and `table` is null too
-   * if it was offline and received the seal afterwards. This output is a `SealedEpoch`, which the host stores
-   * for banks that are offline.
+   * if it was offline and received the seal afterwards. This output is a `SealedEpoch`: the host stores it,
+   * to serve banks that catch up later.
    */
   | {
       readonly type: 'sealed';

@@ -91,16 +91,16 @@ export interface SketchRequestMessage {
   /** The number of the requested part, from 1. */
   readonly part: number;
   /**
-   * The leader's own symbols, from the end of its last request to this bank up to the number that it has
-   * received. Both sides then have the same estimate of their difference, and compute the size of the next
-   * part from it.
+   * The leader's own symbols, continuing where its last request to this bank ended, until it has revealed as
+   * many as it has received. Both sides then have the same estimate of their difference, and compute the size
+   * of the next part from it.
    */
   readonly symbols: Uint8Array;
   /** The leader's Ed25519 signature over the request, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** Proposes a fresh draft in the slot that its header names. */
+/** Proposes a new draft, as opposed to a reproposed one, in the slot that its header names. */
 export interface DraftMessage {
   /** The leader's draft of the inputs. */
   readonly draft: DraftProposal;
@@ -310,8 +310,8 @@ export interface RecordsMessage {
 }
 
 /**
- * Releases the sender's share of the agreed slices. No bank releases anything before it has the commit
- * certificate.
+ * Releases the sender's slices of the agreed dispersals, so that their records can be reconstructed. No bank
+ * releases anything before it has the commit certificate.
  */
 export interface ReleaseMessage {
   /** The commit certificate of the value that names these slices. */
@@ -322,7 +322,7 @@ export interface ReleaseMessage {
   readonly share: readonly bigint[] | null;
 }
 
-/** Asks a bank to send its release again. */
+/** Asks a bank to send its `release` message again. */
 export interface ReleaseRequestMessage {
   /** The decided epoch. */
   readonly epoch: number;
@@ -378,7 +378,7 @@ export interface ResultMessage {
   readonly root: Uint8Array;
   /** The number of keys in each class. */
   readonly totals: Totals;
-  /** The number of versions that each input claimed and had to open, but never did. */
+  /** The number of record versions that each input claimed to hold and had to disclose, but never did. */
   readonly unopened: readonly number[];
   /** The executor's BLS signature over all of these, 96 bytes. */
   readonly signature: Uint8Array;
@@ -419,9 +419,9 @@ export interface HistoryResponseMessage {
 
 /** The checkpoints that a host offers in place of sealed epochs that it has pruned. */
 export interface CheckpointOffer {
-  /** The first epoch from which the host has all seals that it knows of. */
+  /** The epoch from which on the host has pruned no seal. */
   readonly first: number;
-  /** Chain states that the host's bank has been in: see `checkpointsAt`. */
+  /** The chain states of earlier epochs that the host has kept: see `checkpointsAt`. */
   readonly checkpoints: readonly ChainState[];
 }
 
@@ -565,8 +565,8 @@ export function epochOf(message: EpochMessage): number {
 }
 
 /**
- * Returns the view that a message belongs to, or null if it can be handled in any view. A new-view message
- * has null, because it takes the receiver into its view.
+ * Returns the view that a message belongs to, or null if it can be handled in any view. It is null for a
+ * new-view message too, because that message takes the receiver into its view.
  */
 export function viewOf(message: EpochMessage): number | null {
   switch (message.type) {

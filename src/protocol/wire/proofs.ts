@@ -16,7 +16,10 @@ export interface ProofMessage {
   readonly draft: Uint8Array;
   /** An encoded `StatisticsProof`. It is decoded only once the draft gives a bound on its length. */
   readonly proof: Uint8Array;
-  /** The dealer's signatures over the claim of each chunk, 64 bytes each, concatenated. */
+  /**
+   * The dealer's signature over each claim (one Groth16 proof with its public signals), 64 bytes each,
+   * concatenated.
+   */
   readonly signatures: Uint8Array;
 }
 
@@ -29,11 +32,13 @@ export const proofMessageCodec: Codec<ProofMessage> = struct<ProofMessage>({
 });
 
 /**
- * Work on proofs that takes too long for a step. The host answers with a {@link ProofAnswer} that has the
- * same `job`, unless `view` has ended.
+ * A request to the host to make or verify proofs, which takes too long for `Bank.step`. The host answers with
+ * a {@link ProofAnswer} that has the same `job`, unless `view` has ended.
  */
 export type ProofRequest =
-  /** Asks to prove these chunks. The witnesses are secret, and must go only to the prover. */
+  /**
+   * Asks for one Groth16 proof for each witness. The witnesses are secret, and must go only to the prover.
+   */
   | {
       readonly type: 'prove';
       readonly epoch: number;
@@ -76,8 +81,8 @@ export interface ProofStatus {
   /** The number of rows of the conflict table in which the input holds a record. */
   readonly rows: number;
   /**
-   * The number of those rows whose version the table hides. They are only proven to be within the schema's
-   * bounds.
+   * The number of those rows whose version the table hides. For these rows, the proof shows only that the
+   * values are within the schema's bounds.
    */
   readonly unchecked: number;
 }

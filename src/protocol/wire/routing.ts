@@ -62,10 +62,11 @@ const BUFFER_R: Route = { action: 'buffer', store: 'records' };
 const DROP: Route = { action: 'drop' };
 
 /**
- * A message that can arrive early is buffered unless it answers a request or its sender repeats it.
+ * The routing table. A message that can arrive early is buffered unless it answers a request or its sender
+ * repeats it.
  *
- * A finished epoch handles only requests of banks that are behind, and signed statements that can prove a fault. Any other
- * message could set or cancel timers of the next epoch.
+ * A finished epoch handles only requests of banks that are behind, and signed statements that can prove a
+ * fault. Any other message could set or cancel timers of the next epoch.
  */
 // biome-ignore format: the columns are aligned
 export const ROUTES: Readonly<Record<MessageType, Row>> = {

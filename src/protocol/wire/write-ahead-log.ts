@@ -36,13 +36,13 @@ import { MAX_FETCH } from './statements.js';
 export type WriteAheadLogError =
   | { readonly code: 'WAL_CONFLICT'; readonly type: string; readonly epoch: number }
   /**
-   * A reconfiguration for an epoch after `latest`. Recovery from a lost log would not cover a signature so
-   * far ahead.
+   * A reconfiguration was requested for an epoch after `latest`. If the log were lost, the bank would not
+   * abstain for long enough to avoid contradicting such a signature.
    */
   | { readonly code: 'WAL_TOO_FAR_AHEAD'; readonly epoch: number; readonly latest: number };
 
 /**
- * The number of epochs after the first unsealed one for which a reconfiguration may be signed. All other
+ * The most epochs by which a signed reconfiguration may lie ahead of the first unsealed epoch. All other
  * statements belong to the first unsealed epoch itself. A bank that lost its log abstains for this many
  * additional epochs.
  */
@@ -179,9 +179,7 @@ export function outlivesItsEpoch(entry: LogEntry): boolean {
 export class WriteAheadLog {
   /** The bodies of the signed statements, by {@link statementKey}. */
   readonly #signed = new Map<string, Uint8Array>();
-  /**
-   * Statements of earlier epochs than this one have been dropped, so nothing may be signed for those epochs.
-   */
+  /** The earliest epoch whose statements are still remembered. Nothing may be signed for earlier epochs. */
   #floor = 0;
   #hasAmnesia = false;
   /** The last epoch that is known to be sealed. */
@@ -220,8 +218,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Whether the bank signs only repeatable statements in an epoch, because it {@link abstains} or has signed
-   * a reconfiguration that takes effect by then.
+   * Whether the bank may sign only `REPEATABLE` statements, such as requests, in an epoch. That is so if it
+   * {@link abstains} or has signed a reconfiguration that takes effect by then.
    */
   isMuted(epoch: number): boolean {
     return (
@@ -250,7 +248,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Whether the bank signs only repeatable statements in an epoch, because its log of that epoch was lost.
+   * Whether the bank may sign only `REPEATABLE` statements in an epoch, because its log of that epoch was
+   * lost.
    */
   abstains(epoch: number): boolean {
     return this.#hasAmnesia || epoch <= this.#abstainsThrough;
