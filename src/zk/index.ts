@@ -17,7 +17,7 @@ export {
   startCeremony,
   verifyCeremony,
 } from './ceremony/ceremony.js';
-export type { CeremonyOptions } from './ceremony/folder.js';
+export type { CeremonyOptions } from './ceremony/options.js';
 export type { CeremonyError } from './ceremony/transcript.js';
 export { openProver, type ProverOptions, type SnarkProver } from './prover/prover.js';
 export type { ZkError } from './tools/zk-error.js';

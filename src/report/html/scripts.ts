@@ -13,7 +13,7 @@ export interface PageScript {
 const CHART_LIBRARY = new URL('../../../dist/report/html/chart-library.js', import.meta.url);
 
 /** Returns the scripts of a page in the order in which they run: Chart.js, the script that draws, and the one that sorts tables. */
-export function pageScripts(drawing = new URL('./charts.js', import.meta.url)): readonly PageScript[] {
+export function pageScripts(drawing: URL = new URL('./charts.js', import.meta.url)): readonly PageScript[] {
   return [
     inline('classic', readFileSync(CHART_LIBRARY, 'utf8')),
     inline('module', readFileSync(drawing, 'utf8')),

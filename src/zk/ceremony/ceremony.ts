@@ -9,8 +9,8 @@ import type { VerificationKey } from '../../crypto/proofs/groth16.js';
 import { digestOf, keyOf, readBounded } from '../tools/formats.js';
 import type { Job } from '../tools/jobs.js';
 import { withFile, zkError } from '../tools/zk-error.js';
-import type { CeremonyOptions } from './folder.js';
 import { circuitFor, fileName, readCeremonyState, replaceFile, transcriptIn, verifyThen } from './folder.js';
+import type { CeremonyOptions } from './options.js';
 import { BEACON_DELAY, recordsOf } from './records.js';
 import {
   BEACON,

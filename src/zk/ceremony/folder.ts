@@ -7,6 +7,7 @@ import { type Circuit, practiceCircuit, statisticsCircuit } from '../tools/compi
 import { digestOf, readBounded } from '../tools/formats.js';
 import { type Job, runJobs } from '../tools/jobs.js';
 import { withFile } from '../tools/zk-error.js';
+import type { CeremonyOptions } from './options.js';
 import { recordsOf } from './records.js';
 import {
   type CeremonyState,
@@ -137,14 +138,4 @@ export async function verifyThen(
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
-}
-
-/** The options of every ceremony operation. */
-export interface CeremonyOptions {
-  /** The folder that is passed from bank to bank. Its contents are public and untrusted. */
-  readonly folder: string;
-  /** Called with a short description of the current activity. */
-  readonly progress?: (doing: string) => void;
-  /** Aborts the operation, which rejects with `ZK_ABORTED` and leaves the folder unchanged. */
-  readonly signal?: AbortSignal;
 }
