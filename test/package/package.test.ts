@@ -185,7 +185,7 @@ describe('the examples of docstrings', () => {
       ['src/data/records/dataset.ts', 'export class Dataset '],
       ['src/data/sketch/sketch-decoder.ts', 'export class SketchDecoder '],
       ['src/protocol/bank.ts', 'export class Bank '],
-      ['src/protocol/config/setup.ts', 'export function propose('],
+      ['src/protocol/config/setup.ts', 'export function proposeManifest('],
       ['src/protocol/seal/verify-seal.ts', 'export async function verifySeal('],
       ['src/reconcile.ts', 'export async function reconcile('],
       ['src/sim/run/simulate.ts', 'export async function simulate('],

@@ -123,7 +123,7 @@ describe('another manifest', () => {
   it('is followed by an epoch under it, whoever joins, leaves, or changes its keys', () => {
     expect(run({ reconfiguration, byzantine: [byzantineBank(3, 'equivocate')] })).toMatchObject({
       violations: [],
-      succeeded: true,
+      reconfigured: true,
     });
   });
 
@@ -133,7 +133,7 @@ describe('another manifest', () => {
         reconfiguration: { ...reconfiguration, late },
         byzantine: [byzantineBank(3, 'equivocate')],
       });
-      expect(verdict).toMatchObject({ violations: [], succeeded: false });
+      expect(verdict).toMatchObject({ violations: [], reconfigured: false });
     }
   });
 

@@ -113,7 +113,7 @@ describe('rows are chosen', () => {
     const { stdout } = await run(json, '--as-of', '2025-12-31', '--where', 'day = {asOf}');
     expect(stdout).toContain('"day <= 2025-12-31" leaves out 1 row');
     expect(folder.text('out/reconciled.csv')).toBe('k,day,sum,who\n2,2025-12-31,10.00,b\n');
-    expect(refusal(await run(json, '--as-of', '2025-02-30'), 2)).toContain('no such day');
+    expect(refusal(await run(json, '--as-of', '2025-02-30'), 2)).toContain('not a valid date');
     expect(refusal(await run(json, '--where', 'day = {asOf}'), 2)).toContain('{asOf}');
     expect(refusal(await run({ ...json, asOf: undefined }, '--as-of', '2025-12-31'), 2)).toContain('"asOf"');
   });

@@ -154,7 +154,7 @@ describe('concordat signer', () => {
       );
       folder.write(
         'machine.mjs',
-        "export { LEDGER as machine } from './node_modules/concordat/dist/sim/replication/ledger.js';",
+        "export { PAYMENT_MACHINE as machine } from './node_modules/concordat/dist/sim/replication/payments.js';",
       );
       await start(world, ...KEYSTORE, '--record', 'new', '--services', 'services.mjs');
       const host = world.hosts[0]!;
