@@ -60,7 +60,11 @@ export function findSyntaxError(text: string): (TextPosition & { readonly reason
       const words = loadParser()
         .printParseErrorCode(code)
         .replaceAll(/\B[A-Z]/g, ' $&');
-      found = { line: line + 1, column: column + 1, reason: words.toLowerCase() };
+      found = {
+        line: line + 1,
+        column: column + 1,
+        reason: words === 'Invalid Symbol' ? 'unexpected character' : words.toLowerCase(),
+      };
       throw STOP;
     },
   });

@@ -13,7 +13,7 @@ import {
   startCeremony,
   verifyCeremony,
 } from '../../zk/ceremony/ceremony.js';
-import type { CeremonyOptions } from '../../zk/ceremony/folder.js';
+import type { CeremonyOptions } from '../../zk/ceremony/options.js';
 import { cacheDevelopmentZkey } from '../../zk/prover/development-zkey.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
 import { type JsonFlag, printLines, printPage, warn, withJsonFailure } from '../output.js';

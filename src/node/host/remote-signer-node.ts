@@ -154,7 +154,10 @@ export class RemoteSignerNode {
     return this.#epochs({ type: 'succeed', successor: successor.consortiumId, epoch });
   }
 
-  /** Like `ReplicaHost.submit`. */
+  /**
+   * Submits operations to the replicated log through the signer, and returns the outcome of each.
+   * @param atomic whether they succeed or fail together, as by default, or each on its own
+   */
   submit(operations: readonly Operation[], atomic = true): Promise<readonly OperationOutcome[]> {
     return this.#replica({ type: 'submit', operations: [...operations], atomic });
   }

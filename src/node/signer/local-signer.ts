@@ -36,7 +36,10 @@ const CALL_COST = 1 << 19;
  */
 const GRANTED = 'tags-granted';
 
-/** A message or event of a service, held back until the record is confirmed and saved. */
+/**
+ * A service's message or event. It is held back until other signers have confirmed that this signer was not
+ * rolled back, and its counter is on disk.
+ */
 interface HeldOutput {
   readonly cost: number;
   readonly release: (listener: SignerListener, stamp: Stamp) => void;

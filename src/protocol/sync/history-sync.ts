@@ -60,7 +60,10 @@ export class HistorySync {
   readonly #pending = new Map<number, number>();
   /** The peers that have sent their whole history. */
   readonly #finished = new Set<number>();
-  /** The peers whose messages have triggered a request. Each may trigger one per timeout. */
+  /**
+   * The peers that this bank has asked for history because their messages were epochs ahead. Each may cause
+   * one request per timeout.
+   */
   readonly #prompted = new Set<number>();
   /** The first epoch that has not been sent to each peer yet. */
   readonly #servedUpTo = new Map<number, number>();

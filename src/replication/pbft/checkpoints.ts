@@ -1,7 +1,7 @@
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Checkpoint } from '../engine/engine.js';
 import type { PbftContext } from './context.js';
-import type { Ordering } from './ordering.js';
+import type { NormalCaseOrderer } from './ordering.js';
 import { certificateCodec, isSame, type PbftCertificate, type PbftVote } from './statements.js';
 import type { WithPayload } from './wal.js';
 
@@ -47,7 +47,7 @@ export class PbftCheckpoints {
 
   constructor(
     private readonly context: PbftContext,
-    private readonly ordering: Ordering,
+    private readonly ordering: NormalCaseOrderer,
   ) {
     this.highest = context.wal.checkpoint;
   }

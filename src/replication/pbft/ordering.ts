@@ -25,7 +25,7 @@ export interface DigestedPayload {
  * Normal-case operation (§4.2): pre-prepare, prepare and commit, concurrently for all indexes between the
  * watermarks.
  */
-export class Ordering {
+export class NormalCaseOrderer {
   /** The index of the last payload that was delivered to the operations log or is included in its state. */
   committed: number;
   /** The highest index for which this replica has signed a prepare in the current view. */

@@ -32,7 +32,7 @@ import {
 import { PbftCheckpoints } from './checkpoints.js';
 import { PBFT_DEFAULTS, PbftContext, type PbftSettings } from './context.js';
 import { MAX_WINDOW, maxNewViewBytes, messageCodec, type PbftMessage } from './messages.js';
-import { type DigestedPayload, Ordering } from './ordering.js';
+import { type DigestedPayload, NormalCaseOrderer } from './ordering.js';
 import { Retransmission } from './retransmission.js';
 import { digestOf, MAX_REPLICAS, PbftCommittee, type PbftVote } from './statements.js';
 import { PhaseTimers } from './timers.js';
@@ -91,7 +91,7 @@ const PHASE_TIMER = 'pbft/phase';
  */
 class PbftEngine implements Engine {
   readonly maxByzantine: number;
-  readonly #ordering: Ordering;
+  readonly #ordering: NormalCaseOrderer;
   readonly #checkpoints: PbftCheckpoints;
   readonly #views: ViewChanger;
   readonly #timers: PhaseTimers;
@@ -110,7 +110,7 @@ class PbftEngine implements Engine {
   ) {
     this.maxByzantine = context.committee.faults;
     this.#committedAtTick = applied;
-    this.#ordering = new Ordering(context, applied);
+    this.#ordering = new NormalCaseOrderer(context, applied);
     this.#checkpoints = new PbftCheckpoints(context, this.#ordering);
     this.#views = new ViewChanger(context, this.#ordering, this.#checkpoints);
     this.#timers = new PhaseTimers(context);

@@ -2,7 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { PbftCheckpoints } from './checkpoints.js';
 import type { PbftContext } from './context.js';
 import type { PbftStatus } from './messages.js';
-import type { Ordering } from './ordering.js';
+import type { NormalCaseOrderer } from './ordering.js';
 import type { ViewChanger } from './view-change.js';
 
 /** The ticks between status messages to one random peer, while a replica is not aware of missing anything. */
@@ -23,7 +23,7 @@ export class Retransmission {
 
   constructor(
     private readonly context: PbftContext,
-    private readonly ordering: Ordering,
+    private readonly ordering: NormalCaseOrderer,
     private readonly checkpoints: PbftCheckpoints,
     private readonly views: ViewChanger,
   ) {}

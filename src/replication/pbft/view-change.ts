@@ -10,7 +10,7 @@ import {
   verifyClaims,
   viewChangeStatement,
 } from './new-view.js';
-import type { DigestedPayload, Ordering } from './ordering.js';
+import type { DigestedPayload, NormalCaseOrderer } from './ordering.js';
 import { isSame, type PbftCertificate } from './statements.js';
 
 type ViewChangeMessage = Extract<PbftMessage, { readonly type: 'view-change' }>;
@@ -44,7 +44,7 @@ export class ViewChanger {
 
   constructor(
     private readonly context: PbftContext,
-    private readonly ordering: Ordering,
+    private readonly ordering: NormalCaseOrderer,
     private readonly checkpoints: PbftCheckpoints,
   ) {
     this.#left = new Array(context.committee.replicas).fill(0);
