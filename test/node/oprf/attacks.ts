@@ -223,7 +223,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same(
       harness.eventsOf(0, 'waiting').length > 0,
       true,
-      'termination: a byzantine holds it up output by tag',
+      'termination: a Byzantine bank delays it one output at a time',
     );
     same(
       (await harness.hosts[0]!.status()).cached > 1,
