@@ -76,7 +76,7 @@ export function decisionDocument(manifest: Manifest, record: DecisionRecord): De
  * @param document untrusted parsed JSON
  * @param options `allowWeakRule` accepts a certificate whose threshold does not tolerate the manifest's f
  * Byzantine banks
- * @throws {@link DecisionError}, {@link DocumentError}, or an encoding error
+ * @throws {@link DecisionError}, `DocumentError`, or an encoding error
  */
 export function verifyDecision(
   manifest: Manifest,

@@ -10,7 +10,7 @@ export const STATEMENT_SCHEMAS: readonly string[] = ['statement', 'statement-by-
  * camt.053 and MT940 share, and identifies an entry by its reference. `statement-by-amount` identifies it by
  * its amount instead. `camt053` and `mt940` add the texts of one format as sensitive fields. Amounts have
  * three decimals.
- * @throws {@link SchemaError} for an unknown name
+ * @throws `SchemaError` for an unknown name
  */
 export function statementSchema(name: string): Record<string, unknown> {
   if (!STATEMENT_SCHEMAS.includes(name)) schemaError('name', `is none of ${STATEMENT_SCHEMAS.join(', ')}`);
