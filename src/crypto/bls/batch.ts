@@ -15,8 +15,8 @@ export interface SignedMessage {
 }
 
 /**
- * Returns the indices of the invalid signatures in a batch, ascending. An index is returned exactly if {@link
- * Bls.verify} rejects that claim, up to the error probability of {@link Bls.verifyBatch}. Malformed claims
+ * Returns the indices of the invalid signatures in a batch, ascending. An index is returned exactly if
+ * {@link Bls.verify} rejects that claim, up to the error probability of {@link Bls.verifyBatch}. Malformed claims
  * count as invalid.
  *
  * The whole batch is checked first, and bisected only if that fails. Finding k invalid claims among m takes

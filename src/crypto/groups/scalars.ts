@@ -25,8 +25,8 @@ export function evaluate(coefficients: readonly bigint[], x: number): bigint {
 
 /**
  * Returns the Lagrange coefficients at zero: the weights w with p(0) = Σ w[i]·p(xs[i]) for every polynomial p
- * of degree below `xs.length`. The caller must check that the xs are distinct and nonzero modulo {@link
- * ORDER}: equal ones would divide by zero, and a share at zero would dictate the result.
+ * of degree below `xs.length`. The caller must check that the xs are distinct and nonzero modulo
+ * {@link ORDER}: equal ones would divide by zero, and a share at zero would dictate the result.
  */
 export function lagrangeAtZero(xs: readonly number[]): bigint[] {
   const points = xs.map(BigInt);

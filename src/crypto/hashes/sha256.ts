@@ -9,8 +9,8 @@ import { nodeCrypto } from './node-crypto.js';
 const DIGEST_LENGTH = 32;
 
 /**
- * A callback that writes message number `index` into `memory` at the offset `at`. It may write at most {@link
- * MAX_WRITTEN} bytes, and must not hash anything itself, because all hashes share that buffer.
+ * A callback that writes message number `index` into `memory` at the offset `at`. It may write at most
+ * {@link MAX_WRITTEN} bytes, and must not hash anything itself, because all hashes share that buffer.
  * @returns the offset at which the message ends
  */
 export type WriteMessage = (index: number, memory: Uint8Array, at: number) => number;

@@ -103,8 +103,8 @@ export class BankSecrets implements SecretBytes {
   }
 
   /**
-   * Erases the secrets, every copy that a getter returned, and the objects registered with {@link
-   * BankSecrets.alsoErase}. Later access throws. Call it last, because copies that are still in use become
+   * Erases the secrets, every copy that a getter returned, and the objects registered with
+   * {@link BankSecrets.alsoErase}. Later access throws. Call it last, because copies that are still in use become
    * zeros. It cannot reach copies of copies, or those held by libraries and the runtime. A second call does
    * nothing.
    */

@@ -46,8 +46,8 @@ export const MIN_KEYSTORE_COST = 10;
  */
 export const MAX_KEYSTORE_COST = 20;
 /**
- * The largest allowed `maxCost`, which permits 2^22 iterations of PBKDF2. scrypt is still limited to {@link
- * MAX_KEYSTORE_COST}.
+ * The largest allowed `maxCost`, which permits 2^22 iterations of PBKDF2. scrypt is still limited to
+ * {@link MAX_KEYSTORE_COST}.
  */
 export const MAX_OPENING_COST = 22;
 /** The minimum number of PBKDF2 iterations that is accepted. */

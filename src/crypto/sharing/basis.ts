@@ -2,8 +2,8 @@ import type { GroupPoint } from '../groups/babyjubjub.js';
 import { generators } from './pedersen.js';
 
 /**
- * The generators for committing to a vector, one per scalar. Get them from {@link feldman} or {@link
- * pedersen}.
+ * The generators for committing to a vector, one per scalar. Get them from {@link feldman} or
+ * {@link pedersen}.
  */
 export type Basis = readonly GroupPoint[];
 

@@ -58,8 +58,8 @@ export function expectShape(shape: DispersalShape): void {
 }
 
 /**
- * The public description of a dispersal, which the dealer signs. It is untrusted until {@link
- * Dispersal.accept} passes.
+ * The public description of a dispersal, which the dealer signs. It is untrusted until
+ * {@link Dispersal.accept} passes.
  */
 export interface DispersalHeader {
   /** The number of receivers. */

@@ -49,8 +49,8 @@ const STRIPE = 2 ** 21;
 
 /**
  * Returns the length of each fragment for a payload of `length` bytes: ⌈length / k⌉.
- * @throws {@link ErasureError} unless 1 ≤ k ≤ n ≤ {@link MAX_FRAGMENTS} and n fragments fit in {@link
- * MAX_CODED}.
+ * @throws {@link ErasureError} unless 1 ≤ k ≤ n ≤ {@link MAX_FRAGMENTS} and n fragments fit in
+ * {@link MAX_CODED}.
  */
 export function fragmentLength(length: number, k: number, n: number): number {
   if (typeof n === 'number' && n > MAX_FRAGMENTS)

@@ -90,8 +90,8 @@ export class SketchDecoder {
   }
 
   /**
-   * The absolute difference between the sizes of the two sets, not counting the items given to {@link
-   * assume}. It is a lower bound on the number of differences, and 0 before the first symbol.
+   * The absolute difference between the sizes of the two sets, not counting the items given to
+   * {@link assume}. It is a lower bound on the number of differences, and 0 before the first symbol.
    */
   get surplus(): number {
     return Math.abs(this.#counts[0] ?? 0);

@@ -61,8 +61,8 @@ const FORMAT = 1;
  * {@link StorageFault}.
  *
  * @param open opens the source; it is called again if the state turns out to be damaged partway through
- * @throws the errors of `readSource`, though a duplicate key is found only after the last row; {@link
- * DatasetStorageError}
+ * @throws the errors of `readSource`, though a duplicate key is found only after the last row;
+ * {@link DatasetStorageError}
  */
 export async function readDataset(
   schema: Schema,

@@ -95,8 +95,8 @@ export interface ManifestBody {
   /** The protocol parameters. */
   readonly parameters: ProtocolParameters;
   /**
-   * Whether one process made every bank's keys, as in a simulation; false by default. See {@link
-   * Manifest.dryRun}.
+   * Whether one process made every bank's keys, as in a simulation; false by default. See
+   * {@link Manifest.dryRun}.
    */
   readonly dryRun?: boolean;
   /** The banks. A bank's position in this list is its index everywhere. */
@@ -237,8 +237,8 @@ export class Manifest {
 
   /**
    * Verifies a manifest's body and all signatures.
-   * @throws {@link ManifestError}, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, or the errors of {@link
-   * Bls.proveKey} with the name of the bank as `bank`.
+   * @throws {@link ManifestError}, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, or the errors of
+   * `Bls.proveKey` with the name of the bank as `bank`.
    */
   static assemble(
     body: ManifestBody,

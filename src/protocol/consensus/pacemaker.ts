@@ -85,8 +85,8 @@ export const slotTimeout = (pace: Pace, view: number): number => 10 * deltaIn(pa
 
 /**
  * Returns the overall time limit of a view in milliseconds, which is what an honest leader needs in the worst
- * case. All banks enter (Δ), the leader collects sketches (8Δ), the first draft is refused ({@link
- * OBJECTION_DELAYS}), the second is attested ({@link attestationTimeout}), the agreed slices are refused
+ * case. All banks enter (Δ), the leader collects sketches (8Δ), the first draft is refused
+ * ({@link OBJECTION_DELAYS}), the second is attested ({@link attestationTimeout}), the agreed slices are refused
  * (6Δ), and they are proposed again, voted for and certified (3Δ). The commit votes are cast by then, and
  * still count in the next view.
  */

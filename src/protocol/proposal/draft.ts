@@ -221,8 +221,8 @@ export function saltedRoot(salt: Uint8Array, root: Uint8Array): Uint8Array {
 }
 
 /**
- * Returns the digest that identifies a draft, 32 bytes. The agreed value also covers the slices: see {@link
- * agreedValue}.
+ * Returns the digest that identifies a draft, 32 bytes. The agreed value also covers the slices: see
+ * {@link agreedValue}.
  */
 export function draftDigest(header: DraftHeader): Uint8Array {
   return hash(

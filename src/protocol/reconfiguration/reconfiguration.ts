@@ -46,8 +46,8 @@ export interface ReconfigurationSignature {
  * A change of members or parameters: from a given epoch on, another manifest is in force.
  *
  * Like any manifest, the successor is signed by all its banks, so no bank joins or stays without its consent.
- * A quorum of the predecessor signs the change, so a leaving bank cannot block it. {@link
- * reconfigurationStatement} explains why a manifest has at most one successor.
+ * A quorum of the predecessor signs the change, so a leaving bank cannot block it.
+ * {@link reconfigurationStatement} explains why a manifest has at most one successor.
  */
 export interface Reconfiguration {
   /** The id of the manifest that is replaced, 32 bytes. */

@@ -190,8 +190,8 @@ export class HistorySync {
   }
 
   /**
-   * Continues with the next request, after the caller has adopted or declined the result of {@link
-   * onHistory}.
+   * Continues with the next request, after the caller has adopted or declined the result of
+   * {@link onHistory}.
    */
   proceed(from: number, adopted: boolean): void {
     if (!adopted && !this.#hasAmnesia) this.#toQuery.delete(from);

@@ -173,8 +173,8 @@ export class Client {
   readonly #batcher = new Batcher();
   #lastNumber: number;
   /**
-   * The leader according to the latest reply. If that is wrong, a batch is delayed by one {@link
-   * ClientOptions.retry}.
+   * The leader according to the latest reply. If that is wrong, a batch is delayed by one
+   * {@link ClientOptions.retry}.
    */
   #leader: number | null = null;
   #collecting = false;

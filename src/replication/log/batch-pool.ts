@@ -19,8 +19,8 @@ export interface PendingBatch {
 }
 
 /**
- * The most batches of one bank that may wait at a replica. Replicas admit only batch numbers up to {@link
- * BATCH_WINDOW} beyond the bank's last executed one, so a leader has room for every batch that any replica
+ * The most batches of one bank that may wait at a replica. Replicas admit only batch numbers up to
+ * {@link BATCH_WINDOW} beyond the bank's last executed one, so a leader has room for every batch that any replica
  * admitted. Otherwise a bank could overflow the leader's pool by sending each replica different batches, and
  * an honest leader would be suspected of dropping them.
  */

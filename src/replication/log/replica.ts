@@ -87,8 +87,8 @@ export type ReplicaOutput =
   /** A client's request was malformed or inadmissible. */
   | { readonly type: 'refused-request'; readonly client: string; readonly code: string }
   /**
-   * An `EngineOutput`, passed through. After `stable` the host may replace the log by {@link
-   * Replica.compact}.
+   * An `EngineOutput`, passed through. After `stable` the host may replace the log by
+   * {@link Replica.compact}.
    */
   | Exclude<EngineOutput, Record<'type', 'committed' | 'behind'>>;
 

@@ -68,8 +68,8 @@ export interface ExecutorOptions extends ExecutionRules {
   /** The 32-byte consortium id. A store that belongs to another consortium is refused. */
   readonly consortium: Uint8Array;
   /**
-   * The number of operations between checkpoints, equal at all replicas. Default: {@link
-   * CHECKPOINT_INTERVAL}.
+   * The number of operations between checkpoints, equal at all replicas. Default:
+   * {@link CHECKPOINT_INTERVAL}.
    */
   readonly interval?: number;
 }

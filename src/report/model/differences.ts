@@ -30,8 +30,8 @@ export interface BankTotal {
   /** The number of distinct keys on which the bank differs. */
   readonly keys: number;
   /**
-   * The fields in which it differs, most keys first. Breaks about whole records are named by {@link
-   * WHOLE_RECORD}.
+   * The fields in which it differs, most keys first. Breaks about whole records are named by
+   * {@link WHOLE_RECORD}.
    */
   readonly fields: readonly Tally[];
 }

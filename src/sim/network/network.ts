@@ -78,8 +78,8 @@ export interface NetworkModel {
   readonly unstable?: Instability;
   /**
    * The Δ that a manifest for this network should state: an upper bound on the delay of a message that is
-   * neither lost nor blocked by a partition, provided that uplinks are not congested. It exceeds {@link
-   * propagationBoundMs}.
+   * neither lost nor blocked by a partition, provided that uplinks are not congested. It exceeds
+   * {@link propagationBoundMs}.
    */
   readonly deltaMs: number;
 }

@@ -95,8 +95,8 @@ export class ColumnSummariser {
   /**
    * Counts a cell without needing its parsed value, as a fast alternative to {@link add}. The caller
    * guarantees that the value is null exactly if the text is empty, and is not a word such as `NULL`.
-   * @returns false, without counting, if the cell may be needed as a sample; the caller must then use {@link
-   * add}
+   * @returns false, without counting, if the cell may be needed as a sample; the caller must then use
+   * {@link add}
    */
   count(text: string, isTyped: boolean): boolean {
     if (this.#samples.length < SAMPLES && this.#samples.every((known) => known.text !== text)) return false;

@@ -10,8 +10,8 @@ import type { SourceRow } from './source-row.js';
 import { tableError } from './table-error.js';
 
 /**
- * Returns the dialect with which to parse cells. For a dialect that only filters rows, it returns the {@link
- * PLAIN_DIALECT} object itself, because `readCell` has a fast path for that object.
+ * Returns the dialect with which to parse cells. For a dialect that only filters rows, it returns the
+ * {@link PLAIN_DIALECT} object itself, because `readCell` has a fast path for that object.
  */
 export function cellDialect(dialect: Dialect): Dialect {
   const isPlain =

@@ -83,8 +83,8 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
 }
 
 /**
- * Verifies a receipt document against a manifest document, both parsed JSON of any shape. {@link
- * checkReceipt} describes what that guarantees.
+ * Verifies a receipt document against a manifest document, both parsed JSON of any shape.
+ * {@link checkReceipt} describes what that guarantees.
  * @throws a `ConcordatError` for an invalid manifest or receipt
  */
 export async function verifyReceipt(manifest: unknown, receipt: unknown): Promise<VerifiedReceipt> {
