@@ -30,10 +30,10 @@ export class ItemTable {
 
   /** @param capacity the initial capacity in items */
   constructor(capacity: number) {
-    const room = Math.max(8, capacity);
-    this.lanes = new Uint32Array(room * ITEM_LANES);
-    this.hashes = new Uint32Array(room * HASH_LANES);
-    this.#slots = new Int32Array(2 ** Math.ceil(Math.log2(2 * room)));
+    const allocated = Math.max(8, capacity);
+    this.lanes = new Uint32Array(allocated * ITEM_LANES);
+    this.hashes = new Uint32Array(allocated * HASH_LANES);
+    this.#slots = new Int32Array(2 ** Math.ceil(Math.log2(2 * allocated)));
   }
 
   /** Returns whether the set contains the item at `lanes[from..]`, whose hash is at `itemHash[at..]`. */
