@@ -13,7 +13,7 @@ export type NodeError =
   | { readonly code: 'NODE_CLOSED' }
   /** The caller named an epoch other than the next one. */
   | { readonly code: 'NODE_EPOCH_OTHER'; readonly epoch: number; readonly next: number }
-  /** An epoch is already in progress. */
+  /** An epoch is already in progress, and the call does not move it to a later run. */
   | { readonly code: 'NODE_BUSY'; readonly epoch: number }
   /** The wait was aborted or timed out. If the epoch had already started (`began`), it continues. */
   | {
@@ -24,6 +24,8 @@ export type NodeError =
     }
   /** The other banks have already pruned the epoch. The node continues at `next`. */
   | { readonly code: 'NODE_EPOCH_SKIPPED'; readonly epoch: number; readonly next: number }
+  /** `run` is not a non-negative integer. */
+  | { readonly code: 'NODE_RUN_INVALID'; readonly run: unknown }
   /** `timeoutMs` is not a valid duration. */
   | { readonly code: 'NODE_WAIT_INVALID'; readonly timeoutMs: unknown }
   /** The `reconcile` function threw while computing a result. The node keeps serving the other banks. */

@@ -42,6 +42,7 @@ interface PendingEpoch {
   readonly resolve: (sealed: SealedOutput) => void;
   readonly reject: (error: unknown) => void;
   readonly dataset: Dataset;
+  readonly run: number;
   readonly expectedEpoch: number | undefined;
   /** The epoch that the bank started with this dataset; null until then. */
   epoch: number | null;
@@ -74,12 +75,13 @@ export class Node {
   readonly #clock: Clock;
   readonly #proofs: ProofRunner;
   #oprf: OprfHost | null = null;
-  #run: PendingEpoch | null = null;
+  /** The pending calls of `reconcile`. They are for one epoch, in ascending order of their runs. */
+  #calls: PendingEpoch[] = [];
   #working: Promise<void> | null = null;
   #failure: unknown = null;
   #closing: Promise<void> | null = null;
-  /** The dataset for the next epoch, held until this bank may start it. */
-  #readyDataset: Dataset | null = null;
+  /** The call whose dataset is prepared, held until this bank may start it. */
+  #ready: PendingEpoch | null = null;
 
   private constructor(
     private readonly options: NodeOptions,
@@ -199,38 +201,61 @@ export class Node {
   async reconcile(dataset: Dataset, wait: WaitOptions = {}): Promise<SealedOutput> {
     expectWait(wait);
     if (this.#failure) throw this.#failure;
-    if (this.#run) throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is in progress');
-    if (wait.signal?.aborted) throw this.#abandon('aborted');
+    if (this.isBusyFor(wait))
+      throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is in progress');
+    if (wait.signal?.aborted) throw this.#waitOver('aborted', false);
+    const { run = 0, epoch: expectedEpoch, overrideSets } = wait;
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
-      this.#run = {
-        resolve,
-        reject,
-        dataset,
-        expectedEpoch: wait.epoch,
-        overrideSets: wait.overrideSets,
-        epoch: null,
-      };
+      this.#calls.push({ resolve, reject, dataset, run, expectedEpoch, overrideSets, epoch: null });
     });
-    void this.#prepare(this.#run!);
-    return waitFor(sealed, wait, this.#clock, (by) => this.#abandon(by));
+    const call = this.#calls.at(-1)!;
+    void this.#prepare(call);
+    return waitFor(sealed, wait, this.#clock, (by) => this.#abandon(call, by));
   }
 
-  async #prepare(run: PendingEpoch): Promise<void> {
+  /** @internal Whether `reconcile` would refuse these options, because they do not move the pending epoch. */
+  isBusyFor({ epoch, run = 0 }: WaitOptions): boolean {
+    const last = this.#calls.at(-1);
+    if (!last) return false;
+    const pendingEpoch = this.#started?.epoch ?? last.expectedEpoch ?? this.core.next.epoch;
+    return run <= last.run || (epoch ?? pendingEpoch) !== pendingEpoch;
+  }
+
+  /** The latest pending call that the bank has started. */
+  get #started(): PendingEpoch | undefined {
+    return this.#calls.findLast(({ epoch }) => epoch !== null);
+  }
+
+  async #prepare(call: PendingEpoch): Promise<void> {
     try {
-      if (this.#oprf) await this.#oprf.prepare(run.dataset);
-      if (this.#run === run) this.#readyDataset = run.dataset;
+      if (this.#oprf) await this.#oprf.prepare(call.dataset);
+      if (this.#calls.at(-1) === call) this.#ready = call;
       this.#wake();
     } catch (error) {
-      if (this.#run === run) this.#run = null;
-      run.reject(error);
+      // A call that a later run has replaced only waits for the seal.
+      if (this.#calls.at(-1) !== call) return;
+      this.#cancel(call);
+      call.reject(error);
     }
   }
 
-  /** Handles the end of the caller's wait: cancels the epoch unless it has started, and returns the error. */
-  #abandon(by: WaitEnd): unknown {
-    const began = typeof this.#run?.epoch === 'number';
-    if (!began) this.#clearRun();
-    this.#oprf?.abandon();
+  /** Forgets a call that has not started. If it had replaced another such call, that one is resumed. */
+  #cancel(call: PendingEpoch): void {
+    const wasLast = this.#calls.at(-1) === call;
+    this.#calls = this.#calls.filter((other) => other !== call);
+    if (this.#ready === call) this.#ready = null;
+    const last = this.#calls.at(-1);
+    if (wasLast && last?.epoch === null) void this.#prepare(last);
+  }
+
+  /** Handles the end of the caller's wait: cancels the call unless it has started, and returns the error. */
+  #abandon(call: PendingEpoch, by: WaitEnd): unknown {
+    if (this.#calls.at(-1) === call) this.#oprf?.abandon();
+    if (call.epoch === null) this.#cancel(call);
+    return this.#waitOver(by, call.epoch !== null);
+  }
+
+  #waitOver(by: WaitEnd, began: boolean): unknown {
     const text = began ? 'the epoch continues' : 'the epoch had not started, and is cancelled';
     return nodeError({ code: 'NODE_WAIT_OVER', epoch: this.epoch, by, began }, `stopped waiting: ${text}`);
   }
@@ -329,7 +354,7 @@ export class Node {
   }
 
   get #startable(): boolean {
-    return this.#readyDataset !== null && !this.core.hasAmnesia;
+    return this.#ready !== null && !this.core.hasAmnesia;
   }
 
   async #loop(): Promise<void> {
@@ -339,9 +364,9 @@ export class Node {
       while (this.#busy) {
         const batch = this.#inbox.take();
         const steps = batch.flatMap((queued) => this.#step(queued));
-        const plain = this.#startable ? this.#readyDataset : null;
-        const dataset = plain && this.#oprf ? await this.#oprf.withOutputs(plain) : plain;
-        if (dataset && plain === this.#readyDataset) steps.push(...this.#start(dataset));
+        const call = this.#startable ? this.#ready : null;
+        const dataset = call && (this.#oprf ? await this.#oprf.withOutputs(call.dataset) : call.dataset);
+        if (dataset && call === this.#ready) steps.push(...this.#start(call, dataset));
         if (this.#oprf) await this.#oprf.recordProgress();
         this.#perform(await DurableEffects.persist(this.store, this.core, steps));
         if (batch.some(({ input }) => 'request' in input)) this.#historyRequests.answered();
@@ -368,16 +393,19 @@ export class Node {
    * Starts the epoch. This fails only for the wrong epoch or a conflict with the log, before anything is
    * signed.
    */
-  #start(dataset: Dataset): Effects[] {
-    this.#readyDataset = null;
+  #start(call: PendingEpoch, dataset: Dataset): Effects[] {
+    this.#ready = null;
+    // The epoch that this call was to move has just been sealed, and the call resolves with that seal.
+    if ((this.#started?.epoch ?? Infinity) < this.core.next.epoch) return [];
     try {
-      expectEpoch(this.#run?.expectedEpoch, this.core.next.epoch);
-      const steps = [this.core.step({ type: 'start', dataset, overrideSets: this.#run?.overrideSets })];
-      if (this.#run) this.#run.epoch = this.core.chain.epoch;
+      const { expectedEpoch, run, overrideSets } = call;
+      expectEpoch(expectedEpoch, this.core.next.epoch);
+      const steps = [this.core.step({ type: 'start', dataset, run, overrideSets })];
+      call.epoch = this.core.chain.epoch;
       return steps;
     } catch (error) {
-      this.#run?.reject(error);
-      this.#run = null;
+      this.#cancel(call);
+      call.reject(error);
       return [];
     }
   }
@@ -406,28 +434,24 @@ export class Node {
     if (event.type === 'history-request') this.#historyRequests.add(event.request);
     // On amnesia the bank drops the epoch in progress. The epoch is started again, without signing, once
     // other banks have replied.
-    if (event.type === 'amnesia' && typeof this.#run?.epoch === 'number')
-      this.#readyDataset = this.#run.dataset;
+    if (event.type === 'amnesia') this.#ready ??= this.#started ?? null;
     emitOutput(this.options, event);
     if (event.type === 'sealed') this.#oprf?.learn(event.outcome);
     if (event.type === 'reconfiguration-signed')
       for (const pending of this.#reconfigurations)
         if (pending.epoch === event.epoch && this.#reconfigurations.delete(pending))
           pending.resolve(event.signed);
-    if (event.type === 'skipped' && this.#run && (this.#run.epoch ?? Infinity) < event.chain.epoch) {
-      this.#run.reject(skippedError(this.#run.epoch!, event.chain.epoch));
-      this.#clearRun();
-    }
-    if (event.type === 'sealed' && this.#run?.epoch === event.epoch) {
-      const { resolve } = this.#run;
-      this.#clearRun();
-      resolve(event);
-    }
+    const started = this.#started?.epoch ?? Infinity;
+    if (event.type === 'skipped' && started < event.chain.epoch)
+      for (const { reject } of this.#takeCalls()) reject(skippedError(started, event.chain.epoch));
+    if (event.type === 'sealed' && started === event.epoch)
+      for (const { resolve } of this.#takeCalls()) resolve(event);
   }
 
-  #clearRun(): void {
-    this.#run = null;
-    this.#readyDataset = null;
+  /** Removes and returns all pending calls of `reconcile`. */
+  #takeCalls(): PendingEpoch[] {
+    this.#ready = null;
+    return this.#calls.splice(0);
   }
 
   /** Runs a task concurrently with the steps. Its failure stops the node. */
@@ -442,8 +466,8 @@ export class Node {
       this.#enqueue({ input: { type: 'reconciled', epoch, outcome: await compute(request) } });
     } catch (cause) {
       const text = `the result of epoch ${epoch} was not computed: ${String(cause)}`;
-      this.#run?.reject(nodeError({ code: 'NODE_RECONCILE_FAILED', epoch }, text, cause));
-      this.#run = null;
+      for (const { reject } of this.#takeCalls())
+        reject(nodeError({ code: 'NODE_RECONCILE_FAILED', epoch }, text, cause));
     }
   }
 
@@ -464,8 +488,7 @@ export class Node {
     this.#timers.clear();
     for (const { reject } of this.#reconfigurations) reject(failure);
     this.#reconfigurations.clear();
-    this.#run?.reject(failure);
-    this.#clearRun();
+    for (const { reject } of this.#takeCalls()) reject(failure);
     if (isConcordatError(failure, 'NODE_CLOSED')) return;
     void this.options.transport.stop();
     this.options.onFailure?.(failure);

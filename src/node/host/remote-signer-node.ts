@@ -22,7 +22,7 @@ import {
   type VoteRequest,
 } from './signer-requests.js';
 import type { Transport } from './transport.js';
-import type { WaitOptions } from './wait.js';
+import { expectWait, type WaitOptions } from './wait.js';
 
 /** The options of a {@link RemoteSignerNode}. */
 export interface RemoteSignerNodeOptions {
@@ -92,14 +92,12 @@ export class RemoteSignerNode {
   /** Like {@link Node.reconcile}. Over a socket, the records are limited to 256 MiB. */
   async reconcile(
     dataset: Dataset,
-    { epoch, overrideSets = [] }: Pick<WaitOptions, 'epoch' | 'overrideSets'> = {},
+    options: Pick<WaitOptions, 'epoch' | 'run' | 'overrideSets'> = {},
   ): Promise<SealedOutput> {
+    expectWait(options);
     this.#expectSchema(dataset);
-    if (overrideSets.length > 0)
-      return this.#epochs({ type: 'bring', dataset, epoch: epoch ?? null, overrideSets: [...overrideSets] });
-    return this.#epochs(
-      epoch === undefined ? { type: 'reconcile', dataset } : { type: 'begin', dataset, epoch },
-    );
+    const { epoch = null, run = 0, overrideSets = [] } = options;
+    return this.#epochs({ type: 'reconcile', dataset, epoch, run, overrideSets: [...overrideSets] });
   }
 
   /** Like {@link Node.oprf}. The signer holds the key share, the usage counts and the cached elements. */

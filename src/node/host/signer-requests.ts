@@ -46,33 +46,35 @@ export const datasetCodec = (schema: Schema): Codec<Dataset> => {
 export const epochRequestCodec = (schema: Schema) =>
   union<{
     status: object;
-    reconcile: { readonly dataset: Dataset };
+    reconcile: {
+      readonly dataset: Dataset;
+      readonly epoch: number | null;
+      readonly run: number;
+      readonly overrideSets: OverrideSet[];
+    };
     latest: object;
     succeed: { readonly successor: Uint8Array; readonly epoch: number };
-    begin: { readonly dataset: Dataset; readonly epoch: number };
     'catch-up': object;
     history: { readonly epoch: number };
     cosign: { readonly epoch: number };
     'sign-root': { readonly epoch: number };
-    bring: { readonly dataset: Dataset; readonly epoch: number | null; readonly overrideSets: OverrideSet[] };
     'oprf-evaluate': { readonly dataset: Dataset };
     'oprf-transcript': { readonly keyDigest: Uint8Array };
     'oprf-status': object;
   }>({
     status: struct({}),
-    reconcile: struct({ dataset: datasetCodec(schema) }),
+    reconcile: struct({
+      dataset: datasetCodec(schema),
+      epoch: nullable(u53),
+      run: u53,
+      overrideSets: list(overrideSetCodec, 64, 'overrideSets'),
+    }),
     latest: struct({}),
     succeed: struct({ successor: fixed(32, 'successor'), epoch: u53 }),
-    begin: struct({ dataset: datasetCodec(schema), epoch: u53 }),
     'catch-up': struct({}),
     history: struct({ epoch: u53 }),
     cosign: struct({ epoch: u53 }),
     'sign-root': struct({ epoch: u53 }),
-    bring: struct({
-      dataset: datasetCodec(schema),
-      epoch: nullable(u53),
-      overrideSets: list(overrideSetCodec, 64, 'overrideSets'),
-    }),
     'oprf-evaluate': struct({ dataset: datasetCodec(schema) }),
     'oprf-transcript': struct({ keyDigest: fixed(32, 'key digest') }),
     'oprf-status': struct({}),

@@ -16,6 +16,17 @@ export interface WaitOptions {
    */
   readonly epoch?: number;
   /**
+   * The run that the records are for: a non-negative integer, by convention the scheduled or requested time
+   * in Unix milliseconds. The default is 0. The bank signs it with its commitment, and only records of one run
+   * are reconciled with each other, so a quorum of banks must name exactly the same run.
+   *
+   * A call with a later run and new records moves the epoch in progress to that run. All pending calls then
+   * resolve with the same seal. That seal may still be for an earlier run, if its value may already have been
+   * decided. The node keeps the records of earlier runs for that, also across restarts. After a restart, pass
+   * either the latest run with the same records as before, or a later run.
+   */
+  readonly run?: number;
+  /**
    * Up to 64 signed override sets, of which the bank submits the latest that may apply. After a restart,
    * include those passed before.
    */
@@ -31,8 +42,10 @@ export const lingerMs = (manifest: Manifest): number => gracePeriodOf(manifest) 
 /** The reason why a wait ended. */
 export type WaitEnd = 'aborted' | 'timeout';
 
-/** Rejects an invalid `timeoutMs`, which a timer would treat as the shortest delay. */
-export function expectWait({ timeoutMs = 0 }: WaitOptions): void {
+/** Rejects an invalid `run`, and an invalid `timeoutMs`, which a timer would treat as the shortest delay. */
+export function expectWait({ timeoutMs = 0, run = 0 }: WaitOptions): void {
+  if (!Number.isSafeInteger(run) || run < 0)
+    throw nodeError({ code: 'NODE_RUN_INVALID', run }, `run is ${String(run)}, not a non-negative integer`);
   if (typeof timeoutMs !== 'number' || !(timeoutMs >= 0 && timeoutMs <= MAX_WAIT))
     throw nodeError(
       { code: 'NODE_WAIT_INVALID', timeoutMs },

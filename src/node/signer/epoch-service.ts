@@ -4,7 +4,6 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { Node } from '../host/node.js';
-import { nodeError } from '../host/node-error.js';
 import type { NodeOptions } from '../host/node-options.js';
 import { signerError } from '../host/signer.js';
 import { epochRequestCodec } from '../host/signer-requests.js';
@@ -79,7 +78,6 @@ export function epochService({
       }
       const codec = epochRequestCodec(context.manifest.schema);
       let latest: Promise<SealedOutput> | null = null;
-      let busy = false;
       const cosigner = new Cosigner(context.manifest, context.bank, context.secrets, (epoch) =>
         node.history(epoch),
       );
@@ -104,20 +102,15 @@ export function epochService({
             return expectOprf(node.oprf).transcript(request.keyDigest);
           case 'oprf-status':
             return expectOprf(node.oprf).status();
-          case 'begin':
-          case 'bring':
-          case 'reconcile':
-            if (busy) throw nodeError({ code: 'NODE_BUSY', epoch: node.epoch }, 'an epoch is in progress');
-            busy = true;
-            latest = node
-              .reconcile(request.dataset, {
-                ...('epoch' in request && request.epoch !== null && { epoch: request.epoch }),
-                ...('overrideSets' in request && { overrideSets: request.overrideSets }),
-              })
-              .finally(() => {
-                busy = false;
-              });
-            return latest;
+          case 'reconcile': {
+            const { dataset, epoch, run, overrideSets } = request;
+            const options = { run, overrideSets, ...(epoch !== null && { epoch }) };
+            // A call that is refused as busy must not replace the one that a reconnecting host waits for.
+            const isRefused = node.isBusyFor(options);
+            const sealed = node.reconcile(dataset, options);
+            if (!isRefused) latest = sealed;
+            return sealed;
+          }
           case 'succeed': {
             const successor = successors.find((each) => equalBytes(each.consortiumId, request.successor));
             if (successor) return node.signReconfiguration(successor, request.epoch);

@@ -19,10 +19,18 @@ import type { ProofAnswer, ProofRequest, ProofStatus } from './proofs.js';
 export type Input =
   /** The answer to a `prove` or `verify` output. */
   | ProofAnswer
-  /** Starts the next epoch with these records. It is ignored while an epoch is under way. */
+  /**
+   * Starts the next epoch with these records. While an epoch is under way, it moves the bank to a later
+   * `run`, and is otherwise ignored.
+   */
   | {
       readonly type: 'start';
       readonly dataset: Dataset;
+      /**
+       * The run that the records are for: a non-negative integer, by convention the scheduled or requested
+       * time in Unix milliseconds. The default is 0. Only records of one run are reconciled with each other.
+       */
+      readonly run?: number | undefined;
       /**
        * The override sets that the host knows. The bank offers the latest that may apply. After a restart,
        * include the one that it offered before.
