@@ -6,6 +6,7 @@
  */
 
 export type { SealedOutput } from '../protocol/wire/effects.js';
+export type { ReplicaHostError, ReplicaHostStatus } from '../replication/host/hosted-replica.js';
 export { StorageFault } from './datasets/page-file.js';
 export {
   type DatasetStorageError,
@@ -49,9 +50,7 @@ export { loadPostQuantum } from './post-quantum/schemes.js';
 export { localTransports } from './replication/local-transports.js';
 export {
   ReplicaHost,
-  type ReplicaHostError,
   type ReplicaHostOptions,
-  type ReplicaHostStatus,
 } from './replication/replica-host.js';
 export { connectSigner } from './signer/connect.js';
 export { type DecisionServiceOptions, decisionService } from './signer/decision-service.js';

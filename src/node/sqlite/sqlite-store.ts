@@ -27,7 +27,7 @@ interface Statement {
 const INSTALL = 'npm install better-sqlite3@12';
 /** "CcdR" in ASCII, which distinguishes the file from the databases of other applications. */
 const APPLICATION_ID = 0x43636452;
-const VERSION = 2;
+const VERSION = 3;
 
 const toUint8Array = (bytes: unknown): Uint8Array => {
   const { buffer, byteOffset, length } = bytes as Uint8Array;
