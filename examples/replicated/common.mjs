@@ -1,6 +1,5 @@
 // Shared by the programs in this folder: four members with real keys, and a state machine of accounts that
 // cannot be overdrawn.
-import { defineSchema } from 'concordat';
 import { bls } from 'concordat/crypto';
 import { defaultSuite } from 'concordat/protocol';
 import { failOperation } from 'concordat/replication';
@@ -12,13 +11,6 @@ export const { manifest, secrets } = createConsortium({
   name: 'Four',
   ids: ['east', 'north', 'south', 'west'],
   faults: 1,
-  schema: defineSchema({
-    name: 'ids',
-    version: 1,
-    absence: 'abstain',
-    key: ['id'],
-    fields: { id: { type: 'integer' } },
-  }),
   suite,
   random: new Random(1),
 });

@@ -111,7 +111,7 @@ export const settingMembers = Object.fromEntries(
 
 /** Spells a setting as a command-line option: `--profile shared`. */
 export const asOption: Spelling = (name, value) =>
-  `${SETTINGS[name].option().long}${value === undefined ? '' : ` ${value}`}`;
+  `${name === 'schema' ? '--schema' : SETTINGS[name].option().long}${value === undefined ? '' : ` ${value}`}`;
 
 /** Spells a setting as a member of consortium.json: `"profile": "shared"`. */
 export const asMember: Spelling = (name, value) => `"${name}"${value === undefined ? '' : `: "${value}"`}`;

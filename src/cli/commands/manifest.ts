@@ -7,7 +7,13 @@ import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { readManifestFile } from '../../node/service/reconfiguration.js';
 import { expectNoOtherManifest, readSetupFiles } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
-import { banksOfOtherProfile, proofTerms, proposedTerms, type Settings } from '../../node/setup/terms.js';
+import {
+  banksOfOtherProfile,
+  proofTerms,
+  proposedTerms,
+  readTableSchema,
+  type Settings,
+} from '../../node/setup/terms.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { type ManifestProposal, proposalDigest } from '../../protocol/config/manifest-proposal.js';
 import { privacyNotice } from '../../protocol/config/profile.js';
@@ -25,7 +31,6 @@ import { defaultSuite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/files/formats.js';
 import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
 import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.js';
-import { expectKnownBanks, readSchema } from '../../sources/schema-file.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { newKeyOption, succeedsOption } from '../options.js';
@@ -50,7 +55,7 @@ all signatures, it writes the manifest. \`concordat keygen --help\` has the step
 
 /** The options that shape a new proposal. */
 const proposalOptions = (): Option[] => [
-  new Option('--schema <schema.json>', 'the fields and the key of a record'),
+  new Option('--schema <schema.json>', 'the fields and the key of a record (without a table: --name)'),
   ...Object.values(SETTINGS).map(({ option }) => option()),
   succeedsOption(),
   newKeyOption(),
@@ -122,11 +127,8 @@ async function newProposal(
   progress: Progress,
 ): Promise<ManifestProposal> {
   if (banks.length === 0) usageError('neither public-key files nor a proposal are given');
-  if (flags.schema === undefined) usageError('--schema is required to propose a manifest');
-  const schema = readSchema(flags.schema);
-  expectKnownBanks(
+  const schema = readTableSchema(
     flags.schema,
-    schema,
     banks.map(({ id }) => id),
   );
   const inForce =

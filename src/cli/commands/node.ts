@@ -29,14 +29,13 @@ import { NodeService, type ServiceOptions } from '../../node/service/service.js'
 import { bankFiles, writeOnce } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { OTHER_SETUP, runSetupExchange } from '../../node/setup/exchange.js';
-import { proposedTerms } from '../../node/setup/terms.js';
+import { proposedTerms, readTableSchema } from '../../node/setup/terms.js';
 import { BankStore } from '../../node/storage/store.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { databaseUrl, isUrl } from '../../sources/locate.js';
-import { expectKnownBanks, readSchema } from '../../sources/schema-file.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
 import { expectDirectory, SECRET_FILE, writeNewFiles } from '../../system/output.js';
@@ -194,7 +193,7 @@ interface InitFlags {
  * was merely sent.
  */
 const consortiumSchema = strictSection({
-  schema: v.string('must be the name of a file'),
+  schema: v.optional(v.string('must be the name of a file')),
   banks: v.record(v.string(), address, 'must be an object of addresses by bank'),
   ...settingMembers,
   postQuantum: v.optional(v.picklist(POST_QUANTUM_NAMES, `must be one of ${POST_QUANTUM_NAMES.join(', ')}`)),
@@ -212,9 +211,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   for (const flag of ['listen', 'http'] as const)
     if (flags[flag] !== undefined && !parseHostPort(flags[flag])) usageError(`--${flag} must be host:port`);
   const beside = (path: string): string => resolve(dirname(file), path);
-  const schemaFile = beside(terms.schema);
-  const schema = readSchema(schemaFile);
-  expectKnownBanks(schemaFile, schema, ids);
+  const schema = readTableSchema(terms.schema && beside(terms.schema), ids);
   const { roles, ceremony } = terms;
   const settings = { ...terms, roles: roles && beside(roles), ceremony: ceremony && beside(ceremony) };
   const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });

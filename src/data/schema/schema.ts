@@ -4,6 +4,7 @@
  * `field.ts` defines the field types, and `value.ts` parses, checks and formats their values.
  */
 
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
   encode,
@@ -228,4 +229,29 @@ const bodyCodec = withOptionalMember<SchemaBody, 'breaks'>(
 export const schemaCodec: Codec<Schema> = {
   write: (writer, schema) => bodyCodec.write(writer, schema),
   read: (reader) => buildSchema(bodyCodec.read(reader)),
+};
+
+const EMPTY_BODY: SchemaBody = { name: 'none', version: 0, absence: 'abstain', key: [], fields: [] };
+
+/**
+ * The schema of a consortium that has no table, and only replicates operations or takes decisions. It has no
+ * fields, so no dataset can be read under it. `defineSchema` never returns it.
+ */
+export const NO_TABLE: Schema = Object.freeze({
+  ...EMPTY_BODY,
+  keyIndexes: [],
+  digest: hash('schema', encode(bodyCodec, EMPTY_BODY)),
+});
+
+/** Returns whether a schema describes a table, that is, whether it is any other than {@link NO_TABLE}. */
+export const isTable = ({ fields }: SchemaBody): boolean => fields.length > 0;
+
+/** Like {@link schemaCodec}, but also accepts {@link NO_TABLE}. */
+export const optionalSchemaCodec: Codec<Schema> = {
+  write: schemaCodec.write,
+  read: (reader) => {
+    const body = bodyCodec.read(reader);
+    const isNoTable = !isTable(body) && equalBytes(encode(bodyCodec, body), encode(bodyCodec, NO_TABLE));
+    return isNoTable ? NO_TABLE : buildSchema(body);
+  },
 };

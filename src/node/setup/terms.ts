@@ -4,7 +4,7 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
-import type { Schema } from '../../data/schema/schema.js';
+import { isTable, NO_TABLE, type Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { ManifestProposal, ProposedBank } from '../../protocol/config/manifest-proposal.js';
 import {
@@ -30,6 +30,7 @@ import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
 import { readRoles } from '../../protocol/config/role-documents.js';
 import type { Role } from '../../protocol/config/roles.js';
 import type { OprfLimits } from '../../protocol/oprf/terms.js';
+import { expectKnownBanks, readSchema } from '../../sources/schema-file.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { type CeremonyProgress, ceremonyKeys } from './ceremony-keys.js';
@@ -58,7 +59,7 @@ export interface Settings {
 export type SettingName = keyof Settings;
 
 /** Formats a setting, with a value if one is given, as the user has to write it. Error messages use it. */
-export type Spelling = (name: SettingName, value?: string) => string;
+export type Spelling = (name: SettingName | 'schema', value?: string) => string;
 
 /** The terms that are known before any bank has published its keys. */
 export interface ProposedTerms extends Omit<ManifestProposal, 'banks' | 'oprf' | 'proofs'> {
@@ -74,6 +75,17 @@ interface Context {
   /** The manifest in force, if this is its successor. */
   readonly predecessor?: Manifest | undefined;
   readonly spell: Spelling;
+}
+
+/**
+ * Reads the schema of a consortium of these banks. Without a file, the consortium has no table.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function readTableSchema(file: string | undefined, banks: readonly string[]): Schema {
+  if (file === undefined) return NO_TABLE;
+  const schema = readSchema(file);
+  expectKnownBanks(file, schema, banks);
+  return schema;
 }
 
 /**
@@ -94,10 +106,17 @@ export function chosenProfile(profile: Profile | undefined, predecessor: Manifes
 export function proposedTerms(settings: Settings, context: Context): ProposedTerms {
   const { schema, banks, predecessor, spell } = context;
   const { faults = maxFaults(banks.length), name = schema.name, roles } = settings;
+  if (
+    !isTable(schema) &&
+    (settings.name === undefined || settings.profile === 'private' || settings.records !== undefined)
+  )
+    usageError(
+      `${spell('schema')} is required to reconcile a table; a consortium that only replicates operations or takes decisions needs ${spell('name')} instead, and has no private profile`,
+    );
   const problem = labelProblem(name, 256);
   if (problem) usageError(`${spell('name')} ${problem}`);
   expectTolerance(banks.length, faults);
-  const profile = chosenProfile(settings.profile, predecessor);
+  const profile = chosenProfile(settings.profile ?? (isTable(schema) ? undefined : 'shared'), predecessor);
   const unprotected = profileFault(profile, faults, spell('profile', 'shared'));
   if (unprotected)
     usageError(

@@ -2,6 +2,7 @@ import { uint64 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
+import type { Schema } from '../../data/schema/schema.js';
 import { Dkg, type DkgResult } from '../oprf/dkg/dkg.js';
 import { dkgHash } from '../oprf/dkg/dleq.js';
 import { dkgError } from '../oprf/dkg/messages.js';
@@ -45,8 +46,10 @@ export interface ManifestProposal extends Omit<ManifestBody, 'banks' | 'dryRun' 
  * The input of `proposeManifest`: a {@link ManifestProposal} in which the members that have defaults may be
  * left out.
  */
-export interface ManifestProposalOptions extends Omit<ManifestProposal, 'profile' | 'parameters'> {
-  /** The privacy profile; `private` by default. */
+export interface ManifestProposalOptions extends Omit<ManifestProposal, 'schema' | 'profile' | 'parameters'> {
+  /** The schema of the table. Leave it out if the consortium only replicates operations or takes decisions. */
+  readonly schema?: Schema | undefined;
+  /** The privacy profile; `private` by default. Without a table it is `shared`: all members read every operation. */
   readonly profile?: Profile | undefined;
   /**
    * The number of records of the largest bank. Under `private` the OPRF limits are derived from it by

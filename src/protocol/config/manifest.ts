@@ -24,7 +24,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import type { BankPublicKeys } from '../../crypto/keys/keys.js';
 import { edwardsKeyFault, type KeyFault, montgomeryKeyFault } from '../../crypto/keys/public-key.js';
 import { statisticsFields } from '../../data/records/statistics.js';
-import { type Schema, schemaCodec } from '../../data/schema/schema.js';
+import { isTable, optionalSchemaCodec, type Schema } from '../../data/schema/schema.js';
 import { type OprfTerms, oprfTermsCodec, oprfTermsFault } from '../oprf/terms.js';
 import { PROTOCOL_VERSION } from '../signing/statement.js';
 import type { IdentityScheme } from '../signing/suite.js';
@@ -90,7 +90,10 @@ export interface ManifestBody {
   readonly name: string;
   /** f, the number of Byzantine banks that are tolerated: n ≥ 3f + 1. */
   readonly faults: number;
-  /** The schema of the records, with the rules that resolve disputes. */
+  /**
+   * The schema of the records, with the rules that resolve disputes. It has no fields if the consortium has no
+   * table: see {@link Manifest.hasTable}.
+   */
   readonly schema: Schema;
   /** The protocol parameters. */
   readonly parameters: ProtocolParameters;
@@ -143,7 +146,7 @@ const bodyCodec = struct<Required<SignedBody>>({
   protocol: u16,
   name: text(256, 'name'),
   faults: u16,
-  schema: schemaCodec,
+  schema: optionalSchemaCodec,
   parameters: parametersCodec,
   dryRun: bool,
   banks: list(bankCodec, MAX_BANKS, 'banks'),
@@ -214,6 +217,14 @@ export class Manifest {
   /** The schema of the records. */
   get schema(): Schema {
     return this.body.schema;
+  }
+
+  /**
+   * Whether the consortium reconciles a table. One that was proposed without a schema has no epochs: it only
+   * replicates operations and takes decisions.
+   */
+  get hasTable(): boolean {
+    return isTable(this.schema);
   }
 
   /** The banks. A bank's position in this list is its index everywhere. */

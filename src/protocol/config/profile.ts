@@ -3,7 +3,7 @@
 // docs/privacy.md has the full analysis.
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
-import type { Schema } from '../../data/schema/schema.js';
+import { isTable, type Schema } from '../../data/schema/schema.js';
 import { DEFAULT_BUDGET_PERIOD, guessBound, type OprfLimits } from '../oprf/terms.js';
 import type { Profile, ProtocolParameters } from './parameters.js';
 
@@ -23,8 +23,11 @@ export type ProfileError =
   | { readonly code: 'PROFILE_RECORDS_MISSING' }
   /** The number of records is not a whole number from 1 to 10^9. */
   | { readonly code: 'PROFILE_RECORDS_INVALID'; readonly records: number }
-  /** The profile is unknown, or it is `shared` although OPRF limits are given. */
+  /** The profile is unknown, or it is `shared` although OPRF limits are given, or `private` without a table. */
   | { readonly code: 'PROFILE_INVALID'; readonly profile: string };
+
+/** Returns the profile of a consortium that names none. The profile protects a table, so without one it is `shared`. */
+export const defaultProfile = (schema: Schema): Profile => (isTable(schema) ? DEFAULT_PROFILE : 'shared');
 
 /** Throws a {@link ProfileError}. */
 export function profileError(detail: ProfileError, message: string): never {
@@ -107,11 +110,15 @@ export interface PrivacyTerms {
 /**
  * Returns a notice of five lines, for people, on what other members can learn about a bank's records under
  * these terms: which records, how many guesses, which metadata, which totals, and what the limits do not
- * promise. A host shows it before the bank signs.
+ * promise. Without a table it has one line. A host shows it before the bank signs.
  *
  * @param terms a proposal, or the body of a manifest
  */
 export function privacyNotice(terms: PrivacyTerms): readonly string[] {
+  if (!isTable(terms.schema))
+    return [
+      'Records: there is no table. Every member reads every operation and every vote, and learns who sent it.',
+    ];
   const { oprf, faults } = terms;
   const rateLimit = 'disclosure rate limit is renewed in every epoch, so it is no privacy bound.';
   const ranges = (terms.schema.partition?.count ?? 1) > 1 ? ', in each partition' : '';

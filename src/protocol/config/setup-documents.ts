@@ -4,7 +4,7 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { MAX_NAME_BYTES } from '../../data/schema/field.js';
 import { labelProblem } from '../../data/schema/field-check.js';
-import { schemaCodec } from '../../data/schema/schema.js';
+import { optionalSchemaCodec } from '../../data/schema/schema.js';
 import { MAX_DEALING_LENGTH } from '../oprf/dkg/messages.js';
 import { OFFER_LENGTH, predecessorCodec } from '../oprf/dkg/offer.js';
 import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
@@ -158,7 +158,7 @@ export function proposalDocument(proposal: ManifestProposal): object {
         ...(predecessor && { predecessor: toHex(encode(predecessorCodec, predecessor)) }),
       },
     }),
-    schema: toHex(encode(schemaCodec, proposal.schema)),
+    schema: toHex(encode(optionalSchemaCodec, proposal.schema)),
   };
 }
 
@@ -227,7 +227,7 @@ function readProposal(json: unknown): ManifestProposal {
       ...rest,
       ...named,
       ...(oprf && { oprf }),
-      schema: decode(schemaCodec, fromHex(schema, 'schema')),
+      schema: decode(optionalSchemaCodec, fromHex(schema, 'schema')),
     };
   } catch (error) {
     if (isConcordatError(error, 'ROLES_MALFORMED')) return malformed(`"roles": ${error.message}`);

@@ -11,6 +11,7 @@ import { equalBytes, equalOrAbsent, toHex, utf8 } from '../../crypto/encoding/by
 import { ConcordatError, refusalOf } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import { isTable, NO_TABLE } from '../../data/schema/schema.js';
 import { isShareOf } from '../oprf/dkg/dkg.js';
 import { dkgError } from '../oprf/dkg/messages.js';
 import type { DkgContribution } from '../oprf/dkg/offer.js';
@@ -36,7 +37,7 @@ import {
 } from './manifest-proposal.js';
 import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from './parameters.js';
 import { isSameKey, postQuantumFault } from './post-quantum-keys.js';
-import { DEFAULT_PROFILE, oprfLimitsFor, profileError, profileFault } from './profile.js';
+import { defaultProfile, oprfLimitsFor, profileError, profileFault } from './profile.js';
 import { proofTermsFault } from './proof-terms.js';
 import { expectTolerance } from './quorum.js';
 
@@ -216,7 +217,8 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
 
 /** Applies the defaults of the profile, and refuses terms that do not fit it. */
 function withDefaults({
-  profile = DEFAULT_PROFILE,
+  schema = NO_TABLE,
+  profile = defaultProfile(schema),
   records,
   ...options
 }: ManifestProposalOptions): ManifestProposal {
@@ -225,11 +227,17 @@ function withDefaults({
       { code: 'PROFILE_INVALID', profile },
       `the profile "${profile}" is neither shared nor private`,
     );
+  if (profile === 'private' && !isTable(schema))
+    profileError(
+      { code: 'PROFILE_INVALID', profile },
+      'the private profile protects a table, and needs its schema',
+    );
   const fault = profileFault(profile, options.faults);
   if (fault) profileError({ code: 'PROFILE_PROTECTS_NOTHING' }, `the profile ${fault}`);
   const statistics = defaultStatistics(profile);
   const proposal = {
     ...options,
+    schema,
     profile,
     parameters: { ...DEFAULT_PARAMETERS, statistics, ...options.parameters },
   };

@@ -2,7 +2,7 @@ import { type Bls, ProvenKey } from '../../crypto/bls/bls.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../crypto/keys/keys.js';
-import type { Schema } from '../../data/schema/schema.js';
+import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
 import { genesisCommitment, Manifest, type ManifestBody, manifestDigest } from '../config/manifest.js';
 import { DEFAULT_PARAMETERS, defaultStatistics, type ProtocolParameters } from '../config/parameters.js';
 import type { ProofTerms } from '../config/proof-terms.js';
@@ -74,8 +74,8 @@ export interface ConsortiumOptions {
   readonly ids: readonly string[];
   /** The number f of Byzantine banks to tolerate. */
   readonly faults: number;
-  /** The schema of all records. */
-  readonly schema: Schema;
+  /** The schema of all records. Leave it out if the consortium only replicates operations or takes decisions. */
+  readonly schema?: Schema | undefined;
   /** The cryptographic backends. */
   readonly suite: Suite;
   /** The source of the genesis seed, the OPRF key and any keys that are not given. */
@@ -124,7 +124,7 @@ export interface ConsortiumOptions {
  * ```
  */
 export function createConsortium(options: ConsortiumOptions): Consortium {
-  const { ids, faults, schema, suite, random, oprf, before, newKey } = options;
+  const { ids, faults, schema = NO_TABLE, suite, random, oprf, before, newKey } = options;
   const keys = options.keys ?? ids.map((id) => drawKeys(suite.bls, random.fork(`mnemonic/${id}`)));
   const shares = ids.map((id) => random.fork(`genesis/${id}`).bytes(32));
   const oprfKey =

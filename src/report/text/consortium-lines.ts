@@ -1,5 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
+import { isTable } from '../../data/schema/schema.js';
 import type { ManifestProposal } from '../../protocol/config/manifest-proposal.js';
 import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
@@ -26,20 +27,18 @@ export function consortiumLines(
   paint: Paint,
 ): string[] {
   const scheme = schemeOf(banks);
+  const table = isTable(schema)
+    ? `${schema.name} ${schema.version}, ${toHex(schema.digest)}`
+    : 'none: no table is reconciled';
+  const disclosureRateLimit = parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(schema);
+  const settings = Object.entries(
+    isTable(schema) ? { ...parameters, disclosureRateLimit } : { delta: parameters.delta },
+  );
   return [
     ...label('Consortium', `${name}, ${toleranceInWords(banks.length, faults)}`, paint),
     ...label('Banks', listedNames(banks.map(({ id }) => id)), paint),
-    ...label('Schema', `${schema.name} ${schema.version}, ${toHex(schema.digest)}`, paint),
-    ...label(
-      'Parameters',
-      Object.entries({
-        ...parameters,
-        disclosureRateLimit: parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(schema),
-      })
-        .map(([key, value]) => `${key} ${value}`)
-        .join(', '),
-      paint,
-    ),
+    ...label('Schema', table, paint),
+    ...label('Parameters', settings.map(([key, value]) => `${key} ${value}`).join(', '), paint),
     ...(scheme ? label('Co-signed', `with ${scheme}, by ${faults + 1} executors at least`, paint) : []),
     ...[...proofKeyFacts(proofs), ...profileFacts({ banks, faults, oprf })].flatMap(([name, text]) =>
       label(name, text, paint),

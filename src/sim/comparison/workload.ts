@@ -6,7 +6,6 @@ import type { StepEffects } from '../../protocol/wire/effects.js';
 import { Client, type ClientOptions, type ClientOutput } from '../../replication/client/client.js';
 import { encodeReply } from '../../replication/log/messages.js';
 import type { Operation } from '../../replication/operations/operation.js';
-import { PAYMENTS } from '../datasets/generate.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
 import type { ReplicationChecker } from '../replication/checker.js';
 import { payment, tally } from '../replication/payments.js';
@@ -29,7 +28,6 @@ export function dryRunConsortium(banks: number, suite: Suite): Consortium {
     name: 'Comparison',
     ids,
     faults: maxFaults(banks),
-    schema: PAYMENTS,
     suite,
     random: new Random(1),
   });

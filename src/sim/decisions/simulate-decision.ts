@@ -4,7 +4,6 @@
  */
 
 import { loadBls } from '../../crypto/bls/load.js';
-import { defineSchema } from '../../data/schema/schema-json.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
 import { createConsortium } from '../../protocol/local/consortium.js';
@@ -94,19 +93,10 @@ export async function simulateDecision(options: SimulateDecisionOptions): Promis
       optionError('adversary', `"${name}" is not one of ${DECISION_ADVERSARIES.join(', ')}`);
   if (byzantine.size === banks.length) optionError('adversary', 'leaves no honest bank');
   const random = new Random(seed);
-  // A manifest needs a schema, although a decision ignores it.
-  const schema = defineSchema({
-    name: 'none',
-    version: 1,
-    absence: 'abstain',
-    key: ['id'],
-    fields: { id: { type: 'integer' } },
-  });
   const { manifest, secrets } = createConsortium({
     name: 'simulated',
     ids: banks.map(({ id }) => id),
     faults,
-    schema,
     suite: defaultSuite(await loadBls()),
     random,
   });
