@@ -31,6 +31,18 @@ export interface Operation extends RequiredPermissions {
 }
 
 /**
+ * An operation as a caller submits it. Only `kind` and `payload` are needed. The defaults are schema version 1,
+ * the classification `internal`, no compliance regime and no required role.
+ */
+export type OperationInput = Pick<Operation, 'kind' | 'payload'> & Partial<Operation>;
+
+/** Fills in the defaults of an operation. */
+export function completeOperation(input: OperationInput): Operation {
+  const { kind, payload, schema = 1, classification = 'internal', compliance = [], access = null } = input;
+  return { kind, schema, classification, compliance, access, payload };
+}
+
+/**
  * Operations that one bank submits and signs together. `bank` and `number` identify the batch, which is
  * executed at most once.
  */
