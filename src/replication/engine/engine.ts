@@ -84,6 +84,12 @@ export interface EngineOptions {
    */
   readonly applied: number;
   /**
+   * The index after which this engine orders: that of the final checkpoint under the previous manifest. It
+   * is equal at all replicas and counts as stable. While `applied` is lower, the engine delivers nothing, and
+   * accepts `restored` for this index although it never asks for it. Default: 0.
+   */
+  readonly base?: number | undefined;
+  /**
    * The most payloads between two checkpoints, if the host knows. An engine that cannot order this many
    * beyond its stable checkpoint refuses to start.
    */
@@ -156,9 +162,15 @@ export type EngineInput =
   /**
    * Reports that the state after `index` is durable, has this root and can be served to peers. All replicas
    * report the same indexes, by default about every hundred operations. After a restart, checkpoints later
-   * than `status.stable` are reported again.
+   * than `status.stable` are reported again. No checkpoint follows a `final` one, so the engine must not skip
+   * it.
    */
-  | { readonly type: 'checkpoint'; readonly index: number; readonly root: Uint8Array }
+  | {
+      readonly type: 'checkpoint';
+      readonly index: number;
+      readonly root: Uint8Array;
+      readonly final?: boolean;
+    }
   /** Answers `behind`: the state of a checkpoint that the engine named is now durable here. */
   | { readonly type: 'restored'; readonly checkpoint: Checkpoint }
   /**
@@ -221,7 +233,7 @@ export interface EngineStatus {
   readonly leader: number | null;
   /** The index of the last committed payload. */
   readonly committed: number;
-  /** The index of the last stable checkpoint, or 0. */
+  /** The index of the last stable checkpoint, or {@link EngineOptions.base} before the first. */
   readonly stable: number;
   /** The index of the last payload that this replica holds, committed or not. */
   readonly last: number;

@@ -61,7 +61,7 @@ export class LinearCheckpoints {
   }
 
   get index(): number {
-    return this.stable?.index ?? 0;
+    return this.stable?.index ?? this.context.base;
   }
 
   /** Whether so many checkpoints are unstable that this replica must stop voting on blocks. */
@@ -69,12 +69,12 @@ export class LinearCheckpoints {
     return this.#own.length >= MAX_UNSTABLE;
   }
 
-  /** Handles a local checkpoint, and votes for it if it is the first in its block. */
-  onLocalCheckpoint(index: number, root: Uint8Array, leader: number): void {
+  /** Handles a local checkpoint, and votes for it if it is the first in its block or the final one. */
+  onLocalCheckpoint(index: number, root: Uint8Array, leader: number, isFinal = false): void {
     const { context } = this;
     const before = Math.max(this.#reached, this.index);
     this.#reached = index;
-    if (before < (this.chain.at(index)?.block.first ?? index)) {
+    if (isFinal || before < (this.chain.at(index)?.block.first ?? index)) {
       const signature = context.sign(checkpointDigest(context.voters, { index, root }));
       const vote = { type: 'checkpoint', index, root, signature } as const;
       this.#own.push(vote);

@@ -78,6 +78,8 @@ export class LinearContext {
     readonly bls: Bls,
     readonly sign: (digest: Uint8Array) => Uint8Array,
     readonly settings: LinearSettings,
+    /** The index after which the first block starts. */
+    readonly base = 0,
   ) {
     this.others = [...voters.keys.keys()].filter((replica) => replica !== self);
     this.codecs = linearCodecs(voters.size);

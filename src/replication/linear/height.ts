@@ -71,7 +71,7 @@ export class HeightConsensus {
   ) {
     this.number = (before?.certificate.epoch ?? 0) + 1;
     this.base = before?.block.view ?? 0;
-    this.first = before ? lastIndexOf(before.block) + 1 : 1;
+    this.first = before ? lastIndexOf(before.block) + 1 : context.base + 1;
     this.log = new HeightLog(context);
     this.#safety = new Safety(this.number, context.voters.size, this.log);
   }

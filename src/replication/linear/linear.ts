@@ -102,7 +102,10 @@ export function linear(options: LinearOptions): EngineFactory {
       expectOption('index', key !== undefined);
       // With the wrong key the replica would run, but none of its votes would count.
       expectOption('sign', bls.verify(key!, voters.consortiumId, sign(voters.consortiumId)));
-      return new LinearEngine(new LinearContext(replica.index, voters, bls, sign, settings), replica);
+      return new LinearEngine(
+        new LinearContext(replica.index, voters, bls, sign, settings, replica.base),
+        replica,
+      );
     },
   };
 }
@@ -250,7 +253,7 @@ class LinearEngine implements Engine {
         this.#views.onOldestChanged(input.operation !== null);
         return;
       case 'checkpoint':
-        this.#checkpoints.onLocalCheckpoint(input.index, input.root, leader);
+        this.#checkpoints.onLocalCheckpoint(input.index, input.root, leader, input.final);
         return;
       case 'restored':
         if (input.checkpoint.index <= this.#committed) misused(input, 'that state was not requested');

@@ -54,7 +54,7 @@ export class PbftCheckpoints {
 
   /** Whether a quorum has executed entries that this replica has not committed. */
   get isBehind(): boolean {
-    return (this.highest?.index ?? 0) > this.ordering.committed;
+    return (this.highest?.index ?? this.context.committee.base) > this.ordering.committed;
   }
 
   /** This replica's votes for checkpoints that are not stable yet. */
@@ -136,8 +136,8 @@ export class PbftCheckpoints {
       this.#deferred.clear();
     }
     this.#stalledTicks = this.isBehind && stalled ? this.#stalledTicks + 1 : 0;
-    if (!this.isBehind || this.#isFetching) return;
-    const target = this.highest!;
+    const target = this.highest;
+    if (!target || !this.isBehind || this.#isFetching) return;
     if (this.ordering.committed >= wal.stable && this.#stalledTicks < TICKS_BEFORE_TRANSFER) return;
     if (target.index > wal.stable) this.#moveWatermarks(target);
     this.#isFetching = true;

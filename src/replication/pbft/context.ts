@@ -73,7 +73,7 @@ export class PbftContext {
     readonly committee: PbftCommittee,
     log: readonly Uint8Array[],
   ) {
-    this.wal = new PbftWal(log, (record) => this.outbox.persist(record));
+    this.wal = new PbftWal(log, (record) => this.outbox.persist(record), committee.base);
   }
 
   /** The primary of the view that this replica is in or is waiting for. */

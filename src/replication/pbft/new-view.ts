@@ -24,8 +24,8 @@ export interface NewViewPlan {
 }
 
 /** Derives a view's plan from its new-view certificates. Pass null for view 0. */
-export function planOf(proofs: ClaimProofs | null): NewViewPlan {
-  const start = proofs?.checkpoint?.index ?? 0;
+export function planOf(proofs: ClaimProofs | null, base = 0): NewViewPlan {
+  const start = proofs?.checkpoint?.index ?? base;
   const prepared = proofs?.prepared ?? [];
   const end = prepared.at(-1)?.index ?? start;
   const nothing = digestOf(NULL_REQUEST);
@@ -58,11 +58,14 @@ export const newViewStatement = (newView: PbftNewView): PbftStatement => ({
 });
 
 /** Returns whether the claims ascend, lie between their watermarks, and are from views before `view`. */
-const areInOrder = ({ stable, prepared }: ViewChangeClaims, view: number, window: number): boolean =>
-  prepared.every(
+function areInOrder(claims: ViewChangeClaims, view: number, window: number, base: number): boolean {
+  const { prepared } = claims;
+  const stable = Math.max(claims.stable, base);
+  return prepared.every(
     (claim, i) =>
       claim.index > (prepared[i - 1]?.index ?? stable) && claim.index <= stable + window && claim.view < view,
   );
+}
 
 /** Returns whether the claims are well formed and their replica signed them for this view. */
 export function verifyClaims(
@@ -73,7 +76,7 @@ export function verifyClaims(
 ): boolean {
   const { replica, signature } = claims;
   return (
-    areInOrder(claims, view, window) &&
+    areInOrder(claims, view, window, committee.base) &&
     committee.isSigned({ ...viewChangeStatement(view, claims), replica, signature })
   );
 }
@@ -103,7 +106,7 @@ export function checkNewView(
   const { view, viewChanges, checkpoint, prepared, signature } = newView;
   const start = checkpoint?.index ?? 0;
   if (!committee.isQuorum(viewChanges)) return 'no-quorum';
-  if (!areInOrder(claimsOf(newView), view, window)) return 'out-of-order';
+  if (!areInOrder(claimsOf(newView), view, window, committee.base)) return 'out-of-order';
   if (viewChanges.some(({ stable }) => stable > start)) return 'checkpoint-left-out';
   const views = new Map(prepared.map((each) => [each.index, each.view]));
   for (const claim of viewChanges.flatMap((claims) => claims.prepared))

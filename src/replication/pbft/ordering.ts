@@ -40,7 +40,7 @@ export class NormalCaseOrderer {
   ) {
     const { wal, committee } = context;
     this.committed = applied;
-    this.#plan = planOf(wal.newView);
+    this.#plan = planOf(wal.newView, committee.base);
     for (const [index, { accepted, decided }] of wal.slots) {
       const tally = this.#tally(index);
       tally.decision = decided?.statement ?? null;
@@ -131,7 +131,7 @@ export class NormalCaseOrderer {
    * change.
    */
   enterView(fetched: (digest: Uint8Array) => DigestedPayload | undefined): void {
-    this.#plan = planOf(this.context.wal.newView);
+    this.#plan = planOf(this.context.wal.newView, this.context.committee.base);
     this.#last = 0;
     for (const tally of this.#tallies.values()) tally.asked = false;
     for (const [index, digest] of this.#plan.digests) this.advance(index, fetched(digest));

@@ -69,11 +69,11 @@ export function pbft(options: PbftOptions): EngineFactory {
   expectOption('window', settings.window <= MAX_WINDOW);
   return {
     name: 'pbft',
-    create({ index, replicas, log, applied, interval = 1, accept, random }) {
+    create({ index, replicas, log, applied, base, interval = 1, accept, random }) {
       expectOption('replicas', Number.isInteger(replicas) && replicas >= 1 && replicas <= MAX_REPLICAS);
       expectOption('index', Number.isInteger(index) && index >= 0 && index < replicas);
       expectOption('applied', Number.isSafeInteger(applied) && applied >= 0);
-      const committee = new PbftCommittee(index, replicas, authenticator);
+      const committee = new PbftCommittee(index, replicas, authenticator, base);
       expectOption('window', settings.window >= interval);
       expectOption('window', maxNewViewBytes(committee.quorum, settings.window) <= MAX_MESSAGE);
       return new PbftEngine(new PbftContext({ accept, random }, settings, committee, log), applied);

@@ -87,6 +87,8 @@ export class PbftCommittee {
     readonly self: number,
     readonly replicas: number,
     readonly keys: Authenticator,
+    /** The index after which these replicas order. It is the low watermark until a checkpoint is stable. */
+    readonly base = 0,
   ) {
     this.faults = maxFaults(replicas);
     this.quorum = quorum(replicas, this.faults);

@@ -80,6 +80,7 @@ export class PbftWal {
   constructor(
     log: readonly Uint8Array[],
     private readonly persist: (record: Uint8Array) => void,
+    private readonly base = 0,
   ) {
     for (const [entry, stored] of log.entries()) {
       const record = unlessRefused(() => decode(recordCodec, stored));
@@ -96,7 +97,7 @@ export class PbftWal {
 
   /** The low watermark. */
   get stable(): number {
-    return this.checkpoint?.index ?? 0;
+    return this.checkpoint?.index ?? this.base;
   }
 
   /** Returns the payload with this digest, if the slot at this index holds it. */
@@ -116,7 +117,7 @@ export class PbftWal {
   /** Returns the shortest log that restores this state. */
   compact(): Uint8Array[] {
     const log: Uint8Array[] = [];
-    const copy = new PbftWal([], (record) => log.push(record));
+    const copy = new PbftWal([], (record) => log.push(record), this.base);
     if (this.checkpoint) copy.write({ type: 'stable', certificate: this.checkpoint });
     copy.write(this.newView ? { type: 'entered', newView: this.newView } : { type: 'left', view: this.view });
     for (const { accepted, prepared, decided } of this.slots.values()) {

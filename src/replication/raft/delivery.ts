@@ -32,7 +32,7 @@ export class EntryDelivery {
   ) {
     const installed = wal.fetching(applied);
     if (installed && applied > (wal.checkpoint?.last.index ?? 0)) wal.saveCheckpoint(installed);
-    this.#committed = Math.max(applied, wal.checkpoint?.last.index ?? 0);
+    this.#committed = Math.max(applied, wal.checkpoint?.last.index ?? wal.base);
     this.#delivered = applied;
   }
 
@@ -87,6 +87,11 @@ export class EntryDelivery {
 
   /** Continues from a restored checkpoint. Returns false if it was not requested. */
   restored(checkpoint: Checkpoint): boolean {
+    if (checkpoint.index === this.wal.base && this.#delivered < checkpoint.index) {
+      this.#missing = [];
+      this.#delivered = checkpoint.index;
+      return true;
+    }
     const restored = this.#missing.find(
       ({ last, root }) => last.index === checkpoint.index && equalBytes(root, checkpoint.root),
     );

@@ -121,7 +121,7 @@ export class RaftEngine implements Engine {
     private readonly options: EngineOptions,
     private readonly settings: RaftSettings,
   ) {
-    this.#wal = new RaftWal(options.log, (record) => this.#outbox.persist(record));
+    this.#wal = new RaftWal(options.log, (record) => this.#outbox.persist(record), options.base);
     this.#delivery = new EntryDelivery(options.applied, this.#wal, this.#outbox);
     // If the store is ahead of the log, entries that others rely on were lost, and perhaps a vote.
     if (options.applied > this.#wal.log.last.index)
@@ -137,7 +137,7 @@ export class RaftEngine implements Engine {
       view: term,
       leader: this.#leader,
       committed,
-      stable: checkpoint?.last.index ?? 0,
+      stable: checkpoint?.last.index ?? this.#wal.base,
       last: log.last.index,
       accepts: room && this.#leadership?.transferee === null,
     };

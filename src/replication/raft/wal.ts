@@ -55,7 +55,7 @@ export class RaftWal {
   term = 0;
   /** The replica that this one voted for in the current term, or null. */
   vote: number | null = null;
-  log = new RaftLog({ index: 0, term: 0 });
+  log: RaftLog;
   /** The last checkpoint whose state is durable, or null. */
   checkpoint: RaftCheckpoint | null = null;
   /** The later checkpoints whose state was requested. */
@@ -65,7 +65,10 @@ export class RaftWal {
   constructor(
     records: readonly Uint8Array[],
     private readonly persist: (record: Uint8Array) => void,
+    /** The index after which the first entry is appended. */
+    readonly base = 0,
   ) {
+    this.log = new RaftLog({ index: base, term: 0 });
     for (const [entry, bytes] of records.entries()) {
       const record = decodeOrCode(recordCodec, bytes);
       const reason = typeof record === 'string' ? record : this.#apply(record);
