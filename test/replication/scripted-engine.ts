@@ -12,6 +12,7 @@ export class ScriptedEngine implements Engine, EngineFactory {
   readonly name = 'scripted';
   readonly heard: EngineInput[] = [];
   maxByzantine = 1;
+  readonly timeout = 5000;
   status: EngineStatus = {
     role: 'leader',
     view: 1,

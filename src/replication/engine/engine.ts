@@ -39,6 +39,11 @@ import type { StepEffects } from '../../protocol/wire/effects.js';
 export interface Engine {
   /** The number of Byzantine replicas that the engine tolerates: f, or 0 if it tolerates only crashes. */
   readonly maxByzantine: number;
+  /**
+   * The milliseconds for which a leader may fail before it is replaced, without any backoff. The operations log
+   * derives its own periods from it.
+   */
+  readonly timeout: number;
   /** The engine's current role, view and indexes. */
   readonly status: EngineStatus;
 
@@ -111,7 +116,7 @@ export const MAX_PAYLOAD = 1 << 20;
 /** The maximum length of an engine's message in bytes. Links refuse longer ones. */
 export const MAX_MESSAGE = 4_000_000;
 
-/** A mistake of the host that prevents an engine from being created or from taking a step. */
+/** The reason why an engine cannot be created or cannot take a step. */
 export type EngineError =
   /** An option has an invalid value. */
   | { readonly code: 'ENGINE_OPTION'; readonly option: string }
@@ -121,7 +126,12 @@ export type EngineError =
    */
   | { readonly code: 'ENGINE_LOG_CORRUPT'; readonly entry: number; readonly reason: string }
   /** An input is not allowed in the current state. `input` is its type. */
-  | { readonly code: 'ENGINE_MISUSED'; readonly input: string; readonly reason: string };
+  | { readonly code: 'ENGINE_MISUSED'; readonly input: string; readonly reason: string }
+  /**
+   * The state after entry `index` differs from that of the listed `replicas`, so no quorum can share it. The
+   * state machine is not deterministic, differs among the replicas, or has a damaged store.
+   */
+  | { readonly code: 'STATE_DIVERGED'; readonly index: number; readonly replicas: readonly number[] };
 
 /** A commitment to the replicated state at one index, on which the replicas agree. */
 export interface Checkpoint {
@@ -154,9 +164,10 @@ export type EngineInput =
    */
   | { readonly type: 'propose'; readonly payload: Uint8Array }
   /**
-   * Reports which operation has been pending longest, whenever that changes: `operation` is its 32-byte
-   * digest, or null if none is pending. An engine that monitors its leader restarts one timer on each change
-   * and cancels it on null. This exposes a leader that censors one operation while it serves all others.
+   * Reports the leader's progress on the pending operations. `operation` is an opaque token that changes
+   * whenever the leader has served them acceptably, or null if none is pending. An engine that monitors its
+   * leader restarts one timer on each change and cancels it on null. This exposes a leader that is slow, or
+   * that censors one bank while it serves all others.
    */
   | { readonly type: 'waiting'; readonly operation: Uint8Array | null }
   /**
@@ -249,6 +260,17 @@ export function misused({ type }: Pick<EngineInput, 'type'>, reason: string): ne
   throw new ConcordatError<EngineError>(
     { code: 'ENGINE_MISUSED', input: type, reason },
     `the engine cannot accept this "${type}" input: ${reason}`,
+  );
+}
+
+/** Throws `STATE_DIVERGED`. The replica must stop, because it would answer clients from a state that no quorum has. */
+export function stateDiverged(index: number, replicas: readonly number[]): never {
+  throw new ConcordatError<EngineError>(
+    { code: 'STATE_DIVERGED', index, replicas },
+    `this replica's state after entry ${index} differs from that of replicas ${replicas.join(', ')}. ` +
+      'The state machine is not deterministic (it may read a clock, random numbers or anything outside its state), ' +
+      'its version differs among the banks, or a store is damaged. Fix the cause, and then replace the state of ' +
+      'each replica that stopped',
   );
 }
 

@@ -6,10 +6,10 @@ import {
 } from '../../crypto/bls/certificate.js';
 import { equalBytes, equalOrAbsent, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Voters } from '../../protocol/consensus/certificate.js';
-import type { Checkpoint, EngineError } from '../engine/engine.js';
+import { type Checkpoint, stateDiverged } from '../engine/engine.js';
 import type { Chain } from './block.js';
 import type { LinearContext } from './context.js';
 import type { LinearMessage } from './messages.js';
@@ -128,17 +128,14 @@ export class LinearCheckpoints {
 
   /**
    * Makes a verified checkpoint stable, once this replica has reached it.
-   * @throws `EngineError` `ENGINE_MISUSED` if the local state differs, since the replica must not answer
+   * @throws `EngineError` `STATE_DIVERGED` if the local state differs, since the replica must not answer
    * clients from it
    */
   stabilize(checkpoint: Checkpoint): void {
     const { index, root } = checkpoint;
     if (index <= this.index) return;
     if (this.#own.some((vote) => vote.index === index && !equalBytes(vote.root, root)))
-      throw new ConcordatError<EngineError>(
-        { code: 'ENGINE_MISUSED', input: 'checkpoint', reason: 'diverged' },
-        `a quorum has a different state after entry ${index}: the state machine is not deterministic, or the store is damaged`,
-      );
+      stateDiverged(index, decode(signersCodec(this.context.voters.size), checkpoint.proof).signers);
     this.stable = checkpoint;
     if (this.#ahead && this.#ahead.index <= index) this.#ahead = null;
     this.#own = this.#own.filter((vote) => vote.index > index);

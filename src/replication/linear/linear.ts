@@ -118,6 +118,7 @@ export const HEARTBEAT_TIMER = 'linear/beat';
  */
 class LinearEngine implements Engine {
   readonly maxByzantine: number;
+  readonly timeout: number;
   readonly #chain = new Chain();
   readonly #future = new FutureMessageBuffer();
   readonly #views: ViewSynchronizer;
@@ -149,6 +150,7 @@ class LinearEngine implements Engine {
     { log, applied, accept }: EngineOptions,
   ) {
     this.maxByzantine = context.voters.faults;
+    this.timeout = context.settings.timeout;
     this.#accept = accept;
     this.#committed = applied;
     this.#views = new ViewSynchronizer(context);

@@ -11,18 +11,16 @@ export interface PendingBatch {
    * proposed, `proposed` by this replica in the current view, or `gone` once it is executed or refused.
    */
   state: 'asked' | 'ready' | 'proposed' | 'gone';
-  /**
-   * The number of later batches of the same bank that were executed while this one was the oldest, under the
-   * current leader.
-   */
-  overtaken: number;
+  /** The tick at which the batch arrived, or at which the current leader took over if that was later. */
+  since: number;
+  /** The tick from which the batch is forwarded to the leader again. */
+  resendAt: number;
 }
 
 /**
- * The most batches of one bank that may wait at a replica. Replicas admit only batch numbers up to
- * {@link BATCH_WINDOW} beyond the bank's last executed one, so a leader has room for every batch that any replica
- * admitted. Otherwise a bank could overflow the leader's pool by sending each replica different batches, and
- * an honest leader would be suspected of dropping them.
+ * The most batches of one bank that may wait at a replica. It is the width of the bank's window, so a leader
+ * has room for every batch that any replica has admitted. The limit takes effect only while the store has not
+ * yet said where the window is.
  */
 const MAX_WAITING = 2 * BATCH_WINDOW;
 /** An upper bound on the bytes that an entry needs in addition to its batches. */
@@ -68,13 +66,19 @@ export class BatchPool {
     return this.#all.values();
   }
 
-  /** Adds a batch that is not in the pool. Returns undefined if its bank's quota is full. */
-  add(signed: SignedBatch): PendingBatch | undefined {
+  /** Adds a batch that is not in the pool, at tick `now`. Returns undefined if its bank's quota is full. */
+  add(signed: SignedBatch, now = 0): PendingBatch | undefined {
     const { bank } = signed.batch;
     const held = this.#countByBank.get(bank) ?? 0;
     if (held >= MAX_WAITING) return undefined;
     this.#countByBank.set(bank, held + 1);
-    const pending: PendingBatch = { signed, id: batchId(signed.batch), state: 'asked', overtaken: 0 };
+    const pending: PendingBatch = {
+      signed,
+      id: batchId(signed.batch),
+      state: 'asked',
+      since: now,
+      resendAt: now,
+    };
     this.#all.set(pending.id, pending);
     return pending;
   }

@@ -1,5 +1,6 @@
 import { concatBytes } from '../../crypto/encoding/bytes.js';
 import {
+  bool,
   bytes,
   type Decoded,
   decode,
@@ -21,7 +22,7 @@ import type { ExecutorTask } from '../operations/task.js';
 import { MAX_POSITIONS } from '../state/snapshot.js';
 
 /**
- * A message that one replica's operations log sends to another's, to pass on batches or to transfer state.
+ * A message that one replica's operations log sends to another's, to pass on batches, transfer state or compare roots.
  * The engine's messages use the same link; the first byte of each frame says which of the two it carries.
  */
 export type LogMessage = Decoded<typeof logMessageCodec>;
@@ -44,6 +45,8 @@ const logMessageCodec = union<{
    * it too notices if the leader does not order it.
    */
   relay: { readonly batch: SignedBatch };
+  /** The sender's root at checkpoint `index`. With `asks`, the receiver answers with its own. */
+  root: { readonly index: number; readonly root: Uint8Array; readonly asks: boolean };
 }>({
   forward: struct({
     batches: list(signedBatchCodec, BATCH_SIZE, 'batches'),
@@ -58,6 +61,7 @@ const logMessageCodec = union<{
     parts: nullable(list(bytes(MAX_MESSAGE, 'part'), MAX_POSITIONS, 'parts')),
   }),
   relay: struct({ batch: signedBatchCodec }),
+  root: struct({ index: u53, root: fixed(32, 'root'), asks: bool }),
 });
 
 /** The frame bytes that tell engine messages from log messages. */

@@ -5,6 +5,7 @@
  * tasks for the `Executor`.
  */
 
+import { uint64 } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
 import { Outbox } from '../../protocol/wire/effects.js';
@@ -19,8 +20,9 @@ import type {
 } from '../engine/engine.js';
 import { type AdmissionOptions, isAdmissible } from '../operations/admission.js';
 import type { Executor } from '../operations/executor.js';
-import { BATCH_SIZE, batchDigest } from '../operations/operation.js';
+import { BATCH_SIZE } from '../operations/operation.js';
 import type { BatchResult, ExecutorTask, TaskAnswer } from '../operations/task.js';
+import { LeaderMonitor, TICKS_PER_TIMEOUT } from './leader-monitor.js';
 import {
   decodePeerFrame,
   frameEngineMessage,
@@ -29,7 +31,9 @@ import {
   type LogMessage,
 } from './messages.js';
 import { RequestAdmission } from './request-admission.js';
-import { SnapshotPins, StateTransfer, TRANSFER_TIMER } from './state-transfer.js';
+import { RootComparison } from './root-comparison.js';
+import { SnapshotServer } from './snapshot-server.js';
+import { StateTransfer, TRANSFER_TIMER } from './state-transfer.js';
 
 /** The options of a {@link Replica}. */
 export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'index' | 'log' | 'random'> {
@@ -42,10 +46,6 @@ export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'i
    * (under 100 operations). Default: 10.
    */
   readonly delay?: number;
-  /**
-   * The milliseconds that the oldest batch may wait before the leader is reported as `late`. Default: 2,000.
-   */
-  readonly slowLeaderMs?: number;
 }
 
 /** An event that the host passes to a {@link Replica}. */
@@ -112,6 +112,17 @@ export interface ReplicaStatus extends EngineStatus {
    * the start. A corrupt one stops the replica.
    */
   readonly inspected: { readonly nodes: number; readonly records: number };
+  /** The time for which this replica has been waiting, in multiples of its engine's timeout (5 s by default). */
+  readonly waits: {
+    /** The wait for the leader to serve the bank with the oldest pending batch. */
+    readonly progress: number;
+    /** The wait for a quorum to confirm a checkpoint. */
+    readonly checkpoint: number;
+    /** The wait for a message from any other replica. */
+    readonly peers: number;
+  };
+  /** The leader's shortfall from the minimum throughput, from 0 for none to 1, at which it is replaced. */
+  readonly leaderSlowness: number;
 }
 
 /**
@@ -124,13 +135,9 @@ export const MAX_UNEXECUTED = 64;
  */
 const INSPECTION_INTERVAL = 12;
 const DELAY_TIMER = 'log/delay';
-const SLOW_LEADER_TIMER = 'log/slow-leader';
-const PIN_TIMER = 'log/pins';
-
-/**
- * A checkpoint that is kept for a downloading peer is released once that peer has been idle for this long.
- */
-const PIN_EXPIRY_MS = 30_000;
+const TICK_TIMER = 'log/tick';
+/** A replica with more committed entries than this to execute does not blame the leader for a wait. */
+const MAX_CURRENT_BACKLOG = 4;
 
 /**
  * One replica of the operations log, on top of any engine.
@@ -158,21 +165,24 @@ export class Replica {
   readonly #engine: Engine;
   readonly #admission: RequestAdmission;
   readonly #transfer: StateTransfer;
-  readonly #pins = new SnapshotPins();
+  readonly #snapshots = new SnapshotServer(this.#effects);
+  readonly #monitor: LeaderMonitor;
+  readonly #roots: RootComparison;
   #applied: number;
   #committed: number;
   #nextInspection = 0;
   #inspected = { nodes: 0, records: 0 };
   /** The state of the batching delay for an entry that is not full; null if it has not started. */
   #delay: 'over' | 'runs' | null = null;
-  /** The id of the batch that was last reported to the engine as the oldest. */
-  #oldestBatch: string | null = null;
+  /** The leader's turn as it was last reported to the engine. */
+  #turn: number | null = null;
+  /** The number of ticks since the last message from any peer. */
+  #silentTicks = 0;
 
   /** @throws `EngineError` */
   constructor(private readonly options: ReplicaOptions) {
     const { index, replicas, log, random, executor } = options;
 
-    this.#admission = new RequestAdmission(options, this.#effects, () => this.#engine.status);
     this.#transfer = new StateTransfer(index, replicas, this.#effects, random);
     this.#applied = executor.applied;
     this.#committed = executor.applied;
@@ -187,6 +197,10 @@ export class Replica {
       random,
       accept,
     });
+    const { maxByzantine } = this.#engine;
+    this.#monitor = new LeaderMonitor(replicas, maxByzantine);
+    this.#admission = new RequestAdmission(options, this.#effects, () => this.#engine.status, this.#monitor);
+    this.#roots = new RootComparison(index, replicas, maxByzantine, this.#effects);
   }
 
   /** The replica's current position. */
@@ -201,6 +215,12 @@ export class Replica {
       },
       fetching: this.#transfer.checkpoint?.index ?? null,
       inspected: this.#inspected,
+      waits: {
+        progress: this.#monitor.stalledTicks / TICKS_PER_TIMEOUT,
+        checkpoint: this.#roots.unconfirmedTicks / TICKS_PER_TIMEOUT,
+        peers: this.#silentTicks / TICKS_PER_TIMEOUT,
+      },
+      leaderSlowness: this.#monitor.slowness,
     };
   }
 
@@ -217,11 +237,14 @@ export class Replica {
     return this.#engine.compact();
   }
 
-  /** Handles one input and returns its effects. Never throws because of a peer's or client's message. */
+  /**
+   * Handles one input and returns its effects. No message of a client or of up to f peers can make it throw.
+   * @throws `EngineError` `STATE_DIVERGED`
+   */
   step(input: ReplicaInput): StepEffects<ReplicaOutput> {
     this.#dispatch(input);
     this.#propose();
-    this.#reportOldestBatch();
+    this.#reportProgress();
     return this.#outbox.take();
   }
 
@@ -229,9 +252,10 @@ export class Replica {
     switch (input.type) {
       case 'start':
         this.#stepEngine(input);
+        this.#outbox.timer(TICK_TIMER, this.#tickMs);
         // The host may have crashed before the engine learned of the checkpoints after the stable one.
-        for (const { index, root } of this.options.executor.checkpoints)
-          if (index > this.#engine.status.stable) this.#stepEngine({ type: 'checkpoint', index, root });
+        for (const checkpoint of this.options.executor.checkpoints) this.#onCheckpoint(checkpoint);
+        this.#roots.onStable(this.#engine.status.stable);
         return;
       case 'message':
         this.#onMessage(input.from, input.bytes);
@@ -251,6 +275,7 @@ export class Replica {
   }
 
   #onMessage(from: number, bytes: Uint8Array): void {
+    this.#silentTicks = 0;
     let message: Uint8Array | LogMessage;
     try {
       message = decodePeerFrame(bytes);
@@ -263,24 +288,35 @@ export class Replica {
     else if (message.type === 'forward') this.#admission.onForwarded(from, message.batches);
     else if (message.type === 'relay') this.#admission.onRelayed(from, message.batch);
     else if (message.type === 'parts') this.#transfer.onParts(from, message.requestId, message.parts);
-    else {
-      const { requestId, index, positions } = message;
-      if (!this.#pins.hasReaders) this.#outbox.timer(PIN_TIMER, PIN_EXPIRY_MS);
-      if (!this.#pins.admit(from, index)) this.#effects.refused(from, 'asks-too-much');
-      else this.#effects.task({ type: 'read', to: from, requestId, index, positions });
-    }
+    else if (message.type === 'ask') this.#snapshots.onRequest(from, message);
+    else this.#roots.onRoot(from, message);
   }
 
   #onTimer(id: string): void {
     if (id === DELAY_TIMER) this.#delay = 'over';
     else if (id === TRANSFER_TIMER) this.#transfer.tryNextSource();
-    else if (id === SLOW_LEADER_TIMER) {
-      const { leader } = this.#engine.status;
-      if (leader !== null && leader !== this.options.index) this.#effects.suspected(leader, 'late');
-    } else if (id === PIN_TIMER) {
-      this.#pins.expire();
-      if (this.#pins.hasReaders) this.#outbox.timer(PIN_TIMER, PIN_EXPIRY_MS);
-    } else this.#stepEngine({ type: 'timer', id });
+    else if (id === TICK_TIMER) this.#tick();
+    else this.#stepEngine({ type: 'timer', id });
+  }
+
+  get #tickMs(): number {
+    return Math.ceil(this.#engine.timeout / TICKS_PER_TIMEOUT);
+  }
+
+  #tick(): void {
+    this.#outbox.timer(TICK_TIMER, this.#tickMs);
+    if (this.options.replicas > 1) this.#silentTicks++;
+    const backlog = this.#committed - this.#applied;
+    this.#admission.tick(this.#transfer.checkpoint === null && backlog <= MAX_CURRENT_BACKLOG);
+    this.#snapshots.tick();
+    this.#roots.tick();
+  }
+
+  /** Records a checkpoint in the store, and reports it to the engine unless a later one is stable. */
+  #onCheckpoint({ index, root }: Pick<Checkpoint, 'index' | 'root'>): void {
+    this.#snapshots.onCheckpoint(index);
+    this.#roots.onCheckpoint({ index, root });
+    if (index > this.#engine.status.stable) this.#stepEngine({ type: 'checkpoint', index, root });
   }
 
   #onAnswer(answer: TaskAnswer): void {
@@ -290,15 +326,14 @@ export class Replica {
         this.#applied = index;
         this.#outbox.output({ type: 'executed', index, results, checkpoint: root !== null });
         this.#admission.onExecuted(results);
-        if (root) this.#stepEngine({ type: 'checkpoint', index, root });
+        if (root) this.#onCheckpoint({ index, root });
         return;
       }
       case 'found':
         this.#admission.onLookup(answer);
         return;
       case 'read':
-        this.#pins.onAnswered(answer.to);
-        this.#effects.send(answer.to, { type: 'parts', requestId: answer.requestId, parts: answer.parts });
+        this.#snapshots.onRead(answer.to, answer.parts);
         return;
       case 'wanted':
         this.#transfer.onWanted(answer.index, answer.positions);
@@ -322,6 +357,8 @@ export class Replica {
     this.#committed = checkpoint.index;
     this.#outbox.output({ type: 'restored', checkpoint });
     this.#admission.onRestored();
+    this.#snapshots.onCheckpoint(checkpoint.index);
+    this.#roots.onCheckpoint(checkpoint);
     this.#stepEngine({ type: 'restored', checkpoint });
   }
 
@@ -353,7 +390,8 @@ export class Replica {
     this.#outbox.output(event);
     if (event.type === 'leader') this.#admission.onLeaderChanged();
     if (event.type === 'stable') {
-      const index = this.#pins.oldestNeeded(event.checkpoint.index);
+      this.#roots.onStable(event.checkpoint.index);
+      const index = this.#snapshots.release(event.checkpoint.index);
       this.#effects.task({ type: 'release', index, stable: event.checkpoint });
       if (event.checkpoint.index < this.#nextInspection) return;
       this.#nextInspection = event.checkpoint.index + INSPECTION_INTERVAL;
@@ -379,13 +417,12 @@ export class Replica {
     }
   }
 
-  /** Notifies the engine and restarts the slow-leader timer whenever the oldest pending batch changes. */
-  #reportOldestBatch(): void {
-    const { oldest } = this.#admission;
-    const id = oldest?.id ?? null;
-    if (id === this.#oldestBatch) return;
-    this.#oldestBatch = id;
-    this.#outbox.timer(SLOW_LEADER_TIMER, id === null ? null : (this.options.slowLeaderMs ?? 2000));
-    this.#stepEngine({ type: 'waiting', operation: oldest ? batchDigest(oldest.signed) : null });
+  /** Tells the engine whenever the leader has made progress, or nothing is pending any more. */
+  #reportProgress(): void {
+    this.#monitor.update(this.#admission.oldest);
+    const { turn } = this.#monitor;
+    if (turn === this.#turn) return;
+    this.#turn = turn;
+    this.#stepEngine({ type: 'waiting', operation: turn === null ? null : uint64(turn) });
   }
 }

@@ -46,6 +46,10 @@ export function refusalOf(signed: SignedBatch, options: AdmissionOptions): strin
   return options.authenticator.verify(batch.bank, body, signature) ? null : 'not-signed';
 }
 
+/** Returns whether a batch equals a validated one in both body and signature, and so needs no validation. */
+export const isSameBatch = (known: SignedBatch | undefined, signed: SignedBatch): boolean =>
+  known !== undefined && equalBytes(known.body, signed.body) && equalBytes(known.signature, signed.signature);
+
 /**
  * Returns whether an honest leader may propose this payload. Without this check a Byzantine leader could
  * execute anything in any bank's name, or fill the order with unreadable entries.
@@ -62,9 +66,6 @@ export function isAdmissible(
   const operations = batches.reduce((sum, { batch }) => sum + batch.operations.length, 0);
   if (ids.size !== batches.length || operations > BATCH_SIZE) return false;
   return batches.every((signed) => {
-    const earlier = known(batchId(signed.batch));
-    const same =
-      earlier && equalBytes(earlier.body, signed.body) && equalBytes(earlier.signature, signed.signature);
-    return same || refusalOf(signed, options) === null;
+    return isSameBatch(known(batchId(signed.batch)), signed) || refusalOf(signed, options) === null;
   });
 }

@@ -302,11 +302,18 @@ export class Executor implements StateReader {
   /** Returns the result of a batch from an earlier execution, or null if its number is unused. */
   #earlierResult(bank: number, number: number): BatchResult | null {
     const stored = this.#tree.get(slotKey(bank, number));
-    if (!stored) return null;
-    const slot = decode(slotCodec, stored);
-    if (slot.number < number) return null;
-    if (slot.number > number) return { bank, number, digest: null, status: 'expired', outcomes: null };
-    return { bank, number, digest: slot.digest, status: 'repeated', outcomes: decodeOutcomes(slot.outcomes) };
+    const slot = stored && decode(slotCodec, stored);
+    if (slot?.number === number)
+      return {
+        bank,
+        number,
+        digest: slot.digest,
+        status: 'repeated',
+        outcomes: decodeOutcomes(slot.outcomes),
+      };
+    // A number below the window expires even if it was never used, so a bank has few batches that can still run.
+    if (number > this.lastNumber(bank) - BATCH_WINDOW) return null;
+    return { bank, number, digest: null, status: 'expired', outcomes: null };
   }
 
   #release(index: number, stable: Checkpoint | undefined): TaskAnswer {

@@ -91,13 +91,14 @@ const PHASE_TIMER = 'pbft/phase';
  */
 class PbftEngine implements Engine {
   readonly maxByzantine: number;
+  readonly timeout: number;
   readonly #ordering: NormalCaseOrderer;
   readonly #checkpoints: PbftCheckpoints;
   readonly #views: ViewChanger;
   readonly #timers: PhaseTimers;
   readonly #retransmission: Retransmission;
   #isStarted = false;
-  /** The digest of the oldest pending operation. */
+  /** The token of the last `waiting` input, or null if nothing is pending. */
   #oldestOperation: Uint8Array | null = null;
   #oldestChanges = 0;
   #committedAtTick: number;
@@ -109,6 +110,7 @@ class PbftEngine implements Engine {
     applied: number,
   ) {
     this.maxByzantine = context.committee.faults;
+    this.timeout = context.settings.request;
     this.#committedAtTick = applied;
     this.#ordering = new NormalCaseOrderer(context, applied);
     this.#checkpoints = new PbftCheckpoints(context, this.#ordering);

@@ -128,6 +128,10 @@ export class RaftEngine implements Engine {
       corruptLog(options.log.length, 'the log ends before the last executed entry');
   }
 
+  get timeout(): number {
+    return this.settings.election;
+  }
+
   get status(): EngineStatus {
     const { log, term, checkpoint } = this.#wal;
     const { committed } = this.#delivery;

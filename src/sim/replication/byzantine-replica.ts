@@ -116,6 +116,7 @@ export class ByzantineReplica implements SimNode {
         const engine = factory.create(options);
         return {
           maxByzantine: engine.maxByzantine,
+          timeout: engine.timeout,
           get status() {
             return engine.status;
           },

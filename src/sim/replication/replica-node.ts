@@ -15,10 +15,7 @@ import { PAYMENT_MACHINE } from './payments.js';
 
 /** The options of a {@link ReplicaNode}. */
 export interface ReplicaNodeOptions
-  extends Pick<
-    ReplicaOptions,
-    'engine' | 'index' | 'replicas' | 'random' | 'authenticator' | 'delay' | 'slowLeaderMs'
-  > {
+  extends Pick<ReplicaOptions, 'engine' | 'index' | 'replicas' | 'random' | 'authenticator' | 'delay'> {
   /** The invariant checker of the operations log. Null for the core of a Byzantine replica. */
   readonly checker: ReplicationChecker | null;
   /** The number of operations between checkpoints. */
