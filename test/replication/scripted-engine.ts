@@ -18,6 +18,7 @@ export class ScriptedEngine implements Engine, EngineFactory {
     view: 1,
     leader: 0,
     committed: 0,
+    reported: 0,
     stable: 0,
     last: 0,
     accepts: true,

@@ -5,17 +5,12 @@ import type { LinearContext } from './context.js';
 import { type LinearStatus, MAX_BLOCKS } from './messages.js';
 
 /**
- * The bytes of blocks that one peer may be sent per heartbeat, exceeded by at most one response. It limits
- * amplification, since requests are cheap.
- */
-export const SYNC_ALLOWANCE = 16 * MAX_BLOCK;
-
-/**
  * Sends lagging peers the blocks and checkpoints that their status shows they lack. Each carries a
  * certificate, so a replica may ask any peer.
  */
 export class BlockSync {
-  readonly #bytesServed = new Map<number, number>();
+  /** The last index that each peer has been sent since the last heartbeat. */
+  readonly #lastServed = new Map<number, number>();
   /**
    * This replica's committed index at each of the last two heartbeats. A peer below the older one is really
    * behind, not just waiting for messages in transit.
@@ -33,7 +28,7 @@ export class BlockSync {
   ) {}
 
   onHeartbeat(committed: number): void {
-    this.#bytesServed.clear();
+    this.#lastServed.clear();
     if (this.#pruned) this.#pruned.beats++;
     this.#committed = [this.#committed[1], committed];
   }
@@ -58,12 +53,11 @@ export class BlockSync {
     const { context, chain } = this;
     const isDue = status.asks || status.committed < this.#committed[0];
     const gone = isDue && !chain.at(status.committed + 1) && (stable?.index ?? 0) > status.committed;
-    if (stable && (gone || stable.index > status.stable))
+    if (stable && (gone || stable.index > status.stable) && context.spendAllowance(to, 'answers'))
       context.send([to], { type: 'stable', checkpoint: stable, gone });
-    const served = this.#bytesServed.get(to) ?? 0;
     if (!isDue || gone) return;
-    if (served >= SYNC_ALLOWANCE) {
-      context.refuse(to, 'asks-too-much');
+    if (context.allowances.isExhausted(to, 'block-bytes')) {
+      context.refuse(to, 'too-many-block-bytes');
       return;
     }
     const blocks: CertifiedBlock[] = [];
@@ -71,6 +65,9 @@ export class BlockSync {
     let next = chain.at(status.committed + 1);
     // A peer that has just restored the latest state lacks no payload, but needs the tip to learn the height.
     if (!next && chain.tip && chain.tip.certificate.epoch >= status.height) next = chain.tip;
+    if (!next) return;
+    const lastServed = this.#lastServed.get(to) ?? 0;
+    if (next.block.first <= lastServed && !context.spendAllowance(to, 'repeats')) return;
     for (
       ;
       next && blocks.length < MAX_BLOCKS && size < MAX_BLOCK;
@@ -79,7 +76,8 @@ export class BlockSync {
       blocks.push(next);
       size += weightOf(next);
     }
-    this.#bytesServed.set(to, served + size);
-    if (blocks.length > 0) context.send([to], { type: 'blocks', blocks });
+    context.allowances.spend(to, 'block-bytes', size);
+    this.#lastServed.set(to, Math.max(lastServed, lastIndexOf(blocks.at(-1)!.block)));
+    context.send([to], { type: 'blocks', blocks });
   }
 }

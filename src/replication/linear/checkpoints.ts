@@ -110,6 +110,11 @@ export class LinearCheckpoints {
     this.onCertified(checkpoint);
   }
 
+  /** Returns whether {@link onCertified} would keep this checkpoint. Otherwise it is not worth verifying. */
+  hasUseFor({ index }: Checkpoint): boolean {
+    return index > this.index && (index <= this.#reached || this.#ahead === null);
+  }
+
   /** Returns whether a quorum signed the checkpoint. */
   verify(checkpoint: Checkpoint): boolean {
     const { voters, bls } = this.context;

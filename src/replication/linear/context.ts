@@ -10,7 +10,9 @@ import {
   verifyCertificate,
 } from '../../protocol/consensus/certificate.js';
 import { Outbox } from '../../protocol/wire/effects.js';
+import { Allowances, MAX_FORGERIES } from '../engine/allowances.js';
 import type { EngineOutput } from '../engine/engine.js';
+import { MAX_BLOCK } from './block.js';
 import { type LinearMessage, type LinearRecord, linearCodecs } from './messages.js';
 
 /** The timeouts and sizes of the linear engine. They may differ among replicas. */
@@ -66,9 +68,26 @@ export function votersOf({ consortiumId, faults, keys }: LinearKeys['manifest'])
   };
 }
 
+/**
+ * The work that one peer may cause per heartbeat, for the kinds of work that cost far more than the message that
+ * triggers them.
+ */
+export const LINEAR_ALLOWANCES = {
+  /** Bytes of blocks, which may be exceeded by one response. */
+  'block-bytes': 16 * MAX_BLOCK,
+  /** Responses with blocks that the peer has already been sent in this heartbeat. */
+  repeats: 4,
+  /** Checkpoint certificates sent to the peer. */
+  answers: 4,
+  /** Verifications of certificates and proofs that may be valid and yet tell this replica nothing new. */
+  verifications: 8,
+  forgeries: MAX_FORGERIES,
+};
+
 /** The configuration and outbox that all parts of one replica's linear engine share. */
 export class LinearContext {
   readonly outbox = new Outbox<EngineOutput>();
+  readonly allowances = new Allowances(LINEAR_ALLOWANCES);
   readonly others: readonly number[];
   readonly codecs: ReturnType<typeof linearCodecs>;
 
@@ -99,8 +118,17 @@ export class LinearContext {
     this.outbox.persist(encode(this.codecs.record, record));
   }
 
+  /** Reports a refused message. One that no honest replica sends counts against the sender's allowance. */
   refuse(from: number, code: string): void {
+    if (code.startsWith('bad-') || code === 'unjustified') this.allowances.spend(from, 'forgeries');
     this.outbox.output({ type: 'refused', from, code });
+  }
+
+  /** Charges a peer's allowance. Returns false, and refuses the message, if that exceeds it. */
+  spendAllowance(from: number, what: keyof typeof LINEAR_ALLOWANCES): boolean {
+    const isAllowed = this.allowances.spend(from, what);
+    if (!isAllowed) this.refuse(from, `too-many-${what}`);
+    return isAllowed;
   }
 
   /** Returns whether a quorum signed the certificate. */

@@ -60,7 +60,10 @@ export class LinearEvidencePool {
       conflict: (earlier, later) => !equalBytes(earlier.value, later.value),
       verify: (_, votes) => isSigned(voters, bls, votes),
       prove: (replica, one, other) => encode(equivocationCodec(voters.size), { replica, one, other }),
-      onInvalidSignature: (replica) => outbox.output({ type: 'suspected', replica, reason: 'bad-signature' }),
+      onInvalidSignature: (replica) => {
+        context.allowances.spend(replica, 'forgeries');
+        outbox.output({ type: 'suspected', replica, reason: 'bad-signature' });
+      },
       keepsLatest: true,
     });
   }

@@ -32,6 +32,7 @@ import {
   MAX_MESSAGE,
   misused,
 } from '../engine/engine.js';
+import { PeerProgress } from '../engine/peer-progress.js';
 import {
   type CertifiedBlock,
   Chain,
@@ -126,6 +127,7 @@ class LinearEngine implements Engine {
   readonly #checkpoints: LinearCheckpoints;
   readonly #blockSync: BlockSync;
   readonly #batcher: BlockBatcher;
+  readonly #peers: PeerProgress;
   readonly #accept: EngineOptions['accept'];
   #height: HeightConsensus;
   #committed: number;
@@ -151,6 +153,7 @@ class LinearEngine implements Engine {
   ) {
     this.maxByzantine = context.voters.faults;
     this.timeout = context.settings.timeout;
+    this.#peers = new PeerProgress(this.maxByzantine);
     this.#accept = accept;
     this.#committed = applied;
     this.#views = new ViewSynchronizer(context);
@@ -176,6 +179,7 @@ class LinearEngine implements Engine {
       view: this.#views.view,
       leader,
       committed: this.#committed,
+      reported: this.#peers.reported,
       stable: this.#checkpoints.index,
       last: Math.max(this.#committed, first - 1 + (proposal?.block.payloads.length ?? 0) + queue.length),
       accepts: leader === self && queue.length < settings.payloads && sizeOf(queue) < MAX_BLOCK,
@@ -275,8 +279,10 @@ class LinearEngine implements Engine {
 
   /** Handles a decoded message. Returns a refusal code, or null. */
   #onMessage(from: number, message: LinearMessage, size: number): string | null {
+    if (this.context.allowances.isExhausted(from, 'forgeries')) return 'too-many-forgeries';
     switch (message.type) {
       case 'status':
+        this.#peers.onReport(from, message.committed);
         this.#views.onWish(from, message.wish);
         if (message.asks && message.view < this.#views.view) this.#sendStatus([from], false);
         this.#blockSync.serve(from, message, this.#checkpoints.stable);
@@ -289,6 +295,7 @@ class LinearEngine implements Engine {
       case 'stable':
         return this.#onStable(from, message);
       case 'proof':
+        if (!this.context.spendAllowance(from, 'verifications')) return null;
         return this.#evidence.onProof(message.proof) ? null : 'bad-proof';
       default:
         return this.#route({ from, message, size });
@@ -325,7 +332,8 @@ class LinearEngine implements Engine {
 
   #onStable(from: number, { checkpoint, gone }: LinearMessage<'stable'>): string | null {
     const isNeeded = gone && checkpoint.index > (this.#fetching ?? this.#committed);
-    if (!isNeeded && checkpoint.index <= this.#checkpoints.index) return null;
+    if (!isNeeded && !this.#checkpoints.hasUseFor(checkpoint)) return null;
+    if (isNeeded && !this.context.spendAllowance(from, 'verifications')) return null;
     if (!this.#checkpoints.verify(checkpoint)) return 'bad-checkpoint';
     const sources =
       isNeeded &&
@@ -422,6 +430,7 @@ class LinearEngine implements Engine {
     const { proposal, round } = this.#height;
     outbox.timer(HEARTBEAT_TIMER, settings.heartbeat);
     this.#heartbeats++;
+    this.context.allowances.renew();
     const syncPeers = this.#syncPeers;
     this.#sendStatus(syncPeers, !this.#hasMoved || this.#heartbeats === 1);
     if (wish > view || round > 0)

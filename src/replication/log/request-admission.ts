@@ -172,12 +172,12 @@ export class RequestAdmission {
     const { leader } = this.status();
     const now = ++monitor.now;
     this.#allowances.renew();
-    const waiting = isCurrent && leader !== null ? this.#admitted : [];
+    const waiting = leader === null ? [] : this.#admitted;
     // A bank that gets its share has a queue at the leader, and resending that would only add to the load.
     this.#forward(
       waiting.filter(({ resendAt, signed }) => resendAt <= now && !monitor.hasShare(signed.batch.bank)),
     );
-    if (monitor.tick(waiting) && leader !== null) this.effects.suspected(leader, 'slow');
+    if (monitor.tick(isCurrent ? waiting : []) && leader !== null) this.effects.suspected(leader, 'slow');
   }
 
   /** The pending batches that are known to be unexecuted. */

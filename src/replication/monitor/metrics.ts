@@ -178,6 +178,8 @@ export class ReplicationMetrics {
     gauge('committed_index', status.committed, 'Index of the last committed entry.');
     gauge('applied_index', status.applied, 'Index of the last executed entry.');
     gauge('stable_index', status.stable, 'Index of the last stable checkpoint.');
+    gauge('lag_entries', lagOf(status), 'Entries that the peers have committed and this replica has not.');
+    gauge('leader_slowness_ratio', status.leaderSlowness, 'Shortfall of the leader; at 1 it is replaced.');
     gauge('pending_checkpoints', this.pendingCheckpoints, 'Checkpoints that are not stable yet.');
     gauge('pending_batches', status.pending.batches, 'Batches that wait to be executed.');
     gauge('pending_entries', status.pending.entries, 'Entries that are committed but not executed.');
@@ -195,7 +197,16 @@ export class ReplicationMetrics {
 }
 
 /** An aspect of a replica's health. See {@link healthOf}. */
-export type HealthFactor = 'leader' | 'state' | 'execution' | 'checkpoints' | 'faults';
+export type HealthFactor =
+  | 'leader'
+  | 'state'
+  | 'peers'
+  | 'progress'
+  | 'throughput'
+  | 'lag'
+  | 'execution'
+  | 'checkpoints'
+  | 'faults';
 
 /** A replica's health score and its factors. */
 export interface Health {
@@ -207,35 +218,49 @@ export interface Health {
   readonly factors: Readonly<Record<HealthFactor, number>>;
 }
 
-/** The number of unstable checkpoints that is normal. */
-const USUAL_CHECKPOINTS = 2;
-/** The number of further unstable checkpoints at which the score reaches 0. */
-const WORST_CHECKPOINTS = 10;
+/** The lag in entries at which the score reaches 0. */
+const WORST_LAG = 100;
+/** A wait of this many timeouts of the engine is normal: 1 s by default. */
+const USUAL_WAIT = 0.2;
 
 /**
  * Scores a replica's health from its status.
  *
  * - `leader` is 0 while no leader is known.
  * - `state` is 0 during a state transfer and after the replica has stopped.
+ * - `peers` falls to 0 while no other replica is heard from, between one and two timeouts of the engine.
+ * - `progress` falls to 0 within one timeout while batches are pending and the log does not serve them.
+ * - `throughput` falls as the leader stays below the minimum throughput, and is 0 when it is to be replaced.
+ * - `lag` falls with the number of entries that the peers have committed and this replica has not.
  * - `execution` falls with the number of entries that wait for the store.
- * - `checkpoints` falls with the number of unstable checkpoints, which grows when states diverge.
+ * - `checkpoints` falls to 0 within two timeouts while no quorum confirms this replica's checkpoints.
  * - `faults` is 50 once a replica has been proven faulty, since one more may be too many.
  */
 export function healthOf(
   status: ReplicaStatus,
-  metrics: Pick<ReplicationMetrics, 'pendingCheckpoints' | 'proven'>,
+  metrics: Pick<ReplicationMetrics, 'proven'>,
   isStopped = false,
 ): Health {
-  const share = (value: number, worst: number): number =>
-    Math.round(100 * Math.max(0, 1 - Math.max(0, value) / worst));
+  const { waits } = status;
   const factors: Record<HealthFactor, number> = {
     leader: status.leader === null ? 0 : 100,
     state: status.fetching === null && !isStopped ? 100 : 0,
-    execution: share(status.pending.entries, MAX_UNEXECUTED),
-    checkpoints: share(metrics.pendingCheckpoints - USUAL_CHECKPOINTS, WORST_CHECKPOINTS),
+    peers: scoreOf(waits.peers, 1, 2),
+    progress: scoreOf(waits.progress, USUAL_WAIT, 1),
+    throughput: scoreOf(status.leaderSlowness, 0, 1),
+    lag: scoreOf(lagOf(status), 0, WORST_LAG),
+    execution: scoreOf(status.pending.entries, 0, MAX_UNEXECUTED),
+    checkpoints: scoreOf(waits.checkpoint, 2 * USUAL_WAIT, 2),
     faults: metrics.proven > 0 ? 50 : 100,
   };
   const names = Object.keys(factors) as HealthFactor[];
   const lowest = names.reduce((low, name) => (factors[name] < factors[low] ? name : low));
   return { score: factors[lowest], lowest, factors };
 }
+
+/** Returns the number of entries that the peers have committed and this replica has not. */
+const lagOf = ({ reported, committed }: ReplicaStatus): number => Math.max(0, reported - committed);
+
+/** Returns 100 for a value up to `usual`, 0 for one from `worst` on, and interpolates in between. */
+const scoreOf = (value: number, usual: number, worst: number): number =>
+  Math.round(100 * Math.min(1, Math.max(0, (worst - value) / (worst - usual))));

@@ -1,5 +1,6 @@
 import { encode } from '../../crypto/encoding/encoding.js';
 import { Outbox } from '../../protocol/wire/effects.js';
+import { Allowances, MAX_FORGERIES } from '../engine/allowances.js';
 import { type EngineOptions, type EngineOutput, MAX_PAYLOAD } from '../engine/engine.js';
 import { messageCodec, type PbftMessage } from './messages.js';
 import { areConflicting, type PbftCommittee, type PbftVote, proofOf, verifyPbftProof } from './statements.js';
@@ -56,7 +57,18 @@ export const PBFT_DEFAULTS: PbftSettings = {
  * The work that one peer may cause between two retransmission ticks, for the kinds of work that cost far more
  * than the message that triggers them.
  */
-const ALLOWANCES = { answers: 4, 'view-changes': 2, 'new-views': 2, 'payload-bytes': 16 * MAX_PAYLOAD };
+const ALLOWANCES = {
+  answers: 4,
+  'view-changes': 2,
+  'new-views': 2,
+  'payload-bytes': 16 * MAX_PAYLOAD,
+  /** Copies of the payload of one index. */
+  repeats: 2,
+  proofs: 8,
+  /** Votes that replace the sender's vote for the same index by one of a view that this replica has not reached. */
+  'early-votes': 64,
+  forgeries: MAX_FORGERIES,
+};
 
 /** The configuration, write-ahead log and outbox that all parts of one PBFT replica share. */
 export class PbftContext {
@@ -64,7 +76,7 @@ export class PbftContext {
   readonly wal: PbftWal;
   /** The replicas proven faulty since this engine started. */
   readonly convicted = new Set<number>();
-  readonly #spent = new Map<string, number>();
+  readonly allowances = new Allowances(ALLOWANCES);
 
   /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
   constructor(
@@ -105,22 +117,20 @@ export class PbftContext {
       if (to !== this.committee.self) this.outbox.send(to, encoded);
   }
 
-  /** Returns `holds`. If it is false, also reports the message of `from` as refused with this code. */
+  /**
+   * Returns `holds`. If it is false, also reports the message of `from` as refused with this code. A message
+   * that fails verification counts against the sender's allowance.
+   */
   expect(holds: boolean, from: number, code: string): boolean {
-    if (!holds) this.outbox.output({ type: 'refused', from, code });
-    return holds;
+    if (holds) return true;
+    if (code.startsWith('false-') || code === 'not-signed') this.allowances.spend(from, 'forgeries');
+    this.outbox.output({ type: 'refused', from, code });
+    return false;
   }
 
   /** Charges a peer's allowance. Returns false, and refuses the message, if that exceeds it. */
-  spendAllowance(from: number, what: keyof typeof ALLOWANCES, amount = 1): boolean {
-    const key = `${what}/${from}`;
-    const spent = (this.#spent.get(key) ?? 0) + amount;
-    this.#spent.set(key, spent);
-    return this.expect(spent <= ALLOWANCES[what], from, `too-many-${what}`);
-  }
-
-  renewAllowances(): void {
-    this.#spent.clear();
+  spendAllowance(from: number, what: keyof typeof ALLOWANCES, amount = 1, subject?: number): boolean {
+    return this.expect(this.allowances.spend(from, what, amount, subject), from, `too-many-${what}`);
   }
 
   /**
@@ -132,6 +142,7 @@ export class PbftContext {
     if (known && areConflicting(known, vote) && !this.convicted.has(vote.replica))
       this.convict(from, proofOf(known, vote));
     if (vote.replica === this.committee.self || (known && known.view >= vote.view)) return false;
+    if (known && vote.view > this.wal.view && !this.spendAllowance(from, 'early-votes')) return false;
     if (!this.expect(this.committee.isSigned(vote), from, 'not-signed')) return false;
     votes.set(vote.replica, vote);
     return true;

@@ -29,6 +29,7 @@ import {
   MAX_MESSAGE,
   misused,
 } from '../engine/engine.js';
+import { PeerProgress } from '../engine/peer-progress.js';
 import { PbftCheckpoints } from './checkpoints.js';
 import { PBFT_DEFAULTS, PbftContext, type PbftSettings } from './context.js';
 import { MAX_WINDOW, maxNewViewBytes, messageCodec, type PbftMessage } from './messages.js';
@@ -96,6 +97,7 @@ class PbftEngine implements Engine {
   readonly #checkpoints: PbftCheckpoints;
   readonly #views: ViewChanger;
   readonly #timers: PhaseTimers;
+  readonly #peers: PeerProgress;
   readonly #retransmission: Retransmission;
   #isStarted = false;
   /** The token of the last `waiting` input, or null if nothing is pending. */
@@ -111,6 +113,7 @@ class PbftEngine implements Engine {
   ) {
     this.maxByzantine = context.committee.faults;
     this.timeout = context.settings.request;
+    this.#peers = new PeerProgress(this.maxByzantine);
     this.#committedAtTick = applied;
     this.#ordering = new NormalCaseOrderer(context, applied);
     this.#checkpoints = new PbftCheckpoints(context, this.#ordering);
@@ -124,7 +127,8 @@ class PbftEngine implements Engine {
     const { view, stable, active } = wal;
     const { committed, last, accepts } = this.#ordering;
     const role = !active ? 'electing' : isPrimary ? 'leader' : 'follower';
-    return { role, view, leader: active ? primary : null, committed, stable, last, accepts };
+    const reported = Math.max(this.#peers.reported, this.#checkpoints.highest?.index ?? 0);
+    return { role, view, leader: active ? primary : null, committed, reported, stable, last, accepts };
   }
 
   compact(): readonly Uint8Array[] {
@@ -189,6 +193,8 @@ class PbftEngine implements Engine {
     const { self, replicas } = context.committee;
     const isPeer = Number.isInteger(from) && from >= 0 && from < replicas && from !== self;
     if (!context.expect(isPeer, from, 'unknown-replica')) return;
+    if (!context.expect(!context.allowances.isExhausted(from, 'forgeries'), from, 'too-many-forgeries'))
+      return;
     const message =
       received.length > MAX_MESSAGE ? null : unlessRefused(() => decode(messageCodec, received));
     if (context.expect(message !== null, from, 'malformed')) this.#handle(from, message!);
@@ -209,6 +215,7 @@ class PbftEngine implements Engine {
         this.#views.onNewView(from, message);
         return;
       case 'status':
+        this.#peers.onReport(from, message.committed);
         this.#retransmission.onStatus(from, message);
         this.#views.onWish(from, message.view + (message.complains ? 1 : 0));
         return;
@@ -227,7 +234,7 @@ class PbftEngine implements Engine {
         return;
       }
       case 'proof':
-        this.context.convict(from, message.proof);
+        if (this.context.spendAllowance(from, 'proofs')) this.context.convict(from, message.proof);
     }
   }
 
@@ -240,7 +247,7 @@ class PbftEngine implements Engine {
   #tick(): void {
     const stalled = this.#ordering.committed === this.#committedAtTick;
     this.#committedAtTick = this.#ordering.committed;
-    this.context.renewAllowances();
+    this.context.allowances.renew();
     this.#ordering.tick();
     this.#checkpoints.tick(stalled);
     this.#views.tick();

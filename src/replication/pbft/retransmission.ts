@@ -79,7 +79,8 @@ export class Retransmission {
       decided && equalBytes(decided.statement.digest, digest)
         ? decided.payload
         : this.context.wal.payload({ index, digest });
-    if (payload && this.context.spendAllowance(to, 'payload-bytes', payload.length))
+    if (!payload || !this.context.spendAllowance(to, 'repeats', 1, index)) return;
+    if (this.context.spendAllowance(to, 'payload-bytes', payload.length))
       this.context.send(to, { type: 'payload', index, payload });
   }
 

@@ -1,3 +1,4 @@
+import { Allowances } from '../engine/allowances.js';
 import type { EngineOptions } from '../engine/engine.js';
 import type { EntryDelivery } from './delivery.js';
 import type { RaftEntry, RaftPosition } from './log.js';
@@ -13,9 +14,16 @@ interface LeaderOptions extends Pick<EngineOptions, 'index' | 'replicas'> {
   readonly message: number;
 }
 
+/**
+ * The most times per heartbeat that a follower's rejection or heartbeat answer, of a few bytes, makes the leader
+ * send entries again. A follower that needs more is probed after the next heartbeat.
+ */
+export const MAX_RESENDS = 16;
+
 /** The leader's role for one term: it replicates its log to the followers and advances the commit index. */
 export class RaftLeader {
   readonly #followers = new Map<number, FollowerProgress>();
+  readonly #allowances = new Allowances({ resends: MAX_RESENDS });
   /**
    * The target of a leadership transfer. Nothing is proposed until it takes over or an election timeout
    * passes.
@@ -46,6 +54,7 @@ export class RaftLeader {
   heartbeat(): void {
     const { term } = this.wal;
     const { committed } = this.delivery;
+    this.#allowances.renew();
     // Beyond `match` a follower may hold another leader's entries, which it must not commit.
     for (const [replica, { match }] of this.#followers)
       this.send(replica, { type: 'heartbeat', term, commit: Math.min(match, committed) });
@@ -100,7 +109,8 @@ export class RaftLeader {
     const progress = this.progress(from);
     progress.active = true;
     const agreed = this.wal.log.lastOfTerm(hint.index, hint.term).index;
-    if (!progress.onRejected(index, agreed)) return;
+    if (this.#allowances.isExhausted(from, 'resends') || !progress.onRejected(index, agreed)) return;
+    this.#allowances.spend(from, 'resends');
     if (progress.state === 'replicate') progress.becomeProbe();
     this.#send(from, true);
   }
@@ -108,6 +118,7 @@ export class RaftLeader {
   onHeartbeatAnswer(from: number): void {
     const progress = this.progress(from);
     progress.active = true;
+    if (!this.#allowances.spend(from, 'resends')) return;
     progress.paused = false;
     // All earlier appends may have been lost, and an append without entries reveals that.
     if (progress.match < this.wal.log.last.index || progress.state === 'probe') this.#send(from, true);

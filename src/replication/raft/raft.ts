@@ -115,6 +115,8 @@ export class RaftEngine implements Engine {
   #inLease = false;
   /** The term and leader that were last reported to the operations log. */
   #announced = '';
+  /** The highest commit index that a leader has reported. */
+  #reported = 0;
   #started = false;
 
   constructor(
@@ -141,6 +143,7 @@ export class RaftEngine implements Engine {
       view: term,
       leader: this.#leader,
       committed,
+      reported: this.#reported,
       stable: checkpoint?.last.index ?? this.#wal.base,
       last: log.last.index,
       accepts: room && this.#leadership?.transferee === null,
@@ -425,6 +428,8 @@ export class RaftEngine implements Engine {
       return;
     }
     this.#becomeFollower(this.#wal.term, from);
+    const reported = message.type === 'snapshot' ? message.last.index : message.commit;
+    this.#reported = Math.max(this.#reported, reported);
     const answer = handleLeaderMessage(from, message, this.#wal, this.#delivery);
     if (answer) this.#send(from, answer);
     if (message.type === 'heartbeat' && this.#delivery.hasLostState && !this.#delivery.isBehind)

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { ProvenKey } from '../../../src/crypto/bls/bls.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { type Block, digestOf, MAX_BLOCK } from '../../../src/replication/linear/block.js';
-import { SYNC_ALLOWANCE } from '../../../src/replication/linear/block-sync.js';
 import { MAX_UNSTABLE } from '../../../src/replication/linear/checkpoints.js';
+import { LINEAR_ALLOWANCES } from '../../../src/replication/linear/context.js';
 import { verifyLinearProof } from '../../../src/replication/linear/evidence.js';
 import { GATHER_TIMER, MAX_BUFFERED } from '../../../src/replication/linear/linear.js';
 import { LEADER_TIMER } from '../../../src/replication/linear/view-synchronizer.js';
@@ -299,7 +299,7 @@ describe('what is bounded', () => {
         asks: true,
       });
     expect(cluster.sent.filter(({ message }) => message.type === 'blocks')).toHaveLength(
-      SYNC_ALLOWANCE / MAX_BLOCK,
+      1 + LINEAR_ALLOWANCES.repeats,
     );
   });
 });

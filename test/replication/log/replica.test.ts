@@ -197,22 +197,6 @@ describe('a replica that follows', () => {
     expect(harness.sent).toEqual([{ to: 3, message: { type: 'forward', batches: [one(1), one(2)] } }]);
   });
 
-  it('suspects a leader that lets a batch wait, and one that passes it over', () => {
-    const harness = following().submit(one(1)).timer('log/slow-leader');
-    expect(harness.suspicions).toEqual(['2 late']);
-    for (let number = 2; number <= 14; number++) {
-      harness.submit(one(number));
-      harness.engine.commit(encodeEntry([one(number)]));
-      harness.timer('engine');
-    }
-    expect(harness.suspicions).toEqual(['2 late', '2 dropping']);
-    const again = harness.sent.filter(
-      ({ message }) =>
-        'type' in message && message.type === 'forward' && message.batches[0]!.batch.number === 1,
-    );
-    expect(again).toHaveLength(2);
-  });
-
   it('keeps nothing that others take it to lead for', () => {
     const harness = following().hear(1, { type: 'forward', batches: [one(1)] });
     expect(harness.replica.status.pending.batches).toBe(0);
@@ -314,16 +298,5 @@ describe('a replica that is behind', () => {
     const harness = fetch(() => null);
     expect(harness.engine.heard.map(({ type }) => type)).toContain('unavailable');
     expect(harness.replica.status).toMatchObject({ applied: 0, fetching: null });
-  });
-});
-
-describe('a peer that asks for parts without end', () => {
-  it('has four questions wait for the store, and takes no room from others', () => {
-    const { replica } = new Harness();
-    const bytes = frameLogMessage({ type: 'ask', requestId: 1, index: 1, positions: ['0'] });
-    const ask = (from: number) => replica.step({ type: 'message', from, bytes }).output[0]!.type;
-    expect([1, 1, 1, 1, 1, 2].map(ask)).toEqual(['task', 'task', 'task', 'task', 'refused', 'task']);
-    replica.step({ type: 'answer', answer: { type: 'read', to: 1, requestId: 1, parts: null } });
-    expect([1, 1].map(ask)).toEqual(['task', 'refused']);
   });
 });

@@ -9,6 +9,7 @@ const STATUS: ReplicaStatus = {
   view: 3,
   leader: 0,
   committed: 9,
+  reported: 9,
   stable: 5,
   last: 9,
   accepts: true,
@@ -16,6 +17,8 @@ const STATUS: ReplicaStatus = {
   pending: { batches: 2, ready: 0, entries: 1 },
   fetching: null,
   inspected: { nodes: 4, records: 2 },
+  waits: { progress: 0, checkpoint: 0, peers: 0 },
+  leaderSlowness: 0,
 };
 const executed = (index: number, checkpoint: boolean): ReplicaOutput => ({
   type: 'executed',
@@ -61,7 +64,7 @@ describe('the metrics of a replica', () => {
       { type: 'leader', view: 1, leader: 0 },
       { type: 'leader', view: 1, leader: 2 },
       { type: 'leader', view: 2, leader: 1 },
-      { type: 'suspected', replica: 2, reason: 'dropping' },
+      { type: 'suspected', replica: 2, reason: 'slow' },
       { type: 'proven', replica: 2, fault: 'two "views"\n', proof: new Uint8Array(0) },
       { type: 'refused', from: 1, code: 'ENCODING_TRUNCATED' },
     ]);
@@ -69,7 +72,7 @@ describe('the metrics of a replica', () => {
     for (const line of [
       'concordat_replication_operations_total{outcome="done"} 1',
       'concordat_replication_denied_total{demand="compliance"} 1',
-      'concordat_replication_suspicions_total{reason="dropping"} 1',
+      'concordat_replication_suspicions_total{reason="slow"} 1',
       'concordat_replication_faults_total{fault="two \\"views\\"\\n"} 1',
       'concordat_replication_refused_total{code="ENCODING_TRUNCATED"} 1',
       'concordat_replication_view_changes_total 1',
@@ -111,7 +114,7 @@ describe('the metrics of a replica', () => {
 });
 
 describe('the health of a replica', () => {
-  const health = (changes: Partial<ReplicaStatus>, metrics = { pendingCheckpoints: 0, proven: 0 }) => {
+  const health = (changes: Partial<ReplicaStatus>, metrics = { proven: 0 }) => {
     const { score, lowest } = healthOf({ ...STATUS, ...changes }, metrics);
     return [score, lowest];
   };
@@ -121,9 +124,18 @@ describe('the health of a replica', () => {
     expect(health({ leader: null })).toEqual([0, 'leader']);
     expect(health({ fetching: 12 })).toEqual([0, 'state']);
     expect(health({ pending: { ...STATUS.pending, entries: 32 } })).toEqual([50, 'execution']);
-    expect(health({}, { pendingCheckpoints: 7, proven: 1 })).toEqual([50, 'checkpoints']);
-    expect(health({}, { pendingCheckpoints: 0, proven: 1 })).toEqual([50, 'faults']);
-    expect(health({}, { pendingCheckpoints: 99, proven: 0 })).toEqual([0, 'checkpoints']);
+    expect(health({}, { proven: 1 })).toEqual([50, 'faults']);
+  });
+
+  it('falls while the log is stalled, the leader is slow, or the replica lags or is cut off', () => {
+    const waiting = (waits: Partial<ReplicaStatus['waits']>) =>
+      health({ waits: { ...STATUS.waits, ...waits } });
+    expect(waiting({ progress: 0.6 })).toEqual([50, 'progress']);
+    expect(waiting({ progress: 7 })).toEqual([0, 'progress']);
+    expect(waiting({ checkpoint: 1.2 })).toEqual([50, 'checkpoints']);
+    expect(waiting({ peers: 2 })).toEqual([0, 'peers']);
+    expect(health({ leaderSlowness: 0.75 })).toEqual([25, 'throughput']);
+    expect(health({ reported: 59 })).toEqual([50, 'lag']);
   });
 
   it('has checkpoints that wait only until a later one is stable', () => {
