@@ -244,6 +244,11 @@ export interface EngineStatus {
   readonly leader: number | null;
   /** The index of the last committed payload. */
   readonly committed: number;
+  /**
+   * The highest index that the peers report as committed, or 0. Byzantine replicas alone cannot raise it. It
+   * shows how far this replica lags, and is used only for monitoring.
+   */
+  readonly reported: number;
   /** The index of the last stable checkpoint, or {@link EngineOptions.base} before the first. */
   readonly stable: number;
   /** The index of the last payload that this replica holds, committed or not. */

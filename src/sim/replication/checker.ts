@@ -6,7 +6,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, u53 } from '../../crypto/encoding/encoding.js';
 import { decodeEntry } from '../../replication/operations/entry.js';
-import { batchId, type SignedBatch } from '../../replication/operations/operation.js';
+import { BATCH_WINDOW, batchId, type SignedBatch } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { StateReader } from '../../replication/operations/state-machine.js';
 import type { BatchResult } from '../../replication/operations/task.js';
@@ -48,7 +48,8 @@ export class ReplicationChecker {
     const batches = decodeEntry(payload);
     this.#expected.push(this.#model.apply(batches));
     for (const { batch } of batches)
-      if (!this.#executedIn.has(batchId(batch))) this.#executedIn.set(batchId(batch), index);
+      if (this.#model.hasExecuted(batchId(batch)) && !this.#executedIn.has(batchId(batch)))
+        this.#executedIn.set(batchId(batch), index);
   }
 
   /**
@@ -123,6 +124,8 @@ class PaymentModel {
   #tallies = new Map<string, number>();
   /** The outcomes of each batch as text, by batch id. */
   readonly #done = new Map<string, string>();
+  /** Each bank's highest executed batch number. */
+  readonly #last = new Map<number, number>();
   /** The outcomes of each submission, by the name of the tally that starts it. */
   readonly #answers = new Map<string, string[]>();
   /** The accounts that any payment has named, whether or not it succeeded. */
@@ -136,6 +139,9 @@ class PaymentModel {
       const id = `${batch.bank}/${batch.number}`;
       const known = this.#done.get(id);
       if (known !== undefined) return known;
+      const last = this.#last.get(batch.bank) ?? 0;
+      if (batch.number <= last - BATCH_WINDOW) return 'expired';
+      this.#last.set(batch.bank, Math.max(last, batch.number));
       const accounts = new Map(this.#accounts);
       const tallies = new Map(this.#tallies);
       const results = batch.operations.map((operation): string => {
@@ -169,6 +175,11 @@ class PaymentModel {
       this.#done.set(id, results.join());
       return results.join();
     });
+  }
+
+  /** Returns whether the batch with this id was executed. */
+  hasExecuted(id: string): boolean {
+    return this.#done.has(id);
   }
 
   /** Returns an account's balance. */

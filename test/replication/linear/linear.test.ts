@@ -225,7 +225,9 @@ describe('what is refused', () => {
     const cluster = new Cluster();
     cluster.propose(0, 1);
     cluster.step(3, { type: 'checkpoint', index: 1, root: root.with(0, 1) });
-    expect(() => cluster.all({ type: 'checkpoint', index: 1, root }, [0, 1, 2])).toThrow('a different state');
+    expect(() => cluster.all({ type: 'checkpoint', index: 1, root }, [0, 1, 2])).toThrow(
+      'differs from that of replicas 0, 1, 2',
+    );
   });
 });
 

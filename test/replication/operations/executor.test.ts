@@ -80,8 +80,10 @@ describe('the executor', () => {
         const done = new Set<number>();
         for (const number of numbers) {
           const [result] = entry(executor, signed([tally(`${number}`)], { number })).results;
-          // The slot of a number may have gone to one that is a whole window later: then nobody knows any more.
-          const later = done.has(number + BATCH_WINDOW);
+          // A result is kept until its slot is reused. An unused number expires when it leaves the window.
+          const later = done.has(number)
+            ? done.has(number + BATCH_WINDOW)
+            : number <= Math.max(0, ...done) - BATCH_WINDOW;
           expect(result!.status).toBe(later ? 'expired' : done.has(number) ? 'repeated' : 'executed');
           expect(outcomesOf(result!)).toEqual(later ? null : ['done']);
           if (!later) done.add(number);
