@@ -128,6 +128,7 @@ export {
   type Change,
   failOperation,
   type OperationError,
+  type ScanOptions,
   type StateAccess,
   type StateMachine,
   type StateReader,
@@ -146,5 +147,6 @@ export {
   type SetupOptions,
   verifyAuditDocument,
 } from './setup.js';
+export type { StateItem } from './state/node.js';
 export type { StoreError } from './state/store.js';
 export { type DurableEntries, MemoryStore, type OperationStore, type ReplicaStore } from './state/store.js';

@@ -69,7 +69,7 @@ describe.skipIf(!isInstalled)('the store in an SQLite file', () => {
 
   it('keeps state and logs, each log apart', async () => {
     let store = await SqliteStore.open(path);
-    entry(executorOn({ store }), signed([tally('x')]));
+    entry(executorOn({ store, interval: 1 }), signed([tally('x')]));
     store.log('a').append([Uint8Array.of(1), Uint8Array.of(2)]);
     store.log('b').append([Uint8Array.of(3)]);
     store.log('a').append([Uint8Array.of(4)]);

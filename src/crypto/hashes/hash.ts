@@ -211,8 +211,7 @@ export const HASH_DOMAINS = [
    */
   'operations',
   /**
-   * One part: the position of a key in the replicated state's tree. Two: 1 and a tree node, or 2 and a
-   * checkpoint's header.
+   * The replicated state, in two parts: 1 and a node of its tree, or 2 and a checkpoint's header.
    */
   'state',
   /**

@@ -172,7 +172,7 @@ export type EngineInput =
   | { readonly type: 'waiting'; readonly operation: Uint8Array | null }
   /**
    * Reports that the state after `index` is durable, has this root and can be served to peers. All replicas
-   * report the same indexes, by default about every hundred operations. After a restart, checkpoints later
+   * report the same indexes, at least every {@link EngineOptions.interval} payloads. After a restart, checkpoints later
    * than `status.stable` are reported again. No checkpoint follows a `final` one, so the engine must not skip
    * it.
    */

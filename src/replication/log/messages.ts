@@ -19,6 +19,7 @@ import { labelCodec } from '../../protocol/config/roles.js';
 import { MAX_MESSAGE } from '../engine/engine.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
 import type { ExecutorTask } from '../operations/task.js';
+import { MAX_DEPTH } from '../state/node.js';
 import { MAX_POSITIONS } from '../state/snapshot.js';
 
 /**
@@ -54,7 +55,7 @@ const logMessageCodec = union<{
   ask: struct({
     requestId: u53,
     index: u53,
-    positions: list(text(64, 'position'), MAX_POSITIONS, 'positions'),
+    positions: list(text(MAX_DEPTH, 'position'), MAX_POSITIONS, 'positions'),
   }),
   parts: struct({
     requestId: u53,

@@ -15,7 +15,7 @@ export interface AuditDocument {
   /** Identifies the kind of document. */
   readonly format: 'concordat-audit';
   /** The version of the format. */
-  readonly version: 1;
+  readonly version: 2;
   /** The name of the engine, which determines how the checkpoint is verified. */
   readonly engine: string;
   /** The index of the exporting bank. */
@@ -74,7 +74,7 @@ const ALL = Number.MAX_SAFE_INTEGER;
 const hex = hexOf(0, ALL);
 const documentSchema = v.strictObject({
   format: v.literal('concordat-audit'),
-  version: v.literal(1),
+  version: v.literal(2),
   engine: v.pipe(v.string(), v.regex(/^[ -~]{1,64}$/)),
   bank: v.pipe(v.number(), v.safeInteger(), v.minValue(0)),
   anchor: hex,
@@ -115,7 +115,7 @@ export function exportAudit(options: {
   const anchor = encode(anchorCodec, kept);
   return {
     format: 'concordat-audit',
-    version: 1,
+    version: 2,
     engine,
     bank,
     anchor: toHex(anchor),

@@ -2,12 +2,15 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   decode,
   encode,
+  encodingError,
   fixed,
   list,
+  mapped,
   nullable,
   oneOf,
   Reader,
   struct,
+  u8,
   u16,
   u53,
 } from '../../crypto/encoding/encoding.js';
@@ -62,6 +65,51 @@ export interface AuditRecord {
 const POSITION_FIELDS = { previous: fixed(32, 'previous'), index: u53 };
 const positionCodec = struct(POSITION_FIELDS);
 
+/** Consecutive operations that the audit log describes alike. */
+interface Run {
+  count: number;
+  readonly operation: AuditedOperation;
+}
+
+const areAlike = (a: AuditedOperation, b: AuditedOperation): boolean =>
+  a.kind === b.kind &&
+  a.schema === b.schema &&
+  a.classification === b.classification &&
+  a.access === b.access &&
+  a.outcome === b.outcome &&
+  a.code === b.code &&
+  a.compliance.length === b.compliance.length &&
+  a.compliance.every((regime, i) => regime === b.compliance[i]);
+
+function toRuns(operations: readonly AuditedOperation[]): Run[] {
+  const runs: Run[] = [];
+  for (const operation of operations) {
+    const last = runs.at(-1);
+    if (last && areAlike(last.operation, operation)) last.count++;
+    else runs.push({ count: 1, operation });
+  }
+  return runs;
+}
+
+function fromRuns(runs: readonly Run[]): readonly AuditedOperation[] {
+  if (runs.reduce((sum, { count }) => sum + count, 0) > BATCH_SIZE)
+    encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'operations' });
+  return runs.flatMap(({ count, operation }) => new Array<AuditedOperation>(count).fill(operation));
+}
+
+const runCodec = struct<Run>({
+  count: u8,
+  operation: struct<AuditedOperation>({
+    kind: labelCodec,
+    schema: u16,
+    classification: oneOf(CLASSIFICATIONS),
+    compliance: ascending(labelCodec, 256, 'compliance'),
+    access: nullable(labelCodec),
+    outcome: oneOf(OUTCOMES),
+    code: nullable(labelCodec),
+  }),
+});
+
 const recordCodec = struct<AuditRecord>({
   ...POSITION_FIELDS,
   batches: list(
@@ -70,19 +118,8 @@ const recordCodec = struct<AuditRecord>({
       number: u53,
       digest: fixed(32, 'digest'),
       status: oneOf(BATCH_STATUSES),
-      operations: list(
-        struct<AuditedOperation>({
-          kind: labelCodec,
-          schema: u16,
-          classification: oneOf(CLASSIFICATIONS),
-          compliance: ascending(labelCodec, 256, 'compliance'),
-          access: nullable(labelCodec),
-          outcome: oneOf(OUTCOMES),
-          code: nullable(labelCodec),
-        }),
-        BATCH_SIZE,
-        'operations',
-      ),
+      // Run-length encoding makes a batch of similar operations about as short as a single one.
+      operations: mapped(list(runCodec, BATCH_SIZE, 'operations'), toRuns, fromRuns),
     }),
     BATCH_SIZE,
     'batches',

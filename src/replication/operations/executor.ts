@@ -21,22 +21,23 @@ import {
   headerRoot,
   nodeName,
   readHeader,
+  type StateHeader,
   type StoredHeader,
   storeAnchor,
   storedHeaderCodec,
 } from '../state/layout.js';
-import { BATCH_RESULT_PREFIX } from '../state/node.js';
+import { type StateItem, weightOf } from '../state/node.js';
 import { readSnapshotParts, SnapshotInstaller } from '../state/snapshot.js';
 import type { OperationStore } from '../state/store.js';
 import { decodeFromStore, storeForeign } from '../state/store.js';
-import { StateTree, type TreeRoot } from '../state/tree.js';
+import { rootOf, StateTree } from '../state/tree.js';
 import { supportsSchema } from './admission.js';
 import { auditHead, emptyAudit, encodeAudit } from './audit.js';
 import { takeEntry } from './entry.js';
 import { AuditInspector, StateInspector } from './inspection.js';
 import { BATCH_WINDOW, batchDigest, type SignedBatch } from './operation.js';
 import { decodeOutcomes, type ExecutionRules, encodeOutcomes, executeBatch } from './outcome.js';
-import type { StateReader } from './state-machine.js';
+import type { ScanOptions, StateReader } from './state-machine.js';
 import type { BatchResult, ExecutorTask, TaskAnswer } from './task.js';
 
 /**
@@ -68,14 +69,27 @@ export interface ExecutorOptions extends ExecutionRules {
   /** The 32-byte consortium id. A store that belongs to another consortium is refused. */
   readonly consortium: Uint8Array;
   /**
-   * The number of operations between checkpoints, equal at all replicas. Default:
+   * The number of operations after which a checkpoint is due at the latest, equal at all replicas. Default:
    * {@link CHECKPOINT_INTERVAL}.
    */
   readonly interval?: number;
 }
 
 /** The default number of operations between checkpoints. */
-export const CHECKPOINT_INTERVAL = 100;
+export const CHECKPOINT_INTERVAL = 10_000;
+/** The most entries between checkpoints. It is half of PBFT's window, and bounds the replay after a restart. */
+export const CHECKPOINT_ENTRIES = 100;
+/**
+ * The bytes of entries and of changed items after which a checkpoint is due. It bounds the memory that the log
+ * and the unwritten state take.
+ */
+export const CHECKPOINT_BYTES = 1 << 24;
+
+/** The least that a change counts for. However short it is, it keeps a whole leaf in memory. */
+const MIN_CHANGE_BYTES = 256;
+
+/** The prefix of the state machine's keys in the tree. */
+const APPLICATION = 'app/';
 
 /**
  * Encodes a batch's result for the state. Each bank has a ring of `BATCH_WINDOW` slots there, so a result
@@ -90,8 +104,7 @@ const slotCodec = struct<{
   digest: fixed(32, 'digest'),
   outcomes: bytes(1 << 15, 'outcomes'),
 });
-const slotKey = (bank: number, number: number): string =>
-  `${BATCH_RESULT_PREFIX}${bank}/${number % BATCH_WINDOW}`;
+const slotKey = (bank: number, number: number): string => `done/${bank}/${number % BATCH_WINDOW}`;
 /** Returns the state key of a bank's highest executed batch number. */
 const lastKey = (bank: number): string => `last/${bank}`;
 /**
@@ -100,16 +113,32 @@ const lastKey = (bank: number): string => `last/${bank}`;
  */
 const MAX_RELEASED = 1000;
 
+/** The work since the last checkpoint. It exists only in memory, and is rebuilt by executing the entries again. */
+interface Unwritten {
+  entries: number;
+  operations: number;
+  bytes: number;
+  /** The encoded audit records, by entry. */
+  readonly audit: Map<number, Uint8Array>;
+  auditHead: Uint8Array;
+}
+
 /**
- * Executes entries on a store. Each entry is one transaction that covers the state, the batch results, the
- * audit log and any checkpoint, so a crash never leaves an entry half applied.
+ * Executes entries in memory, and writes to the store only at checkpoints: the state, the batch results and the
+ * audit log, in one transaction. After a restart it continues from the last checkpoint, and the engine delivers
+ * the later entries again from its write-ahead log.
  *
- * The executor performs a `Replica`'s tasks one at a time. A task that throws changes nothing and may be
- * retried.
+ * A checkpoint follows the entry that reaches `interval` operations, 100 entries or 16 MiB since the last one,
+ * and any entry with an empty batch, which is how a bank asks for one.
+ *
+ * The executor performs a `Replica`'s tasks one at a time. If the store fails during an entry, the executor falls
+ * back to its last checkpoint, as after a restart.
  */
 export class Executor implements StateReader {
   readonly #store: OperationStore;
-  #applied!: StoredHeader;
+  /** The latest stored checkpoint, or null before the first. */
+  #stored!: StoredHeader | null;
+  #unwritten!: Unwritten;
   #tree!: StateTree;
   #installer: SnapshotInstaller | null = null;
   readonly #stateInspector: StateInspector;
@@ -123,18 +152,19 @@ export class Executor implements StateReader {
     if (owner && !equalBytes(owner, consortium)) storeForeign('it belongs to another consortium');
     if (!owner) store.transact(new Map([[CONSORTIUM, consortium]]));
     this.#load();
+    this.#deleteOrphans();
     this.#stateInspector = new StateInspector(store);
     this.#auditInspector = new AuditInspector(store);
   }
 
   /** The index of the last executed entry, or 0. Pass it as `EngineOptions.applied`. */
   get applied(): number {
-    return this.#applied.header.index;
+    return this.#header.index + this.#unwritten.entries;
   }
 
-  /** The number of operations between checkpoints. Every entry counts as at least one. */
+  /** The most entries between two checkpoints. Pass it as `EngineOptions.interval`. */
   get interval(): number {
-    return this.options.interval ?? CHECKPOINT_INTERVAL;
+    return Math.min(this.options.interval ?? CHECKPOINT_INTERVAL, CHECKPOINT_ENTRIES);
   }
 
   /** The stored checkpoints, oldest first. They are reported to the engine again after a restart. */
@@ -153,7 +183,16 @@ export class Executor implements StateReader {
 
   /** Returns the current value of a state machine's key, or null. */
   get(key: string): Uint8Array | null {
-    return this.#tree.get(`app/${key}`);
+    return this.#tree.get(APPLICATION + key);
+  }
+
+  /** Returns the state machine's current keys with this prefix, and their values. See {@link StateReader.scan}. */
+  scan(prefix: string, { after, limit = Number.POSITIVE_INFINITY }: ScanOptions = {}): readonly StateItem[] {
+    // No string sorts between `after` and `after` followed by a zero.
+    const from = `${APPLICATION}${after ?? ''}\0`;
+    return this.#tree
+      .scan(APPLICATION + prefix, from, limit)
+      .map(({ key, value }) => ({ key: key.slice(APPLICATION.length), value }));
   }
 
   /**
@@ -166,16 +205,21 @@ export class Executor implements StateReader {
 
   /** Returns up to `limit` encoded audit records, in order, starting at entry `from`. */
   audit(from: number, limit: number): readonly Uint8Array[] {
-    return this.#store.names(auditName(from), `audit/${END}`, limit).map((name) => this.#store.get(name)!);
+    const stored = this.#store
+      .names(auditName(from), `audit/${END}`, limit)
+      .map((name) => this.#store.get(name)!);
+    const recent = [...this.#unwritten.audit].filter(([index]) => index >= from).map(([, record]) => record);
+    return [...stored, ...recent].slice(0, limit);
   }
 
   /** The current head of the audit log's hash chain. */
   get auditHead(): Uint8Array {
-    return this.#applied.header.audit;
+    return this.#unwritten.auditHead;
   }
 
   /**
-   * Deletes up to 10,000 audit records before entry `before`, for a host that has archived them.
+   * Deletes up to 10,000 audit records before entry `before`, for a host that has archived them. Records after the
+   * last checkpoint stay.
    * @returns the number of deleted records
    */
   dropAudit(before: number): number {
@@ -190,16 +234,6 @@ export class Executor implements StateReader {
    * @throws {@link ExecutionError}, `STORE_CORRUPT`, or whatever the store throws
    */
   perform(task: ExecutorTask): TaskAnswer {
-    try {
-      return this.#perform(task);
-    } catch (error) {
-      // Discard changes in memory, or the next transaction would assume that they were stored.
-      this.#load();
-      throw error;
-    }
-  }
-
-  #perform(task: ExecutorTask): TaskAnswer {
     switch (task.type) {
       case 'execute':
         return this.#execute(task.index, task.payload);
@@ -220,53 +254,90 @@ export class Executor implements StateReader {
       }
       case 'fetch':
         this.#abortInstallation();
-        this.#installer = new SnapshotInstaller(this.#store, this.#tree, task.checkpoint);
+        this.#installer = new SnapshotInstaller(
+          this.#store,
+          this.#stored && rootOf(this.#stored),
+          task.checkpoint,
+        );
         return this.#continueInstallation(this.#installer);
       case 'take':
         return this.#installParts(task.from, task.parts);
       case 'inspect':
         return {
           type: 'inspected',
-          nodes: this.applied === 0 ? 0 : this.#stateInspector.step(this.#root),
-          records: this.#auditInspector.step(this.auditHead),
+          nodes: this.#stored ? this.#stateInspector.step(rootOf(this.#stored)) : 0,
+          records: this.#auditInspector.step(this.#header.audit),
         };
     }
   }
 
-  get #root(): TreeRoot {
-    return { digest: this.#applied.header.state, index: this.#applied.rootIndex };
+  /** The header of the latest stored checkpoint, or of the initial state. */
+  get #header(): StateHeader {
+    return this.#stored?.header ?? emptyHeader(this.options.consortium);
   }
 
   #execute(index: number, payload: Uint8Array): TaskAnswer {
     this.#abortInstallation();
-    const { header } = this.#applied;
-    if (index !== header.index + 1) refuse({ code: 'ENTRY_OUT_OF_ORDER', index, expected: header.index + 1 });
+    const expected = this.applied + 1;
+    if (index !== expected) refuse({ code: 'ENTRY_OUT_OF_ORDER', index, expected });
     const batches = this.#decodeBatches(index, payload);
-    const changes = new Map<string, Uint8Array | null>();
-    const results = batches.map((signed) => this.#executeBatch(signed));
-    const record = batches.length > 0 ? auditRecordOf(header.audit, index, batches, results) : null;
-    if (record) changes.set(auditName(index), record);
-    const { root: top, replaced } = this.#tree.write(index, changes);
+    try {
+      const results = batches.map((signed) => this.#executeBatch(signed));
+      const unwritten = this.#unwritten;
+      unwritten.entries++;
+      unwritten.operations += batches.reduce((sum, { batch }) => sum + batch.operations.length, 0);
+      unwritten.bytes += payload.length;
+      if (batches.length > 0) {
+        const record = auditRecordOf(unwritten.auditHead, index, batches, results);
+        unwritten.audit.set(index, record);
+        unwritten.auditHead = auditHead(record);
+      }
+      const root = this.#isCheckpointDue(batches) ? this.#writeCheckpoint() : null;
+      return { type: 'executed', index, results, root };
+    } catch (error) {
+      // The entry may be half applied in memory.
+      this.#load();
+      throw error;
+    }
+  }
+
+  /** Returns whether a checkpoint follows the entry with these batches. All replicas decide alike. */
+  #isCheckpointDue(batches: readonly SignedBatch[]): boolean {
+    const { entries, operations, bytes } = this.#unwritten;
+    return (
+      operations >= (this.options.interval ?? CHECKPOINT_INTERVAL) ||
+      entries >= this.interval ||
+      bytes >= CHECKPOINT_BYTES ||
+      batches.some(({ batch }) => batch.operations.length === 0)
+    );
+  }
+
+  /** Hashes and stores all that has changed since the last checkpoint. Returns the new checkpoint's root. */
+  #writeCheckpoint(): Uint8Array {
+    const index = this.applied;
+    const changes = this.#auditChanges();
+    const { root, replaced } = this.#tree.write(index, changes);
     if (replaced.length > 0) changes.set(garbageName(index), encode(garbageCodec, replaced));
-    const operations = batches.reduce((sum, { batch }) => sum + batch.operations.length, 0);
-    const since = header.sinceCheckpoint + Math.max(1, operations);
-    const due = since >= this.interval;
-    const next: StoredHeader = {
-      header: {
-        index,
-        operations: header.operations + operations,
-        sinceCheckpoint: due ? 0 : since,
-        state: top.digest,
-        audit: record ? auditHead(record) : header.audit,
-      },
-      rootIndex: top.index,
-    };
-    const stored = encode(storedHeaderCodec, next);
-    changes.set(APPLIED, stored);
-    if (due) changes.set(checkpointName(index), stored);
+    const operations = this.#header.operations + this.#unwritten.operations;
+    const header = { index, operations, state: root.digest, audit: this.auditHead };
+    const stored = { header, address: root.address };
+    const encoded = encode(storedHeaderCodec, stored);
+    changes.set(APPLIED, encoded);
+    changes.set(checkpointName(index), encoded);
     this.#store.transact(changes);
-    this.#applied = next;
-    return { type: 'executed', index, results, root: due ? headerRoot(next.header) : null };
+    this.#continueFrom(stored);
+    return headerRoot(header);
+  }
+
+  /** Starts a transaction with the audit records that are not stored yet. */
+  #auditChanges(): Map<string, Uint8Array | null> {
+    return new Map([...this.#unwritten.audit].map(([index, record]) => [auditName(index), record]));
+  }
+
+  /** Changes a key of the tree, and counts its bytes towards the next checkpoint. */
+  #set(key: string, value: Uint8Array | null): void {
+    this.#tree.set(key, value);
+    this.#unwritten.bytes += Math.max(weightOf(key, value), MIN_CHANGE_BYTES);
   }
 
   #decodeBatches(index: number, payload: Uint8Array): readonly SignedBatch[] {
@@ -291,11 +362,11 @@ export class Executor implements StateReader {
     const known = this.#earlierResult(bank, number);
     if (known) return known;
     const { outcomes, changes } = executeBatch(signed.batch, this, this.options);
-    for (const { key, after } of changes) this.#tree.set(`app/${key}`, after);
+    for (const { key, after } of changes) this.#set(APPLICATION + key, after);
     const digest = batchDigest(signed);
     const slot = encode(slotCodec, { number, digest, outcomes: encodeOutcomes(outcomes) });
-    this.#tree.set(slotKey(bank, number), slot);
-    if (number > this.lastNumber(bank)) this.#tree.set(lastKey(bank), encode(u53, number));
+    this.#set(slotKey(bank, number), slot);
+    if (number > this.lastNumber(bank)) this.#set(lastKey(bank), encode(u53, number));
     return { bank, number, digest, status: 'executed', outcomes };
   }
 
@@ -319,7 +390,9 @@ export class Executor implements StateReader {
   #release(index: number, stable: Checkpoint | undefined): TaskAnswer {
     const garbage = this.#store.names('garbage/', garbageName(index + 1), MAX_RELEASED);
     const old = this.#store.names('checkpoint/', checkpointName(index), MAX_RELEASED);
-    const nodes = garbage.flatMap((name) => decodeFromStore(garbageCodec, name, this.#store.get(name)!));
+    const nodes = garbage.flatMap((name) =>
+      decodeFromStore(garbageCodec, name, this.#store.get(name)!).map(nodeName),
+    );
     const changes = new Map<string, Uint8Array | null>(
       [...garbage, ...old, ...nodes].map((name) => [name, null]),
     );
@@ -339,7 +412,9 @@ export class Executor implements StateReader {
   #continueInstallation(installer: SnapshotInstaller): TaskAnswer {
     const { checkpoint, positions } = installer;
     if (positions.length > 0) return { type: 'wanted', index: checkpoint.index, positions };
-    installer.finish();
+    const changes = this.#auditChanges();
+    installer.finish(changes);
+    this.#store.transact(changes);
     this.#installer = null;
     this.#load();
     return { type: 'restored', checkpoint };
@@ -347,24 +422,37 @@ export class Executor implements StateReader {
 
   /** Discards an incomplete state transfer, which execution or a new transfer supersedes. */
   #abortInstallation(): void {
-    if (this.#installer) this.#load();
+    if (!this.#installer) return;
+    this.#deleteOrphans();
+    this.#installer = null;
   }
 
-  /**
-   * Loads the stored header and tree, and deletes the nodes that an incomplete state transfer left behind.
-   */
-  #load(): void {
-    this.#installer = null;
-    const stored = readHeader(this.#store, APPLIED);
-    const applied = stored ?? emptyHeader(this.options.consortium);
+  /** Deletes the nodes that an incomplete state transfer left behind. */
+  #deleteOrphans(): void {
+    const first = nodeName({ index: this.#header.index + 1, serial: 0 });
     for (;;) {
-      const orphans = this.#store.names(nodeName(applied.header.index + 1, ''), `node/${END}`, 1000);
-      if (orphans.length === 0) break;
+      const orphans = this.#store.names(first, `node/${END}`, 1000);
+      if (orphans.length === 0) return;
       this.#store.transact(new Map(orphans.map((name) => [name, null])));
     }
-    const root = stored ? { digest: applied.header.state, index: applied.rootIndex } : null;
-    this.#applied = applied;
-    this.#tree = new StateTree(this.#store, root);
+  }
+
+  /** Returns to the latest stored checkpoint. */
+  #load(): void {
+    const stored = readHeader(this.#store, APPLIED);
+    this.#tree = new StateTree(this.#store, stored && rootOf(stored));
+    this.#continueFrom(stored);
+  }
+
+  #continueFrom(stored: StoredHeader | null): void {
+    this.#stored = stored;
+    this.#unwritten = {
+      entries: 0,
+      operations: 0,
+      bytes: 0,
+      audit: new Map(),
+      auditHead: this.#header.audit,
+    };
   }
 }
 
@@ -392,15 +480,11 @@ function auditRecordOf(
   });
 }
 
-const emptyHeader = (consortium: Uint8Array): StoredHeader => ({
-  header: {
-    index: 0,
-    operations: 0,
-    sinceCheckpoint: 0,
-    state: new Uint8Array(32),
-    audit: emptyAudit(consortium),
-  },
-  rootIndex: 0,
+const emptyHeader = (consortium: Uint8Array): StateHeader => ({
+  index: 0,
+  operations: 0,
+  state: new Uint8Array(32),
+  audit: emptyAudit(consortium),
 });
 
 function refuse(detail: ExecutionError): never {

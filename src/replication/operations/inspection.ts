@@ -1,12 +1,12 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { auditName, END, gapName } from '../state/layout.js';
-import type { NodeLink } from '../state/node.js';
+import { type NodeLink, SLOTS } from '../state/node.js';
 import { type OperationStore, storeCorrupt } from '../state/store.js';
 import { StateTree, type TreeRoot } from '../state/tree.js';
 import { auditHead, auditPosition } from './audit.js';
 
-const NODES_PER_STEP = 64;
+const NODES_PER_STEP = 256;
 
 /**
  * Scrubs the stored state, a few nodes at a time and in an endless cycle. Each node is checked against its
@@ -38,16 +38,17 @@ export class StateInspector {
       this.#from = position;
       return false;
     }
-    const node = tree.read(link, position);
+    const node = tree.read(link);
     this.#nodes++;
     if (node.type === 'leaf') return true;
     return node.children.every(
-      (child, i) => !child || this.#visit(tree, child, position + i.toString(16), until),
+      (child, i) => !child || this.#visit(tree, child, position + i.toString(SLOTS), until),
     );
   }
 }
 
-const RECORDS_PER_STEP = 16;
+/** More than one checkpoint can add, so that a cycle ends even under load. */
+const RECORDS_PER_STEP = 256;
 /** The most gaps left by state transfers that are looked up between two consecutive audit records. */
 const MAX_GAPS = 10_000;
 
@@ -67,7 +68,7 @@ export class AuditInspector {
 
   /**
    * Checks the next few records.
-   * @param head the current head of the whole log
+   * @param head the head of the stored log
    * @returns the total number of records checked so far
    * @throws `STORE_CORRUPT`
    */

@@ -79,16 +79,20 @@ export function executeBatch(
 ): BatchExecution {
   // A local store failure must stop this replica. It must not fail an operation that succeeds at the others.
   const failures: unknown[] = [];
+  const guarded = <T>(read: () => T): T => {
+    try {
+      return read();
+    } catch (failure) {
+      failures.push(failure);
+      throw failure;
+    }
+  };
   const whole = new StateOverlay({
     get(key) {
       const name = `${key}`;
-      try {
-        return state.get(name);
-      } catch (failure) {
-        failures.push(failure);
-        throw failure;
-      }
+      return guarded(() => state.get(name));
     },
+    scan: (prefix, options) => guarded(() => state.scan(prefix, options)),
   });
   const units = batch.atomic ? [batch.operations] : batch.operations.map((operation) => [operation]);
   const all: OperationOutcome[] = [];

@@ -1,12 +1,26 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { utf8Length } from '../../crypto/encoding/io.js';
-import { MAX_KEY, MAX_VALUE } from '../state/node.js';
+import { MAX_KEY, MAX_VALUE, type StateItem } from '../state/node.js';
 import type { Operation } from './operation.js';
+
+/** The part of a prefix's keys that {@link StateReader.scan} returns. */
+export interface ScanOptions {
+  /** A cursor: only keys that sort after it are returned. Pass the last key of the previous page. */
+  readonly after?: string | undefined;
+  /** The most items to return. Default: all. */
+  readonly limit?: number | undefined;
+}
 
 /** Read access to the replicated state. */
 export interface StateReader {
   /** Returns the value of a key, or null. The caller must not modify it. */
   get(key: string): Uint8Array | null;
+  /**
+   * Returns the keys that start with `prefix`, with their values, in the order in which JavaScript sorts strings
+   * (by UTF-16 code unit). The work depends on the number of items returned, not on the size of the state. Within
+   * an operation, the result includes that operation's own changes.
+   */
+  scan(prefix: string, options?: ScanOptions): readonly StateItem[];
 }
 
 /** Read and write access to the replicated state, during an operation. */
@@ -99,6 +113,24 @@ export class StateOverlay implements StateAccess {
     return this.#touch(key).after;
   }
 
+  scan(prefix: string, { after, limit = Number.POSITIVE_INFINITY }: ScanOptions = {}): readonly StateItem[] {
+    // Wrong types must fail the operation here, because an exception from below stops the replica.
+    if (
+      typeof prefix !== 'string' ||
+      typeof (after ?? '') !== 'string' ||
+      typeof limit !== 'number' ||
+      !(limit >= 0)
+    )
+      failOperation('scan-out-of-bounds');
+    const own = this.#changed.filter(({ key }) => key.startsWith(prefix) && key > (after ?? ''));
+    // Each change hides at most one item from below.
+    const items = this.below
+      .scan(prefix, { after, limit: limit + own.length })
+      .filter(({ key }) => !this.#touched.get(key)?.isChanged);
+    for (const { key, after: value } of own) if (value) items.push({ key, value });
+    return items.sort((a, b) => (a.key < b.key ? -1 : 1)).slice(0, limit);
+  }
+
   set(key: string, value: Uint8Array): void {
     if (
       typeof key !== 'string' ||
@@ -112,7 +144,7 @@ export class StateOverlay implements StateAccess {
   }
 
   delete(key: string): void {
-    this.#change(key, null);
+    this.#change(`${key}`, null);
   }
 
   /** Applies the changes of an overlay that lies on top of this one. */

@@ -50,7 +50,7 @@ export interface BatchResult {
 
 /** The executor's answer to an {@link ExecutorTask}. */
 export type TaskAnswer =
-  /** Answers `execute`: the entry was executed and is durable. */
+  /** Answers `execute`: the entry was executed. Its effects are stored with the next checkpoint. */
   | {
       readonly type: 'executed';
       readonly index: number;

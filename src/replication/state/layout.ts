@@ -4,7 +4,7 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { bytes, encode, fixed, list, struct, text, u53 } from '../../crypto/encoding/encoding.js';
+import { bytes, encode, fixed, list, struct, u53, varint } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type Checkpoint, MAX_MESSAGE } from '../engine/engine.js';
 import { decodeFromStore, type OperationStore } from './store.js';
@@ -15,14 +15,25 @@ const sortable = (index: number): string => String(index).padStart(16, '0');
 /** A suffix that sorts after every name in a folder, for range queries. */
 export const END = '~';
 
-/** The store name of the state header as of the last executed entry. */
+/** The store name of the state header of the latest checkpoint, from which a restart replays the log. */
 export const APPLIED = 'meta/applied';
 /** The name of the last stable checkpoint's header and proof. */
 const ANCHOR = 'meta/anchor';
 /** The name of the id of the consortium that owns the store. */
 export const CONSORTIUM = 'meta/consortium';
-/** Names a tree node by the entry that wrote it and its position. */
-export const nodeName = (index: number, position: string): string => `node/${sortable(index)}/${position}`;
+/** The place of a tree node in the store. */
+export interface NodeAddress {
+  /** The index of the checkpoint that wrote the node. */
+  readonly index: number;
+  /** The node's number among those of that checkpoint. Ascending names let the store append its rows. */
+  readonly serial: number;
+}
+
+export const addressCodec = struct<NodeAddress>({ index: varint, serial: varint });
+
+/** Names a tree node. */
+export const nodeName = ({ index, serial }: NodeAddress): string =>
+  `node/${sortable(index)}/${serial.toString(36).padStart(6, '0')}`;
 /** Names the header of a retained checkpoint. */
 export const checkpointName = (index: number): string => `checkpoint/${sortable(index)}`;
 /** Names the audit record of an entry. */
@@ -32,14 +43,14 @@ export const auditName = (index: number): string => `audit/${sortable(index)}`;
  * `index`. It holds the hash chain's head after the gap.
  */
 export const gapName = (index: number): string => `gap/${sortable(index)}`;
-/** Names the list of tree nodes that became unused with the entry at `index`. */
+/** Names the list of tree nodes that became unused with the checkpoint at `index`. */
 export const garbageName = (index: number): string => `garbage/${sortable(index)}`;
 
 /** Encodes the list that is stored under a {@link garbageName}. */
-export const garbageCodec = list(text(200, 'name'), 1 << 24, 'names');
+export const garbageCodec = list(addressCodec, 1 << 30, 'addresses');
 
 /**
- * A summary of a replica's state after an entry. It is equal at all replicas that have executed the same
+ * A summary of a replica's state at a checkpoint. It is equal at all replicas that have executed the same
  * entries.
  */
 export interface StateHeader {
@@ -47,8 +58,6 @@ export interface StateHeader {
   readonly index: number;
   /** The number of operations ordered so far, whatever their outcome. */
   readonly operations: number;
-  /** The number of operations since the last checkpoint. An entry without any counts as one. */
-  readonly sinceCheckpoint: number;
   /** The root digest of the state tree. */
   readonly state: Uint8Array;
   /** The head of the audit log. */
@@ -58,7 +67,6 @@ export interface StateHeader {
 export const headerCodec = struct<StateHeader>({
   index: u53,
   operations: u53,
-  sinceCheckpoint: u53,
   state: fixed(32, 'state'),
   audit: fixed(32, 'audit'),
 });
@@ -67,15 +75,15 @@ export const headerCodec = struct<StateHeader>({
 export const headerRoot = (header: StateHeader): Uint8Array =>
   hash('state', Uint8Array.of(2), encode(headerCodec, header));
 
-/** A header, with the index of the entry that wrote its tree's root node. */
+/** A header, with the address of its tree's root node. */
 export interface StoredHeader {
   readonly header: StateHeader;
-  readonly rootIndex: number;
+  readonly address: NodeAddress;
 }
 
 export const storedHeaderCodec = struct<StoredHeader>({
   header: headerCodec,
-  rootIndex: u53,
+  address: addressCodec,
 });
 
 /** Reads the header that is stored under a name, or returns null. */

@@ -1,6 +1,6 @@
 /**
  * Serves and installs snapshots for state transfer. A snapshot is a checkpoint's header and the nodes of its
- * tree. Each is one *part*, addressed by its position.
+ * tree. Each is one *part*, addressed by its *position*: the slots on the path to it, as digits in base 17.
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -15,28 +15,30 @@ import {
   garbageName,
   headerCodec,
   headerRoot,
+  type NodeAddress,
   nodeName,
   type StoredHeader,
   storedHeaderCodec,
 } from './layout.js';
 import {
+  childrenOf,
   decodeNode,
   encodeNode,
   encodeStored,
-  type InnerNode,
-  type LeafNode,
+  firstKeyOf,
   type NodeLink,
   nodeDigest,
+  SLOTS,
+  slotOf,
 } from './node.js';
 import type { OperationStore } from './store.js';
-import { StateTree } from './tree.js';
+import { rootOf, StateTree, type TreeRoot } from './tree.js';
 
-/** The position that addresses a checkpoint's header. All others are tree positions in hexadecimal. */
+/** The position that addresses a checkpoint's header. All others are positions in the tree. */
 export const HEADER_POSITION = 'header';
 
 /**
- * The size at which a response is cut off. One more part may add half a megabyte, which still fits in a
- * message.
+ * The size at which a response is cut off. One more part still fits in a message.
  */
 const RESPONSE_BYTES = 1 << 20;
 
@@ -49,7 +51,7 @@ export function readSnapshotParts(
   stored: StoredHeader,
   positions: readonly string[],
 ): Uint8Array[] {
-  const tree = new StateTree(store, { digest: stored.header.state, index: stored.rootIndex });
+  const tree = new StateTree(store, rootOf(stored));
   const parts: Uint8Array[] = [];
   for (let i = 0, length = 0; i < positions.length && length < RESPONSE_BYTES; i++) {
     const part =
@@ -69,22 +71,14 @@ export const isFullAnswer = (parts: readonly Uint8Array[], positions: readonly s
   parts.length >= positions.length || parts.reduce((sum, { length }) => sum + length, 0) >= RESPONSE_BYTES;
 
 function nodeAt(tree: StateTree, position: string): Uint8Array | null {
-  // A position becomes part of a store name. If a peer could spell it differently, the lookup would fail and
-  // look like corruption.
-  if (!/^[0-9a-f]*$/.test(position)) return null;
-  let link: NodeLink | null = tree.top;
-  for (let depth = 0; depth < position.length; depth++) {
-    const node = tree.read(link, position.slice(0, depth));
-    link = (node.type === 'inner' && node.children[Number.parseInt(position[depth]!, 16)]) || null;
-    if (!link) return null;
+  if (!/^[0-9a-g]*$/.test(position)) return null;
+  let node = tree.read(tree.top);
+  for (const digit of position) {
+    const child = node.type === 'inner' && node.children[Number.parseInt(digit, SLOTS)];
+    if (!child) return null;
+    node = tree.read(child);
   }
-  return encodeNode(tree.read(link, position));
-}
-
-/** A node that has yet to be fetched: its expected digest, and the local node at the same position. */
-interface MissingNode {
-  readonly digest: Uint8Array;
-  readonly own: NodeLink | null;
+  return encodeNode(node);
 }
 
 /** The most positions in one request. */
@@ -96,18 +90,24 @@ export const MAX_POSITIONS = 64;
  * at its first false part.
  */
 export class SnapshotInstaller {
-  readonly #missing = new Map<string, MissingNode>();
-  /** The store names of local nodes that the new state does not use. */
-  readonly #replaced: string[] = [];
+  readonly #missing = new Map<string, NodeLink>();
+  /** The latest local checkpoint's tree, or null if there is none. */
+  readonly #own: StateTree | null;
+  /** The store names of the roots of the local subtrees that the new state uses. */
+  readonly #reused = new Set<string>();
+  #serial = 0;
   #stored: StoredHeader | null = null;
   /** The positions in the latest request. Parts arrive in this order. */
   #requested: readonly string[] = [HEADER_POSITION];
 
+  /** @param own the root of the latest local checkpoint, or null */
   constructor(
     private readonly store: OperationStore,
-    private readonly tree: StateTree,
+    own: TreeRoot | null,
     readonly checkpoint: Checkpoint,
-  ) {}
+  ) {
+    this.#own = own && new StateTree(store, own);
+  }
 
   /** The positions to request next. Empty once the state is complete. */
   get positions(): readonly string[] {
@@ -133,27 +133,29 @@ export class SnapshotInstaller {
     return bad ?? null;
   }
 
-  /** Switches the store to the new state. Call it when no positions are left. */
-  finish(): void {
+  /** Adds to a transaction the changes that switch the store to the new state. Call it when no positions are left. */
+  finish(changes: Map<string, Uint8Array | null>): void {
     const stored = encode(storedHeaderCodec, this.#stored!);
     const { index } = this.checkpoint;
-    const changes = new Map([
-      [APPLIED, stored],
-      [checkpointName(index), stored],
-      [gapName(index), this.#stored!.header.audit],
-    ]);
-    if (this.#replaced.length > 0) changes.set(garbageName(index), encode(garbageCodec, this.#replaced));
-    this.store.transact(changes);
+    changes.set(APPLIED, stored);
+    changes.set(checkpointName(index), stored);
+    changes.set(gapName(index), this.#stored!.header.audit);
+    const replaced: NodeAddress[] = [];
+    if (this.#own) this.#collectUnused(this.#own, this.#own.top, replaced);
+    if (replaced.length > 0) changes.set(garbageName(index), encode(garbageCodec, replaced));
   }
 
   #installPart(position: string, part: Uint8Array, changes: Map<string, Uint8Array | null>): boolean {
     if (position === HEADER_POSITION) return this.#installHeader(part);
-    const { digest, own } = this.#missing.get(position)!;
-    if (!equalBytes(nodeDigest(part), digest)) return false;
+    const { digest, address } = this.#missing.get(position)!;
+    if (!equalBytes(nodeDigest(part), digest!)) return false;
     // At least one honest replica produced the node with this digest, so it decodes.
     const node = decodeNode(part);
-    this.#compare(node, own, position);
-    changes.set(nodeName(this.checkpoint.index, position), encodeStored(node, part));
+    if (node.type === 'inner')
+      for (const [slot, child] of node.children.entries())
+        if (child)
+          this.#reuseOrRequest(child, position + slot.toString(SLOTS), firstKeyOf(node, slot), node.depth);
+    changes.set(nodeName(address!), encodeStored(node, part));
     this.#missing.delete(position);
     return true;
   }
@@ -161,30 +163,35 @@ export class SnapshotInstaller {
   #installHeader(part: Uint8Array): boolean {
     const header = unlessRefused(() => decode(headerCodec, part));
     if (!header || !equalBytes(headerRoot(header), this.checkpoint.root)) return false;
-    const top: NodeLink = { digest: header.state, index: -1, node: null };
-    const own = this.tree.top.digest ? this.tree.top : null;
-    this.#reuseOrRequest(top, own, '');
-    this.#stored = { header, rootIndex: top.index };
+    const top: NodeLink = { digest: header.state, address: null, node: null };
+    this.#reuseOrRequest(top, '', '', -1);
+    this.#stored = { header, address: top.address! };
     return true;
   }
 
-  /** Resolves the children of a fetched node, and collects the local nodes that it makes obsolete. */
-  #compare(node: LeafNode | InnerNode, own: NodeLink | null, position: string): void {
-    if (own) this.#replaced.push(nodeName(own.index, position));
-    const before = own && this.tree.read(own, position);
-    const children = before?.type === 'inner' ? before.children : [];
-    const after = node.type === 'inner' ? node.children : [];
-    for (let i = 0; i < Math.max(children.length, after.length); i++) {
-      const below = position + i.toString(16);
-      if (after[i]) this.#reuseOrRequest(after[i]!, children[i] ?? null, below);
-      else if (children[i]) this.tree.collectNames(children[i]!, below, this.#replaced);
+  /**
+   * Points a link at the local subtree with the same digest, if there is one, and otherwise marks it as missing.
+   * @param key a string with the digits that lead to the link, up to and including the one at `depth`
+   */
+  #reuseOrRequest(link: NodeLink, position: string, key: string, depth: number): void {
+    for (let own = this.#own?.top; own; ) {
+      if (equalBytes(own.digest!, link.digest!)) {
+        link.address = own.address;
+        this.#reused.add(nodeName(own.address!));
+        return;
+      }
+      const node = this.#own!.read(own);
+      if (node.type === 'leaf' || node.depth > depth) break;
+      own = node.children[slotOf(key, node.depth)] ?? undefined;
     }
+    link.address = { index: this.checkpoint.index, serial: this.#serial++ };
+    this.#missing.set(position, link);
   }
 
-  /** Points a link at the local node if their digests match, and otherwise marks the node as missing. */
-  #reuseOrRequest(link: NodeLink, own: NodeLink | null, position: string): void {
-    const same = own !== null && equalBytes(own.digest!, link.digest!);
-    link.index = same ? own.index : this.checkpoint.index;
-    if (!same) this.#missing.set(position, { digest: link.digest!, own });
+  /** Appends the addresses of the nodes in a local subtree that the new state does not use. */
+  #collectUnused(own: StateTree, link: NodeLink, addresses: NodeAddress[]): void {
+    if (this.#reused.has(nodeName(link.address!))) return;
+    addresses.push(link.address!);
+    for (const child of childrenOf(own.read(link))) this.#collectUnused(own, child, addresses);
   }
 }

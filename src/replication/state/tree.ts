@@ -1,99 +1,72 @@
 /**
- * The replicated state and its storage: a copy-on-write Merkle trie over hashed keys (this file and node.ts),
- * kept in a simple key-value store (store.ts, layout.ts) and transferred subtree by subtree (snapshot.ts). A
- * node's *position* is the path to it, in hexadecimal digits.
+ * The replicated state and its storage: an ordered Merkle tree (this file and node.ts), kept in a simple
+ * key-value store (store.ts, layout.ts) and transferred subtree by subtree (snapshot.ts).
+ *
+ * The tree is a PATRICIA trie (Morrison, 1968) whose leaves are buckets, as in a burst trie (Heinz, Zobel and
+ * Williams, 2002). It has no balancing and no hashed boundaries that chosen keys could upset: a node's size is
+ * bounded by its definition, and a path's length by the length of its key.
  */
 
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { equalBytes, equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { nodeName } from './layout.js';
+import { type NodeAddress, nodeName, type StoredHeader } from './layout.js';
 import {
+  childrenOf,
   decodeStored,
   encodeNode,
   encodeStored,
-  FANOUT,
-  type InnerNode,
-  LEAF_ITEMS,
-  type LeafNode,
+  innerOf,
+  LEAF_WEIGHT,
+  leafOf,
   type NodeLink,
-  nibble,
   nodeDigest,
-  pathOf,
+  SLOTS,
   type StateItem,
+  sharedDigits,
+  slotOf,
+  type TreeNode,
+  weightOf,
 } from './node.js';
-import type { OperationStore } from './store.js';
-import { storeCorrupt } from './store.js';
+import { type OperationStore, storeCorrupt } from './store.js';
 
-/** The root of a stored tree: its digest, and the index of the entry that wrote it. */
+/** The root of a stored tree. */
 export interface TreeRoot {
   readonly digest: Uint8Array;
-  readonly index: number;
+  readonly address: NodeAddress;
 }
 
-/** The approximate number of nodes in memory at which the whole cache is dropped. */
-const MAX_CACHED_NODES = 1 << 16;
-
-const MAX_CACHED_PATHS = 1 << 12;
-
-const emptyLink = (): NodeLink => ({ digest: null, index: -1, node: { type: 'leaf', items: [] } });
+/** Returns the root of a stored checkpoint's tree. */
+export const rootOf = ({ header, address }: StoredHeader): TreeRoot => ({ digest: header.state, address });
 
 /**
- * The replicated key-value state as a Merkle trie whose shape depends only on its contents. The root
- * authenticates every part, and two replicas find their differences by comparing digests from the root down.
+ * The weight of unchanged nodes in memory at which all of them are evicted. They take about five times as many
+ * bytes if their values are short.
+ */
+const CACHE_WEIGHT = 1 << 25;
+
+const unstored = (node: TreeNode): NodeLink => ({ digest: null, address: null, node });
+
+/**
+ * The replicated key-value state as a Merkle tree whose shape depends only on its contents. The root
+ * authenticates every item, and also that no item is missing from a range. Two replicas find their differences
+ * by comparing digests from the root down.
  *
- * Stored nodes are immutable. An entry writes the nodes that it changes under its own index, so earlier
+ * Changes stay in memory, unhashed, until {@link StateTree.write}. Stored nodes are immutable, so earlier
  * checkpoints stay readable for as long as their nodes are kept.
  */
 export class StateTree {
   #top: NodeLink;
-  /** The root as of the last write. */
-  #stored: NodeLink | null;
-  #loaded = 0;
-  readonly #paths = new Map<string, Uint8Array>();
+  /** The addresses of the stored nodes that were changed or removed since the last write. */
+  #replaced: NodeAddress[] = [];
+  #cachedWeight = 0;
 
   /** @param root a result of {@link StateTree.write}, or null for the empty state */
   constructor(
     private readonly store: OperationStore,
     root: TreeRoot | null,
+    private readonly cacheWeight = CACHE_WEIGHT,
   ) {
-    this.#stored = root && { ...root, node: null };
-    this.#top = this.#stored ?? emptyLink();
-  }
-
-  /** Returns the value of a key, or null. */
-  get(key: string): Uint8Array | null {
-    const path = this.#pathOf(key);
-    let link: NodeLink | null = this.#top;
-    for (let depth = 0, position = ''; link; depth++) {
-      const node = this.read(link, position);
-      if (node.type === 'leaf') return node.items.find((item) => item.key === key)?.value ?? null;
-      const next = nibble(path, depth);
-      link = node.children[next]!;
-      position += next.toString(16);
-    }
-    return null;
-  }
-
-  /** Sets the value of a key. Null deletes the key. */
-  set(key: string, value: Uint8Array | null): void {
-    this.#top = this.#put(this.#top, '', this.#pathOf(key), key, value) ?? emptyLink();
-  }
-
-  /**
-   * Adds the nodes that changed since the last call to `changes`, named by `index`.
-   * @returns the new root, and the names of the nodes that states from `index` on no longer use
-   */
-  write(index: number, changes: Map<string, Uint8Array | null>): { root: TreeRoot; replaced: string[] } {
-    const replaced: string[] = [];
-    if (this.#stored) this.#collectReplaced(this.#stored, this.#top, '', replaced);
-    this.#write(this.#top, '', index, changes);
-    const root = { digest: this.#top.digest!, index: this.#top.index };
-    if (this.#loaded > MAX_CACHED_NODES) {
-      this.#loaded = 0;
-      this.#top = { ...root, node: null };
-    }
-    this.#stored = this.#top;
-    return { root, replaced };
+    this.#top = root ? { digest: root.digest, address: root.address, node: null } : unstored(leafOf([]));
   }
 
   /** The link to the root node. */
@@ -101,137 +74,193 @@ export class StateTree {
     return this.#top;
   }
 
+  /** Returns the value of a key, or null. */
+  get(key: string): Uint8Array | null {
+    for (let link: NodeLink | null = this.#top; link; ) {
+      const node = this.read(link);
+      if (node.type === 'leaf') {
+        const item = node.items[lowerBound(node.items, key)];
+        return item?.key === key ? item.value : null;
+      }
+      link = node.children[slotOf(key, node.depth)]!;
+    }
+    return null;
+  }
+
   /**
-   * Returns the node behind the link at `position`, loading and verifying it if necessary.
+   * Returns up to `limit` items whose keys start with `prefix` and do not sort before `from`, in order. It reads
+   * only their leaves, the paths to them, and the neighbouring path on each side.
+   */
+  scan(prefix: string, from: string, limit: number): StateItem[] {
+    const items: StateItem[] = [];
+    const accept = (item: StateItem): boolean => item.key.startsWith(prefix) && items.push(item) < limit;
+    if (limit > 0) this.#visit(this.#top, from > prefix ? from : prefix, 0, accept);
+    return items;
+  }
+
+  /** Sets the value of a key. Null deletes the key. If the store fails, the tree must be discarded. */
+  set(key: string, value: Uint8Array | null): void {
+    const before = this.get(key);
+    if (equalOrAbsent(before, value)) return;
+    const growth = weightOf(key, value) - weightOf(key, before);
+    this.#top = this.#put(this.#top, 0, key, value, growth) ?? unstored(leafOf([]));
+  }
+
+  /**
+   * Hashes the nodes that changed since the last call, and adds them to `changes` under addresses with this
+   * `index`. The caller must store them before it uses the tree again.
+   * @returns the new root, and the addresses of the nodes that states from `index` on no longer use
+   */
+  write(
+    index: number,
+    changes: Map<string, Uint8Array | null>,
+  ): { readonly root: TreeRoot; readonly replaced: NodeAddress[] } {
+    let serial = 0;
+    const write = (link: NodeLink): void => {
+      if (link.digest) return;
+      const node = link.node!;
+      for (const child of childrenOf(node)) write(child);
+      const encoded = encodeNode(node);
+      link.digest = nodeDigest(encoded);
+      link.address = { index, serial: serial++ };
+      changes.set(nodeName(link.address), encodeStored(node, encoded));
+      this.#cachedWeight += cacheWeightOf(node);
+    };
+    write(this.#top);
+    const replaced = this.#replaced;
+    this.#replaced = [];
+    return { root: { digest: this.#top.digest!, address: this.#top.address! }, replaced };
+  }
+
+  /**
+   * Returns the node behind a link, loading and verifying it if necessary.
    * @throws `STORE_CORRUPT` if the node is missing or does not match its digest
    */
-  read(link: NodeLink, position: string): LeafNode | InnerNode {
+  read(link: NodeLink): TreeNode {
+    if (this.#cachedWeight > this.cacheWeight) {
+      this.#cachedWeight = 0;
+      evict(this.#top);
+    }
     if (link.node) return link.node;
-    const name = nodeName(link.index, position);
+    const name = nodeName(link.address!);
     const stored = this.store.get(name) ?? storeCorrupt(name, 'missing');
     try {
       const { encoded, node } = decodeStored(stored);
       if (!equalBytes(nodeDigest(encoded), link.digest!)) storeCorrupt(name, 'altered');
+      this.#cachedWeight += cacheWeightOf(node);
       link.node = node;
+      return node;
     } catch (error) {
       if (!isConcordatError(error) || error.code === 'STORE_CORRUPT') throw error;
-      storeCorrupt(name, error.code);
+      return storeCorrupt(name, error.code);
     }
-    this.#loaded++;
-    return link.node!;
-  }
-
-  /** Appends the store names of all nodes in a subtree to `names`. */
-  collectNames(link: NodeLink, position: string, names: string[]): void {
-    if (link.index < 0) return;
-    names.push(nodeName(link.index, position));
-    const node = this.read(link, position);
-    if (node.type === 'leaf') return;
-    for (const [i, child] of node.children.entries())
-      if (child) this.collectNames(child, position + i.toString(16), names);
   }
 
   /**
-   * Returns a key's path from a cache, because the same keys recur: accounts, and the slots of batch results.
+   * Passes a subtree's items from `from` on to `accept`, until that returns false. Returns whether to go on.
+   * @param known the number of digits that `from` is known to share with the subtree's keys
    */
-  #pathOf(key: string): Uint8Array {
-    const known = this.#paths.get(key);
-    if (known) return known;
-    if (this.#paths.size >= MAX_CACHED_PATHS) this.#paths.clear();
-    const path = pathOf(key);
-    this.#paths.set(key, path);
-    return path;
+  #visit(link: NodeLink, from: string, known: number, accept: (item: StateItem) => boolean): boolean {
+    const node = this.read(link);
+    if (node.type === 'leaf') return node.items.slice(lowerBound(node.items, from)).every(accept);
+    const isInside = sharedDigits(from, node.prefix, known) >= node.depth;
+    if (!isInside && from > node.prefix) return true;
+    const first = isInside ? slotOf(from, node.depth) : -1;
+    for (let slot = Math.max(first, 0); slot < SLOTS; slot++) {
+      const child = node.children[slot];
+      if (child && !this.#visit(child, slot === first ? from : '', node.depth, accept)) return false;
+    }
+    return true;
   }
 
-  /** Returns the subtree that replaces `link` once the key has this value, or null if it would be empty. */
+  /**
+   * Returns the subtree that replaces `link` once the key has this new value, or null if it would be empty.
+   * @param known the number of digits that the key is known to share with the subtree's keys
+   * @param growth the change in weight
+   */
   #put(
     link: NodeLink,
-    position: string,
-    path: Uint8Array,
+    known: number,
     key: string,
     value: Uint8Array | null,
+    growth: number,
   ): NodeLink | null {
-    const node = this.read(link, position);
-    if (node.type === 'leaf') {
-      const items = withItem(node.items, key, value);
-      if (items === node.items) return link;
-      return items.length === 0 ? null : this.#buildSubtree(items, position.length);
+    const node = this.read(link);
+    const shared = node.type === 'inner' ? sharedDigits(key, node.prefix, known) : 0;
+    if (node.type === 'inner' && shared < node.depth) {
+      // The key branches off above this node, so it is new.
+      const parent = innerOf(key, shared, node.weight + growth);
+      parent.children[slotOf(node.prefix, shared)] = link;
+      parent.children[slotOf(key, shared)] = subtreeOf([{ key, value: value! }]);
+      return unstored(parent);
     }
-    const at = nibble(path, position.length);
-    const before = node.children[at]!;
-    const after = before
-      ? this.#put(before, position + at.toString(16), path, key, value)
-      : value && this.#buildSubtree([{ key, value }], position.length + 1);
-    if (after === before) return link;
-    const children = node.children.with(at, after);
-    const count =
-      node.count +
-      this.#count(after, position + at.toString(16)) -
-      this.#count(before, position + at.toString(16));
-    if (count > LEAF_ITEMS) return this.#link({ type: 'inner', count, children });
-    const items = children.flatMap((child, i) =>
-      child ? this.#items(child, position + i.toString(16)) : [],
-    );
-    return this.#buildSubtree(items.sort(byKey), position.length);
+    this.#retire(link);
+    node.weight += growth;
+    if (node.type === 'leaf') {
+      const { items } = node;
+      const at = lowerBound(items, key);
+      if (!value) items.splice(at, 1);
+      else if (items[at]?.key === key) items[at] = { key, value };
+      else items.splice(at, 0, { key, value });
+      if (items.length === 0) return null;
+      return node.weight > LEAF_WEIGHT ? subtreeOf(items) : link;
+    }
+    const slot = slotOf(key, node.depth);
+    const child = node.children[slot];
+    const replacement = child
+      ? this.#put(child, node.depth, key, value, growth)
+      : subtreeOf([{ key, value: value! }]);
+    node.children[slot] = replacement;
+    if (node.weight <= LEAF_WEIGHT) return subtreeOf(this.#dissolve(link));
+    if (replacement) return link;
+    const rest = childrenOf(node);
+    return rest.length === 1 ? rest[0]! : link;
   }
 
-  /** Builds the subtree that holds these items at this depth. */
-  #buildSubtree(items: readonly StateItem[], depth: number): NodeLink {
-    if (items.length <= LEAF_ITEMS) return this.#link({ type: 'leaf', items });
-    const parts = Array.from({ length: FANOUT }, (): StateItem[] => []);
-    for (const item of items) parts[nibble(this.#pathOf(item.key), depth)]!.push(item);
-    const children = parts.map((part) => (part.length > 0 ? this.#buildSubtree(part, depth + 1) : null));
-    return this.#link({ type: 'inner', count: items.length, children });
+  /** Retires all nodes of a subtree, and returns its items. */
+  #dissolve(link: NodeLink): StateItem[] {
+    const node = this.read(link);
+    this.#retire(link);
+    return node.type === 'leaf' ? node.items : childrenOf(node).flatMap((child) => this.#dissolve(child));
   }
 
-  #link(node: LeafNode | InnerNode): NodeLink {
-    this.#loaded++;
-    return { digest: null, index: -1, node };
-  }
-
-  #count(link: NodeLink | null, position: string): number {
-    if (!link) return 0;
-    const node = this.read(link, position);
-    return node.type === 'leaf' ? node.items.length : node.count;
-  }
-
-  #items(link: NodeLink, position: string): readonly StateItem[] {
-    const node = this.read(link, position);
-    if (node.type === 'leaf') return node.items;
-    return node.children.flatMap((child, i) => (child ? this.#items(child, position + i.toString(16)) : []));
-  }
-
-  #write(link: NodeLink, position: string, index: number, changes: Map<string, Uint8Array | null>): void {
-    if (link.digest) return;
-    const node = link.node!;
-    if (node.type === 'inner')
-      for (const [i, child] of node.children.entries())
-        if (child) this.#write(child, position + i.toString(16), index, changes);
-    const encoded = encodeNode(node);
-    link.digest = nodeDigest(encoded);
-    link.index = index;
-    changes.set(nodeName(index, position), encodeStored(node, encoded));
-  }
-
-  /** Appends the store names of the nodes under `before` that its replacement `after` no longer uses. */
-  #collectReplaced(before: NodeLink, after: NodeLink | null, position: string, names: string[]): void {
-    if (before === after) return;
-    const node = this.read(before, position);
-    names.push(nodeName(before.index, position));
-    if (node.type === 'leaf') return;
-    const now = after?.node?.type === 'inner' ? after.node.children : null;
-    for (const [i, child] of node.children.entries())
-      if (child) this.#collectReplaced(child, now?.[i] ?? null, position + i.toString(16), names);
+  /** Records that the stored copy of a loaded node is no longer part of the state. */
+  #retire(link: NodeLink): void {
+    if (!link.address) return;
+    this.#replaced.push(link.address);
+    link.address = null;
+    link.digest = null;
   }
 }
 
-const byKey = (a: StateItem, b: StateItem): number => (a.key < b.key ? -1 : 1);
+/** Builds the subtree that holds these sorted items. */
+function subtreeOf(items: StateItem[]): NodeLink {
+  const leaf = leafOf(items);
+  if (items.length === 1 || leaf.weight <= LEAF_WEIGHT) return unstored(leaf);
+  const { key: first } = items[0]!;
+  const node = innerOf(first, sharedDigits(first, items.at(-1)!.key, 0), leaf.weight);
+  const parts = Array.from({ length: SLOTS }, (): StateItem[] => []);
+  for (const item of items) parts[slotOf(item.key, node.depth)]!.push(item);
+  for (const [slot, part] of parts.entries()) if (part.length > 0) node.children[slot] = subtreeOf(part);
+  return unstored(node);
+}
 
-/** Returns the items with one key set or removed, or the same array if nothing changes. */
-function withItem(items: readonly StateItem[], key: string, value: Uint8Array | null): readonly StateItem[] {
-  const at = items.findIndex((item) => item.key >= key);
-  const position = at < 0 ? items.length : at;
-  const found = items[position]?.key === key ? items[position] : undefined;
-  if (found ? value !== null && equalBytes(found.value, value) : value === null) return items;
-  return items.toSpliced(position, found ? 1 : 0, ...(value === null ? [] : [{ key, value }]));
+/** Drops from memory all nodes of a subtree that can be read from the store again. */
+function evict(link: NodeLink): void {
+  if (link.address) link.node = null;
+  else for (const child of childrenOf(link.node!)) evict(child);
+}
+
+const cacheWeightOf = (node: TreeNode): number => (node.type === 'leaf' ? node.weight : LEAF_WEIGHT / 2);
+
+/** Returns the index of the first item whose key does not sort before `key`. */
+function lowerBound(items: readonly StateItem[], key: string): number {
+  let low = 0;
+  let high = items.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (items[middle]!.key < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }

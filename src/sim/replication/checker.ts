@@ -102,7 +102,7 @@ export class ReplicationChecker {
   }
 
   /** Checks the state of a replica that has executed all entries. */
-  state(replica: number, state: StateReader): void {
+  state(replica: number, state: Pick<StateReader, 'get'>): void {
     for (const [key, value] of this.#model.state()) {
       const stored = state.get(key);
       if ((stored && decode(u53, stored)) !== value)

@@ -231,8 +231,8 @@ export const replication = [
     edits: [
       {
         file: 'replication/state/snapshot.ts',
-        find: 'own !== null && equalBytes(own.digest!, link.digest!)',
-        replace: 'own !== null && equalBytes(own.digest!, own.digest!)',
+        find: 'if (equalBytes(own.digest!, link.digest!)) {',
+        replace: 'if (equalBytes(own.digest!, own.digest!)) {',
       },
     ],
     campaign: 'replication',

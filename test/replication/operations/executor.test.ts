@@ -4,10 +4,20 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import type { Role } from '../../../src/protocol/config/roles.js';
 import { decodeAudit, emptyAudit, verifyAudit } from '../../../src/replication/operations/audit.js';
-import type { Executor } from '../../../src/replication/operations/executor.js';
-import { BATCH_WINDOW } from '../../../src/replication/operations/operation.js';
+import {
+  CHECKPOINT_BYTES,
+  CHECKPOINT_ENTRIES,
+  type Executor,
+  type ExecutorOptions,
+} from '../../../src/replication/operations/executor.js';
+import { BATCH_WINDOW, type Operation } from '../../../src/replication/operations/operation.js';
 import { executeBatch } from '../../../src/replication/operations/outcome.js';
-import { failOperation, type StateMachine } from '../../../src/replication/operations/state-machine.js';
+import {
+  failOperation,
+  type StateAccess,
+  type StateMachine,
+  type StateReader,
+} from '../../../src/replication/operations/state-machine.js';
 import { MemoryStore } from '../../../src/replication/state/store.js';
 import { PAYMENT_MACHINE, payment, tally } from '../../../src/sim/replication/payments.js';
 import { codeOf } from '../../code-of.js';
@@ -94,20 +104,38 @@ describe('the executor', () => {
     );
   });
 
-  it('finds itself before an entry or after it when its store fails', () => {
+  it('writes to its store only at checkpoints, and falls back to the last one when the store fails', () => {
     const store = new MemoryStore();
-    const executor = executorOn({ store });
-    entry(executor, signed([tally('x')]));
+    const executor = executorOn({ store, interval: 2 });
+    const count = (number: number) => entry(executor, signed([tally('x')], { number }));
+    count(1);
+    count(2);
     const transact = store.transact.bind(store);
     store.transact = () => {
       throw new Error('disk full');
     };
-    const next = signed([tally('x')], { number: 2 });
-    expect(() => entry(executor, next)).toThrow('disk full');
-    expect([executor.applied, numberAt(executor, 'tally/x')]).toEqual([1, 1]);
+    count(3);
+    expect([executor.applied, numberAt(executor, 'tally/x'), executor.audit(2, 9).length]).toEqual([3, 3, 2]);
+    expect(() => count(4)).toThrow('disk full');
+    expect([executor.applied, numberAt(executor, 'tally/x'), executor.audit(2, 9).length]).toEqual([2, 2, 1]);
     store.transact = transact;
-    entry(executor, next);
-    expect([executorOn({ store }).applied, numberAt(executorOn({ store }), 'tally/x')]).toEqual([2, 2]);
+    count(3);
+    count(4);
+    expect([executorOn({ store }).applied, numberAt(executorOn({ store }), 'tally/x')]).toEqual([4, 4]);
+  });
+
+  it('reaches the same checkpoints by replay after a restart as without one', () => {
+    const store = new MemoryStore();
+    const batchOf = (number: number) => signed([tally(`${number % 3}`)], { number });
+    const steady = executorOn({ interval: 5 });
+    const roots = Array.from({ length: 10 }, (_, i) => entry(steady, batchOf(i + 1)).root);
+    for (const last of [3, 7, 9, 10]) {
+      const executor = executorOn({ store, interval: 5 });
+      expect(executor.applied).toBe(last <= 7 ? 0 : 5);
+      for (let index = executor.applied + 1; index <= last; index++)
+        expect(entry(executor, batchOf(index)).root).toEqual(roots[index - 1]);
+    }
+    expect(executorOn({ store }).audit(0, 20)).toEqual(steady.audit(0, 20));
   });
 
   it('stops at an entry that it cannot execute as the others do, and changes nothing', () => {
@@ -155,6 +183,23 @@ describe('the executor', () => {
     expect(executor.checkpoints.map(({ index }) => index)).toEqual([7]);
   });
 
+  it('makes a checkpoint after so many entries or bytes, and when an empty batch asks for one', () => {
+    const untilCheckpoint = (executor: Executor, operations: readonly Operation[]): number => {
+      while (!entry(executor, signed(operations, { number: executor.applied + 1 })).root);
+      return executor.applied;
+    };
+    const writer = (keys: number, length: number): Executor => {
+      const execute: StateMachine['execute'] = (_, state) => {
+        for (let key = 0; key < keys; key++) state.set(`${key}`, new Uint8Array(length));
+        return undefined;
+      };
+      return executorOn({ machine: { kinds: { tally: [1] }, execute } });
+    };
+    expect(untilCheckpoint(executorOn(), [tally('x')])).toBe(CHECKPOINT_ENTRIES);
+    expect(untilCheckpoint(writer(64, 1 << 16), [tally('x')])).toBe(CHECKPOINT_BYTES / (64 << 16));
+    expect(untilCheckpoint(executorOn(), [])).toBe(1);
+  });
+
   it('has a root that binds state, order and audit log', () => {
     const rootAfter = (...operations: ReturnType<typeof tally>[]): string => {
       const executor = executorOn({ interval: 1 });
@@ -170,6 +215,70 @@ describe('the executor', () => {
     const store = new MemoryStore();
     executorOn({ store });
     expect(codeOf(() => executorOn({ store, consortium: new Uint8Array(32) }))).toBe('STORE_FOREIGN');
+  });
+});
+
+describe('a scan', () => {
+  /** Returns the result of running `action` as the only operation of the next entry. */
+  const runner = (changes: Partial<ExecutorOptions> = {}) => {
+    let next: (state: StateAccess) => unknown;
+    const machine: StateMachine = { kinds: { tally: [1] }, execute: (_, state) => void next(state) };
+    const executor = executorOn({ machine, ...changes });
+    const run = (action: typeof next, count = 1): readonly string[] | null => {
+      next = action;
+      const operations = Array.from({ length: count }, () => tally('x'));
+      return outcomesOf(
+        entry(executor, signed(operations, { number: executor.applied + 1, atomic: false })).results[0]!,
+      );
+    };
+    return { executor, run };
+  };
+
+  it('sees the changes of its own operation, batch and earlier entries, page by page', () => {
+    const key = fc.stringMatching(/^[ab]{1,3}$/);
+    const operation = fc.array(fc.tuple(key, fc.option(fc.nat(9), { freq: 2 })), { maxLength: 12 });
+    const batches = fc.array(fc.array(operation, { minLength: 1, maxLength: 3 }), { maxLength: 5 });
+    fc.assert(
+      fc.property(
+        batches,
+        fc.constantFrom('', 'a', 'ab'),
+        fc.integer({ min: 1, max: 4 }),
+        (all, prefix, limit) => {
+          const { executor, run } = runner({ interval: 3 });
+          const model = new Map<string, number | null>();
+          const compare = (state: StateReader): void => {
+            const expected = [...model].filter(([name, value]) => name.startsWith(prefix) && value !== null);
+            expected.sort(([a], [b]) => (a < b ? -1 : 1));
+            for (let at = 0; at <= expected.length; at += limit) {
+              const page = state.scan(prefix, { after: expected[at - 1]?.[0], limit });
+              expect(page.map((item) => [item.key, item.value[0]])).toEqual(expected.slice(at, at + limit));
+            }
+            expect(state.scan(prefix)).toHaveLength(expected.length);
+          };
+          for (const operations of all) {
+            let next = 0;
+            const outcomes = run((state) => {
+              for (const [name, value] of operations[next++]!) {
+                model.set(name, value);
+                if (value === null) state.delete(name);
+                else state.set(name, Uint8Array.of(value));
+              }
+              compare(state);
+            }, operations.length);
+            expect(outcomes).toEqual(operations.map(() => 'done'));
+            compare(executor);
+          }
+        },
+      ),
+      { numRuns: 60 },
+    );
+  });
+
+  it('fails its operation, and not the replica, if its arguments are wrong', () => {
+    const { run } = runner();
+    for (const options of [{ limit: -1 }, { limit: Number.NaN }, { limit: 1n }, { after: Symbol() }])
+      expect(run((state) => state.scan('', options as never))).toEqual(['failed: scan-out-of-bounds']);
+    expect(run((state) => state.scan(Symbol() as never))).toEqual(['failed: scan-out-of-bounds']);
   });
 });
 
@@ -207,7 +316,7 @@ describe('roles', () => {
 
 describe('the audit log', () => {
   const logged = (): { readonly executor: Executor; readonly records: readonly Uint8Array[] } => {
-    const executor = executorOn();
+    const executor = executorOn({ interval: 2 });
     entry(executor, signed([pay('a', 'b', 101), tally('x')]));
     entry(executor);
     entry(executor, signed([tally('x')], { number: 2 }), signed([tally('x')], { number: 1 }));
@@ -232,6 +341,28 @@ describe('the audit log', () => {
       [1, 'repeated', 0],
     ]);
     expect(read[2]!.batches[0]!.bank).toBe(3);
+  });
+
+  it('records a batch of similar operations in few bytes, and keeps different ones apart', () => {
+    const executor = executorOn();
+    const differences = [
+      { classification: 'restricted' },
+      { compliance: ['a'] },
+      { compliance: ['b'] },
+      { access: 'a' },
+    ] as const;
+    const mixed = [
+      ...differences.flatMap((each) => [tally('x'), { ...tally('x'), ...each }]),
+      pay('a', 'b', 1),
+    ];
+    entry(executor, signed(Array.from({ length: 100 }, (_, i) => tally(`${i}`))));
+    entry(executor, signed(mixed, { number: 2, atomic: false }));
+    const [similar, different] = executor.audit(0, 2);
+    expect(similar!.length).toBeLessThan(110);
+    expect(decodeAudit(similar!).batches[0]!.operations).toHaveLength(100);
+    expect(decodeAudit(different!).batches[0]!.operations).toMatchObject(
+      mixed.map(({ payload, ...rest }) => rest),
+    );
   });
 
   it('shows whatever was changed, left out, added or moved', () => {
@@ -269,8 +400,10 @@ describe('a store that fails under an operation', () => {
     const get = (): never => {
       throw new Error('disk');
     };
-    expect(() =>
-      executeBatch(signed([tally('x')]).batch, { get }, { machine: PAYMENT_MACHINE, roles: null }),
-    ).toThrow('disk');
+    const scanner: StateMachine = { kinds: { tally: [1] }, execute: (_, state) => void state.scan('') };
+    for (const machine of [PAYMENT_MACHINE, scanner])
+      expect(() =>
+        executeBatch(signed([tally('x')]).batch, { get, scan: get }, { machine, roles: null }),
+      ).toThrow('disk');
   });
 });
