@@ -106,7 +106,7 @@ export class ReplicaHost {
   }
 
   /** Read access to the state after the last executed entry, and to the audit log. */
-  get state(): Pick<Executor, 'get' | 'audit' | 'auditHead' | 'dropAudit'> {
+  get state(): Pick<Executor, 'get' | 'scan' | 'audit' | 'auditHead' | 'dropAudit'> {
     return this.#hosted.executor;
   }
 

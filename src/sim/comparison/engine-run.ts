@@ -2,7 +2,7 @@ import type { Consortium } from '../../protocol/local/consortium.js';
 import { Random } from '../../protocol/local/random.js';
 import { trafficBetween, type Volume } from '../../protocol/local/traffic.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { CHECKPOINT_INTERVAL } from '../../replication/operations/executor.js';
+import { CHECKPOINT_ENTRIES } from '../../replication/operations/executor.js';
 import { type EngineName, type ReplicaSetup, replicaSetup } from '../../replication/setup.js';
 import type { OperationsRow } from '../../report/model/comparison.js';
 import type { Partition } from '../network/network.js';
@@ -205,7 +205,7 @@ export class EngineRuns {
       ...this.#setups[index]!,
       random: () => chance.next(),
       checker: null,
-      interval: Math.min(CHECKPOINT_INTERVAL, this.workload.operations),
+      interval: Math.min(CHECKPOINT_ENTRIES, this.workload.operations),
       delay: 0,
       taskMs: 0,
       crashes: [],
