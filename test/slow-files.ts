@@ -16,6 +16,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/wrong-uses.test.ts',
   'test/node/service/service.test.ts',
   'test/node/service/oprf.test.ts',
+  'test/node/service/one-ledger.test.ts',
   'test/cli/commands/reconcile-sensitive.test.ts',
   'test/cli/commands/reconcile-bank-statements.test.ts',
   'test/cli/width.test.ts',

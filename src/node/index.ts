@@ -14,6 +14,7 @@ export {
   type ReadDatasetResult,
   readDataset,
 } from './datasets/read-dataset.js';
+export { type SharedTransport, shareTransport } from './host/channels.js';
 export { type Clock, nodeClock } from './host/clock.js';
 export { nodeKeyDerivation } from './host/key-derivation.js';
 export { Node, type NodeOptions } from './host/node.js';
@@ -47,6 +48,12 @@ export type {
 } from './oprf/types.js';
 export { Cosigner } from './post-quantum/cosigner.js';
 export { loadPostQuantum } from './post-quantum/schemes.js';
+export {
+  type Ballot,
+  DecisionHost,
+  type DecisionHostError,
+  type DecisionHostOptions,
+} from './replication/decision-host.js';
 export { localTransports } from './replication/local-transports.js';
 export {
   ReplicaHost,

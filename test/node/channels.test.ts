@@ -47,6 +47,8 @@ it('every channel keeps its byte, and carries any message unchanged', () => {
     succession: 4,
     cosignatures: 5,
     receipts: 6,
+    log: 7,
+    decisions: 8,
   });
   for (const channel of CHANNELS)
     expect(decodeFrame(encodeFrame(channel, message))).toEqual({ channel, message });

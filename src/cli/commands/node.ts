@@ -18,11 +18,13 @@ import {
   formatProblem,
   hasLog,
   parseHostPort,
+  replicationSchema,
   storeFolder,
   strictSection,
 } from '../../node/service/config.js';
 import { inspectNode } from '../../node/service/inspect.js';
 import { errorFields, NodeLog, openLogger } from '../../node/service/logger.js';
+import { loadMachine, markReplicaNew } from '../../node/service/replication.js';
 import { ledgerOf } from '../../node/service/result-writer.js';
 import { Schedule } from '../../node/service/schedule.js';
 import { NodeService, type ServiceOptions } from '../../node/service/service.js';
@@ -30,6 +32,7 @@ import { bankFiles, writeOnce } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { OTHER_SETUP, runSetupExchange } from '../../node/setup/exchange.js';
 import { proposedTerms, readTableSchema } from '../../node/setup/terms.js';
+import { loadSqlite } from '../../node/sqlite/sqlite-store.js';
 import { BankStore } from '../../node/storage/store.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
@@ -75,7 +78,7 @@ export function define(command: Command): void {
         ).choices(['new', 'lost']),
       );
   configured(command.command('run', { isDefault: true }))
-    .description('Take part in epochs until stopped, and log JSON lines.')
+    .description('Run epochs and replication until stopped, and log JSON lines.')
     .addOption(new Option('--once', 'request one epoch, and exit after it').conflicts('until'))
     .option('--until <epoch>', 'request epochs, and exit when this one is sealed', wholeNumber(0))
     .option('--json', 'print the final state as JSON, and log to stderr')
@@ -89,11 +92,11 @@ export function define(command: Command): void {
     .description('Generate keys, create the consortium, and write node.json.')
     .argument('<consortium.json>', 'the agreed banks, addresses, schema, profile and schedule')
     .requiredOption('--bank <name>', 'this bank’s name')
-    .requiredOption('--data <source>', 'the file or database from which the node reads records')
+    .option('--data <source>', 'the file or database from which the node reads records')
     .option('--out <folder>', 'the node’s folder (default: the bank’s name)')
     .option('--exchange <folder>', 'the folder through which the banks exchange public files', 'exchange')
     .option('--listen <host:port>', 'where to listen (default: the agreed address)')
-    .option('--http <host:port>', 'serve the operator page and metrics here')
+    .option('--http <host:port>', 'serve the operator page, the API and metrics here')
     .option(
       '--password-file <file>',
       'read the keystore’s password from this file, now and when the node runs',
@@ -140,7 +143,11 @@ async function runNode(flags: NodeFlags): Promise<void> {
   process.umask(process.umask(0o027) | 0o027);
   const { setup, problems: mistakes } = await inspectNode(flags.config, flags, keystoreTerminal);
   if (!setup) return reportMistakes(mistakes, flags);
-  const { http, results, directory } = setup.config;
+  const { http, results, directory, data } = setup.config;
+  if (!data && (flags.once || flags.until !== undefined)) {
+    setup.keyring.erase();
+    usageError(`--once and --until request epochs, which need "data" in ${flags.config}`);
+  }
   const log = new NodeLog(openLogger(setup.config, flags.json ? 2 : 1));
   let server: OperatorServer | undefined;
   let service: NodeService | undefined;
@@ -178,7 +185,7 @@ async function runNode(flags: NodeFlags): Promise<void> {
 
 interface InitFlags {
   readonly bank: string;
-  readonly data: string;
+  readonly data?: string;
   readonly out?: string;
   readonly exchange: string;
   readonly listen?: string;
@@ -198,12 +205,14 @@ const consortiumSchema = strictSection({
   ...settingMembers,
   postQuantum: v.optional(v.picklist(POST_QUANTUM_NAMES, `must be one of ${POST_QUANTUM_NAMES.join(', ')}`)),
   transport: configSchema.entries.transport,
-  epochs: v.optional(epochsSchema, {}),
+  epochs: v.optional(epochsSchema),
+  replication: v.optional(replicationSchema),
 });
 
 /** Runs the steps of `keygen`, `manifest`, `reveal` and `sign`, with the same files and checks, and then creates the node's folder. */
 async function initNode(file: string, flags: InitFlags): Promise<void> {
-  if (isUrl(flags.data)) databaseUrl(flags.data);
+  const { data } = flags;
+  if (data && isUrl(data)) databaseUrl(data);
   const { bank, out = bank, exchange, passwordFile, kdfCost = 0 } = flags;
   const terms = new CheckedFile(file, consortiumSchema).orThrow();
   const ids = Object.keys(terms.banks).map((id) => expectName(id, `${file}: banks`));
@@ -216,6 +225,10 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const settings = { ...terms, roles: roles && beside(roles), ceremony: ceremony && beside(ceremony) };
   const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });
   const scheme = terms.postQuantum && (await loadPostQuantum(terms.postQuantum));
+  const machine = terms.replication?.machine && beside(terms.replication.machine);
+  if (machine) await Promise.all([loadMachine(machine), loadSqlite()]);
+  if (!data && (terms.epochs || !terms.replication))
+    usageError(`--data is required, unless ${file} has "replication" and no "epochs"`);
   if (passwordFile) expectPermissions(passwordFile, 'secret');
   const config = join(out, 'node.json');
   // Without these two checks, a bank that has lost its write-ahead log would get an empty one, and could sign twice.
@@ -224,8 +237,8 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
     usageError(
       `${out} has a manifest and no log, so this bank may have signed: write ${config}, and start with --log lost`,
     );
-  if (!/:\/\/|\{epoch\}/.test(flags.data) && !existsSync(flags.data))
-    warn(`--data: ${flags.data} does not exist; the node will wait for it`);
+  if (data && !/:\/\/|\{epoch\}/.test(data) && !existsSync(data))
+    warn(`--data: ${data} does not exist; the node will wait for it`);
   for (const folder of [out, exchange]) {
     expectDirectory(folder);
     mkdirSync(folder, { recursive: true });
@@ -265,6 +278,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
     log: 'init',
   });
   await store.close();
+  if (terms.replication && !existsSync(join(out, 'manifest.json'))) markReplicaNew(join(out, 'state'));
   writeOnce(join(out, 'manifest.json'), manifestDocument(manifest), OTHER_SETUP);
   const document = {
     bank,
@@ -276,8 +290,9 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
     transport: terms.transport,
     listen: flags.listen ?? terms.banks[bank],
     peers: terms.banks,
-    data: { source: isUrl(flags.data) ? flags.data : resolve(flags.data) },
+    data: data && { source: isUrl(data) ? data : resolve(data) },
     epochs: terms.epochs,
+    replication: terms.replication && { machine },
     proofKeys: settings.ceremony && join(settings.ceremony, 'proving.zkey'),
     http: flags.http && { listen: flags.http, tokenFile: 'token' },
   };

@@ -3,6 +3,7 @@
 // state machines never see it.
 
 import { joinBytes } from '../../crypto/encoding/bytes.js';
+import type { Transport } from './transport.js';
 
 /** The channels. A channel's byte is its index, so new ones go at the end. docs/guides/links.md describes each. */
 export const CHANNELS = [
@@ -13,6 +14,8 @@ export const CHANNELS = [
   'succession',
   'cosignatures',
   'receipts',
+  'log',
+  'decisions',
 ] as const;
 
 /** One of {@link CHANNELS}. */
@@ -39,3 +42,44 @@ export const decodeFrame = (bytes: Uint8Array): ChannelFrame => ({
 /** The output that reports a frame which a host drops: its channel does not exist, or this host does not serve it. */
 export const channelRefusal = (from: number, channel: Channel | null) =>
   ({ type: 'refused', from, code: channel ? 'CHANNEL_NOT_SERVED' : 'CHANNEL_UNKNOWN' }) as const;
+
+/** The transports that {@link shareTransport} derives from one set of links. */
+export interface SharedTransport {
+  /** The transport for a `Node` or a `RemoteSignerNode`. It gets the frames of all other channels. */
+  readonly epochs: Transport;
+  /** The transport for a `ReplicaHost`. */
+  readonly log: Transport;
+  /** The transport for a `DecisionHost`. */
+  readonly decisions: Transport;
+}
+
+/**
+ * Lets epochs, the replicated log and decisions share one transport, on the channels that `concordat node`
+ * uses. The links start with the first of the three that is started, and stop when all that were started have
+ * stopped. A message for a part that is not running is dropped, as if that part were restarting.
+ */
+export function shareTransport(links: Transport): SharedTransport {
+  type Part = keyof SharedTransport;
+  const receivers = new Map<Part, Parameters<Transport['start']>[0]>();
+  let started: Promise<void> | null = null;
+  const dispatch = (from: number, bytes: Uint8Array): void => {
+    const { channel, message } = decodeFrame(bytes);
+    if (channel === 'log' || channel === 'decisions') receivers.get(channel)?.(from, message);
+    else receivers.get('epochs')?.(from, bytes);
+  };
+  const transportOf = (part: Part): Transport => ({
+    start(receive) {
+      receivers.set(part, receive);
+      started ??= Promise.resolve(links.start(dispatch));
+      return started;
+    },
+    // A node adds the channel's byte itself, because it uses several channels.
+    send: (to, bytes) => links.send(to, part === 'epochs' ? bytes : encodeFrame(part, bytes)),
+    async stop() {
+      if (!receivers.delete(part) || receivers.size > 0) return;
+      started = null;
+      await links.stop();
+    },
+  });
+  return { epochs: transportOf('epochs'), log: transportOf('log'), decisions: transportOf('decisions') };
+}

@@ -195,8 +195,7 @@ export class RemoteSignerNode {
   }
 
   /**
-   * Returns a decision's state, or null if this bank has not voted in it. After a restart of the signer, this
-   * also resumes the decision.
+   * Returns a decision's state, or null if the signer has not heard of it.
    */
   decision(id: string): Promise<DecisionResult | null> {
     return this.#decisions({ type: 'result', id });

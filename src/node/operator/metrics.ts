@@ -88,7 +88,8 @@ export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
   const { unresolved, ...classes } = last?.totals ?? {};
   const faulty = new Set([...evidence.map(({ accused }) => accused), ...(oprf?.proven.keys() ?? [])]);
   const { user, system } = process.cpuUsage();
-  return prometheusText([
+  const replica = status.replication === 'unavailable' ? null : status.replication?.replica;
+  const text = prometheusText([
     labelled('concordat_node_info', 'The bank of this node.', 'bank', [[bank, 1]]),
     single('concordat_healthy', '1 unless the node has failed.', !failure),
     single('concordat_ready', '1 if it could take part in an epoch.', monitor.notReadyReasons.length === 0),
@@ -121,4 +122,5 @@ export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
     single('process_cpu_seconds_total', 'Processor time, user and system.', (user + system) / 1e6),
     single('process_start_time_seconds', 'Start time of the process.', performance.timeOrigin / 1000),
   ]);
+  return text + (replica?.metrics() ?? '');
 }

@@ -5,6 +5,7 @@ import { Histogram } from '../../replication/monitor/prometheus.js';
 import { clipped } from '../../report/terminal/printable.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
 import type { OprfStatusTracker } from './oprf-status.js';
+import type { ReplicationAccess } from './replication-api.js';
 
 /** A snapshot of a node's state, for its metrics, probes and page. */
 export interface NodeStatus {
@@ -27,6 +28,8 @@ export interface NodeStatus {
   readonly oprf?: Pick<OprfStatusTracker, 'status' | 'progress' | 'wait' | 'silent' | 'proven'> | null;
   /** The evidence of faults in the bank's write-ahead log. */
   readonly evidence?: readonly Evidence[];
+  /** The replicated log and the decisions. They are `unavailable` between two sessions, and null if turned off. */
+  readonly replication?: ReplicationAccess | 'unavailable' | null;
 }
 
 /**

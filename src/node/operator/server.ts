@@ -1,7 +1,7 @@
 /**
  * The operator's HTTP interface to a node. Anybody may read the Prometheus metrics and the health probes. The
- * page, the result files and the break ledger are served on loopback only, and all data in them requires the
- * operator's token. `Monitor` collects the data, and `operatorView` renders it.
+ * page, the result files, the break ledger, the replicated log and the decisions are served on loopback only,
+ * and all data in them requires the operator's token. `Monitor` collects the data, and `operatorView` renders it.
  */
 
 import { once } from 'node:events';
@@ -24,6 +24,7 @@ import { AccessControl, isCrossSite, isLoopback } from './access.js';
 import { breakDialog } from './breaks-panel.js';
 import { metricsText } from './metrics.js';
 import type { Monitor } from './monitor.js';
+import { replicationRoutes } from './replication-api.js';
 import { RESULT_FILES, ResultReader } from './result-reader.js';
 import { operatorShell } from './shell.js';
 import { operatorView } from './view.js';
@@ -88,10 +89,14 @@ const json = (status: number, value: unknown, headers = {}): HttpResponse => ({
   body: `${JSON.stringify(value)}\n`,
 });
 
-/**
- * Returns the request handler. It reads no request body except that of `POST /ledger`, and only after
- * authentication.
- */
+const NOT_LOCAL = json(403, { error: 'served on loopback only' });
+const UNAUTHORIZED = json(
+  401,
+  { error: 'the token is missing or wrong, or the link has expired' },
+  { 'www-authenticate': 'Bearer' },
+);
+
+/** Returns the request handler. It reads a request's body only after authentication. */
 export function operatorRoutes(
   options: OperatorOptions,
 ): (request: IncomingMessage) => Promise<HttpResponse> {
@@ -99,6 +104,7 @@ export function operatorRoutes(
   const access = new AccessControl(options.token, monitor.now);
   const results = new ResultReader(options.results);
   const shell = operatorShell();
+  const replicationApi = replicationRoutes();
   return async (request) => {
     const { method, url = '', headers, socket } = request;
     const [path = ''] = url.split('?', 1);
@@ -106,6 +112,12 @@ export function operatorRoutes(
     const isLocal = isLoopback(socket.remoteAddress);
     if (isLocal && isCrossSite(headers))
       return json(403, { error: 'the Host or Origin header does not name this loopback address' });
+    const hasToken = isLocal && access.hasToken(headers.authorization);
+    if (/^\/(log|decisions)(\/|$)/.test(path)) {
+      if (!hasToken) return isLocal ? UNAUTHORIZED : NOT_LOCAL;
+      const answer = await replicationApi(monitor.status().replication, request, path, query);
+      return json(answer.status, answer.body, answer.headers);
+    }
     const keyDigest = /^\/oprf\/([\da-f]{64})$/.exec(path)?.[1];
     const methods = keyDigest || path === '/epochs' || path === '/ledger' ? ['POST'] : ['GET', 'HEAD'];
     if (!methods.includes(method ?? ''))
@@ -115,7 +127,6 @@ export function operatorRoutes(
       const body = metricsText(monitor, await results.latest());
       return { status: 200, headers: { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }, body };
     }
-    const hasToken = isLocal && access.hasToken(headers.authorization);
     if (path === '/health' || path === '/ready') {
       const reasons =
         path === '/ready' ? monitor.notReadyReasons : [monitor.status().failure].filter(Boolean);
@@ -124,19 +135,14 @@ export function operatorRoutes(
         ? json(200, { ok: true })
         : json(503, { ok: false, ...(hasToken && { reasons }) });
     }
-    if (!isLocal) return json(403, { error: 'served on loopback only' });
+    if (!isLocal) return NOT_LOCAL;
     if (path === '/')
       return {
         status: 200,
         headers: { 'content-type': HTML, 'content-security-policy': shell.policy },
         body: shell.body,
       };
-    if (!hasToken && !access.isTicketValid(path, query.get('ticket') ?? ''))
-      return json(
-        401,
-        { error: 'the token is missing or wrong, or the link has expired' },
-        { 'www-authenticate': 'Bearer' },
-      );
+    if (!hasToken && !access.isTicketValid(path, query.get('ticket') ?? '')) return UNAUTHORIZED;
 
     if (path === '/view') return json(200, await operatorView(monitor, results, query, ledger));
     const format = EXPORT_FORMATS.find((each) => path.replace(/^\/ticket/, '') === `/ledger.${each}`);

@@ -93,6 +93,12 @@ export const epochsSchema = strictSection({
   oprfPrefetch: v.optional(oneOf(['first', 'always', 'never'])),
 });
 
+/** The `replication` section, which turns on decisions and, with a `machine`, the replicated log. */
+export const replicationSchema = strictSection({
+  /** The ES module that exports the log's state machine as `machine`. It must be the same at all banks. */
+  machine: v.optional(text),
+});
+
 /** The schema of `node.json`. Relative paths are resolved against its folder. */
 export const configSchema = strictSection({
   bank: text,
@@ -134,30 +140,34 @@ export const configSchema = strictSection({
   listen: address,
   /** The address of each bank, by name. This bank may be included. */
   peers: v.record(text, address, 'must be an object of addresses by bank'),
-  data: strictSection({
-    /**
-     * The export: the source of the bank's records for each epoch. `{epoch}` stands for the epoch's number.
-     */
-    source: text,
-    skipBadRows: v.optional(flag, false),
-    /** The last day whose rows are read: a date, or a number of days before the day of the epoch. */
-    asOf: v.optional(
-      v.union(
-        [integerIn(0, 3660), v.custom<string>((day) => typeof day === 'string' && parseDay(day) !== null)],
-        'must be a day as yyyy-mm-dd, or a number of days before that of the epoch',
+  /** The bank's records. Without them the node takes part in no epoch. */
+  data: v.optional(
+    strictSection({
+      /**
+       * The export: the source of the bank's records for each epoch. `{epoch}` stands for the epoch's number.
+       */
+      source: text,
+      skipBadRows: v.optional(flag, false),
+      /** The last day whose rows are read: a date, or a number of days before the day of the epoch. */
+      asOf: v.optional(
+        v.union(
+          [integerIn(0, 3660), v.custom<string>((day) => typeof day === 'string' && parseDay(day) !== null)],
+          'must be a day as yyyy-mm-dd, or a number of days before that of the epoch',
+        ),
       ),
-    ),
-    /** Conditions that rows must meet. */
-    where: v.optional(
-      v.array(
-        v.custom<string>((each) => parseCondition(each) !== null, `must be ${CONDITION_FORM}`),
-        'must be a list of conditions',
+      /** Conditions that rows must meet. */
+      where: v.optional(
+        v.array(
+          v.custom<string>((each) => parseCondition(each) !== null, `must be ${CONDITION_FORM}`),
+          'must be a list of conditions',
+        ),
       ),
-    ),
-    /** The age above which an export is rejected. */
-    maxAgeSeconds: v.optional(integerIn(1)),
-  }),
+      /** The age above which an export is rejected. */
+      maxAgeSeconds: v.optional(integerIn(1)),
+    }),
+  ),
   epochs: v.optional(epochsSchema, {}),
+  replication: v.optional(replicationSchema),
   /** The ceremony's `proving.zkey`, if the manifest requires proofs. */
   proofKeys: v.optional(text),
   /** The maximum number of threads for OPRF arithmetic. The default is the number of cores. */
@@ -275,6 +285,7 @@ export function readConfig(file: string): CheckedFile<typeof configSchema.entrie
   // Rejects a database URL that contains a password before any message can show it.
   if (valid.data && isUrl(valid.data.source)) databaseUrl(valid.data.source);
   anchor(valid.data, 'source');
+  anchor(valid.replication, 'machine');
   anchor(valid.http, 'tokenFile');
   return checked;
 }

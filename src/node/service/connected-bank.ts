@@ -13,7 +13,7 @@ import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
-import { decodeFrame, encodeFrame } from '../host/channels.js';
+import { decodeFrame, encodeFrame, shareTransport } from '../host/channels.js';
 import { Node } from '../host/node.js';
 import { RemoteSignerNode } from '../host/remote-signer-node.js';
 import { signStoredRoot } from '../host/stored-root.js';
@@ -32,6 +32,7 @@ import { hasLog, storeFolder } from './config.js';
 import { errorFields, type NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
 import { MAX_RECONFIGURATION_BYTES, openForwarding } from './reconfiguration.js';
+import { NodeReplication } from './replication.js';
 import { readProgress } from './result-writer.js';
 import type { Session } from './session.js';
 import { type CollectorHost, SealSignatureCollector } from './signature-collector.js';
@@ -144,16 +145,21 @@ export async function openConnectedBank(
       new OverrideSetStore(config, manifest, setup.suite),
       dependencies.log,
     );
+    const transports = config.replication && shareTransport(transport);
     const common = {
       manifest,
-      transport,
+      transport: transports?.epochs ?? transport,
       onOutput: (event: Output) => {
         if (event.type === 'sealed') overrides.onSealed(event);
         session.onOutput(event);
       },
       onFailure: dependencies.fail,
     };
-    const log = statedLog ?? (keys.signer ? 'existing' : await logStateOf(config, session.consortium));
+    // A bank that has run epochs and now turns replication on states `new` for the replica alone.
+    const isReplicaOnly = statedLog === 'new' && transports && hasLog(config.directory, chain.epoch);
+    const log = isReplicaOnly
+      ? 'existing'
+      : (statedLog ?? (keys.signer ? 'existing' : await logStateOf(config, session.consortium)));
     const store = { bank, directory: storeFolder(config.directory, chain.epoch), chain, log, keepEpochs };
     if (!keys.signer)
       await advancePastPublished(
@@ -178,6 +184,22 @@ export async function openConnectedBank(
             secrets: identity,
             oprf,
           }).finally(() => oprf?.share?.fill(0));
+    const { consortium } = session;
+    const replication =
+      transports && !('endorse' in identity)
+        ? await NodeReplication.open({
+            setup,
+            consortium,
+            dependencies,
+            secrets: identity,
+            transports,
+            statedLog,
+            bankLog: log,
+          }).catch(async (error) => {
+            await node.close();
+            throw error;
+          })
+        : null;
     const { previous } = session.consortium;
     let forwarding: PeerTransport | undefined;
     try {
@@ -199,6 +221,7 @@ export async function openConnectedBank(
     };
     return {
       collectors,
+      replication,
       oprf: node.oprf,
       stopForwarding,
       linked,
@@ -212,7 +235,9 @@ export async function openConnectedBank(
       catchUp: async () => node.catchUp(),
       history,
       close: () =>
-        node.close().finally(() => Promise.all([stopForwarding(), links.stop(), cosigner?.close()])),
+        Promise.resolve(replication?.close())
+          .finally(() => node.close())
+          .finally(() => Promise.all([stopForwarding(), links.stop(), cosigner?.close()])),
     };
   } catch (error) {
     if ('endorse' in identity) await identity.close();

@@ -48,6 +48,7 @@ export async function readRecords(
   epoch: number,
   onBadRow?: (row: { file: string; line: number; column: string | null; reason: string }) => void,
 ): Promise<EpochRecords> {
+  if (!data) inputError('node.json', 'it has no "data", so this node takes part in no epoch');
   const { schema } = manifest;
   const asOf =
     typeof data.asOf === 'number' ? dayBefore(due || Date.now(), epochs?.timezone, data.asOf) : data.asOf;

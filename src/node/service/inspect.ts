@@ -17,6 +17,7 @@ import { expectProver } from '../host/proof-runner.js';
 import { expectKeystore, type KeystoreTerminal } from '../keys/keystore.js';
 import { readToken } from '../operator/access.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
+import { loadSqlite } from '../sqlite/sqlite-store.js';
 import type { LogState } from '../storage/store.js';
 import { type ConfigProblem, hasLog, keystoreFile, readConfig } from './config.js';
 import { hasJoinedEpoch, loadTransport, signerSocket } from './connected-bank.js';
@@ -30,6 +31,7 @@ import {
   proposedConfiguration,
   readManifestFile,
 } from './reconfiguration.js';
+import { hasReplica, loadMachine, replicaFile } from './replication.js';
 import { readProgress } from './result-writer.js';
 import type { NodeSetup } from './types.js';
 
@@ -88,12 +90,21 @@ export async function inspectNode(
     });
     await checkLog(checked, consortium, options);
   }
+  const machine = await checkReplication(checked, options);
   if (consortium && options.thorough) await checkRuntimeInputs(checked, consortium, keyring, suite);
   const problems = checked.problems.sort((a, b) => a.line - b.line || a.column - b.column);
   if (problems.length === 0)
     return {
       problems,
-      setup: { file, config: checked.orThrow(), consortium: consortium!, suite, keyring: keyring!, proving },
+      setup: {
+        file,
+        config: checked.orThrow(),
+        consortium: consortium!,
+        suite,
+        keyring: keyring!,
+        proving,
+        machine,
+      },
     };
   keyring?.erase();
   return { problems, setup: null };
@@ -116,6 +127,40 @@ async function checkLog(
       'directory',
       `${directory} has no log: mount it; or start once with --log new if this bank has never signed, else with --log lost`,
     );
+}
+
+/** Checks the `replication` section, and returns the state machine that it names. */
+async function checkReplication(
+  checked: CheckedConfig,
+  { log }: InspectOptions,
+): Promise<NodeSetup['machine']> {
+  const { valid } = checked;
+  const { replication, keys, directory } = valid;
+  const isAbsent = (member: 'data' | 'replication'): boolean =>
+    !valid[member] && !checked.problems.some((each) => each.member.startsWith(member));
+  if (isAbsent('data') && isAbsent('replication'))
+    checked.report('data', 'is missing; a node needs data for epochs, or replication, or both');
+  if (isAbsent('data') && (valid.epochs?.cron || valid.epochs?.follow.length))
+    checked.report('epochs', 'has no effect without data');
+  if (replication && keys?.signer)
+    checked.report(
+      'replication',
+      'needs keys.keystore; with a remote signer, run replicaService and decisionService in the signer (docs/guides/signer.md)',
+    );
+  const file = replication?.machine;
+  if (!file) return undefined;
+  await checked.check('replication', loadSqlite);
+  if (
+    directory &&
+    !log &&
+    !hasReplica(directory) &&
+    !checked.problems.some(({ member }) => member === 'directory')
+  )
+    checked.report(
+      'directory',
+      `${replicaFile(directory)} is missing: start once with --log new if this bank has never run the replicated log, else with --log lost`,
+    );
+  return checked.check('replication.machine', () => loadMachine(file));
 }
 
 async function checkPaths(checked: CheckedConfig): Promise<void> {

@@ -108,6 +108,7 @@ export class NodeService {
    * banks lead to a single epoch.
    */
   request(): { epoch: number } | { refused: string } {
+    if (!this.#config.data) return { refused: 'this node has no data, so it takes part in no epoch' };
     if (this.#stopAt !== null || !this.#session || !this.#isResumed)
       return { refused: 'the node is starting or stopping' };
     this.#requested = Math.max(this.#session.epoch, this.#session.barrier.epoch);
@@ -233,7 +234,11 @@ export class NodeService {
     );
     await session.tick(
       connected,
-      this.#stopAt === null && isWritten && isSuccessorChecked && epoch === session.epoch,
+      this.#config.data !== undefined &&
+        this.#stopAt === null &&
+        isWritten &&
+        isSuccessorChecked &&
+        epoch === session.epoch,
     );
     for (const collector of connected.collectors) await collector.tick(session.epoch);
     const isCollecting = connected.collectors.some((each) => each.isPending(session.epoch));
@@ -427,7 +432,8 @@ export class NodeService {
       manifest,
       epoch: this.#session?.epoch ?? chain.epoch,
       linked: this.#bank?.linked().map((bank) => manifest.banks[bank]!.id) ?? [],
-      failure: this.#failure,
+      failure: this.#failure ?? this.#bank?.replication?.failure ?? null,
+      replication: this.#bank?.replication ?? (this.#config.replication ? 'unavailable' : null),
       notReadyReason: this.#stopAt === null ? notReadyReason : 'it is stopping',
       nextAt: Number.isFinite(next) ? new Date(next) : null,
       oprf: this.#session?.oprf ?? null,

@@ -1,7 +1,9 @@
 import type { Suite } from '../../protocol/signing/suite.js';
+import type { StateMachine } from '../../replication/operations/state-machine.js';
 import type { NodeOptions } from '../host/node-options.js';
 import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { Monitor } from '../operator/monitor.js';
+import type { ReplicationAccess } from '../operator/replication-api.js';
 import type { NodeConfig } from './config.js';
 import type { Keyring } from './keyring.js';
 import type { NodeLog } from './logger.js';
@@ -19,6 +21,8 @@ export interface NodeSetup {
   readonly suite: Suite;
   readonly keyring: Keyring;
   readonly proving: Pick<NodeOptions, 'prover'>;
+  /** The state machine of the replicated log, if the node runs one. */
+  readonly machine?: StateMachine | undefined;
 }
 
 /** A running bank with its links, whether it holds its keys or uses a remote signer. */
@@ -29,6 +33,8 @@ export interface ConnectedBank
   > {
   /** One collector for each kind of signature that executors add after a seal. */
   readonly collectors: readonly SealSignatureCollector[];
+  /** The replicated log and the decisions, if `node.json` turns them on. */
+  readonly replication: ReplicationAccess | null;
   /** Closes the links under the previous manifest. */
   stopForwarding(): Promise<void>;
   /** Returns the indices of the banks whose link is up. */

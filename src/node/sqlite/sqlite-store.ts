@@ -60,7 +60,7 @@ export class SqliteStore implements ReplicaStore {
    * @throws {@link SqliteError}, or an error of SQLite
    */
   static async open(path: string): Promise<SqliteStore> {
-    const Database = await load();
+    const Database = await loadSqlite();
     const database = new Database(path, { timeout: 0 });
     try {
       prepare(database, path);
@@ -127,7 +127,11 @@ export class SqliteStore implements ReplicaStore {
   }
 }
 
-async function load(): Promise<new (path: string, options: object) => Database> {
+/**
+ * Loads the optional package.
+ * @throws `SQLITE_PACKAGE_MISSING`
+ */
+export async function loadSqlite(): Promise<new (path: string, options: object) => Database> {
   // A variable hides the import from the compiler, so neither the package nor its types need to be installed.
   const name: string = 'better-sqlite3';
   try {

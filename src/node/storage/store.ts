@@ -294,7 +294,7 @@ const exists = (fs: FileSystem, path: string): Promise<boolean> =>
   fileOperation(path, 'look', () => fs.exists(path));
 
 /** Renames the store's files to `NAME.lost-N`, where an operator can inspect them. */
-async function setAside(fs: FileSystem, directory: string): Promise<void> {
+export async function setAside(fs: FileSystem, directory: string): Promise<void> {
   for (const name of FILES) {
     const path = join(directory, name);
     if (!(await exists(fs, path))) continue;

@@ -69,7 +69,7 @@ describe('behind a signer', () => {
       await world.run(50);
       const host = world.hosts[0]!;
       expect(await host.decision(vote.id)).toMatchObject({ lockedOn: 'approve', certificate: null });
-      expect(await endOf(host.vote({ ...vote, choice: 'reject' }))).toBe('DECISION_INVALID');
+      expect(await endOf(host.vote({ ...vote, choice: 'reject' }))).toBe('DECISION_ALREADY_VOTED');
       expect(await endOf(host.vote({ ...vote, subject: 'schema 3' }))).toBe('SIGNER_REFUSED');
       expect(await endOf(host.vote({ ...vote, id: 'other' }))).toBe('SIGNER_REFUSED');
       expect((await host.vote({ ...vote, attempt: 2, choice: 'reject' })).votes).toMatchObject([

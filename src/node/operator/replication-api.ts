@@ -1,0 +1,327 @@
+/**
+ * The HTTP API of the replicated log and the decisions: everything under `/log` and `/decisions`. The server
+ * has checked the token before it calls these routes. docs/guides/replication.md and docs/guides/deciding.md
+ * describe them.
+ */
+
+import type { IncomingMessage } from 'node:http';
+import * as v from 'valibot';
+import { equalBytes, fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { CLASSIFICATIONS } from '../../protocol/config/roles.js';
+import { decisionDocument } from '../../replication/decisions/document.js';
+import type { DecisionResult } from '../../replication/decisions/types.js';
+import { DECISION_CHOICES } from '../../replication/decisions/votes.js';
+import { completeOperation, MAX_BATCH, type OperationInput } from '../../replication/operations/operation.js';
+import type { OperationOutcome } from '../../replication/operations/outcome.js';
+import { failureLine } from '../../report/terminal/failure.js';
+import { parseJsonAs } from '../ledger/files.js';
+import type { DecisionHost } from '../replication/decision-host.js';
+import type { ReplicaHost } from '../replication/replica-host.js';
+
+/** A decision, with the manifest under which its document verifies. */
+export interface NodeDecision {
+  readonly manifest: Manifest;
+  readonly result: DecisionResult;
+}
+
+/** The replica and the decisions of a running node. */
+export interface ReplicationAccess {
+  /** The manifest in force. */
+  readonly manifest: Manifest;
+  /** The replica, or null if the node has no state machine. */
+  readonly replica: ReplicaHost | null;
+  /** The reason why the replica has stopped, with what to do about it, or null. */
+  readonly failure: string | null;
+  readonly decisions: DecisionHost;
+  /** The certified decisions of earlier manifests, oldest first. */
+  readonly earlierDecisions: readonly NodeDecision[];
+}
+
+/** A response whose body is sent as JSON. */
+interface Answer {
+  readonly status: number;
+  readonly body: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** One authenticated request. */
+interface Call {
+  readonly access: ReplicationAccess;
+  readonly request: IncomingMessage;
+  readonly query: URLSearchParams;
+  /** The decoded rest of the path, for a route that ends in a key or an id. */
+  readonly name: string;
+}
+
+type Route = readonly [method: string, path: RegExp, handle: (call: Call) => Answer | Promise<Answer>];
+
+/** The size limit of a request's body. It leaves room for a full batch in hexadecimal. */
+export const MAX_BODY_BYTES = 4 * MAX_BATCH;
+/** The most submissions that may be unanswered by the replica, including those whose callers have left. */
+export const MAX_SUBMISSIONS = 1024;
+/** The default time for which a submission waits for its outcome. */
+const WAIT_MS = 30_000;
+/** The longest wait. It is below the time after which the server closes an idle connection. */
+const MAX_WAIT_MS = 50_000;
+const MAY_STILL_RUN =
+  'the operations may still be executed: repeat the request with the same Idempotency-Key';
+
+/** The HTTP status for each error code. Any other error is the node's own fault. */
+const STATUSES: readonly (readonly [RegExp, number])[] = [
+  [/^(REQUEST_INVALID|INPUT_UNREADABLE|DECISION_INVALID|BYTES_NOT_HEX|ENCODING_\w+)$/, 400],
+  [/^NOT_FOUND$/, 404],
+  [/^(DECISION_(ID_USED|ALREADY_VOTED|VOTES_LOST|NOT_FINAL)|AUDIT_NOT_ANCHORED)$/, 409],
+  [/^(REQUEST|SUBMISSION)_TOO_LARGE$/, 413],
+  [/^SUBMISSION_REFUSED$/, 422],
+  [/^TOO_MANY_SUBMISSIONS$/, 429],
+  [/^(UNAVAILABLE|REPLICA_STOPPED|DECISIONS_CLOSED|LOG_FAILED)$/, 503],
+  [/^OUTCOME_PENDING$/, 504],
+];
+
+function refuse(code: string, message: string): never {
+  throw new ConcordatError({ code }, message);
+}
+
+/** Returns the handler for requests under `/log` and `/decisions`. */
+export function replicationRoutes(): (
+  access: ReplicationAccess | 'unavailable' | null | undefined,
+  request: IncomingMessage,
+  path: string,
+  query: URLSearchParams,
+) => Promise<Answer> {
+  const unanswered = new Set<Promise<unknown>>();
+  const routes: readonly Route[] = [
+    ['GET', /^\/log$/, logStatus],
+    ['POST', /^\/log\/operations$/, (call) => submit(call, unanswered)],
+    ['GET', /^\/log\/state\/(.+)$/, getValue],
+    ['GET', /^\/log\/audit$/, exportAudit],
+    ['GET', /^\/decisions$/, listDecisions],
+    ['POST', /^\/decisions$/, vote],
+    ['GET', /^\/decisions\/([^/]+)$/, async (call) => ok(decisionJson(await findDecision(call)))],
+    ['GET', /^\/decisions\/([^/]+)\/document$/, getDocument],
+  ];
+  return async (access, request, path, query) => {
+    const matching = routes.filter(([, pattern]) => pattern.test(path));
+    const route = matching.find(([method]) => method === request.method);
+    if (!route && matching.length > 0) {
+      const allow = matching.map(([method]) => method).join(', ');
+      return { status: 405, body: { code: 'METHOD_NOT_ALLOWED', error: `use ${allow}` }, headers: { allow } };
+    }
+    try {
+      if (!route) refuse('NOT_FOUND', 'nothing is here');
+      if (!access) refuse('NOT_FOUND', 'this node has no "replication" in its configuration');
+      if (access === 'unavailable') refuse('UNAVAILABLE', 'the node is starting or stopping: try again');
+      const [, pattern, handle] = route;
+      return await handle({ access, request, query, name: decodeName(pattern.exec(path)![1] ?? '') });
+    } catch (error) {
+      if (!isConcordatError(error)) throw error;
+      const [, status] = STATUSES.find(([codes]) => codes.test(error.code)) ?? [];
+      if (!status) throw error;
+      return { status, body: { code: error.code, error: failureLine(error) } };
+    }
+  };
+}
+
+const ok = (body: unknown): Answer => ({ status: 200, body });
+
+function decodeName(encoded: string): string {
+  try {
+    return decodeURIComponent(encoded);
+  } catch {
+    return refuse('REQUEST_INVALID', 'the path is not percent-encoded UTF-8');
+  }
+}
+
+function integerParameter(query: URLSearchParams, name: string, fallback: number, max: number): number {
+  const given = query.get(name);
+  if (given === null) return fallback;
+  if (!/^\d{1,15}$/.test(given) || Number(given) > max)
+    refuse('REQUEST_INVALID', `${name} must be a whole number from 0 to ${max}`);
+  return Number(given);
+}
+
+async function readBody<S extends v.GenericSchema>(
+  request: IncomingMessage,
+  shape: S,
+): Promise<v.InferOutput<S>> {
+  if (!(Number(request.headers['content-length']) <= MAX_BODY_BYTES))
+    refuse('REQUEST_TOO_LARGE', `a request needs a Content-Length of at most ${MAX_BODY_BYTES}`);
+  let text: string;
+  try {
+    text = new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(await request.toArray()));
+  } catch {
+    refuse('REQUEST_INVALID', 'the body is incomplete, or not UTF-8');
+  }
+  return parseJsonAs(shape, text, 'the request');
+}
+
+/**
+ * Shows bytes as `value` if they are JSON that a caller can parse without loss, and otherwise as `valueHex`.
+ * The parameter `hex` asks for the latter in any case.
+ */
+function valueJson(bytes: Uint8Array, query: URLSearchParams): object {
+  if (query.has('hex')) return { valueHex: toHex(bytes) };
+  if (bytes.length === 0) return {};
+  try {
+    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
+    if (equalBytes(utf8(JSON.stringify(value)), bytes)) return { value };
+  } catch {
+    // The bytes are not JSON.
+  }
+  return { valueHex: toHex(bytes) };
+}
+
+const configuredReplica = ({ replica }: ReplicationAccess): ReplicaHost =>
+  replica ?? refuse('NOT_FOUND', 'this node has no "replication.machine" in its configuration');
+
+const runningReplica = (access: ReplicationAccess): ReplicaHost =>
+  access.failure ? refuse('REPLICA_STOPPED', access.failure) : configuredReplica(access);
+
+function logStatus({ access }: Call): Answer {
+  const { manifest, failure } = access;
+  const { status, health } = configuredReplica(access);
+  const leader = manifest.banks[status.leader ?? -1]?.id ?? null;
+  return ok({ ...status, leader, health, failure });
+}
+
+const submissionShape = v.strictObject({
+  operations: v.pipe(
+    v.array(
+      v.strictObject({
+        kind: v.string(),
+        payload: v.optional(v.unknown()),
+        payloadHex: v.optional(v.string()),
+        schema: v.exactOptional(v.number()),
+        classification: v.exactOptional(v.picklist(CLASSIFICATIONS)),
+        compliance: v.exactOptional(v.array(v.string())),
+        access: v.exactOptional(v.nullable(v.string())),
+      }),
+    ),
+    v.minLength(1),
+  ),
+  atomic: v.optional(v.boolean(), true),
+});
+
+function operationOf(given: v.InferOutput<typeof submissionShape>['operations'][number]): OperationInput {
+  const { payload, payloadHex, ...rest } = given;
+  if ((payload === undefined) === (payloadHex === undefined))
+    refuse('REQUEST_INVALID', 'an operation needs either payload or payloadHex');
+  if (payloadHex !== undefined) return { ...rest, payload: fromHex(payloadHex, 'payloadHex') };
+  try {
+    return { ...rest, payload: utf8(JSON.stringify(payload, refuseRounded)) };
+  } catch (error) {
+    if (error instanceof RangeError) refuse('REQUEST_INVALID', 'a payload is nested too deeply');
+    throw error;
+  }
+}
+
+/** A JSON replacer that refuses large numbers, whose digits parsing may have changed. */
+function refuseRounded(_: string, value: unknown): unknown {
+  if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
+    refuse(
+      'REQUEST_INVALID',
+      'a payload has a number beyond 2^53, which would be rounded: send it as a string',
+    );
+  return value;
+}
+
+const outcomesJson = (outcomes: readonly OperationOutcome[], query: URLSearchParams): object => ({
+  outcomes: outcomes.map((each) =>
+    each.type === 'done' ? { type: 'done', ...valueJson(each.value, query) } : each,
+  ),
+});
+
+async function submit({ access, request, query }: Call, unanswered: Set<Promise<unknown>>): Promise<Answer> {
+  const waitMs = integerParameter(query, 'waitMs', WAIT_MS, MAX_WAIT_MS);
+  const { operations, atomic } = await readBody(request, submissionShape);
+  if (unanswered.size >= MAX_SUBMISSIONS)
+    refuse(
+      'TOO_MANY_SUBMISSIONS',
+      `${MAX_SUBMISSIONS} submissions are waiting, so this one was not accepted: try again`,
+    );
+  const submission = runningReplica(access).submit(
+    operations.map(operationOf).map(completeOperation),
+    atomic,
+  );
+  const answered = submission.catch((error) => {
+    if (isConcordatError(error) && /^(ENCODING|SUBMISSION)_(?!UNKNOWN)/.test(error.code)) throw error;
+    return refuse('UNAVAILABLE', `${failureLine(error)}; ${MAY_STILL_RUN}`);
+  });
+  unanswered.add(answered);
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise<null>((resolve) => {
+    timer = setTimeout(resolve, waitMs, null);
+  });
+  const outcomes = await Promise.race([answered.finally(() => unanswered.delete(answered)), timeout]).finally(
+    () => clearTimeout(timer),
+  );
+  return outcomes
+    ? ok(outcomesJson(outcomes, query))
+    : refuse('OUTCOME_PENDING', `there is no outcome after ${waitMs} ms; ${MAY_STILL_RUN}`);
+}
+
+function getValue({ access, query, name: key }: Call): Answer {
+  const { state, status } = runningReplica(access);
+  const value = state.get(key) ?? refuse('NOT_FOUND', 'the state has no such key');
+  return ok({ key, ...valueJson(value, query), applied: status.applied });
+}
+
+function exportAudit({ access, query }: Call): Answer {
+  return ok(runningReplica(access).exportAudit(integerParameter(query, 'from', 0, Number.MAX_SAFE_INTEGER)));
+}
+
+const ballotShape = v.strictObject({
+  id: v.string(),
+  subject: v.string(),
+  choice: v.picklist(DECISION_CHOICES),
+  reason: v.optional(v.string()),
+  attempt: v.optional(v.number()),
+  neverVoted: v.optional(v.boolean()),
+});
+
+function decisionJson({ manifest, result }: NodeDecision): object {
+  const { terms, outcome, attempt, lockedOn, certificate, votes, proofs } = result;
+  const name = (bank: number): string => manifest.banks[bank]!.id;
+  return {
+    id: terms.id,
+    subject: terms.subject,
+    outcome,
+    attempt,
+    lockedOn,
+    votes: (certificate ?? votes).map(({ bank, choice, reason }) => ({ bank: name(bank), choice, reason })),
+    faulty: proofs.map(({ first }) => name(first.bank)),
+    consortiumId: toHex(manifest.consortiumId),
+  };
+}
+
+async function listDecisions({ access: { manifest, decisions, earlierDecisions } }: Call): Promise<Answer> {
+  const current = (await decisions.list()).map((result) => ({ manifest, result }));
+  return ok({ decisions: [...earlierDecisions, ...current].map(decisionJson) });
+}
+
+const decidedEarlier = ({ earlierDecisions }: ReplicationAccess, id: string): NodeDecision | undefined =>
+  earlierDecisions.find(({ result }) => result.terms.id === id);
+
+async function vote({ access, request }: Call): Promise<Answer> {
+  const ballot = await readBody(request, ballotShape);
+  if (decidedEarlier(access, ballot.id))
+    refuse('DECISION_ID_USED', `"${ballot.id}" was decided under an earlier manifest`);
+  return ok(decisionJson({ manifest: access.manifest, result: await access.decisions.vote(ballot) }));
+}
+
+async function findDecision({ access, name: id }: Call): Promise<NodeDecision> {
+  const earlier = decidedEarlier(access, id);
+  if (earlier) return earlier;
+  const result =
+    (await access.decisions.get(id)) ?? refuse('NOT_FOUND', 'this bank has not heard of such a decision');
+  return { manifest: access.manifest, result };
+}
+
+async function getDocument(call: Call): Promise<Answer> {
+  const { manifest, result } = await findDecision(call);
+  if (!result.certificate && result.proofs.length === 0)
+    refuse('DECISION_NOT_FINAL', `the decision has no certificate yet: its state is ${result.outcome}`);
+  return ok(decisionDocument(manifest, result));
+}

@@ -1,0 +1,461 @@
+/**
+ * Runs one bank's decisions in a process: it signs with the bank's identity key, makes each vote durable before
+ * it is sent, and keeps the certificates.
+ *
+ * The voting protocol is in src/replication/decisions. The host adds two things, because people vote hours
+ * apart. Every message carries its question, so a bank learns of a question from the first vote on it. And
+ * the host keeps resending votes and certificates in rotation, so a bank that was restarted meanwhile gets
+ * them again. No message requests anything from the host, so none can be used for amplification.
+ */
+
+import { join } from 'node:path';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { bytes, decode, encode, list, struct, text, union } from '../../crypto/encoding/encoding.js';
+import { ConcordatError, isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { StepEffects } from '../../protocol/wire/effects.js';
+import { type Decision, proposeDecision } from '../../replication/decisions/decision.js';
+import { type DecisionDocument, decisionDocument } from '../../replication/decisions/document.js';
+import {
+  committeeOf,
+  type DecisionTerms,
+  type DecisionVoter,
+  decisionError,
+  termsCodec,
+} from '../../replication/decisions/terms.js';
+import type {
+  DecisionInput,
+  DecisionOptions,
+  DecisionOutput,
+  DecisionResult,
+} from '../../replication/decisions/types.js';
+import type { DecisionChoice } from '../../replication/decisions/votes.js';
+import type { SetupOptions } from '../../replication/setup.js';
+import { type Clock, nodeClock, Timers } from '../host/clock.js';
+import { ownIndex } from '../host/own-keys.js';
+import type { Transport } from '../host/transport.js';
+import { type FileSystem, nodeFileSystem } from '../storage/file-system.js';
+import { FileLock } from '../storage/lock.js';
+import { fileOperation } from '../storage/log-error.js';
+import { LogFile } from '../storage/log-file.js';
+import { type StoreOptions, setAside } from '../storage/store.js';
+
+/** The options of a {@link DecisionHost}. `rule` and `rounds` must be the same at all banks. */
+export interface DecisionHostOptions
+  extends Omit<SetupOptions, 'pace'>,
+    Pick<StoreOptions, 'directory' | 'log' | 'fileSystem' | 'processes'>,
+    Pick<DecisionOptions, 'rule' | 'rounds' | 'timeoutMs'> {
+  /** Authenticated links to the decision hosts of the other banks. */
+  readonly transport: Transport;
+  /** The source of timers; `nodeClock` by default. */
+  readonly clock?: Clock;
+  /** Receives each output with the id of its decision, once it is durable. */
+  readonly onOutput?: (output: DecisionOutput & { readonly id: string }) => void;
+  /** Called once, with the cause, if the host stops because it cannot write its log. */
+  readonly onFailure?: (failure: unknown) => void;
+  /** @internal Receives the size of the log before anything is written or sent, and may throw. */
+  readonly checkLogSize?: (bytes: number) => void;
+}
+
+/** A vote that a {@link DecisionHost} casts for its bank. */
+export interface Ballot extends Pick<DecisionOptions, 'id' | 'subject'> {
+  /** The bank's choice. If an earlier attempt locked the bank to a choice, it votes for that one instead. */
+  readonly choice: DecisionChoice;
+  /** A justification of up to 256 bytes, which is signed and public. */
+  readonly reason?: string | undefined;
+  /**
+   * The attempt to vote in, which must be later than the bank's last one. By default it is the latest that
+   * f + 1 banks have reached, or 1; if the bank has already cast this vote there, nothing is signed.
+   */
+  readonly attempt?: number | undefined;
+  /**
+   * States that the bank did not vote on this id before it lost its log. A host that was opened with `log:
+   * 'lost'` requires this for its first vote on each id, because it cannot know.
+   */
+  readonly neverVoted?: boolean | undefined;
+}
+
+/** The errors of a {@link DecisionHost}. It also throws `DecisionError`, and its log throws `LogError`. */
+export type DecisionHostError =
+  /** The bank has voted on another subject under this id, or holds a certificate for one. */
+  | { readonly code: 'DECISION_ID_USED'; readonly id: string }
+  /** The bank has already voted in this attempt or a later one, namely `attempt`. */
+  | { readonly code: 'DECISION_ALREADY_VOTED'; readonly id: string; readonly attempt: number }
+  /** The bank has lost its log, so it may have voted on this id before. See {@link Ballot.neverVoted}. */
+  | { readonly code: 'DECISION_VOTES_LOST'; readonly id: string }
+  /** The host was closed. */
+  | { readonly code: 'DECISIONS_CLOSED' };
+
+/** The number of questions that are remembered for each peer until this bank votes on them. */
+export const MAX_QUESTIONS = 64;
+/** The interval at which votes and certificates are resent in rotation. */
+export const ROTATION_MS = 5000;
+/** The most undecided questions whose votes are resent in one interval. */
+const ROTATED_VOTES = 8;
+/** The id of the rotation's timer. The other timers are named by a digest. */
+const ROTATION_TIMER = 'rotation';
+
+const messageCodec = struct({
+  id: text(128, 'id'),
+  subject: text(4096, 'subject'),
+  message: bytes(1 << 24, 'message'),
+});
+
+const recordCodec = union<{
+  entries: { readonly terms: DecisionTerms; readonly entries: Uint8Array[] };
+  /** The log replaces one that was lost. */
+  lost: object;
+}>({
+  entries: struct({ terms: termsCodec, entries: list(bytes(1 << 24, 'entry'), 1 << 16) }),
+  lost: struct({}),
+});
+
+interface Question {
+  readonly decision: Decision;
+  readonly terms: DecisionTerms;
+  /** The digest of the terms, in hexadecimal. */
+  readonly key: string;
+  /**
+   * The peer that the question is charged to while it is only in memory. It is null once this bank has voted
+   * or holds the certificate. Nothing is written before that, so a peer cannot fill the disk.
+   */
+  sender: number | null;
+  /** The log entries that have not been written yet. */
+  readonly unwritten: Uint8Array[];
+  /** The latest attempt that f + 1 banks are known to have reached, or 1. */
+  invited: number;
+}
+
+/** One bank's part in the consortium's decisions, with real signatures and a durable log. */
+export class DecisionHost {
+  readonly #voter: DecisionVoter;
+  readonly #timers: Timers;
+  readonly #questions = new Map<string, Question>();
+  readonly #waiters = new Set<{
+    id: string;
+    resolve(document: DecisionDocument): void;
+    reject(error: unknown): void;
+  }>();
+  #isLost = false;
+  #rotations = 0;
+  #written: Promise<void> = Promise.resolve();
+  #failure: unknown = null;
+  #closing: Promise<void> | null = null;
+
+  private constructor(
+    private readonly options: DecisionHostOptions,
+    private readonly file: LogFile,
+    private readonly lock: FileLock,
+    records: readonly Uint8Array[],
+  ) {
+    const { manifest, index, secrets, suite, clock = nodeClock } = options;
+    const sign = (statement: Uint8Array) =>
+      secrets.use('identity', (key) => suite.identity.sign(key, hash('decision', statement)));
+    this.#voter = { ...committeeOf(manifest), bank: index, sign };
+    this.#timers = new Timers(clock);
+    const { decisions, isLost } = restore(this.#voter, records, options.timeoutMs);
+    this.#isLost = isLost;
+    for (const question of decisions.map(questionOf)) this.#questions.set(question.key, question);
+  }
+
+  /**
+   * Locks and restores the log in `directory`, and starts listening.
+   * @throws `LogError`, `NODE_KEYS_MISMATCH`, or whatever the transport throws
+   */
+  static async open(options: DecisionHostOptions): Promise<DecisionHost> {
+    const { manifest, index, directory, fileSystem: fs = nodeFileSystem } = options;
+    const bank = manifest.banks[index]?.id ?? `#${index}`;
+    ownIndex(manifest, bank, options.secrets, options.suite);
+    await fileOperation(directory, 'mkdir', () => fs.makeDirectory(directory));
+    const lock = await FileLock.acquire(fs, join(directory, 'lock'), options.processes);
+    let file: LogFile | undefined;
+    try {
+      const log = await openLog(fs, { ...options, bank });
+      file = log.file;
+      options.checkLogSize?.(file.size);
+      const host = new DecisionHost(options, file, lock, log.records);
+      await options.transport.start((from, bytes) => host.#receive(from, bytes));
+      for (const question of host.#questions.values())
+        if (!question.decision.result.certificate) host.#step(question, { type: 'resume' });
+      host.#timers.set(ROTATION_TIMER, ROTATION_MS, () => host.#rotate());
+      return host;
+    } catch (error) {
+      await file?.close();
+      await lock.release();
+      throw error;
+    }
+  }
+
+  /** @internal The size of the log in bytes. */
+  get logSize(): number {
+    return this.file.size;
+  }
+
+  /** @internal Waits until every input received so far has been handled. */
+  settled(): Promise<void> {
+    return this.#written;
+  }
+
+  /**
+   * Casts the bank's vote, and returns the decision's state once the vote is durable. The first vote on a
+   * question proposes it to the other banks.
+   * @throws {@link DecisionHostError}, `DecisionError`, `LogError`
+   */
+  async vote(ballot: Ballot): Promise<DecisionResult> {
+    if (this.#failure) throw this.#failure;
+    const { id, subject, choice, reason = '' } = ballot;
+    const bound = this.#withId(id).filter(({ sender }) => sender === null);
+    const known = bound.find(({ terms }) => terms.subject === subject);
+    if (!known && bound.length > 0)
+      throw hostError({ code: 'DECISION_ID_USED', id }, `"${id}" is already the id of another question`);
+    if (!known && this.#isLost && ballot.neverVoted !== true)
+      throw hostError(
+        { code: 'DECISION_VOTES_LOST', id },
+        `this bank has lost the log of its votes, and a second vote could prove it faulty; if it has never voted on "${id}", vote with neverVoted`,
+      );
+    const question = known ?? this.#question(id, subject);
+    const { attempt: last, certificate, votes } = question.decision.result;
+    const { attempt = question.invited } = ballot;
+    const isRepeated = votes.some((vote) => vote.bank === this.#voter.bank && vote.choice === choice);
+    if (!certificate && !(ballot.attempt === undefined && attempt <= last && isRepeated)) {
+      if (attempt <= last && last > 0)
+        throw hostError(
+          { code: 'DECISION_ALREADY_VOTED', id, attempt: last },
+          `this bank has already voted on "${id}" in attempt ${last}; to vote again, name attempt ${last + 1}`,
+        );
+      const effects = question.decision.step({ type: 'vote', attempt, choice, reason });
+      question.sender = null;
+      this.#questions.set(question.key, question);
+      this.#perform(question, effects);
+    }
+    return this.#whenDurable(question.decision.result);
+  }
+
+  /**
+   * Returns the state of a decision, or null for an unknown id. Banks may propose several subjects under one
+   * id. It then prefers the certified one, and next the one that this bank has voted on.
+   */
+  async get(id: string): Promise<DecisionResult | null> {
+    const results = this.#withId(id).map(({ decision }) => decision.result);
+    const preferred = results.find((each) => each.certificate) ?? results.find((each) => each.attempt > 0);
+    return this.#whenDurable(preferred ?? results[0] ?? null);
+  }
+
+  /** Returns the states of all known decisions. `attempt` is 0 in those that this bank has not voted in. */
+  list(): Promise<DecisionResult[]> {
+    return this.#whenDurable([...this.#questions.values()].map(({ decision }) => decision.result));
+  }
+
+  /**
+   * Waits until a decision is approved or rejected, and returns its signed document for `verifyDecision`.
+   * Banks that disagree may never get there.
+   * @throws the error that stopped the host, or `DECISIONS_CLOSED`
+   */
+  decided(id: string): Promise<DecisionDocument> {
+    return new Promise((resolve, reject) => {
+      this.#waiters.add({ id, resolve, reject });
+      this.#answerWaiters(id);
+    });
+  }
+
+  /** Stops listening, and closes the log. */
+  close(): Promise<void> {
+    this.#stop(hostError({ code: 'DECISIONS_CLOSED' }, 'the decision host is closed'));
+    this.#closing ??= this.#written
+      .then(() => this.file.close())
+      .finally(() => Promise.all([this.lock.release(), this.options.transport.stop()]));
+    return this.#closing;
+  }
+
+  #withId(id: string): Question[] {
+    return [...this.#questions.values()].filter(({ terms }) => terms.id === id);
+  }
+
+  /** Returns the known question, or a new one that the caller has to register. */
+  #question(id: string, subject: string): Question {
+    const { rule, rounds, timeoutMs } = this.options;
+    const created = questionOf(proposeDecision(this.#voter, { id, subject, rule, rounds, timeoutMs }));
+    return this.#questions.get(created.key) ?? created;
+  }
+
+  #receive(from: number, bytes: Uint8Array): void {
+    if (this.#failure) return;
+    const received = unlessRefused(() => decode(messageCodec, bytes));
+    const key = received ? toHex(received.message.subarray(0, 32)) : '';
+    const known = this.#questions.get(key);
+    const question =
+      known ?? (received && unlessRefused(() => this.#question(received.id, received.subject)));
+    if (!received || question?.key !== key) {
+      const reason = 'the message is malformed, or its sender uses another rule or number of rounds';
+      this.#afterWrites(() =>
+        this.options.onOutput?.({ type: 'refused', from, reason, id: received?.id ?? '' }),
+      );
+      return;
+    }
+    if (!known) this.#remember(question, from);
+    this.#step(question, { type: 'message', from, bytes: received.message });
+  }
+
+  /** Registers a peer's question. If that peer has too many, its oldest is forgotten. */
+  #remember(question: Question, from: number): void {
+    const charged = [...this.#questions.values()].filter(({ sender }) => sender === from);
+    if (charged.length >= MAX_QUESTIONS) this.#questions.delete(charged[0]!.key);
+    question.sender = from;
+    this.#questions.set(question.key, question);
+  }
+
+  /** Resends one certificate, and the votes on a few questions whose own timers no longer do. */
+  #rotate(): void {
+    this.#timers.set(ROTATION_TIMER, ROTATION_MS, () => this.#rotate());
+    const certified: Question[] = [];
+    const stalled: Question[] = [];
+    for (const question of this.#questions.values()) {
+      const { certificate, attempt, outcome } = question.decision.result;
+      if (certificate) certified.push(question);
+      else if (attempt > 0 && outcome !== 'pending') stalled.push(question);
+    }
+    const turn = this.#rotations++;
+    const next = (questions: readonly Question[], count: number): Question[] =>
+      questions.slice(0, count).map((_, i) => questions[(turn * count + i) % questions.length]!);
+    for (const question of [...next(certified.reverse(), 1), ...next(stalled, ROTATED_VOTES)])
+      this.#step(question, { type: 'resume' });
+  }
+
+  #step(question: Question, input: DecisionInput): void {
+    try {
+      this.#perform(question, question.decision.step(input));
+    } catch (failure) {
+      this.#fail(failure);
+    }
+  }
+
+  #perform(question: Question, { persist, send, timers, output }: StepEffects<DecisionOutput>): void {
+    const { terms, key, unwritten } = question;
+    const { id, subject } = terms;
+    for (const event of output) if (event.type === 'invited') question.invited = event.attempt;
+    const isCertified = persist.length > 0 && question.decision.result.certificate !== null;
+    if (isCertified) question.sender = null;
+    unwritten.push(...persist);
+    const entries = question.sender === null ? unwritten.splice(0) : [];
+    this.#afterWrites(async () => {
+      if (entries.length > 0)
+        await this.file.append(encode(recordCodec, { type: 'entries', terms, entries }));
+      if (this.#failure) return;
+      for (const { to, bytes } of send)
+        this.options.transport.send(to, encode(messageCodec, { id, subject, message: bytes }));
+      for (const { after } of timers)
+        this.#timers.set(key, after, () => this.#step(question, { type: 'timer', id }));
+      for (const event of output) this.options.onOutput?.({ ...event, id });
+      if (isCertified) this.#answerWaiters(id);
+    });
+  }
+
+  /** Queues an action behind the writes in progress. After a failed write, no later action runs. */
+  #afterWrites(action: () => void | Promise<void>): void {
+    this.#written = this.#written
+      .then(() => (this.#failure ? undefined : action()))
+      .catch((failure) => this.#fail(failure));
+  }
+
+  /** Returns a value that was read just now, once everything that it reflects is durable. */
+  async #whenDurable<T>(value: T): Promise<T> {
+    await this.#written;
+    if (this.#failure) throw this.#failure;
+    return value;
+  }
+
+  #answerWaiters(id: string): void {
+    this.get(id).then(
+      (result) => {
+        for (const waiter of this.#waiters)
+          if (waiter.id === id && result?.certificate && this.#waiters.delete(waiter))
+            waiter.resolve(decisionDocument(this.options.manifest, result));
+      },
+      (failure) => this.#stop(failure),
+    );
+  }
+
+  #fail(failure: unknown): void {
+    if (this.#failure) return;
+    this.#stop(failure);
+    this.options.onFailure?.(failure);
+  }
+
+  #stop(reason: unknown): void {
+    this.#failure ??= reason;
+    this.#timers.clear();
+    for (const { reject } of this.#waiters) reject(this.#failure);
+    this.#waiters.clear();
+  }
+}
+
+/**
+ * Reads the certified decisions from the log of a host that no longer runs, such as that of an earlier
+ * manifest. A missing log has none.
+ * @throws `LogError`
+ */
+export async function readCertified(
+  directory: string,
+  manifest: Manifest,
+  bank: string,
+): Promise<DecisionResult[]> {
+  try {
+    const { file, records } = await openLog(nodeFileSystem, { directory, manifest, bank });
+    await file.close();
+    const sign = () => decisionError('DECISION_INVALID', 'a decision that is only read cannot sign');
+    const { decisions } = restore({ ...committeeOf(manifest), bank: manifest.indexOf(bank), sign }, records);
+    return decisions.map(({ result }) => result).filter(({ certificate }) => certificate);
+  } catch (error) {
+    if (isConcordatError(error, 'LOG_MISSING')) return [];
+    throw error;
+  }
+}
+
+async function openLog(
+  fs: FileSystem,
+  { directory, manifest, bank, log = 'existing' }: StoreOptions,
+): Promise<{ file: LogFile; records: Uint8Array[] }> {
+  const path = join(directory, 'log');
+  const identity = { kind: 'decisions', consortiumId: manifest.consortiumId, bank } as const;
+  if (log === 'lost') await setAside(fs, directory);
+  const records = log === 'lost' ? [encode(recordCodec, { type: 'lost' })] : [];
+  const isMissing = log === 'init' && !(await fileOperation(path, 'look', () => fs.exists(path)));
+  if (log === 'new' || log === 'lost' || isMissing)
+    return { file: await LogFile.create(fs, path, identity, records), records };
+  return { file: (await LogFile.open(fs, path, identity, (record) => records.push(record))).log, records };
+}
+
+/** Restores each decision under the terms in its records, whatever rule the host now gives to new ones. */
+function restore(
+  voter: DecisionVoter,
+  records: readonly Uint8Array[],
+  timeoutMs?: number,
+): { decisions: Decision[]; isLost: boolean } {
+  const logs = new Map<string, { terms: DecisionTerms; log: Uint8Array[] }>();
+  let isLost = false;
+  for (const record of records.map((each) => decode(recordCodec, each))) {
+    if (record.type === 'lost') isLost = true;
+    else {
+      const key = toHex(encode(termsCodec, record.terms));
+      logs.set(key, { terms: record.terms, log: [...(logs.get(key)?.log ?? []), ...record.entries] });
+    }
+  }
+  const decisions = [...logs.values()].map(({ terms, log }) => {
+    const rule = { name: terms.rule, threshold: () => terms.threshold };
+    return proposeDecision(voter, { ...terms, rule, log, timeoutMs });
+  });
+  return { decisions, isLost };
+}
+
+const questionOf = (decision: Decision): Question => ({
+  decision,
+  terms: decision.result.terms,
+  key: toHex(decision.digest),
+  sender: null,
+  unwritten: [],
+  invited: 1,
+});
+
+const hostError = (detail: DecisionHostError, message: string): ConcordatError<DecisionHostError> =>
+  new ConcordatError(detail, message);

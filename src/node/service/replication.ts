@@ -1,0 +1,221 @@
+/**
+ * The replicated log and the decisions of `concordat node`. They run beside the epochs for as long as a session
+ * lasts, each on its own channel of the node's links.
+ *
+ * The replica keeps `replica.sqlite` in the state folder. The decisions of each manifest are in the folder
+ * `decisions` of that manifest's store.
+ */
+
+import { existsSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS } from '../../protocol/config/parameters.js';
+import type { DecisionOutput } from '../../replication/decisions/types.js';
+import type { ReplicaOutput } from '../../replication/log/replica.js';
+import type { StateMachine } from '../../replication/operations/state-machine.js';
+import { replicaSetup } from '../../replication/setup.js';
+import { inputError } from '../../system/errors.js';
+import { expectPermissions, sizeOfInput } from '../../system/input.js';
+import { replaceFile } from '../../system/output.js';
+import type { SharedTransport } from '../host/channels.js';
+import type { NodeDecision, ReplicationAccess } from '../operator/replication-api.js';
+import { DecisionHost, readCertified } from '../replication/decision-host.js';
+import { ReplicaHost } from '../replication/replica-host.js';
+import { SqliteStore } from '../sqlite/sqlite-store.js';
+import type { LogState } from '../storage/store.js';
+import { storeFolder } from './config.js';
+import { errorFields } from './logger.js';
+import type { ConsortiumConfiguration } from './reconfiguration.js';
+import type { NodeSetup, SessionDependencies } from './types.js';
+
+/** Returns the path of the replica's store in a state folder. */
+export const replicaFile = (directory: string): string => join(directory, 'replica.sqlite');
+
+/** Returns the path of the file by which `node init` records that the bank's replica has never run. */
+const newReplicaMarker = (directory: string): string => join(directory, 'replica.new');
+
+const decisionsFolder = (directory: string, { chain }: ConsortiumConfiguration): string =>
+  join(storeFolder(directory, chain.epoch), 'decisions');
+
+/** Records that the bank's replica has never run, so that the node's first start needs no `--log new`. */
+export function markReplicaNew(directory: string): void {
+  replaceFile(newReplicaMarker(directory), 'The node creates replica.sqlite when it first starts.\n');
+}
+
+/** Returns whether the state folder has a replica's store, or the record that none has run yet. */
+export const hasReplica = (directory: string): boolean =>
+  existsSync(replicaFile(directory)) || existsSync(newReplicaMarker(directory));
+
+/**
+ * Imports the state machine from an ES module that exports it as `machine`. The module runs with the bank's
+ * keys in its process, so it must be as well protected as the configuration.
+ * @throws `INPUT_UNREADABLE`
+ */
+export async function loadMachine(file: string): Promise<StateMachine> {
+  sizeOfInput(file);
+  for (const path of [dirname(file), file]) expectPermissions(path, 'trusted');
+  const { machine } = await import(pathToFileURL(file).href).catch((cause) =>
+    inputError(file, `it cannot be imported: ${cause?.message ?? cause}`, {}, { cause }),
+  );
+  const versions = Object.values(machine?.kinds ?? {});
+  if (typeof machine?.execute !== 'function' || versions.length === 0 || !versions.every(Array.isArray))
+    inputError(file, 'it must export `machine`, an object such as { kinds: { payment: [1] }, execute() {} }');
+  return machine;
+}
+
+/** The inputs with which a session starts its replica and its decisions. */
+export interface ReplicationOptions {
+  readonly setup: NodeSetup;
+  readonly consortium: ConsortiumConfiguration;
+  readonly dependencies: SessionDependencies;
+  readonly secrets: BankSecrets;
+  readonly transports: SharedTransport;
+  /** The state that the operator gave with `--log`, if any. */
+  readonly statedLog: LogState | undefined;
+  /** The state in which the bank's write-ahead log of this manifest was opened. */
+  readonly bankLog: LogState;
+}
+
+/** The running replica and decisions of a node. */
+export class NodeReplication implements ReplicationAccess {
+  replica: ReplicaHost | null = null;
+  decisions!: DecisionHost;
+  failure: string | null = null;
+  readonly earlierDecisions: NodeDecision[] = [];
+  #store: SqliteStore | null = null;
+
+  private constructor(private readonly options: ReplicationOptions) {}
+
+  /**
+   * Opens the stores and starts both hosts. If that fails, nothing is left open.
+   * @throws `LogError`, `SqliteError`, or the errors of `ReplicaHost.open`
+   */
+  static async open(options: ReplicationOptions): Promise<NodeReplication> {
+    const replication = new NodeReplication(options);
+    try {
+      await replication.#openDecisions();
+      if (options.setup.machine) await replication.#openReplica(options.setup.machine);
+      rmSync(newReplicaMarker(options.dependencies.config.directory), { force: true });
+      return replication;
+    } catch (error) {
+      await replication.close();
+      throw error;
+    }
+  }
+
+  get manifest(): Manifest {
+    return this.options.consortium.manifest;
+  }
+
+  async close(): Promise<void> {
+    try {
+      await Promise.all([this.replica?.close(), this.decisions?.close()]);
+    } finally {
+      this.#store?.close();
+      this.#store = null;
+    }
+  }
+
+  /** The options that both hosts take to sign for this bank. */
+  get #keys() {
+    const { setup, secrets } = this.options;
+    const { manifest } = this;
+    return { manifest, suite: setup.suite, secrets, index: manifest.indexOf(setup.config.bank) };
+  }
+
+  async #openDecisions(): Promise<void> {
+    const { consortium, dependencies, transports, statedLog, bankLog } = this.options;
+    const { directory, bank } = dependencies.config;
+    const folder = decisionsFolder(directory, consortium);
+    const isFirstStart = statedLog === 'new' || bankLog === 'init' || existsSync(newReplicaMarker(directory));
+    // A log that is missing without an explanation counts as lost. That only makes voting ask for `neverVoted`.
+    const isLost = bankLog === 'lost' || !(isFirstStart || existsSync(join(folder, 'log')));
+    this.decisions = await DecisionHost.open({
+      ...this.#keys,
+      directory: folder,
+      log: isLost ? 'lost' : 'init',
+      transport: transports.decisions,
+      onOutput: (output) => this.#onDecision(output),
+      onFailure: dependencies.fail,
+    });
+    for (let earlier = consortium.previous; earlier; earlier = earlier.previous) {
+      const { manifest } = earlier;
+      try {
+        const results = await readCertified(decisionsFolder(directory, earlier), manifest, bank);
+        this.earlierDecisions.unshift(...results.map((result) => ({ manifest, result })));
+      } catch (error) {
+        dependencies.log.alert('warn', 'earlier decisions unreadable', errorFields(error));
+      }
+    }
+  }
+
+  async #openReplica(machine: StateMachine): Promise<void> {
+    const { dependencies, transports } = this.options;
+    const file = replicaFile(dependencies.config.directory);
+    this.#store = await SqliteStore.open(file);
+    const pace = this.manifest.parameters.delta / DEFAULT_PARAMETERS.delta;
+    this.replica = await ReplicaHost.open({
+      ...replicaSetup('linear', { ...this.#keys, pace }),
+      machine,
+      store: this.#store,
+      transport: transports.log,
+      onOutput: (output) => {
+        for (const event of output) this.#onReplica(event);
+      },
+      onFailure: (failure) => this.#onReplicaFailure(failure),
+    });
+  }
+
+  /**
+   * Handles a replica that has stopped. After a disk error the session is reopened, as for the bank's own
+   * store. Any other cause needs the operator, and the epochs and decisions go on meanwhile.
+   */
+  #onReplicaFailure(failure: unknown): void {
+    const { log, fail, config } = this.options.dependencies;
+    const cause = String((failure as { code?: unknown } | null)?.code);
+    if (!isConcordatError(failure) && /^SQLITE_(FULL|IOERR)/.test(cause)) {
+      const path = replicaFile(config.directory);
+      const detail = { code: 'LOG_FAILED', path, operation: 'write', cause };
+      fail(new ConcordatError(detail, `${path}: write failed (${cause})`, { cause: failure }));
+      return;
+    }
+    const { code, reason } = errorFields(failure);
+    this.failure = `the replicated log has stopped: ${reason}; ${adviceFor(code)}`;
+    log.alert('error', 'log stopped', { code, reason: `${reason}; ${adviceFor(code)}` });
+  }
+
+  #onReplica(event: ReplicaOutput): void {
+    const { log } = this.options.dependencies;
+    if (event.type === 'leader')
+      log.throttled('info', 'log leader', { view: event.view, peer: this.#name(event.leader) });
+    else if (event.type === 'restored') log.write('info', 'log restored', { index: event.checkpoint.index });
+    else if (event.type === 'proven')
+      log.alert('error', 'log evidence', { peer: this.#name(event.replica), code: event.fault });
+    else if (event.type === 'refused')
+      log.throttled('info', 'log message refused', { peer: this.#name(event.from), code: event.code });
+  }
+
+  #onDecision(event: DecisionOutput & { readonly id: string }): void {
+    const { log } = this.options.dependencies;
+    const { id } = event;
+    if (event.type === 'outcome') log.write('info', 'decision', { id, outcome: event.outcome });
+    else if (event.type === 'faulty')
+      log.alert('error', 'vote changed', { id, peer: this.#name(event.bank) });
+    else if (event.type === 'refused')
+      log.throttled('info', 'vote refused', { peer: this.#name(event.from), reason: event.reason });
+  }
+
+  #name(bank: number | null): string | null {
+    return this.manifest.banks[bank ?? -1]?.id ?? null;
+  }
+}
+
+/** Returns what the operator should do about a replica that stopped with this code. */
+function adviceFor(code: string): string {
+  return /SCHEMA/.test(code)
+    ? 'install the state machine that the other banks run, and restart the node'
+    : 'remove the cause, and restart the node once with --log lost, which fetches the state from the other banks';
+}
