@@ -22,6 +22,7 @@ export class ScriptedEngine implements Engine, EngineFactory {
     stable: 0,
     last: 0,
     accepts: true,
+    abstains: false,
   };
   options!: EngineOptions;
   /** Whether what is proposed is committed at once. */

@@ -82,7 +82,7 @@ describe('Raft under crashes, partitions and bad links', () => {
           if (message.type === 'vote') cluster.say(3, to, { type: 'vote-answer', term, granted: true });
           if (message.type === 'append') {
             const index = message.previous.index + message.entries.length;
-            cluster.say(3, to, { type: 'appended', term, index });
+            cluster.say(3, to, { type: 'appended', abstains: false, term, index });
           }
         }
     };

@@ -15,11 +15,6 @@ interface EquivocationRules<Signed, Proof> {
   prove(signer: number, first: Signed, second: Signed): Proof;
   /** Called when two messages conflict but the signature of one is invalid. */
   onInvalidSignature?(signer: number): void;
-  /**
-   * True to compare each message with the signer's previous one. By default it is compared with the signer's
-   * first, unless that one has proved invalid.
-   */
-  readonly keepsLatest?: boolean;
 }
 
 interface Observed<Signed> {
@@ -57,10 +52,12 @@ export class EquivocationDetector<Signed extends { readonly signature: Uint8Arra
     if (key === null) return null;
     const earlier = this.#messages.get(key);
     const later = { signed, verified };
-    if (!earlier || this.rules.keepsLatest) this.#messages.set(key, later);
-    if (!earlier) return this.#checkAgainstAggregate(signer, key);
+    if (!earlier) {
+      this.#messages.set(key, later);
+      return this.#checkAgainstAggregate(signer, key);
+    }
     if (!this.rules.conflict(earlier.signed, signed)) {
-      if (!this.rules.keepsLatest) this.#keepValidSignature(signer, key, earlier, later);
+      this.#keepValidSignature(signer, key, earlier, later);
       return null;
     }
     if (this.#proofs.has(signer)) return null;

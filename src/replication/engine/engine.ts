@@ -32,9 +32,10 @@ import type { StepEffects } from '../../protocol/wire/effects.js';
  * The operations log fetches the state of that checkpoint, verifies it against its root, makes it durable,
  * and answers `restored`.
  *
- * An empty log means that the replica has never taken part. A replica that lost its log must not rejoin under
- * the same index with an empty one, because it may contradict votes that it has forgotten. Such a replica
- * counts as faulty.
+ * **Rejoining.** A replica whose log is missing or older than its last votes could contradict them, so the
+ * host starts it with `lost`. It then follows the order but abstains, also after restarts. While
+ * `status.abstains` is true, the host has fresh nonces ordered, one after another, and reports each with
+ * `nonce-ordered`. A replica that is started on such a log without `lost` counts as faulty.
  */
 export interface Engine {
   /** The number of Byzantine replicas that the engine tolerates: f, or 0 if it tolerates only crashes. */
@@ -150,9 +151,14 @@ export interface Checkpoint {
 export type EngineInput =
   /**
    * Starts the engine, once and before any other input. It sets its timers and redelivers committed entries
-   * that are not yet applied.
+   * that are not yet applied. `lost` says that the log may lack records which this replica once wrote.
    */
-  | { readonly type: 'start' }
+  | { readonly type: 'start'; readonly lost?: boolean }
+  /**
+   * Reports that a payload which nobody could know before this engine started is committed at `index` or
+   * before it. An abstaining engine derives from this where its forgotten votes end.
+   */
+  | { readonly type: 'nonce-ordered'; readonly index: number }
   /** Untrusted bytes from replica `from`. Messages may be late, duplicated or reordered. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
   /** A timer that this engine set has expired. */
@@ -222,6 +228,11 @@ export type EngineOutput =
    * A replica's own signatures prove it faulty. Anyone with the replicas' public keys can verify the proof.
    */
   | { readonly type: 'proven'; readonly replica: number; readonly fault: string; readonly proof: Uint8Array }
+  /**
+   * This replica has signed or acknowledged something that its log does not show: the log was rolled back, or
+   * a second copy of the replica runs. The host must stop it. `evidence` says what was found, as a clause.
+   */
+  | { readonly type: 'rolled-back'; readonly evidence: string }
   /** A replica misbehaved or was too slow, in a way that cannot be proven to others. */
   | { readonly type: 'suspected'; readonly replica: number; readonly reason: string }
   /** A message was refused. This does not imply that its sender is faulty. */
@@ -258,6 +269,11 @@ export interface EngineStatus {
    * is true.
    */
   readonly accepts: boolean;
+  /**
+   * Whether this replica lost its log and has not rejoined yet. It follows the order, but neither votes nor
+   * leads, so it counts among the replicas that are down.
+   */
+  readonly abstains: boolean;
 }
 
 /** Throws `ENGINE_MISUSED` for an input that the host must not give now. */

@@ -90,6 +90,11 @@ export class LinearContext {
   readonly allowances = new Allowances(LINEAR_ALLOWANCES);
   readonly others: readonly number[];
   readonly codecs: ReturnType<typeof linearCodecs>;
+  /**
+   * The last height at which this replica abstains because it lost its log: 0 if it never did, and null while
+   * any height may hold a forgotten vote.
+   */
+  abstainsThrough: number | null = 0;
 
   constructor(
     readonly self: number,

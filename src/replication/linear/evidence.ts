@@ -64,16 +64,20 @@ export class LinearEvidencePool {
         context.allowances.spend(replica, 'forgeries');
         outbox.output({ type: 'suspected', replica, reason: 'bad-signature' });
       },
-      keepsLatest: true,
     });
   }
 
-  /** Records a vote of the current round that came from its signer, or a verified certificate of that round. */
-  observe(votes: QuorumCertificate): void {
-    for (const replica of votes.signers) {
-      const proof = this.detector.observe(replica, votes, false);
-      if (proof) this.#publish(replica, proof);
-    }
+  /** Records an unverified vote of the current round that came from its signer. */
+  onVote(replica: number, vote: QuorumCertificate): void {
+    const proof = this.detector.observe(replica, vote, false);
+    if (proof) this.#publish(replica, proof);
+  }
+
+  /** Records a verified certificate of the current round. */
+  onCertificate(certificate: QuorumCertificate): void {
+    for (const replica of certificate.signers)
+      for (const proof of this.detector.observeAggregate([replica], certificate))
+        this.#publish(replica, proof);
   }
 
   /** Handles a proof that another replica sent. Returns whether it is valid. */

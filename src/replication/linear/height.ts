@@ -91,6 +91,20 @@ export class HeightConsensus {
     return this.log.proposal(this.round);
   }
 
+  /** Whether this replica signs nothing at this height, because it may have forgotten a vote. */
+  get abstains(): boolean {
+    const through = this.context.abstainsThrough;
+    return through === null || this.number <= through;
+  }
+
+  /** Returns whether a commit certificate holds a vote of this replica that the log cannot account for. */
+  hasForgotten({ epoch, slot, signers }: QuorumCertificate): boolean {
+    if (this.abstains || epoch < this.number || !signers.includes(this.context.self)) return false;
+    if (epoch > this.number) return true;
+    // A timeout prunes the votes of the rounds that it gives up.
+    return slot.view > this.#safety.abandoned && !this.log.signed({ type: 'commit', epoch, slot });
+  }
+
   /** Replays a write-ahead log record of this height. */
   restore(record: LinearRecord<'proposal' | 'signed' | 'locked'>): void {
     this.log.restore(record);
@@ -117,7 +131,7 @@ export class HeightConsensus {
       refused: false,
     };
     if (lock?.slot.view === round) this.#onCertificate(lock);
-    if (round === 0) return;
+    if (round === 0 || this.abstains) return;
     const signature =
       this.log.signAgain('timeout', this.number, round - 1) ?? this.#safety.abandon(round - 1);
     invariant(typeof signature !== 'string', 'rounds are entered in their order');
@@ -149,7 +163,7 @@ export class HeightConsensus {
    */
   advance(queue: Uint8Array[]): void {
     const round = this.#round;
-    if (this.#decision) return;
+    if (this.#decision || this.abstains) return;
     if (round.leader === this.context.self && !this.proposal) this.#propose(queue);
     const { proposal } = this;
     if (!proposal) return;
@@ -282,7 +296,7 @@ export class HeightConsensus {
   #countVote(from: number, phase: VotePhase, value: Uint8Array, signature: Uint8Array): void {
     const round = this.#round;
     const vote = { ...this.#ballot(phase, value), signature };
-    this.evidence.observe({ ...vote, attested: false, signers: [from] });
+    this.evidence.onVote(from, { ...vote, attested: false, signers: [from] });
     round.voters.add(from);
     if (phase === 'commit' ? this.#decision : round.prepared) return;
     const certificate = round.votes.add(from, vote);
@@ -297,7 +311,7 @@ export class HeightConsensus {
     const { self, others } = this.context;
     if (certificate.phase === 'commit') this.#decision = certificate;
     else this.#round.prepared = certificate;
-    if (certificate.slot.view === this.round) this.evidence.observe(certificate);
+    if (certificate.slot.view === this.round) this.evidence.onCertificate(certificate);
     if (this.#round.leader === self)
       this.#sendAndRemember('certificate', others, { type: 'certificate', certificate });
   }

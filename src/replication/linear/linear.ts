@@ -172,7 +172,7 @@ class LinearEngine implements Engine {
   get status(): EngineStatus {
     const { self, settings } = this.context;
     const { leader } = this.#announced;
-    const { first, proposal } = this.#height;
+    const { first, proposal, abstains } = this.#height;
     const queue = this.#queue;
     return {
       role: leader === null ? 'electing' : leader === self ? 'leader' : 'follower',
@@ -183,6 +183,7 @@ class LinearEngine implements Engine {
       stable: this.#checkpoints.index,
       last: Math.max(this.#committed, first - 1 + (proposal?.block.payloads.length ?? 0) + queue.length),
       accepts: leader === self && queue.length < settings.payloads && sizeOf(queue) < MAX_BLOCK,
+      abstains,
     };
   }
 
@@ -200,6 +201,8 @@ class LinearEngine implements Engine {
   compact(): readonly Uint8Array[] {
     const { stable, index } = this.#checkpoints;
     const records: LinearRecord[] = [this.#views.record];
+    if (this.context.abstainsThrough !== 0)
+      records.push({ type: 'abstains', through: this.context.abstainsThrough });
     if (stable) records.push({ type: 'stable', checkpoint: stable });
     for (const [replica, proof] of this.#evidence.detector.proofs)
       records.push({ type: 'proven', replica, proof });
@@ -212,6 +215,7 @@ class LinearEngine implements Engine {
   #restore(record: LinearRecord): string | null {
     const height = this.#height;
     if (record.type === 'view') this.#views.restore(record);
+    else if (record.type === 'abstains') this.context.abstainsThrough = record.through;
     else if (record.type === 'stable') this.#checkpoints.stable = record.checkpoint;
     else if (record.type === 'proven') this.#evidence.detector.adopt(record.replica, record.proof);
     else if (record.type === 'decided') {
@@ -271,10 +275,23 @@ class LinearEngine implements Engine {
       case 'unavailable':
         this.#fetching = null;
         return;
+      case 'start':
+        if (input.lost) this.#abstainThrough(null);
+        return;
+      case 'nonce-ordered':
+        // Forgotten votes end at the height of the nonce's block. After a state transfer the open height may
+        // still lie before that block, and then a later nonce ends the abstention.
+        if (context.abstainsThrough === null && this.#height.first > input.index)
+          this.#abstainThrough(this.#height.number);
+        return;
       // Leaders rotate by index, so a leader cannot choose its successor.
       case 'transfer':
-      case 'start':
     }
+  }
+
+  #abstainThrough(through: number | null): void {
+    this.context.abstainsThrough = through;
+    this.context.write({ type: 'abstains', through });
   }
 
   /** Handles a decoded message. Returns a refusal code, or null. */
@@ -284,6 +301,7 @@ class LinearEngine implements Engine {
       case 'status':
         this.#peers.onReport(from, message.committed);
         this.#views.onWish(from, message.wish);
+        if (message.abstains && from === this.#views.leader) this.#views.wishNextView();
         if (message.asks && message.view < this.#views.view) this.#sendStatus([from], false);
         this.#blockSync.serve(from, message, this.#checkpoints.stable);
         return null;
@@ -377,6 +395,11 @@ class LinearEngine implements Engine {
 
   #decide(decided: CertifiedBlock): void {
     const { block, certificate } = decided;
+    if (this.#height.hasForgotten(certificate))
+      this.context.outbox.output({
+        type: 'rolled-back',
+        evidence: `the certificate of block ${certificate.epoch} holds a vote of this replica that its log does not show`,
+      });
     this.#views.catchUpTo(block.view);
     this.context.write({
       type: 'decided',
@@ -410,7 +433,7 @@ class LinearEngine implements Engine {
   #announce(): void {
     const { self, others, outbox } = this.context;
     const { view, wish, leader } = this.#views;
-    const { base, proposal } = this.#height;
+    const { base, proposal, abstains } = this.#height;
     if (wish > this.#announcedWish) this.#sendStatus(others, false);
     this.#announcedWish = wish;
     // The old leader may have sent its last decision to only some replicas, and timeouts can be aggregated
@@ -418,7 +441,7 @@ class LinearEngine implements Engine {
     if (view > this.#announced.view && base < view)
       this.#sendStatus(leader === self ? others : [leader], true);
     this.#views.updateTimer(base, this.#fetching !== null);
-    const isKnown = leader === self || base === view || proposal !== undefined;
+    const isKnown = leader === self ? !abstains : base === view || proposal !== undefined;
     if (view === this.#announced.view && (this.#announced.leader !== null || !isKnown)) return;
     this.#announced = { view, leader: isKnown ? leader : null };
     outbox.output({ type: 'leader', ...this.#announced });
@@ -427,13 +450,13 @@ class LinearEngine implements Engine {
   #onHeartbeat(): void {
     const { others, outbox, settings } = this.context;
     const { view, wish } = this.#views;
-    const { proposal, round } = this.#height;
+    const { proposal, round, abstains } = this.#height;
     outbox.timer(HEARTBEAT_TIMER, settings.heartbeat);
     this.#heartbeats++;
     this.context.allowances.renew();
     const syncPeers = this.#syncPeers;
     this.#sendStatus(syncPeers, !this.#hasMoved || this.#heartbeats === 1);
-    if (wish > view || round > 0)
+    if (wish > view || round > 0 || abstains)
       this.#sendStatus(
         others.filter((each) => !syncPeers.includes(each)),
         false,
@@ -456,10 +479,10 @@ class LinearEngine implements Engine {
 
   #sendStatus(to: readonly number[], asks: boolean): void {
     const { view, wish } = this.#views;
-    const height = this.#height.number;
+    const { number: height, abstains } = this.#height;
     const committed = this.#fetching ?? this.#committed;
     const stable = this.#checkpoints.index;
-    this.context.send(to, { type: 'status', view, wish, height, committed, stable, asks });
+    this.context.send(to, { type: 'status', view, wish, height, committed, stable, asks, abstains });
   }
 }
 

@@ -52,6 +52,8 @@ export interface LinearStatus {
   readonly stable: number;
   /** Whether the sender asks for everything that it lacks, including blocks that may still be in transit. */
   readonly asks: boolean;
+  /** Whether the sender abstains after the loss of its log, so that nobody should wait for it to lead. */
+  readonly abstains: boolean;
 }
 
 interface Signed {
@@ -90,6 +92,8 @@ type Records = {
   view: { readonly view: number; readonly wish: number };
   stable: { readonly checkpoint: Checkpoint };
   proven: { readonly replica: number; readonly proof: Uint8Array };
+  /** The replica lost its log, and abstains at all heights up to `through`; null while that is unknown. */
+  abstains: { readonly through: number | null };
 };
 
 /** A message between replicas of the linear engine. */
@@ -139,6 +143,7 @@ export function linearCodecs(replicas: number): {
         committed: varint,
         stable: varint,
         asks: bool,
+        abstains: bool,
       }),
       blocks: struct({ blocks: list(certified, MAX_BLOCKS, 'blocks') }),
       checkpoint: struct({ index: varint, root: digest, signature }),
@@ -153,6 +158,7 @@ export function linearCodecs(replicas: number): {
       view: struct({ view: varint, wish: varint }),
       stable: struct({ checkpoint }),
       proven: struct({ replica: varint, proof }),
+      abstains: struct({ through: nullable(varint) }),
     }),
   };
 }

@@ -119,6 +119,8 @@ export class PbftCheckpoints {
   /** Handles a verified certificate. */
   onCertified(certificate: PbftCertificate): void {
     const { index } = certificate;
+    if (index > this.context.wal.stable + this.context.settings.window)
+      this.context.reportForgotten(certificate.signers, `the certificate of checkpoint ${index}`);
     if (index > (this.highest?.index ?? 0)) this.highest = certificate;
     if (!this.context.inWindow(index) || this.#certified.has(index)) return;
     this.#certified.set(index, certificate);

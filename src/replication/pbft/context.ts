@@ -128,6 +128,16 @@ export class PbftContext {
     return false;
   }
 
+  /**
+   * Reports that a verified message holds a signature of this replica which its log does not show. An
+   * abstaining replica expects those.
+   */
+  reportForgotten(signers: readonly { readonly replica: number }[], message: string): void {
+    if (this.wal.abstains || !signers.some(({ replica }) => replica === this.committee.self)) return;
+    const evidence = `${message} holds a signature of this replica that its log does not show`;
+    this.outbox.output({ type: 'rolled-back', evidence });
+  }
+
   /** Charges a peer's allowance. Returns false, and refuses the message, if that exceeds it. */
   spendAllowance(from: number, what: keyof typeof ALLOWANCES, amount = 1, subject?: number): boolean {
     return this.expect(this.allowances.spend(from, what, amount, subject), from, `too-many-${what}`);

@@ -81,6 +81,8 @@ export interface PbftStatus {
    * those, so only some are asked.
    */
   readonly helper: boolean;
+  /** Whether the sender abstains after the loss of its log, so that nobody should wait for it as primary. */
+  readonly abstains: boolean;
 }
 
 const claimsFields = {
@@ -155,6 +157,7 @@ export const messageCodec = union<{
     lastViewChange: varint,
     stalled: bool,
     helper: bool,
+    abstains: bool,
   }),
   certificate: struct({ certificate: certificateCodec }),
   want: struct({ index: varint, digest: digestCodec }),

@@ -13,6 +13,8 @@ interface IndexVotes {
   asked: boolean;
   /** The last view whose primary proposed an inadmissible payload for this index, or −1. */
   rejectedView: number;
+  /** The primary's payload, if this replica may not vote for it. Keeping it saves a request after the decision. */
+  offered: DigestedPayload | null;
 }
 
 /** A received payload with its digest. */
@@ -60,6 +62,7 @@ export class NormalCaseOrderer {
     const { context, last } = this;
     return (
       context.wal.active &&
+      context.wal.mayVote &&
       context.isPrimary &&
       context.inWindow(last + 1) &&
       last - this.committed < context.settings.inflight
@@ -73,6 +76,7 @@ export class NormalCaseOrderer {
     if (this.#tallies.get(next)?.decision) return 'payload';
     if (slots.get(next)?.prepared?.statement.view === view) return 'commit';
     if (slots.get(next)?.accepted?.statement.view === view) return 'prepare';
+    if (this.#tallies.get(next)?.offered) return 'prepare';
     return this.last >= next ? 'prePrepare' : null;
   }
 
@@ -121,6 +125,8 @@ export class NormalCaseOrderer {
       !context.expect(context.committee.verifyCertificate(certificate, 'commit'), from, 'false-certificate')
     )
       return;
+    if ((context.wal.slots.get(certificate.index)?.prepared?.statement.view ?? -1) < certificate.view)
+      context.reportForgotten(certificate.signers, `the certificate of entry ${certificate.index}`);
     tally.decision = certificate;
     tally.asked = false;
     this.advance(certificate.index, undefined, from);
@@ -133,7 +139,10 @@ export class NormalCaseOrderer {
   enterView(fetched: (digest: Uint8Array) => DigestedPayload | undefined): void {
     this.#plan = planOf(this.context.wal.newView, this.context.committee.base);
     this.#last = 0;
-    for (const tally of this.#tallies.values()) tally.asked = false;
+    for (const tally of this.#tallies.values()) {
+      tally.asked = false;
+      tally.offered = null;
+    }
     for (const [index, digest] of this.#plan.digests) this.advance(index, fetched(digest));
     this.resume();
   }
@@ -165,7 +174,10 @@ export class NormalCaseOrderer {
     const { wal } = context;
     if (!context.inWindow(index)) return;
     const tally = this.#tally(index);
-    if (wal.active) {
+    if (!wal.mayVote) {
+      const proposal = tally.prepare.get(context.primary);
+      if (proposal && equalBytes(proposal.digest, received.digest)) tally.offered = received;
+    } else if (wal.active) {
       this.#prepare(index, tally, received);
       this.#commit(index, tally);
     }
@@ -243,7 +255,8 @@ export class NormalCaseOrderer {
   }
 
   #payload(index: number, digest: Uint8Array, received: DigestedPayload): Uint8Array | undefined {
-    if (equalBytes(received.digest, digest)) return received.payload;
+    for (const known of [received, this.#tally(index).offered])
+      if (known && equalBytes(known.digest, digest)) return known.payload;
     return equalBytes(this.#nullRequest.digest, digest)
       ? NULL_REQUEST
       : this.context.wal.payload({ index, digest });
@@ -263,6 +276,7 @@ export class NormalCaseOrderer {
         decision: null,
         asked: false,
         rejectedView: -1,
+        offered: null,
       });
     return this.#tallies.get(index)!;
   }

@@ -106,6 +106,10 @@ class PbftEngine implements Engine {
   #committedAtTick: number;
   /** The view in which the primary was last assessed. */
   #monitoredView = -1;
+  /** The peers whose latest status says that they abstain. */
+  readonly #abstaining = new Set<number>();
+  /** The highest index that a forgotten vote can have, once a nonce has been ordered. */
+  #lastForgotten: number | null = null;
 
   constructor(
     private readonly context: PbftContext,
@@ -124,11 +128,22 @@ class PbftEngine implements Engine {
 
   get status(): EngineStatus {
     const { wal, primary, isPrimary } = this.context;
-    const { view, stable, active } = wal;
+    const { view, stable, abstains } = wal;
+    const active = wal.active && (wal.mayVote || !isPrimary);
     const { committed, last, accepts } = this.#ordering;
     const role = !active ? 'electing' : isPrimary ? 'leader' : 'follower';
     const reported = Math.max(this.#peers.reported, this.#checkpoints.highest?.index ?? 0);
-    return { role, view, leader: active ? primary : null, committed, reported, stable, last, accepts };
+    return {
+      role,
+      view,
+      leader: active ? primary : null,
+      committed,
+      reported,
+      stable,
+      last,
+      accepts,
+      abstains,
+    };
   }
 
   compact(): readonly Uint8Array[] {
@@ -139,6 +154,7 @@ class PbftEngine implements Engine {
     if (this.#isStarted === (input.type === 'start'))
       misused(input, 'start must be the first input, and come only once');
     this.#dispatch(input);
+    this.#rejoin();
     this.#monitorPrimary();
     return this.context.outbox.take();
   }
@@ -147,6 +163,7 @@ class PbftEngine implements Engine {
     switch (input.type) {
       case 'start':
         this.#isStarted = true;
+        if (input.lost) this.context.wal.write({ type: 'abstains', before: null });
         this.#views.announce();
         this.#ordering.resume();
         if (this.#ordering.last > 0 || this.context.wal.view > 0) this.#retransmission.broadcastStatus(true);
@@ -183,6 +200,10 @@ class PbftEngine implements Engine {
       case 'unavailable':
         this.#checkpoints.onFetched(null);
         return;
+      case 'nonce-ordered':
+        // Every checkpoint that was stable before the loss precedes the nonce, and votes reach one window further.
+        this.#lastForgotten ??= input.index - 1 + this.context.settings.window;
+        return;
       // A primary cannot choose its successor.
       case 'transfer':
     }
@@ -216,6 +237,8 @@ class PbftEngine implements Engine {
         return;
       case 'status':
         this.#peers.onReport(from, message.committed);
+        if (message.abstains) this.#abstaining.add(from);
+        else this.#abstaining.delete(from);
         this.#retransmission.onStatus(from, message);
         this.#views.onWish(from, message.view + (message.complains ? 1 : 0));
         return;
@@ -256,7 +279,23 @@ class PbftEngine implements Engine {
   }
 
   /**
-   * Complains about a primary that is late or proven faulty, and withdraws the complaint if it makes progress
+   * Ends the abstention once the stable checkpoint covers every forgotten vote, and a later index is decided.
+   * That decision shows in which view a quorum voted after the loss. A forgotten view change can be for the
+   * next view at most, so this replica votes from that view on. See "Rejoining" in docs/pbft.md.
+   */
+  #rejoin(): void {
+    const { wal } = this.context;
+    if (!wal.abstains || this.#lastForgotten === null || wal.stable < this.#lastForgotten) return;
+    const decided = wal.slots.get(wal.stable + 1)?.decided;
+    if (!decided) return;
+    wal.write({ type: 'abstains', before: decided.statement.view + 1 });
+    if (!wal.active) this.#views.announce();
+    this.#ordering.resume();
+    this.#retransmission.broadcastStatus(false);
+  }
+
+  /**
+   * Complains about a primary that is late, abstains or is proven faulty, and withdraws the complaint if it makes progress
    * after all.
    */
   #monitorPrimary(): void {
@@ -264,8 +303,11 @@ class PbftEngine implements Engine {
     const { view } = wal;
     this.#setTimers();
     // With more than f replicas proven faulty, skipping all of them might never end.
+    const isUnfit =
+      this.#abstaining.has(primary) || (convicted.has(primary) && convicted.size <= this.maxByzantine);
+    // Nobody asks for the next view before a quorum has reached this one. Rejoining relies on that bound.
     const complains =
-      this.#timers.isOverdue || (convicted.has(primary) && convicted.size <= this.maxByzantine);
+      !wal.abstains && (this.#timers.isOverdue || (isUnfit && (wal.active || this.#views.isDue)));
     if (complains === this.#retransmission.complains && view === this.#monitoredView) return;
     const shouldBroadcast = complains || view === this.#monitoredView;
     this.#retransmission.complains = complains;

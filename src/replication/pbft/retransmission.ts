@@ -42,8 +42,10 @@ export class Retransmission {
       checkpoints.isBehind ||
       checkpoints.pending.length > 0;
     this.#stuck = (stalled && expects) || this.complains ? this.#stuck + 1 : 0;
-    // The first tick does not count, because the wait may only just have begun.
-    if (this.#stuck % BROADCAST_TICKS === 2 || this.#stuck === 4) this.broadcastStatus(stalled);
+    // The first tick does not count, because the wait may only just have begun. An abstaining replica tells
+    // all peers at every tick, since any of them may be waiting for it as primary.
+    if (this.#stuck % BROADCAST_TICKS === 2 || this.#stuck === 4 || context.wal.abstains)
+      this.broadcastStatus(stalled);
     else if (++this.#ticks % POLL_TICKS === 0 || this.#stuck > 1 || checkpoints.isBehind)
       this.#sendStatus(context.randomPeer(), stalled, true);
   }
@@ -102,7 +104,7 @@ export class Retransmission {
   }
 
   #sendStatus(to: number, stalled: boolean, helper: boolean): void {
-    const { view, active, stable } = this.context.wal;
+    const { view, active, stable, abstains } = this.context.wal;
     const { complains } = this;
     const { committed } = this.ordering;
     const lastViewChange = this.views.lastViewChangeOf(to);
@@ -116,6 +118,7 @@ export class Retransmission {
       lastViewChange,
       stalled,
       helper,
+      abstains,
     });
   }
 }

@@ -71,7 +71,7 @@ export class ViewChanger {
     const { wal, committee, outbox, primary } = this.context;
     const { view, checkpoint, active } = wal;
     outbox.output({ type: 'leader', view, leader: active ? primary : null });
-    if (active) return;
+    if (active || wal.abstains) return;
     const certificates = [...wal.slots.values()].flatMap(({ prepared }) => prepared?.statement ?? []);
     const proofs = { checkpoint, prepared: highestCertificates(certificates, wal.stable) };
     const { signature } = committee.sign(viewChangeStatement(view, claimsOf(proofs)));
@@ -107,7 +107,10 @@ export class ViewChanger {
     const { context } = this;
     if (!this.#isAhead(newView.view) || !context.spendAllowance(from, 'new-views')) return;
     const refusal = checkNewView(newView, context.committee, context.settings.window);
-    if (context.expect(refusal === null, from, `new-view-${refusal}`)) this.#enter(newView);
+    if (!context.expect(refusal === null, from, `new-view-${refusal}`)) return;
+    if (newView.view > Math.max(context.wal.view, context.wal.firstView ?? 0))
+      context.reportForgotten(newView.viewChanges, `the start of view ${newView.view}`);
+    this.#enter(newView);
   }
 
   /** Keeps a payload that was requested for the new view. */
@@ -128,9 +131,13 @@ export class ViewChanger {
     return view > wal.view || (view === wal.view && !wal.active);
   }
 
-  /** Moves to the highest view that f + 1 replicas want, since one of them is honest. */
+  /**
+   * Moves to the highest view that f + 1 replicas want, since one of them is honest. An abstaining replica has
+   * no view change to offer, and waits for the new-view message.
+   */
   #joinViewChange(): void {
     const { wal, committee } = this.context;
+    if (wal.abstains) return;
     const wanted = this.#left.map((view, replica) => Math.max(view, this.#wishes[replica]!));
     const view = wanted.sort((a, b) => b - a)[committee.faults]!;
     if (view <= wal.view || !Number.isSafeInteger(view)) return;
@@ -177,7 +184,7 @@ export class ViewChanger {
    */
   #tryNewView(): void {
     const { wal, committee, isPrimary } = this.context;
-    if (wal.active || !isPrimary) return;
+    if (wal.active || !isPrimary || !wal.mayVote) return;
     const all = [...this.#viewChanges.values()].filter(({ view }) => view === wal.view);
     if (all.length < committee.quorum) return;
     const checkpoint = this.checkpoints.highest;

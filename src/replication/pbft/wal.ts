@@ -54,6 +54,8 @@ const recordCodec = union<{
   accepted: StoredStatement<PbftVote>;
   prepared: StoredStatement<PbftCertificate>;
   decided: StoredStatement<PbftCertificate>;
+  /** The replica lost its log, and votes in no view before `before`; null while that view is unknown. */
+  abstains: { readonly before: number | null };
 }>({
   left: struct({ view: varint }),
   entered: struct({ newView: signedNewViewCodec }),
@@ -61,6 +63,7 @@ const recordCodec = union<{
   accepted: storedCodec(voteCodec),
   prepared: storedCodec(certificateCodec),
   decided: storedCodec(certificateCodec),
+  abstains: struct({ before: nullable(varint) }),
 });
 type PbftRecord = Decoded<typeof recordCodec>;
 
@@ -73,6 +76,8 @@ export class PbftWal {
   /** The message that started the current view; null in view 0 and during a view change. */
   newView: SignedNewView | null = null;
   checkpoint: PbftCertificate | null = null;
+  /** The first view in which this replica may vote: 0 unless it lost its log, and null while it abstains. */
+  firstView: number | null = 0;
   /** The slots above the stable checkpoint, by index. */
   readonly slots = new Map<number, PbftSlot>();
 
@@ -93,6 +98,16 @@ export class PbftWal {
   /** Whether the current view has started here. A replica votes only then. */
   get active(): boolean {
     return this.view === 0 || this.newView !== null;
+  }
+
+  /** Whether this replica lost its log and has not rejoined yet. It then signs only checkpoints. */
+  get abstains(): boolean {
+    return this.firstView === null;
+  }
+
+  /** Whether this replica may propose, prepare and commit in the current view, once that has started. */
+  get mayVote(): boolean {
+    return this.firstView !== null && this.view >= this.firstView;
   }
 
   /** The low watermark. */
@@ -118,6 +133,7 @@ export class PbftWal {
   compact(): Uint8Array[] {
     const log: Uint8Array[] = [];
     const copy = new PbftWal([], (record) => log.push(record), this.base);
+    if (this.firstView !== 0) copy.write({ type: 'abstains', before: this.firstView });
     if (this.checkpoint) copy.write({ type: 'stable', certificate: this.checkpoint });
     copy.write(this.newView ? { type: 'entered', newView: this.newView } : { type: 'left', view: this.view });
     for (const { accepted, prepared, decided } of this.slots.values()) {
@@ -130,6 +146,7 @@ export class PbftWal {
 
   /** Returns the reason why a replayed record cannot follow the earlier ones, or null. */
   #faultOf(record: PbftRecord): string | null {
+    if (record.type === 'abstains') return null;
     if (record.type === 'stable')
       return record.certificate.index > this.stable ? null : 'the checkpoint goes back';
     if (record.type === 'left' || record.type === 'entered')
@@ -149,6 +166,8 @@ export class PbftWal {
     } else if (record.type === 'entered') {
       this.view = record.newView.view;
       this.newView = record.newView;
+    } else if (record.type === 'abstains') {
+      this.firstView = record.before;
     } else if (record.type === 'stable') {
       this.checkpoint = record.certificate;
       for (const index of this.slots.keys()) if (index <= this.stable) this.slots.delete(index);

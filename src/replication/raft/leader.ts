@@ -52,12 +52,15 @@ export class RaftLeader {
   }
 
   heartbeat(): void {
-    const { term } = this.wal;
+    const { term, log } = this.wal;
     const { committed } = this.delivery;
     this.#allowances.renew();
-    // Beyond `match` a follower may hold another leader's entries, which it must not commit.
-    for (const [replica, { match }] of this.#followers)
-      this.send(replica, { type: 'heartbeat', term, commit: Math.min(match, committed) });
+    for (const [replica, { match: index }] of this.#followers) {
+      const match = { index, term: log.term(index) ?? 0 };
+      // Beyond `match` a follower may hold another leader's entries, which it must not commit.
+      const commit = match.term === 0 ? 0 : Math.min(index, committed);
+      this.send(replica, { type: 'heartbeat', term, commit, match });
+    }
   }
 
   /**
@@ -67,7 +70,7 @@ export class RaftLeader {
   hasQuorum(): boolean {
     let active = 1;
     for (const progress of this.#followers.values()) {
-      if (progress.active) active++;
+      if (progress.active && !progress.abstains) active++;
       progress.active = false;
       // The snapshot message or the transfer may have failed, so the follower is probed again.
       if (progress.state === 'snapshot') progress.becomeProbe();
@@ -82,7 +85,7 @@ export class RaftLeader {
   commit(): boolean {
     const { log, term } = this.wal;
     const { replicas } = this.options;
-    const matches = [log.last.index, ...[...this.#followers.values()].map(({ match }) => match)];
+    const matches = [log.last.index, ...[...this.#followers.values()].map(({ counted }) => counted)];
     const index = matches.sort((a, b) => b - a)[Math.floor(replicas / 2)]!;
     if (index <= this.delivery.committed || log.term(index) !== term) return false;
     this.delivery.commit(index);
@@ -90,10 +93,11 @@ export class RaftLeader {
   }
 
   /** Handles a follower's confirmation that its log matches up to `index`. */
-  onAppended(from: number, index: number): void {
-    const progress = this.progress(from);
-    progress.active = true;
-    const hasAdvanced = progress.updateMatch(index);
+  onAppended(from: number, index: number, abstains: boolean): void {
+    const progress = this.#heardFrom(from, abstains);
+    const countsMore = !abstains && index > progress.counted;
+    if (countsMore) progress.counted = index;
+    const hasAdvanced = progress.updateMatch(index) || countsMore;
     if (!hasAdvanced && !(progress.state === 'probe' && progress.match === index)) return;
     if (progress.state === 'replicate') progress.freeInflight(index);
     else if (progress.state === 'probe' || index >= this.wal.log.start.index) progress.becomeReplicate();
@@ -105,23 +109,33 @@ export class RaftLeader {
   }
 
   /** Handles a follower's report that it has no matching entry at `index`. */
-  onRejected(from: number, index: number, hint: RaftPosition): void {
-    const progress = this.progress(from);
-    progress.active = true;
+  onRejected(from: number, index: number, hint: RaftPosition, abstains: boolean): void {
+    const progress = this.#heardFrom(from, abstains);
     const agreed = this.wal.log.lastOfTerm(hint.index, hint.term).index;
-    if (this.#allowances.isExhausted(from, 'resends') || !progress.onRejected(index, agreed)) return;
+    if (this.#allowances.isExhausted(from, 'resends')) return;
+    // From any other follower, the rejection of an acknowledged entry is only a delayed message.
+    if (abstains && index <= progress.match) progress.restart(agreed);
+    else if (!progress.onRejected(index, agreed)) return;
     this.#allowances.spend(from, 'resends');
     if (progress.state === 'replicate') progress.becomeProbe();
     this.#send(from, true);
   }
 
-  onHeartbeatAnswer(from: number): void {
-    const progress = this.progress(from);
-    progress.active = true;
+  onHeartbeatAnswer(from: number, abstains: boolean): void {
+    const progress = this.#heardFrom(from, abstains);
     if (!this.#allowances.spend(from, 'resends')) return;
     progress.paused = false;
-    // All earlier appends may have been lost, and an append without entries reveals that.
-    if (progress.match < this.wal.log.last.index || progress.state === 'probe') this.#send(from, true);
+    // All earlier appends may have been lost, and an append without entries reveals that. It also makes a
+    // follower that has rejoined acknowledge its entries again, so that they count.
+    if (Math.min(progress.match, progress.counted) < this.wal.log.last.index || progress.state === 'probe')
+      this.#send(from, true);
+  }
+
+  #heardFrom(follower: number, abstains: boolean): FollowerProgress {
+    const progress = this.progress(follower);
+    progress.active = true;
+    progress.abstains = abstains;
+    return progress;
   }
 
   /** Sends the latest checkpoint to a follower, which then fetches its state. */

@@ -25,6 +25,15 @@ export const entriesCodec = list(
   'entries',
 );
 
+/** The fields that all answers to a leader have. */
+type FollowerAnswer = {
+  readonly term: number;
+  /** Whether the follower lost its log and has not rejoined yet. Its answer then counts toward no majority. */
+  readonly abstains: boolean;
+};
+
+const answerFields = { term: u53, abstains: bool };
+
 /**
  * A message between Raft replicas. `term` is the sender's term, except in a pre-vote and a granted answer to
  * it, where it is the proposed term.
@@ -52,12 +61,15 @@ export const messageCodec = union<{
     readonly entries: readonly RaftEntry[];
   };
   /** The follower's log matches the leader's up to `index`. */
-  appended: { readonly term: number; readonly index: number };
+  appended: FollowerAnswer & { readonly index: number };
   /** The follower has no matching entry at `index`. The logs may match up to `hint`. */
-  rejected: { readonly term: number; readonly index: number; readonly hint: RaftPosition };
-  /** The leader is alive. `commit` is capped at what the receiver is known to hold. */
-  heartbeat: { readonly term: number; readonly commit: number };
-  'heartbeat-answer': { readonly term: number };
+  rejected: FollowerAnswer & { readonly index: number; readonly hint: RaftPosition };
+  /**
+   * The leader is alive. `match` is the last entry that the receiver has acknowledged, with term 0 if the
+   * leader has compacted it away. `commit` is capped at what the receiver can check by it.
+   */
+  heartbeat: { readonly term: number; readonly commit: number; readonly match: RaftPosition };
+  'heartbeat-answer': FollowerAnswer;
   /**
    * The entries that the follower needs are compacted. It should fetch this checkpoint's state from any
    * replica.
@@ -73,10 +85,10 @@ export const messageCodec = union<{
   vote: struct({ term: u53, last: positionCodec, transferred: bool }),
   'vote-answer': struct({ term: u53, granted: bool }),
   append: struct({ term: u53, previous: positionCodec, commit: u53, entries: entriesCodec }),
-  appended: struct({ term: u53, index: u53 }),
-  rejected: struct({ term: u53, index: u53, hint: positionCodec }),
-  heartbeat: struct({ term: u53, commit: u53 }),
-  'heartbeat-answer': struct({ term: u53 }),
+  appended: struct({ ...answerFields, index: u53 }),
+  rejected: struct({ ...answerFields, index: u53, hint: positionCodec }),
+  heartbeat: struct({ term: u53, commit: u53, match: positionCodec }),
+  'heartbeat-answer': struct(answerFields),
   snapshot: struct({ term: u53, last: positionCodec, root: fixed(32, 'root') }),
   'state-wanted': struct({ term: u53 }),
   'timeout-now': struct({ term: u53 }),

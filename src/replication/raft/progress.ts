@@ -10,12 +10,16 @@ export class FollowerProgress {
   #state: 'probe' | 'replicate' | 'snapshot' = 'probe';
   /** The last index up to which the logs are known to match. */
   match = 0;
+  /** The last index that the follower acknowledged while it did not abstain. Only this counts toward a commit. */
+  counted = 0;
   /** The index of the next entry to send. */
   next: number;
   /** The commit index that was sent last. */
   sentCommit = 0;
   /** Whether the follower has responded since the leader's last quorum check. */
   active = false;
+  /** Whether the follower's latest answer said that it abstains. */
+  abstains = false;
   /** Whether appends are paused until the follower answers an append or a heartbeat. */
   paused = false;
   /** The last index of each unacknowledged append, oldest first. */
@@ -46,6 +50,13 @@ export class FollowerProgress {
     this.#become('probe');
     this.next = this.match + 1;
     this.sentCommit = Math.min(this.sentCommit, this.match);
+  }
+
+  /** Forgets what a follower held before it lost its log, and probes again after the index `hint`. */
+  restart(hint: number): void {
+    this.match = 0;
+    this.becomeProbe();
+    this.next = hint + 1;
   }
 
   becomeReplicate(): void {

@@ -10,6 +10,8 @@
  * atomically.
  * - A replica that kept its log but lost its state asks the leader for a checkpoint, and neither leads nor
  * executes until then.
+ * - A replica that lost its log rejoins under the same index: it follows like a learner until a nonce of its
+ * own is committed without it. See "Rejoining" in docs/replication.md.
  * - Read leases, learners and membership changes are left out.
  */
 
@@ -31,6 +33,7 @@ import {
 } from '../engine/engine.js';
 import { EntryDelivery } from './delivery.js';
 import { RaftLeader } from './leader.js';
+import type { RaftLog, RaftPosition } from './log.js';
 import { messageCodec, type RaftMessage } from './messages.js';
 import type { FollowerProgress } from './progress.js';
 import { RaftWal } from './wal.js';
@@ -135,7 +138,7 @@ export class RaftEngine implements Engine {
   }
 
   get status(): EngineStatus {
-    const { log, term, checkpoint } = this.#wal;
+    const { log, term, checkpoint, abstains } = this.#wal;
     const { committed } = this.#delivery;
     const room = log.last.index - committed < this.settings.uncommitted;
     return {
@@ -147,6 +150,7 @@ export class RaftEngine implements Engine {
       stable: checkpoint?.last.index ?? this.#wal.base,
       last: log.last.index,
       accepts: room && this.#leadership?.transferee === null,
+      abstains,
     };
   }
 
@@ -177,6 +181,7 @@ export class RaftEngine implements Engine {
     switch (input.type) {
       case 'start':
         this.#started = true;
+        if (input.lost) this.#wal.setAbstains(true);
         this.#becomeFollower(this.#wal.term, null);
         return;
       case 'message':
@@ -198,6 +203,7 @@ export class RaftEngine implements Engine {
           this.#send(this.#leader, {
             type: 'appended',
             term: this.#wal.term,
+            abstains: this.#wal.abstains,
             index: input.checkpoint.index,
           });
         return;
@@ -206,6 +212,9 @@ export class RaftEngine implements Engine {
         return;
       case 'transfer':
         this.#transfer(input.to);
+        return;
+      case 'nonce-ordered':
+        this.#wal.setAbstains(false);
         return;
       case 'waiting': // Raft assumes an honest leader, so it does not watch for censorship.
     }
@@ -282,7 +291,7 @@ export class RaftEngine implements Engine {
   #campaign(role: 'pre-candidate' | 'candidate', transferred: boolean): void {
     this.#resetElectionTimer();
     const { isBehind, hasLostState } = this.#delivery;
-    if (this.#leadership || isBehind || hasLostState) return;
+    if (this.#leadership || isBehind || hasLostState || this.#wal.abstains) return;
     const { index } = this.options;
     if (role === 'candidate') this.#wal.setHardState(this.#wal.term + 1, index);
     this.#role = role;
@@ -354,13 +363,13 @@ export class RaftEngine implements Engine {
         this.#onLeaderMessage(from, message);
         return;
       case 'appended':
-        this.#leadership?.onAppended(from, message.index);
+        this.#leadership?.onAppended(from, message.index, message.abstains);
         return;
       case 'rejected':
-        this.#leadership?.onRejected(from, message.index, message.hint);
+        this.#leadership?.onRejected(from, message.index, message.hint, message.abstains);
         return;
       case 'heartbeat-answer':
-        this.#leadership?.onHeartbeatAnswer(from);
+        this.#leadership?.onHeartbeatAnswer(from, message.abstains);
         return;
       case 'state-wanted':
         this.#leadership?.sendCheckpoint(from);
@@ -375,10 +384,10 @@ export class RaftEngine implements Engine {
    * would never rejoin.
    */
   #onStaleTerm(from: number, { type }: RaftMessage): void {
-    const { term } = this.#wal;
+    const { term, abstains } = this.#wal;
     const { preVote, checkQuorum } = this.settings;
     if ((type === 'append' || type === 'heartbeat') && (preVote || checkQuorum))
-      this.#send(from, { type: 'heartbeat-answer', term });
+      this.#send(from, { type: 'heartbeat-answer', term, abstains });
     else if (type === 'pre-vote') this.#send(from, { type: 'pre-vote-answer', term, granted: false });
   }
 
@@ -408,7 +417,7 @@ export class RaftEngine implements Engine {
     const own = log.last;
     // The election restriction: a candidate that lacks an entry held by a majority cannot win.
     const upToDate = last.term > own.term || (last.term === own.term && last.index >= own.index);
-    const granted = free && upToDate;
+    const granted = free && upToDate && !this.#wal.abstains;
     if (type === 'pre-vote') {
       this.#send(from, { type: 'pre-vote-answer', term: granted ? term : this.#wal.term, granted });
       return;
@@ -430,6 +439,11 @@ export class RaftEngine implements Engine {
     this.#becomeFollower(this.#wal.term, from);
     const reported = message.type === 'snapshot' ? message.last.index : message.commit;
     this.#reported = Math.max(this.#reported, reported);
+    if (message.type === 'heartbeat' && !this.#wal.abstains && !holds(this.#wal.log, message.match)) {
+      const evidence = `the leader has this replica's acknowledgement of entry ${message.match.index}, which its log does not hold`;
+      this.#outbox.output({ type: 'rolled-back', evidence });
+      return;
+    }
     const answer = handleLeaderMessage(from, message, this.#wal, this.#delivery);
     if (answer) this.#send(from, answer);
     if (message.type === 'heartbeat' && this.#delivery.hasLostState && !this.#delivery.isBehind)
@@ -448,6 +462,11 @@ export class RaftEngine implements Engine {
 /** A message from the leader of a term to its followers. */
 type LeaderMessage = Extract<RaftMessage, { readonly type: 'append' | 'heartbeat' | 'snapshot' }>;
 
+/** Returns whether the log still holds an entry that it acknowledged, or a checkpoint after it. Term 0 is unknown. */
+function holds(log: RaftLog, { index, term }: RaftPosition): boolean {
+  return index <= log.start.index || (term === 0 ? index <= log.last.index : log.term(index) === term);
+}
+
 /**
  * Handles a message from the current term's leader, as a follower.
  * @param from the leader
@@ -459,12 +478,17 @@ function handleLeaderMessage(
   wal: RaftWal,
   delivery: EntryDelivery,
 ): RaftMessage | null {
-  const { term, log } = wal;
-  const appended = (index: number): RaftMessage => ({ type: 'appended', term, index });
+  const { term, log, abstains } = wal;
+  const appended = (index: number): RaftMessage => ({ type: 'appended', term, abstains, index });
+  const rejected = (entry: RaftPosition): RaftMessage => {
+    const hint = log.lastOfTerm(entry.index, entry.term);
+    return { type: 'rejected', term, abstains, index: entry.index, hint };
+  };
   switch (message.type) {
     case 'heartbeat':
+      if (!holds(log, message.match)) return rejected(message.match);
       delivery.commit(message.commit);
-      return { type: 'heartbeat-answer', term };
+      return { type: 'heartbeat-answer', term, abstains };
     case 'snapshot':
       // Resuming from before its own log would drop entries that this replica has acknowledged, so it waits
       // for a later checkpoint.
@@ -478,10 +502,7 @@ function handleLeaderMessage(
     case 'append': {
       const { previous, entries, commit } = message;
       if (previous.index < delivery.committed) return appended(delivery.committed);
-      if (!log.has(previous)) {
-        const hint = log.lastOfTerm(previous.index, previous.term);
-        return { type: 'rejected', term, index: previous.index, hint };
-      }
+      if (!log.has(previous)) return rejected(previous);
       // Matching entries stay, so that a delayed message cannot truncate what a later one appended.
       const conflict = entries.findIndex((entry, i) => log.term(previous.index + 1 + i) !== entry.term);
       if (conflict >= 0) wal.append(previous.index + conflict, entries.slice(conflict));

@@ -1,4 +1,5 @@
 import {
+  bool,
   type Decoded,
   encode,
   fixed,
@@ -35,12 +36,15 @@ export const recordCodec = union<{
    * `checkpoint` record follows.
    */
   fetching: RaftCheckpoint;
+  /** The replica has lost its log and abstains, or has rejoined. */
+  abstains: { readonly abstains: boolean };
 }>({
   'hard-state': struct({ term: u53, vote: nullable(u16) }),
   entries: struct({ previous: u53, entries: entriesCodec }),
   start: struct({ start: positionCodec }),
   checkpoint: struct({ last: positionCodec, root: fixed(32, 'root') }),
   fetching: struct({ last: positionCodec, root: fixed(32, 'root') }),
+  abstains: struct({ abstains: bool }),
 });
 
 /** A record in Raft's write-ahead log. */
@@ -56,6 +60,8 @@ export class RaftWal {
   /** The replica that this one voted for in the current term, or null. */
   vote: number | null = null;
   log: RaftLog;
+  /** Whether this replica lost its log and has not rejoined yet. */
+  abstains = false;
   /** The last checkpoint whose state is durable, or null. */
   checkpoint: RaftCheckpoint | null = null;
   /** The later checkpoints whose state was requested. */
@@ -80,6 +86,11 @@ export class RaftWal {
   setHardState(term: number, vote: number | null): void {
     if (term === this.term && vote === this.vote) return;
     this.#write({ type: 'hard-state', term, vote });
+  }
+
+  /** Persists the beginning or the end of an abstention. */
+  setAbstains(abstains: boolean): void {
+    if (abstains !== this.abstains) this.#write({ type: 'abstains', abstains });
   }
 
   /** Replaces all entries after `previous` with these. */
@@ -118,6 +129,7 @@ export class RaftWal {
       records.push({ type: 'entries', previous, entries });
       previous += entries.length;
     }
+    if (this.abstains) records.push({ type: 'abstains', abstains: true });
     if (checkpoint) records.push({ type: 'checkpoint', ...checkpoint });
     for (const requested of this.#fetching) records.push({ type: 'fetching', ...requested });
     return records.map((record) => encode(recordCodec, record));
@@ -148,6 +160,9 @@ export class RaftWal {
         if (!log.has(record.last)) this.log = new RaftLog(record.last);
         this.checkpoint = { last: record.last, root: record.root };
         this.#fetching = this.#fetching.filter(({ last }) => last.index > record.last.index);
+        return null;
+      case 'abstains':
+        this.abstains = record.abstains;
         return null;
       case 'fetching':
         this.#fetching.push({ last: record.last, root: record.root });

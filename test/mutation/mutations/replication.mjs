@@ -78,8 +78,8 @@ export const replication = [
     edits: [
       {
         file: 'replication/raft/raft.ts',
-        find: 'const granted = free && upToDate;',
-        replace: 'const granted = upToDate || free === null;',
+        find: 'const granted = free && upToDate &&',
+        replace: 'const granted = upToDate &&',
       },
     ],
     campaign: 'replication',
@@ -93,8 +93,8 @@ export const replication = [
     edits: [
       {
         file: 'replication/raft/raft.ts',
-        find: 'const granted = free && upToDate;',
-        replace: 'const granted = free || upToDate === null;',
+        find: 'const granted = free && upToDate &&',
+        replace: 'const granted = free &&',
       },
     ],
     campaign: 'replication',
@@ -108,8 +108,8 @@ export const replication = [
     edits: [
       {
         file: 'replication/raft/raft.ts',
-        find: 'if (!log.has(previous)) {',
-        replace: 'if (log.term(previous.index) === null) {',
+        find: 'if (!log.has(previous))',
+        replace: 'if (log.term(previous.index) === null)',
       },
     ],
     campaign: 'replication',
@@ -139,7 +139,7 @@ export const replication = [
     edits: [
       {
         file: 'replication/raft/leader.ts',
-        find: '.map(({ match }) => match)]',
+        find: '.map(({ counted }) => counted)]',
         replace: '.map(({ next }) => next - 1)]',
       },
     ],

@@ -299,6 +299,7 @@ describe('what is bounded', () => {
         committed: 0,
         stable: 0,
         asks: true,
+        abstains: false,
       });
     expect(cluster.sent.filter(({ message }) => message.type === 'blocks')).toHaveLength(
       1 + LINEAR_ALLOWANCES.repeats,

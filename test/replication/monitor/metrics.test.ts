@@ -13,6 +13,7 @@ const STATUS: ReplicaStatus = {
   stable: 5,
   last: 9,
   accepts: true,
+  abstains: false,
   applied: 8,
   pending: { batches: 2, ready: 0, entries: 1 },
   fetching: null,

@@ -48,6 +48,7 @@ export const status = (view: number): Extract<PbftMessage, { type: 'status' }> =
   lastViewChange: 0,
   stalled: true,
   helper: true,
+  abstains: false,
 });
 
 /** Engines whose messages arrive at once unless `loses` says so, and whose timers run out when a test wants. It has all keys. */
