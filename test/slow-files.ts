@@ -7,6 +7,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/cases.test.ts',
   'test/cli/commands/keygen.test.ts',
   'test/cli/commands/manifest.test.ts',
+  'test/cli/commands/members.test.ts',
   'test/cli/main.test.ts',
   'test/cli/commands/readme.test.ts',
   'test/cli/commands/reconcile.test.ts',

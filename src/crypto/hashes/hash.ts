@@ -42,6 +42,8 @@ export const HASH_DOMAINS = [
   'overrides',
   /** A manifest without its signatures. */
   'manifest',
+  /** The fingerprint of a joining bank: its name and its four long-term public keys. */
+  'bank-keys',
   /**
    * Six parts: a signed statement, with version, consortium, type, epoch, slot and body. One to three parts:
    * the digest of a long body, for a sketch (symbols), a fetch (value, ids), an acknowledgement (draft,

@@ -16,6 +16,7 @@ import {
   buildManifestBody,
   proposeManifest,
   revealShare,
+  type SetupKeys,
   setupKeys,
   signManifest,
 } from '../../protocol/config/setup.js';
@@ -25,17 +26,18 @@ import {
   type SetupDocument,
   signatureDocument,
 } from '../../protocol/config/setup-documents.js';
-import type { DkgContribution } from '../../protocol/oprf/dkg/offer.js';
+import { type DkgContribution, dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
+import { nextKeyVersion } from '../../protocol/oprf/dkg/resharing-rules.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { inputError, usageError } from '../../system/errors.js';
-import { sharesBeside } from '../oprf/share-file.js';
 import { type BankFiles, bankFiles, readSetupFile, writeOnce } from './bank-files.js';
 import type { CeremonyProgress } from './ceremony-keys.js';
 import { ShareFolder } from './share-folder.js';
 import { banksOfOtherProfile, type ProposedTerms, proofTerms, type Settings } from './terms.js';
 
-const POLL_MS = 200;
+/** The interval at which a folder is checked for the files of other banks. */
+export const POLL_MS = 200;
 
 /** The reason that is reported for an existing file of a different setup. */
 export const OTHER_SETUP = 'it belongs to another setup; all banks must start again in empty folders';
@@ -46,6 +48,10 @@ interface Exchange {
   /** The names of all banks. */
   readonly ids: readonly string[];
   readonly files: BankFiles;
+  /** The folder of the bank's OPRF key shares. */
+  readonly shares: string;
+  /** Whether the bank has lost its share of the OPRF key of the manifest in force. */
+  readonly lostShare?: boolean | undefined;
   /** The path of the exchange folder. */
   readonly exchange: string;
   /** Receives a line whenever the files to send or to wait for change. */
@@ -53,23 +59,28 @@ interface Exchange {
   readonly progress: CeremonyProgress;
 }
 
-/** The content of consortium.json, checked and with its defaults. */
-interface AgreedSettings {
+/** The terms of the manifest to make: the content of consortium.json, or those of the manifest in force. */
+export interface AgreedSettings {
   readonly agreed: ProposedTerms;
   readonly settings: Settings;
   readonly scheme: PostQuantumScheme | undefined;
+  /** The manifest in force, if the banks make its successor. */
+  readonly inForce?: Manifest;
+  /** Returns why a bank's published keys are not accepted, or null. */
+  readonly keysProblem?: (keys: SetupKeys) => string | null;
 }
 
 /** Runs the three rounds and returns the manifest. After an interruption it continues from the files that the bank has already written. */
 export async function runSetupExchange(
-  { agreed: { oprf, ...agreed }, settings, scheme }: AgreedSettings,
+  { agreed: { oprf, ...agreed }, settings, scheme, inForce, keysProblem }: AgreedSettings,
   among: Exchange,
   secrets: BankSecrets,
   suite: Suite,
 ): Promise<Manifest> {
   const { bls } = suite;
   const { bank, files } = among;
-  const shares = new ShareFolder(sharesBeside(files.keystore), bank, secrets);
+  const shares = new ShareFolder(among.shares, bank, secrets);
+  const predecessor = inForce ? dkgPredecessorOf(inForce) : null;
   const earlier = existsSync(files.keys) ? readSetupFile(files.keys, ['keys']).keys : null;
   const keys = setupKeys(
     bls,
@@ -80,9 +91,13 @@ export async function runSetupExchange(
   const own = {
     ...keys,
     ...(scheme && { postQuantum: earlier?.postQuantum ?? postQuantumKey(keys, secrets, scheme) }),
-    ...(oprf && { keyOffer: earlier?.keyOffer ?? shares.offer(null) }),
+    ...(oprf && { keyOffer: earlier?.keyOffer ?? shares.offer(predecessor, among.lostShare) }),
   };
-  const banks = await round(among, 'keys', keysDocument(own), ({ keys }) => keys);
+  const banks = await round(among, 'keys', keysDocument(own), ({ keys }, file) => {
+    const problem = keysProblem?.(keys);
+    return problem ? inputError(file, problem) : keys;
+  });
+  const version = nextKeyVersion(predecessor ?? undefined, { banks, faults: agreed.faults });
   const otherProfile = banksOfOtherProfile(agreed.profile, banks);
   if (otherProfile)
     usageError(
@@ -92,7 +107,7 @@ export async function runSetupExchange(
     {
       ...agreed,
       banks,
-      ...(oprf && { oprf: { ...oprf, version: 1 } }),
+      ...(oprf && { oprf: { ...oprf, version, predecessor } }),
       ...(await proofTerms(settings, agreed.schema, banks, among.progress)),
     },
     bls,
@@ -106,9 +121,30 @@ export async function runSetupExchange(
   const reveals = [opened, ...(await round(among, 'reveal', revealDocument(opened), ({ reveal }) => reveal))];
   const body = buildManifestBody(proposal, reveals);
   const sharing = keySharingOf(proposal, reveals);
-  const share = sharing ? shares.receive(body, sharing) : undefined;
+  const share = sharing ? shares.receive(body, sharing, predecessor) : undefined;
   const signed = signatureDocument(signManifest(body, opened, secrets, suite, share));
   return assembleManifest(body, await round(among, 'signature', signed, ({ signature }) => signature), suite);
+}
+
+/**
+ * Waits until `read` accepts a file that another bank sends, and returns its result. The reason for a refusal is
+ * reported, and the file is read again, because it may be only half copied.
+ */
+export async function awaitFile<T>(
+  file: string,
+  read: () => T,
+  onStatus: (line: string) => void,
+): Promise<T> {
+  for (let reported = ''; ; await sleep(POLL_MS)) {
+    try {
+      return read();
+    } catch (error) {
+      if (!isConcordatError(error)) throw error;
+      const line = `waiting for ${existsSync(file) ? failureLine(error) : file}`;
+      if (line !== reported) onStatus(line);
+      reported = line;
+    }
+  }
 }
 
 /**
@@ -119,7 +155,7 @@ async function round<K extends 'keys' | 'reveal' | 'signature', T extends { read
   { bank, ids, files, exchange, onStatus }: Exchange,
   kind: K,
   document: object,
-  take: (document: Extract<SetupDocument, { kind: K }>) => T,
+  take: (document: Extract<SetupDocument, { kind: K }>, file: string) => T,
 ): Promise<T[]> {
   const fileOf = (id: string): string => bankFiles(join(exchange, `${id}.keystore.json`))[kind];
   for (const path of [files[kind], fileOf(bank)]) writeOnce(path, document, OTHER_SETUP);
@@ -128,7 +164,7 @@ async function round<K extends 'keys' | 'reveal' | 'signature', T extends { read
     const missing: string[] = [];
     for (const id of ids.filter((each) => !taken.has(each))) {
       try {
-        const read = take(readSetupFile(fileOf(id), [kind]));
+        const read = take(readSetupFile(fileOf(id), [kind]), fileOf(id));
         if (read.id !== id) inputError(fileOf(id), `it belongs to ${read.id}`);
         taken.set(id, read);
       } catch (error) {

@@ -62,7 +62,7 @@ export type SettingName = keyof Settings;
 export type Spelling = (name: SettingName | 'schema', value?: string) => string;
 
 /** The terms that are known before any bank has published its keys. */
-export interface ProposedTerms extends Omit<ManifestProposal, 'banks' | 'oprf' | 'proofs'> {
+export interface ProposedTerms extends Omit<ManifestProposal, 'banks' | 'oprf'> {
   /** The OPRF limits, under the `private` profile. */
   readonly oprf?: OprfLimits;
 }

@@ -1,0 +1,575 @@
+/** The subcommands of `concordat node` that set a node up and change a consortium's members. */
+
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Command } from 'commander';
+import { applyEdits, modify } from 'jsonc-parser';
+import * as v from 'valibot';
+import { loadBls } from '../crypto/bls/load.js';
+import { equalBytes, toHex } from '../crypto/encoding/bytes.js';
+import { type BankSecrets, publicKeys } from '../crypto/keys/keys.js';
+import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
+import { POST_QUANTUM_NAMES } from '../crypto/keys/post-quantum.js';
+import { sharesBeside } from '../node/oprf/share-file.js';
+import { checkedScheme, loadPostQuantum } from '../node/post-quantum/schemes.js';
+import {
+  address,
+  CheckedFile,
+  configSchema,
+  epochsSchema,
+  formatProblem,
+  hasLog,
+  parseHostPort,
+  replicationSchema,
+  storeFolder,
+  strictSection,
+} from '../node/service/config.js';
+import { inspectNode } from '../node/service/inspect.js';
+import {
+  type ConsortiumConfiguration,
+  epochsWith,
+  genesisConfiguration,
+  latestConfiguration,
+  nextConfiguration,
+  reconfigurationFile,
+} from '../node/service/reconfiguration.js';
+import { loadMachine, markReplicaNew } from '../node/service/replication.js';
+import { readProgress } from '../node/service/result-writer.js';
+import type { NodeSetup } from '../node/service/types.js';
+import { bankFiles, writeOnce } from '../node/setup/bank-files.js';
+import { withComplaintFile } from '../node/setup/complaint.js';
+import { awaitFile, OTHER_SETUP, POLL_MS, runSetupExchange } from '../node/setup/exchange.js';
+import {
+  admissionFile,
+  configurationsUpTo,
+  invitationDocument,
+  invitationFile,
+  readInvitation,
+} from '../node/setup/invitation.js';
+import {
+  changeName,
+  fingerprintOf,
+  type MembershipChange,
+  successorTerms,
+} from '../node/setup/membership.js';
+import { proposedTerms, readTableSchema } from '../node/setup/terms.js';
+import { loadSqlite } from '../node/sqlite/sqlite-store.js';
+import { BankStore } from '../node/storage/store.js';
+import type { Manifest } from '../protocol/config/manifest.js';
+import { manifestDocument } from '../protocol/seal/documents.js';
+import type { Suite } from '../protocol/signing/suite.js';
+import { defaultSuite } from '../protocol/signing/suite.js';
+import { jsonText } from '../report/files/formats.js';
+import { consortiumLines, showPrivacyNotice } from '../report/text/consortium-lines.js';
+import { type Fact, labelledLines } from '../report/text/facts.js';
+import { databaseUrl, isUrl } from '../sources/locate.js';
+import { inputError, usageError } from '../system/errors.js';
+import { expectPermissions, readJson } from '../system/input.js';
+import { expectDirectory, replaceFile, SECRET_FILE, writeFile, writeNewFiles } from '../system/output.js';
+import { deferSignals, stoppedAfterWriting } from '../system/signals.js';
+import { expectName, newKeystore, openKeystore, showMnemonic } from './keystore.js';
+import { wholeNumber } from './options.js';
+import type { JsonFlag } from './output.js';
+import { printPage, warn } from './output.js';
+import { progressOn } from './progress.js';
+import { keystoreTerminal, PASSWORD_HELP } from './secret-input.js';
+import { asMember, settingMembers } from './settings.js';
+
+const INIT_HELP = `
+Writes this bank's public files into the exchange folder and waits there for the
+other banks' files, in three rounds. You can stop it and run it again. Before
+you start the node, compare the id that it prints with every other bank.
+
+The default profile is private, which needs "records", the number of records of
+the largest bank. Otherwise write "profile": "shared" in consortium.json. That
+file takes every setting of \`concordat manifest\`: --oprf-budget is "oprfBudget",
+and so on.
+${PASSWORD_HELP}`;
+
+const JOIN_HELP = `
+Prints the fingerprint of this bank's new keys. Tell it to every member by a
+channel on which they recognise you; each runs \`concordat node add-bank\` with it.
+The command ends when the members' nodes have admitted this bank. You can stop it
+and run it again.
+${PASSWORD_HELP}`;
+
+const CHANGE_HELP = `
+Every bank that stays runs this command, beside its running node and with the same
+epoch. It exchanges three rounds of public files, hands the new manifest to the
+node, and ends when the node has switched to it. You can stop it and run it again,
+also with a later epoch. Nothing changes but the members.
+${PASSWORD_HELP}`;
+
+/** Adds `init`, `join`, `add-bank` and `remove-bank` to `concordat node`. */
+export function defineSetupCommands(node: Command): void {
+  const exchanging = (command: Command): Command =>
+    command
+      .option('--exchange <folder>', 'the folder through which the banks exchange public files', 'exchange')
+      .option('--json', 'print the result as JSON');
+  const creating = (name: string): Command =>
+    exchanging(
+      node
+        .command(name)
+        .requiredOption('--bank <name>', 'this bank’s name')
+        .option('--data <source>', 'the file or database from which the node reads records')
+        .option('--out <folder>', 'the node’s folder (default: the bank’s name)')
+        .option('--listen <host:port>', 'where to listen (default: the agreed address)')
+        .option('--http <host:port>', 'serve the operator page, the API and metrics here')
+        .option(
+          '--password-file <file>',
+          'read the keystore’s password from this file, now and when the node runs',
+        )
+        .option(
+          '--kdf-cost <n>',
+          'scrypt takes 2^n steps, as in keygen',
+          wholeNumber(MIN_KEYSTORE_COST, MAX_KEYSTORE_COST),
+        ),
+    );
+  const changing = (name: string): Command =>
+    exchanging(
+      node
+        .command(name)
+        .argument('<bank>', 'the name of that bank')
+        .requiredOption(
+          '--epoch <n>',
+          'the first epoch after the change, which must not have begun',
+          wholeNumber(1, 10 ** 15 - 1),
+        )
+        .option('--config <file>', 'the node’s configuration', 'node.json')
+        .option('--lost-share', 'this bank has lost its share of the OPRF key'),
+    ).addHelpText('after', CHANGE_HELP);
+
+  creating('init')
+    .description('Generate keys, create the consortium, and write node.json.')
+    .argument('<consortium.json>', 'the agreed banks, addresses, schema, profile and schedule')
+    .addHelpText('after', INIT_HELP)
+    .action(initNode);
+  creating('join')
+    .description('Generate keys, join a running consortium, and write node.json.')
+    .option('--machine <file>', 'the state machine of the replicated log, if the consortium has one')
+    .addHelpText('after', JOIN_HELP)
+    .action(joinConsortium);
+  changing('add-bank')
+    .description('Admit a bank that runs `concordat node join`.')
+    .requiredOption('--address <host:port>', 'where the node of that bank listens')
+    .requiredOption(
+      '--fingerprint <hex>',
+      'the fingerprint of its keys, received by another channel than the files',
+    )
+    .option('--role <name...>', 'roles of the manifest that it gets')
+    .action((bank: string, flags: ChangeFlags & { role?: string[] }) =>
+      changeMembers({ type: 'add', bank, roles: flags.role ?? [] }, flags),
+    );
+  changing('remove-bank')
+    .description('Remove a bank, which need not take part.')
+    .action((bank: string, flags: ChangeFlags) => changeMembers({ type: 'remove', bank }, flags));
+}
+
+interface InitFlags {
+  readonly bank: string;
+  readonly data?: string;
+  readonly out?: string;
+  readonly exchange: string;
+  readonly listen?: string;
+  readonly http?: string;
+  readonly passwordFile?: string;
+  readonly kdfCost?: number;
+  readonly json?: boolean;
+}
+
+/**
+ * The shape of consortium.json. Each bank builds the proposal from its own copy, so none signs terms that it
+ * was merely sent.
+ */
+const consortiumSchema = strictSection({
+  schema: v.optional(v.string('must be the name of a file')),
+  banks: v.record(v.string(), address, 'must be an object of addresses by bank'),
+  ...settingMembers,
+  postQuantum: v.optional(v.picklist(POST_QUANTUM_NAMES, `must be one of ${POST_QUANTUM_NAMES.join(', ')}`)),
+  transport: configSchema.entries.transport,
+  epochs: v.optional(epochsSchema),
+  replication: v.optional(replicationSchema),
+});
+
+/** Runs the steps of `keygen`, `manifest`, `reveal` and `sign`, with the same files and checks, and then creates the node's folder. */
+async function initNode(file: string, flags: InitFlags): Promise<void> {
+  const { bank, exchange } = flags;
+  const terms = new CheckedFile(file, consortiumSchema).orThrow();
+  const ids = Object.keys(terms.banks).map((id) => expectName(id, `${file}: banks`));
+  if (!ids.includes(bank)) usageError(`--bank must be one of the banks in ${file}: ${ids.join(', ')}`);
+  const beside = (path: string): string => resolve(dirname(file), path);
+  const schema = readTableSchema(terms.schema && beside(terms.schema), ids);
+  const { roles, ceremony } = terms;
+  const settings = { ...terms, roles: roles && beside(roles), ceremony: ceremony && beside(ceremony) };
+  const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });
+  const scheme = terms.postQuantum && (await loadPostQuantum(terms.postQuantum));
+  const machine = terms.replication?.machine && beside(terms.replication.machine);
+  if (machine) await Promise.all([loadMachine(machine), loadSqlite()]);
+  if (flags.data && !terms.schema) usageError(`--data needs a "schema" in ${file}`);
+  if (!flags.data && (terms.epochs || !terms.replication))
+    usageError(`--data is required, unless ${file} has "replication" and no "epochs"`);
+  const folder = new NewNodeFolder(flags, exchange);
+
+  // The notice comes before the password prompt, because the rest signs without asking again.
+  showPrivacyNotice({ ...agreed, banks: ids });
+  const suite = defaultSuite(await loadBls());
+  const secrets = await folder.openKeys(suite);
+  const manifest = await withComplaintFile(exchange, () =>
+    runSetupExchange({ agreed, settings, scheme }, { ...folder.exchange, ids }, secrets, suite),
+  ).finally(() => secrets.erase());
+  await folder.finish(genesisConfiguration(manifest), {
+    transport: terms.transport,
+    peers: terms.banks,
+    epochs: terms.epochs,
+    replication: terms.replication && { machine },
+    proofKeys: settings.ceremony && join(settings.ceremony, 'proving.zkey'),
+  });
+}
+
+/** Makes the successor manifest together with the members, waits until it is in force, and creates the node's folder. */
+async function joinConsortium(flags: InitFlags & { readonly machine?: string }): Promise<void> {
+  const bank = expectName(flags.bank, '--bank');
+  const machine = flags.machine && resolve(flags.machine);
+  if (machine) await Promise.all([loadMachine(machine), loadSqlite()]);
+  const exchange = join(flags.exchange, changeName({ type: 'add', bank }));
+  const folder = new NewNodeFolder(flags, exchange);
+  const suite = defaultSuite(await loadBls());
+  const secrets = await folder.openKeys(suite);
+  try {
+    const fingerprint = fingerprintOf(bank, publicKeys(suite.bls, secrets));
+    warn(`tell every member the fingerprint of ${bank}: ${fingerprint}`);
+    const file = invitationFile(exchange);
+    const invitation = await awaitFile(file, () => readInvitation(file, suite), warn);
+    const { inForce, roles, peers, transport, epochs, services } = invitation;
+    if (!Object.hasOwn(peers, bank) || inForce.manifest.indexOf(bank) >= 0)
+      inputError(file, `it does not invite ${bank}`);
+    // The invitation never names code to run, because it need not come from a member.
+    if (services.includes('log') !== Boolean(machine))
+      usageError(
+        machine
+          ? '--machine: the consortium has no replicated log'
+          : '--machine is required: the consortium has a replicated log',
+      );
+    if (services.includes('epochs') !== Boolean(flags.data))
+      usageError(
+        flags.data
+          ? '--data: the consortium runs no epochs'
+          : '--data is required: the consortium runs epochs',
+      );
+    const { ids, ...terms } = successorTerms(inForce.manifest, { type: 'add', bank, roles }, fingerprint);
+    showPrivacyNotice({ ...terms.agreed, banks: ids });
+    const scheme = (await checkedScheme(inForce.manifest.banks)) ?? undefined;
+    const manifest = await withComplaintFile(exchange, () =>
+      runSetupExchange({ ...terms, scheme }, { ...folder.exchange, ids }, secrets, suite),
+    );
+
+    const admission = admissionFile(exchange);
+    const readAdmission = () => {
+      const json = readJson(admission);
+      const next = nextConfiguration(inForce, json, admission, suite);
+      if (!equalBytes(next.manifest.consortiumId, manifest.consortiumId))
+        inputError(admission, 'it leads to another manifest than the one that this bank signed');
+      return { json, next };
+    };
+    const { json, next } = await awaitFile(admission, readAdmission, warn);
+    if (manifest.proofs) warn(`copy the proving.zkey of a member to ${join(folder.path, 'proving.zkey')}`);
+    const replication = services.includes('decisions') ? { machine } : undefined;
+    const proofKeys = manifest.proofs ? 'proving.zkey' : undefined;
+    await folder.finish(next, { transport, peers, epochs, replication, proofKeys }, [
+      ...invitation.reconfigurations,
+      json,
+    ]);
+  } finally {
+    secrets.erase();
+  }
+}
+
+/** The members of `node.json` that follow from what the banks agreed. */
+interface AgreedConfig {
+  readonly transport: string;
+  readonly peers: Readonly<Record<string, string>>;
+  readonly epochs: object | undefined;
+  readonly replication: { readonly machine: string | undefined } | undefined;
+  readonly proofKeys: string | undefined;
+}
+
+/** The folder of a node that is being set up. `node.json` is written last, and marks the setup as finished. */
+class NewNodeFolder {
+  readonly path: string;
+  /** This bank's side of the exchange of public files. */
+  readonly exchange;
+  readonly #config: string;
+  readonly #limit: { readonly maxKdfCost?: number };
+
+  /** Checks the options, and creates the folder and the exchange folder. */
+  constructor(
+    private readonly flags: InitFlags,
+    exchange: string,
+  ) {
+    const { bank, data, out = bank, passwordFile, kdfCost = 0 } = flags;
+    if (data && isUrl(data)) databaseUrl(data);
+    for (const flag of ['listen', 'http'] as const)
+      if (flags[flag] !== undefined && !parseHostPort(flags[flag])) usageError(`--${flag} must be host:port`);
+    if (passwordFile) expectPermissions(passwordFile, 'secret');
+    const config = join(out, 'node.json');
+    // Without these two checks, a bank that has lost its write-ahead log would get an empty one, and could sign twice.
+    if (existsSync(config)) usageError(`${config} already exists, so this bank is set up`);
+    const firstEpochs = [0, ...epochsWith(join(out, 'successors'), 'succession')];
+    if (
+      existsSync(join(out, 'manifest.json')) &&
+      !firstEpochs.some((first) => hasLog(join(out, 'state'), first))
+    )
+      usageError(
+        `${out} has a manifest and no log, so this bank may have signed: write ${config}, and start with --log lost`,
+      );
+    if (data && !/:\/\/|\{epoch\}/.test(data) && !existsSync(data))
+      warn(`--data: ${data} does not exist; the node will wait for it`);
+    for (const folder of [out, exchange]) createFolder(folder);
+    const files = bankFiles(join(out, `${bank}.keystore.json`));
+    const progress = progressOn(process.stderr);
+    this.path = out;
+    this.exchange = { bank, files, shares: sharesBeside(files.keystore), exchange, onStatus: warn, progress };
+    this.#config = config;
+    this.#limit = kdfCost > DEFAULT_KEYSTORE_COST ? { maxKdfCost: kdfCost } : {};
+  }
+
+  /** Generates the bank's keystore, or opens that of an interrupted run. The caller must erase the secrets. */
+  async openKeys({ bls }: Suite): Promise<BankSecrets> {
+    const { keystore } = this.exchange.files;
+    const created = existsSync(keystore) ? null : await newKeystore(keystore, this.flags, bls);
+    const secrets =
+      created?.secrets ?? (await openKeystore(keystore, { ...this.flags, ...this.#limit }, bls));
+    deferSignals((signal) => (existsSync(this.#config) ? stoppedAfterWriting(signal) : interrupted(signal)));
+    if (created) {
+      writeNewFiles([{ path: keystore, text: created.text, mode: SECRET_FILE }]);
+      showMnemonic(created.mnemonic);
+    }
+    return secrets;
+  }
+
+  /**
+   * Creates the bank's store, writes the manifests and `node.json`, and prints what to do next.
+   * @param reconfigurations the files that lead from the genesis manifest to the configuration in force
+   */
+  async finish(
+    inForce: ConsortiumConfiguration,
+    agreed: AgreedConfig,
+    reconfigurations: readonly unknown[] = [],
+  ): Promise<void> {
+    const { flags, path } = this;
+    const { bank, data, passwordFile } = flags;
+    const { manifest, chain } = inForce;
+    const [genesis, ...later] = configurationsUpTo(inForce);
+    for (const folder of ['state', 'successors'])
+      mkdirSync(join(path, folder), { recursive: true, mode: 0o700 });
+    const directory = storeFolder(join(path, 'state'), chain.epoch);
+    const store = await BankStore.open({ directory, manifest, bank, chain, log: 'init' });
+    await store.close();
+    if (agreed.replication && !existsSync(join(path, 'manifest.json'))) markReplicaNew(join(path, 'state'));
+    for (const [i, { chain }] of later.entries())
+      writeOnce(
+        reconfigurationFile(join(path, 'successors'), chain.epoch),
+        reconfigurations[i] as object,
+        OTHER_SETUP,
+      );
+    writeOnce(join(path, 'manifest.json'), manifestDocument(genesis!.manifest), OTHER_SETUP);
+    const config = this.#config;
+    const document = {
+      bank,
+      keys: {
+        keystore: `${bank}.keystore.json`,
+        passwordFile: passwordFile && resolve(passwordFile),
+        ...this.#limit,
+      },
+      transport: agreed.transport,
+      listen: flags.listen ?? agreed.peers[bank],
+      peers: agreed.peers,
+      data: data && { source: isUrl(data) ? data : resolve(data) },
+      epochs: agreed.epochs,
+      replication: agreed.replication,
+      proofKeys: agreed.proofKeys,
+      http: flags.http && { listen: flags.http, tokenFile: 'token' },
+    };
+    writeOnce(config, document, OTHER_SETUP);
+    const ids = later.length > 0 ? 'both ids' : 'the id';
+    const advice = `compare ${ids} with every bank, over a different channel than the files; then run \`concordat node --config ${config}\``;
+    printConsortium(flags, inForce, { bank, config }, advice);
+  }
+}
+
+interface ChangeFlags extends JsonFlag {
+  readonly config: string;
+  readonly exchange: string;
+  readonly epoch: number;
+  readonly lostShare?: boolean;
+  readonly address?: string;
+  readonly fingerprint?: string;
+}
+
+/** Makes the successor manifest together with the other banks, hands it to the node, and waits until it is in force. */
+async function changeMembers(change: MembershipChange, flags: ChangeFlags): Promise<void> {
+  expectName(change.bank, 'the bank');
+  const fingerprint = flags.fingerprint?.replaceAll(/\s/g, '').toLowerCase();
+  if (fingerprint !== undefined && !/^[\da-f]{64}$/.test(fingerprint))
+    usageError('--fingerprint must be the 64 hexadecimal digits that `concordat node join` prints');
+  if (flags.address !== undefined && !parseHostPort(flags.address)) usageError('--address must be host:port');
+  const { setup, problems } = await inspectNode(flags.config, {}, keystoreTerminal);
+  if (!setup) usageError(problems.map(formatProblem).join('; '));
+  const { config, consortium } = setup;
+  const exchange = join(flags.exchange, changeName(change));
+  const isChanged = ({ manifest }: ConsortiumConfiguration): boolean =>
+    manifest.indexOf(change.bank) >= 0 === (change.type === 'add');
+  let inForce = consortium;
+  try {
+    // A repeated command finds that the last reconfiguration has made the change, and only reports it.
+    if (!isChanged(consortium)) {
+      const manifest = await signSuccessor(setup, change, { ...flags, exchange }, fingerprint);
+      setup.keyring.erase();
+      inForce = await awaitSwitch(setup, manifest, flags.epoch);
+    } else if (!consortium.previous || isChanged(consortium.previous))
+      usageError(`${change.bank} is ${change.type === 'add' ? 'already' : 'not'} a member`);
+  } finally {
+    setup.keyring.erase();
+  }
+  let advice = `the nodes refuse ${change.bank} from now on; you may remove it from "peers" in ${flags.config}`;
+  if (change.type === 'add') {
+    createFolder(exchange);
+    const reconfiguration = readJson(reconfigurationFile(config.successors, inForce.chain.epoch));
+    writeFile(admissionFile(exchange), jsonText(reconfiguration));
+    advice = `send ${admissionFile(exchange)} to ${change.bank}, which then starts its node`;
+  }
+  printConsortium(flags, inForce, { bank: config.bank, config: flags.config }, advice);
+}
+
+/** Checks a change, invites an added bank, and runs the three rounds. Returns the successor manifest. */
+async function signSuccessor(
+  { config, consortium, keyring, suite }: NodeSetup,
+  change: MembershipChange,
+  flags: ChangeFlags,
+  fingerprint: string | undefined,
+): Promise<Manifest> {
+  const { bank, keys } = config;
+  const { exchange, epoch, address, lostShare } = flags;
+  if (!keys.keystore)
+    usageError(
+      'this command needs the bank’s keystore; with a signer, follow "Another manifest" in docs/guides/run-a-bank.md',
+    );
+  if (change.bank === bank) usageError(`${bank} is this bank: the banks that stay run this command`);
+  if (config.epochs.follow.includes(change.bank))
+    usageError(`first remove ${change.bank} from "epochs.follow" in ${flags.config}`);
+  const next = Math.max(consortium.chain.epoch + 1, readProgress(config.directory).published);
+  if (epoch < next) usageError(`--epoch must be ${next} or later`);
+  const { ids, ...terms } = successorTerms(consortium.manifest, change, fingerprint);
+  const scheme = (await checkedScheme(consortium.manifest.banks)) ?? undefined;
+  // The bank's own copies are kept for each manifest in force, so that it never reveals a share for a second proposal.
+  const own = join(config.successors, `${changeName(change)}-after-${consortium.chain.epoch}`);
+  for (const folder of [own, exchange]) createFolder(folder);
+  deferSignals(interrupted);
+  if (change.type === 'add') {
+    const other = consortium.manifest.banks.find(({ id }) => config.peers[id] === address);
+    if (other) usageError(`--address is that of ${other.id}`);
+    addPeer(flags.config, change.bank, address!);
+    const peers = { ...config.peers, [change.bank]: address! };
+    writeFile(
+      invitationFile(exchange),
+      jsonText(invitationDocument({ ...config, peers }, consortium, change.roles)),
+    );
+    warn(`send ${invitationFile(exchange)} to ${change.bank}, unless another member has`);
+  }
+  const among = {
+    bank,
+    ids,
+    exchange,
+    lostShare,
+    files: bankFiles(join(own, `${bank}.keystore.json`)),
+    shares: sharesBeside(keys.keystore),
+    onStatus: warn,
+    progress: progressOn(process.stderr),
+  };
+  const secrets = await keyring.secretsOf(consortium);
+  return withComplaintFile(exchange, () => runSetupExchange({ ...terms, scheme }, among, secrets, suite));
+}
+
+/** Adds a bank's address to `node.json`, and keeps the file's layout and permissions. */
+function addPeer(file: string, bank: string, address: string): void {
+  const text = readFileSync(file, 'utf8');
+  const { mode } = statSync(file);
+  const formattingOptions = { insertSpaces: true, tabSize: 2 };
+  replaceFile(file, applyEdits(text, modify(text, ['peers', bank], address, { formattingOptions })));
+  chmodSync(file, mode);
+}
+
+/**
+ * Puts the manifest into the node's folder of successors, which is the bank's consent, and waits until the node has
+ * switched to it.
+ * @throws `USAGE_INVALID` if the epoch is sealed under the old manifest, or another successor wins
+ */
+async function awaitSwitch(
+  { config, consortium, suite }: NodeSetup,
+  manifest: Manifest,
+  epoch: number,
+): Promise<ConsortiumConfiguration> {
+  const { successors, directory } = config;
+  const fileOf = (first: number): string => join(successors, `${first}.manifest.json`);
+  const document = manifestDocument(manifest);
+  // An earlier run may have consented to the same manifest from another epoch.
+  for (const other of epochsWith(successors, 'manifest'))
+    if (other !== epoch && readFileSync(fileOf(other), 'utf8') === jsonText(document)) rmSync(fileOf(other));
+  writeOnce(
+    fileOf(epoch),
+    document,
+    'it is the consent to another manifest from that epoch; choose a later --epoch',
+  );
+  warn(`waiting for the node to switch to the new manifest, which it does when epoch ${epoch - 1} is sealed`);
+  for (; ; await sleep(POLL_MS)) {
+    // Progress is read first, so that an epoch sealed under the successor is not mistaken for a missed one.
+    const isSealed = readProgress(directory).published > epoch;
+    const inForce = latestConfiguration(consortium, successors, suite, epoch);
+    if (equalBytes(inForce.manifest.consortiumId, manifest.consortiumId)) return inForce;
+    if (inForce === consortium && !isSealed) continue;
+    rmSync(fileOf(epoch));
+    usageError(
+      inForce === consortium
+        ? `epoch ${epoch} was sealed before a quorum consented: all banks must run this command again with a later --epoch`
+        : 'another manifest came into force meanwhile: all banks must run this command again, with an empty --exchange',
+    );
+  }
+}
+
+const interrupted = (signal: string): string =>
+  `concordat: stopped by ${signal}; the setup is not finished: keep all files, and run the same command again\n`;
+
+function createFolder(folder: string): void {
+  expectDirectory(folder);
+  mkdirSync(folder, { recursive: true });
+}
+
+function printConsortium(
+  flags: JsonFlag,
+  inForce: ConsortiumConfiguration,
+  { bank, config }: { bank: string; config: string },
+  advice: string,
+): void {
+  const { manifest, chain, previous } = inForce;
+  const consortiumId = toHex(manifest.consortiumId);
+  const genesisId = toHex(configurationsUpTo(inForce)[0]!.manifest.consortiumId);
+  const facts: Fact[] = [
+    ['Id', consortiumId],
+    ['First epoch', previous && String(chain.epoch)],
+    ['Genesis id', previous && genesisId],
+    ['Next', advice],
+  ];
+  const json = {
+    bank,
+    profile: manifest.profile,
+    consortiumId,
+    config,
+    ...(previous && { epoch: chain.epoch, genesisId }),
+  };
+  printPage(flags, json, (paint) => [
+    '',
+    ...consortiumLines(manifest.body, paint),
+    ...labelledLines(facts, paint),
+  ]);
+}

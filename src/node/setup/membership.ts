@@ -1,0 +1,97 @@
+/**
+ * Adding a bank to a consortium, and removing one. The banks of the successor manifest run the three rounds of
+ * the setup again. Each derives the terms from its own copy of the manifest in force, so that nothing but the
+ * membership can change on the way.
+ */
+
+import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import type { BankPublicKeys } from '../../crypto/keys/keys.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { profileFault } from '../../protocol/config/profile.js';
+import { maxFaults } from '../../protocol/config/quorum.js';
+import type { SetupKeys } from '../../protocol/config/setup.js';
+import { usageError } from '../../system/errors.js';
+import type { AgreedSettings } from './exchange.js';
+
+/** A change of a consortium's members. A bank that is added gets the named roles of the manifest. */
+export type MembershipChange =
+  | { readonly type: 'add'; readonly bank: string; readonly roles: readonly string[] }
+  | { readonly type: 'remove'; readonly bank: string };
+
+/** Returns the name of the folder for a change's files, such as `add-north`. */
+export const changeName = ({ type, bank }: Pick<MembershipChange, 'type' | 'bank'>): string =>
+  `${type}-${bank}`;
+
+/** Returns the digest of a bank's name and long-term public keys in hexadecimal, for people to compare. */
+export const fingerprintOf = (id: string, { bls, identity, vrf, x25519 }: BankPublicKeys): string =>
+  toHex(hash('bank-keys', utf8(id), bls, identity, vrf, x25519));
+
+/**
+ * Returns the banks and the terms of the successor. It keeps the schema, the parameters, the OPRF limits, the
+ * roles and the proof keys. If the consortium tolerated as many Byzantine banks as possible, it still does.
+ * @param fingerprint the fingerprint that the keys of an added bank must have
+ * @throws `USAGE_INVALID`
+ */
+export function successorTerms(
+  inForce: Manifest,
+  change: MembershipChange,
+  fingerprint?: string,
+): { readonly ids: readonly string[] } & Omit<AgreedSettings, 'scheme'> {
+  const { name, schema, parameters, proofs, oprf } = inForce.body;
+  const before = inForce.banks.map(({ id }) => id);
+  const ids = change.type === 'add' ? [...before, change.bank] : before.filter((id) => id !== change.bank);
+  const most = maxFaults(ids.length);
+  const faults = inForce.faults === maxFaults(inForce.size) ? most : Math.min(inForce.faults, most);
+  if (profileFault(inForce.profile, faults))
+    usageError(`${ids.length} banks would remain, and the private profile needs 4: add another bank first`);
+  const roles = successorRoles(inForce, change, ids);
+  const contributors = proofs?.contributors.map((phase) => phase.filter((id) => ids.includes(id)));
+  return {
+    ids,
+    inForce,
+    settings: {},
+    agreed: {
+      name,
+      faults,
+      schema,
+      parameters,
+      profile: inForce.profile,
+      ...(oprf && { oprf: { budget: oprf.budget, allowance: oprf.allowance, period: oprf.period } }),
+      ...(roles && { roles }),
+      ...(proofs && { proofs: { ...proofs, contributors: contributors! } }),
+    },
+    keysProblem: (keys) => keysProblem(inForce, keys, fingerprint),
+  };
+}
+
+/** Returns the roles of the manifest in force, with the banks given by their positions in `ids`. */
+function successorRoles({ banks, body }: Manifest, change: MembershipChange, ids: readonly string[]) {
+  const names = (body.roles ?? []).map(({ name }) => name);
+  const granted = change.type === 'add' ? change.roles : [];
+  const known = names.length > 0 ? `there are ${names.join(', ')}` : 'it has no roles';
+  for (const name of granted)
+    if (!names.includes(name)) usageError(`--role: the manifest has no role ${name}; ${known}`);
+  return body.roles?.map((role) => {
+    const holders = role.banks.map((index) => banks[index]!.id);
+    if (granted.includes(role.name)) holders.push(change.bank);
+    return { ...role, banks: holders.map((id) => ids.indexOf(id)).filter((index) => index >= 0) };
+  });
+}
+
+/**
+ * Returns why published keys cannot be accepted, or null. Whoever carries the files could replace a bank's keys,
+ * and would then take its place and receive its share of the OPRF key.
+ */
+function keysProblem(inForce: Manifest, keys: SetupKeys, fingerprint: string | undefined): string | null {
+  const { id } = keys;
+  const member = inForce.banks[inForce.indexOf(id)];
+  if (!member)
+    return fingerprintOf(id, keys) === fingerprint
+      ? null
+      : `its keys do not have the fingerprint that was given: ask ${id} whether the file is theirs`;
+  const isSame = (['bls', 'identity', 'vrf', 'x25519'] as const).every((key) =>
+    equalBytes(keys[key], member[key]),
+  );
+  return isSame ? null : `its keys are not those of ${id} in the manifest in force`;
+}

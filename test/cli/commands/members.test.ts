@@ -1,0 +1,143 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { freeAddresses, PASSWORD, until } from '../../node/service/world.js';
+import { blocksOf, textOf } from '../../package/documents.js';
+import { build, ROOT } from '../built.js';
+import { Folder } from '../folder.js';
+
+const FOUNDERS = ['north', 'south', 'east', 'west'];
+const folder = new Folder();
+const children: ChildProcess[] = [];
+const variables: Record<string, string> = {};
+
+/** Starts a command line in a process of its own, with `$NAME` replaced as a shell would. */
+function start(line: string, BANK = '') {
+  const words = line.replace(/\$([A-Z]+)/g, (_, name) => ({ ...variables, BANK })[name as 'BANK']).split(' ');
+  const env = { ...process.env, CONCORDAT_PASSWORD: PASSWORD };
+  const child = spawn(process.execPath, [join(ROOT, 'dist/cli/main.js'), ...words], {
+    cwd: folder.path,
+    env,
+  });
+  children.push(child);
+  const run = { child, output: '', ended: once(child, 'close').then(([code]) => code as number) };
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (run.output += chunk));
+  return run;
+}
+
+async function expectDone(runs: readonly ReturnType<typeof start>[]): Promise<void> {
+  await Promise.all(runs.map(async (run) => expect(await run.ended, run.output).toBe(0)));
+}
+
+async function refusal(line: string): Promise<string> {
+  const run = start(line, 'north');
+  expect(await run.ended, run.output).toBe(2);
+  return run.output;
+}
+
+const said = (runs: readonly ReturnType<typeof start>[], text: string) =>
+  until(() => runs.every(({ output }) => output.includes(text)));
+
+/** Runs these banks' nodes until the epoch is sealed, and returns the banks whose records it has. */
+async function seal(banks: readonly string[], epoch: number): Promise<string[]> {
+  const nodes = banks.map((bank) => start(`node --config ${bank}/node.json --until ${epoch}`));
+  await expectDone(nodes);
+  const lines = nodes[0]!.output
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  return lines.findLast(({ msg }) => msg === 'epoch sealed').inputs.sort();
+}
+
+const [joinLine, addLine, , removeLine] = blocksOf(textOf('docs/guides/members.md')).map(({ code }) =>
+  code.trim().replace('npx concordat ', ''),
+) as [string, string, string, string];
+
+beforeAll(async () => {
+  build();
+  const addresses = await freeAddresses(5);
+  variables.ADDRESS = addresses[4]!;
+  const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
+  folder.write('schema.json', { name: 'accounts', version: 1, absence: 'vote', key: ['account'], fields });
+  folder.write('export.csv', 'account,balance\n1,10\n2,20\n');
+  const banks = Object.fromEntries(FOUNDERS.map((bank, i) => [bank, addresses[i]]));
+  folder.write('consortium.json', {
+    schema: 'schema.json',
+    records: 100,
+    banks,
+    epochs: { gatherMs: 600_000 },
+  });
+  await expectDone(
+    FOUNDERS.map((bank) =>
+      start('node init consortium.json --bank $BANK --data export.csv --kdf-cost 10', bank),
+    ),
+  );
+});
+
+afterAll(() => {
+  for (const child of children) child.kill('SIGKILL');
+  folder.remove();
+});
+
+describe('the guide to adding and removing banks, under the private profile', () => {
+  it('refuses changes that cannot work, before it writes anything', async () => {
+    const add = `node add-bank central --config north/node.json --epoch 1 --fingerprint ${'0'.repeat(64)}`;
+    const before = folder.text('north/node.json');
+    expect(await refusal(removeLine)).toContain('the private profile needs 4');
+    expect(await refusal(removeLine.replace('west', 'nobody'))).toContain('nobody is not a member');
+    expect(await refusal(`${add} --address $ADDRESS --role payer`)).toContain('it has no roles');
+    expect(await refusal(`${add.replace('central', 'west')} --address $ADDRESS`)).toContain(
+      'already a member',
+    );
+    expect(folder.text('north/node.json')).toBe(before);
+  });
+
+  it('adds a bank with one command at each bank, and only under its own keys', {
+    timeout: 300_000,
+  }, async () => {
+    const joining = start(`${joinLine} --kdf-cost 10`);
+    await said([joining], 'waiting for');
+    variables.FINGERPRINT = '0'.repeat(64);
+    const misled = start(addLine, 'north');
+    await said([misled], 'do not have the fingerprint');
+    misled.child.kill();
+    await misled.ended;
+    expect(existsSync(folder.at('exchange/add-central/north.reveal.json'))).toBe(false);
+
+    variables.FINGERPRINT = /fingerprint of central: (\w+)/.exec(joining.output)![1]!;
+    const adding = FOUNDERS.map((bank) => start(addLine, bank));
+    await said(adding, 'waiting for the node to switch');
+    const nodes = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 1', bank));
+    await expectDone([...adding, joining]);
+    expect(joining.output).toContain(folder.json('north/successors/1.manifest.json').consortiumId);
+    nodes.push(start('node --config central/node.json --until 1'));
+    await expectDone(nodes);
+    expect(folder.text('central/results/000001/reconciled.csv')).toContain('2,20');
+    await expectDone([
+      start(
+        'verify --manifest central/manifest.json --successors central/successors central/results/000001/seal.json',
+      ),
+      start(addLine, 'north'),
+    ]);
+  });
+
+  it('removes a bank that is not running, and can be run again with a later epoch', {
+    timeout: 300_000,
+  }, async () => {
+    const staying = ['central', 'east', 'north', 'south'];
+    const first = staying.map((bank) => start(removeLine, bank));
+    await said(first, 'waiting for the node to switch');
+    for (const { child } of first) child.kill();
+    await Promise.all(first.map(({ ended }) => ended));
+    // Running the commands again with a later epoch withdraws the consent for the earlier one.
+    const second = staying.map((bank) => start(removeLine.replace('--epoch 2', '--epoch 3'), bank));
+    await said(second, 'waiting for the node to switch');
+    for (const bank of staying) folder.alter(`${bank}/node.json`, { epochs: { gatherMs: 2000 } });
+    expect(await seal(staying, 3)).toEqual(staying);
+    await expectDone(second);
+    expect(folder.json('north/successors/3.manifest.json').banks).toHaveLength(4);
+    expect(existsSync(folder.at('north/successors/2.succession.json'))).toBe(false);
+  });
+});
