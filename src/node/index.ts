@@ -58,6 +58,7 @@ export { localTransports } from './replication/local-transports.js';
 export {
   ReplicaHost,
   type ReplicaHostOptions,
+  type SuccessorOptions,
 } from './replication/replica-host.js';
 export { connectSigner } from './signer/connect.js';
 export { type DecisionServiceOptions, decisionService } from './signer/decision-service.js';

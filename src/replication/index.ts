@@ -74,6 +74,7 @@ export {
   MAX_MESSAGE,
   MAX_PAYLOAD,
 } from './engine/engine.js';
+export type { LogReconfigurationError } from './host/reconfiguration.js';
 export type { LinearKeys, LinearSettings } from './linear/context.js';
 export { verifyLinearProof } from './linear/evidence.js';
 export { type LinearOptions, linear } from './linear/linear.js';
@@ -110,6 +111,7 @@ export {
   exportAudit,
   type VerifiedAudit,
 } from './operations/audit-export.js';
+export type { LogConfiguration } from './operations/configuration.js';
 export {
   CHECKPOINT_INTERVAL,
   type ExecutionError,

@@ -16,6 +16,7 @@ import { isCertified } from './linear/checkpoints.js';
 import { votersOf } from './linear/context.js';
 import { linear } from './linear/linear.js';
 import { type AuditChecks, checkAudit, type VerifiedAudit } from './operations/audit-export.js';
+import type { LogConfiguration } from './operations/configuration.js';
 import { PBFT_DEFAULTS } from './pbft/context.js';
 import { pbft } from './pbft/pbft.js';
 import { certificateCodec, isSame, PbftCommittee } from './pbft/statements.js';
@@ -30,6 +31,8 @@ export type EngineName = (typeof ENGINE_NAMES)[number];
 export interface SetupOptions {
   /** The verified manifest. */
   readonly manifest: Manifest;
+  /** The manifests under which the log ran before this one, oldest first. Default: none. */
+  readonly predecessors?: readonly Manifest[];
   /** The cryptographic suite. */
   readonly suite: Suite;
   /** The bank's index in the manifest. */
@@ -55,8 +58,10 @@ export interface ReplicaSetup {
    * are valid neither as an engine's votes nor in a log on another engine.
    */
   readonly authenticator: Authenticator;
-  /** The manifest's digest. */
+  /** The id of the log's first manifest, which identifies the log through all reconfigurations. */
   readonly consortium: Uint8Array;
+  /** The manifest's banks and its predecessors. */
+  readonly configuration: LogConfiguration;
   /** The manifest's roles, or null. */
   readonly roles: readonly Role[] | null;
   /** The numbers of signatures that the engine has made and verified so far. An aggregate counts once. */
@@ -118,6 +123,21 @@ const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
   },
 };
 
+function configurationOf(
+  engine: EngineName,
+  { manifest, predecessors = [], suite }: Pick<SetupOptions, 'manifest' | 'predecessors' | 'suite'>,
+): LogConfiguration {
+  return {
+    id: manifest.consortiumId,
+    banks: manifest.banks.map(({ id }) => id),
+    quorum: manifest.quorum,
+    predecessors: predecessors.map((each) => ({
+      id: each.consortiumId,
+      isProven: ENGINE_KINDS[engine].checkpointVerifier({ manifest: each, suite }),
+    })),
+  };
+}
+
 /**
  * Returns the options for one bank's replica on the named engine. Run at most one log per engine under a
  * manifest, because signatures from two such logs would be valid in both.
@@ -135,7 +155,8 @@ export function replicaSetup(engine: EngineName, options: SetupOptions): Replica
     index,
     replicas: manifest.size,
     authenticator: signerFor(options, logPurpose(engine), secrets.identity),
-    consortium: manifest.consortiumId,
+    consortium: (options.predecessors?.[0] ?? manifest).consortiumId,
+    configuration: configurationOf(engine, options),
     roles: manifest.body.roles ?? null,
   };
 }
@@ -143,16 +164,24 @@ export function replicaSetup(engine: EngineName, options: SetupOptions): Replica
 /**
  * Verifies an audit export of replicas that {@link replicaSetup} configured, using only the manifest. See
  * {@link checkAudit}.
+ * @param manifest the manifest under which the log was exported
+ * @param predecessors the log's earlier manifests, oldest first. The export proves that each closed the log for the next.
  * @throws `AuditExportError`, `AuditError`, or an encoding error
  */
-export function verifyAuditDocument(json: unknown, manifest: Manifest, suite: Suite): VerifiedAudit {
+export function verifyAuditDocument(
+  json: unknown,
+  manifest: Manifest,
+  suite: Suite,
+  predecessors: readonly Manifest[] = [],
+): VerifiedAudit {
   const keys = { manifest, suite };
-  return checkAudit(json, manifest.consortiumId, (name) => {
+  return checkAudit(json, (predecessors[0] ?? manifest).consortiumId, (name) => {
     const engine = ENGINE_NAMES.find((each) => each === name);
     return engine
       ? {
           authenticator: verifierFor(keys, logPurpose(engine)),
           isProven: ENGINE_KINDS[engine].checkpointVerifier(keys),
+          configuration: configurationOf(engine, { ...keys, predecessors }),
         }
       : null;
   });

@@ -1,4 +1,5 @@
-import { countedAuthenticator } from '../../replication/engine/authenticator.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { type Authenticator, countedAuthenticator } from '../../replication/engine/authenticator.js';
 import {
   HostedReplica,
   type HostedReplicaOptions,
@@ -7,10 +8,11 @@ import {
 } from '../../replication/host/hosted-replica.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';
 import { type Health, healthOf, ReplicationMetrics } from '../../replication/monitor/metrics.js';
-import { type AuditDocument, exportAudit } from '../../replication/operations/audit-export.js';
+import type { AuditDocument } from '../../replication/operations/audit-export.js';
 import type { Executor } from '../../replication/operations/executor.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
+import type { ReplicaSetup } from '../../replication/setup.js';
 import { type Clock, nodeClock, Timers } from '../host/clock.js';
 import type { Transport } from '../host/transport.js';
 
@@ -31,6 +33,9 @@ export interface ReplicaHostOptions extends Omit<HostedReplicaOptions, 'random'>
   readonly onFailure?: (failure: unknown) => void;
 }
 
+/** A bank's setup and links under a successor manifest. */
+export type SuccessorOptions = ReplicaSetup & Pick<ReplicaHostOptions, 'transport'>;
+
 interface Waiter {
   readonly resolve: (outcomes: readonly OperationOutcome[]) => void;
   readonly reject: (error: unknown) => void;
@@ -46,17 +51,24 @@ export class ReplicaHost {
   readonly #hosted: HostedReplica;
   readonly #timers: Timers;
   readonly #metrics = new ReplicationMetrics();
-  readonly #counted: ReturnType<typeof countedAuthenticator>;
+  /** The sources of signature counts, for all manifests since the host was opened. */
+  readonly #work: NonNullable<ReplicaHostOptions['engineWork']>[] = [];
+  /** The links under the manifest in force. */
+  #transport: Transport;
+  /** The links under each successor to which the replica may still move, by the successor's id. */
+  readonly #successorTransports = new Map<Uint8Array, Transport>();
+  /** Settles when the links under earlier manifests have stopped. */
+  #retired: Promise<unknown> = Promise.resolve();
   /** The callers that wait for a result, by ticket. */
   readonly #waiters = new Map<number, Waiter>();
   readonly #inbox: HostInput[] = [];
   #nextTicket = 0;
 
   private constructor(private readonly options: ReplicaHostOptions) {
-    this.#counted = countedAuthenticator(options.authenticator);
+    this.#transport = options.transport;
     this.#timers = new Timers(options.clock ?? nodeClock);
     const random = (): number => globalThis.crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32;
-    this.#hosted = new HostedReplica({ ...options, authenticator: this.#counted, random });
+    this.#hosted = new HostedReplica({ ...options, authenticator: this.#counted(options), random });
   }
 
   /**
@@ -66,7 +78,7 @@ export class ReplicaHost {
   static async open(options: ReplicaHostOptions): Promise<ReplicaHost> {
     const host = new ReplicaHost(options);
     host.#enqueue({ type: 'start' });
-    await options.transport.start((from, bytes) => host.#enqueue({ type: 'message', from, bytes }));
+    await host.#listen(options);
     return host;
   }
 
@@ -85,12 +97,12 @@ export class ReplicaHost {
    * scraper.
    */
   metrics(): string {
-    const { store, engineWork } = this.options;
+    const { store } = this.options;
     const storageBytes = this.#hosted.isStopped ? undefined : store.bytes;
     return this.#metrics.text(this.status, {
       ...(storageBytes !== undefined && { storageBytes }),
-      signatures: this.#counted.signatures + (engineWork?.signatures ?? 0),
-      verifications: this.#counted.verifications + (engineWork?.verifications ?? 0),
+      signatures: this.#work.reduce((sum, { signatures }) => sum + signatures, 0),
+      verifications: this.#work.reduce((sum, { verifications }) => sum + verifications, 0),
       intact: this.status.intact,
       health: this.health.score,
     });
@@ -101,8 +113,7 @@ export class ReplicaHost {
    * @throws `AuditExportError`, `AuditError`
    */
   exportAudit(from = 0): AuditDocument {
-    const { store, engine, index } = this.options;
-    return exportAudit({ store, engine: engine.name, bank: index, authenticator: this.#counted, from });
+    return this.#hosted.exportAudit(from);
   }
 
   /** Read access to the state after the last executed entry, and to the audit log. */
@@ -147,11 +158,69 @@ export class ReplicaHost {
     this.#enqueue({ type: 'transfer', to });
   }
 
+  /**
+   * Consents to a successor manifest. Once a quorum has consented, the log closes and continues under the
+   * successor with the same state. Submissions that are in flight are executed once, and get their answers.
+   * After a restart, call it again, or open the store under the successor if the change has happened.
+   * @param next `replicaSetup` for the successor, with the log's manifests so far as `predecessors`, and links
+   * under it that are not started yet. The host stops the links that it no longer needs. A bank that leaves
+   * omits it, and should keep the host open until the others have moved on.
+   * @returns a promise that resolves when this replica runs under the successor or, without `next`, when the
+   * final checkpoint is stable
+   * @throws `LogReconfigurationError`, `REPLICA_STOPPED`, or whatever the transport throws
+   */
+  async reconfigure(successor: Manifest, next?: SuccessorOptions): Promise<void> {
+    // Each call has its own copy of the id, by which the replica's outputs name the links of that call.
+    const id = successor.consortiumId.slice();
+    const banks = successor.banks.map((bank) => bank.id);
+    const setup = next && { ...next, authenticator: this.#counted(next) };
+    const transport = next?.transport;
+    try {
+      if (next) await this.#listen(next);
+      await new Promise((resolve, reject) => {
+        const ticket = this.#nextTicket++;
+        this.#waiters.set(ticket, { resolve, reject });
+        if (transport) this.#successorTransports.set(id, transport);
+        this.#enqueue({ type: 'reconfigure', ticket, successor: { id, banks, setup } });
+      });
+    } catch (error) {
+      await transport?.stop();
+      throw error;
+    } finally {
+      this.#successorTransports.delete(id);
+    }
+  }
+
   /** Stops listening, and leaves the store open. Durable work resumes when the replica is opened again. */
   async close(): Promise<void> {
     this.#inbox.push({ type: 'close' });
     this.#step();
-    await this.options.transport.stop();
+    const transports = [this.#transport, ...this.#successorTransports.values()];
+    await Promise.all([this.#retired, ...transports.map((transport) => transport.stop())]);
+  }
+
+  /** Returns a manifest's authenticator, and includes its work and the engine's in the metrics. */
+  #counted({
+    authenticator,
+    engineWork,
+  }: Pick<ReplicaHostOptions, 'authenticator' | 'engineWork'>): Authenticator {
+    const counted = countedAuthenticator(authenticator);
+    this.#work.push(counted, ...(engineWork ? [engineWork] : []));
+    return counted;
+  }
+
+  async #listen({
+    transport,
+    configuration,
+  }: Pick<ReplicaHostOptions, 'transport' | 'configuration'>): Promise<void> {
+    const manifest = configuration?.id;
+    await transport.start((from, bytes) => this.#enqueue({ type: 'message', from, bytes, manifest }));
+  }
+
+  /** Switches to the links under the successor, and stops the old ones. */
+  #switchLinks(manifest: Uint8Array): void {
+    this.#retired = Promise.allSettled([this.#retired, this.#transport.stop()]);
+    this.#transport = this.#successorTransports.get(manifest)!;
   }
 
   /** Queues an input. All inputs of one turn of the event loop are handled in one step. */
@@ -167,6 +236,7 @@ export class ReplicaHost {
       if (event.type === 'replica') events.push(event.event);
       else if (event.type === 'answered') this.#takeWaiter(event.ticket).resolve(event.outcomes);
       else if (event.type === 'rejected') this.#takeWaiter(event.ticket).reject(event.error);
+      else if (event.type === 'reconfigured') this.#switchLinks(event.manifest);
       else if (event.type === 'failed') this.options.onFailure?.(event.failure);
     }
     if (this.#hosted.isStopped) {
@@ -174,7 +244,10 @@ export class ReplicaHost {
       return;
     }
     try {
-      for (const { to, bytes } of send) this.options.transport.send(to, bytes);
+      for (const { to, bytes } of send) this.#transport.send(to, bytes);
+      for (const event of output)
+        if (event.type === 'to-successor')
+          this.#successorTransports.get(event.manifest)?.send(event.to, event.bytes);
       for (const { id, after } of timers)
         this.#timers.set(id, after, () => this.#enqueue({ type: 'timer', id }));
       if (this.#hosted.hasWork) this.#enqueue({ type: 'work' });

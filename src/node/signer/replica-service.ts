@@ -58,7 +58,7 @@ export function replicaService(
         clock,
         onFailure,
         replicas: manifest.size,
-        consortium: manifest.consortiumId,
+        consortium: options.configuration?.predecessors[0]?.id ?? manifest.consortiumId,
         onOutput: (output) => {
           for (const event of output)
             if (event.type !== 'task' && event.type !== 'reply') context.emit(event);

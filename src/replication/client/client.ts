@@ -180,11 +180,25 @@ export class Client {
   #collecting = false;
 
   /** @throws an encoding error if the log is not a client's log */
-  constructor(private readonly options: ClientOptions) {
+  constructor(private options: ClientOptions) {
     const { used, open } = readClientLog(options.log);
     this.#lastNumber = Math.max(used, options.after ?? 0);
     for (const sent of open)
       this.#open.set(sent.signed.batch.number, { ...sent, answers: new Map(), tries: 0 });
+    this.reconfigure(options);
+  }
+
+  /**
+   * Moves the client to a manifest, between two steps. Open batches keep their numbers and are signed again,
+   * because the bank's key and index may have changed. Pass `start` next, to resend them.
+   */
+  reconfigure(options: Omit<ClientOptions, 'log'>): void {
+    this.options = { ...this.options, ...options };
+    this.#leader = null;
+    for (const [number, sent] of this.#open) {
+      const signed = signBatch({ ...sent.signed.batch, bank: options.bank }, options.authenticator);
+      this.#open.set(number, { ...sent, signed, answers: new Map(), tries: 0 });
+    }
   }
 
   /** The number of batches without a result, whether sent or not. */

@@ -1,8 +1,8 @@
 import { concatBytes } from '../../crypto/encoding/bytes.js';
 import { type DurableEntries, storeCorrupt } from '../state/store.js';
 
-/** The state machines that share the log. An entry's first byte is the position of its writer here. */
-const WRITERS = ['replica', 'client'] as const;
+/** The parts of a replica that share the log. An entry's first byte is the position of its writer here. */
+const WRITERS = ['replica', 'client', 'finals'] as const;
 type Writer = (typeof WRITERS)[number];
 
 const tagged = (writer: Writer, entry: Uint8Array): Uint8Array =>
@@ -22,7 +22,7 @@ export class SharedLog {
    * @throws `STORE_CORRUPT`
    */
   read(): Record<Writer, Uint8Array[]> {
-    const entries: Record<Writer, Uint8Array[]> = { replica: [], client: [] };
+    const entries: Record<Writer, Uint8Array[]> = { replica: [], client: [], finals: [] };
     for (const entry of this.log.entries) {
       const writer = WRITERS[entry[0]!] ?? storeCorrupt('replica', 'a log entry has an unknown writer');
       entries[writer].push(entry.subarray(1));

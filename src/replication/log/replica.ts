@@ -40,7 +40,10 @@ export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'i
   /** The engine that orders the entries. */
   readonly engine: EngineFactory;
   /** The executor that will perform this replica's tasks. The replica reads only its starting position. */
-  readonly executor: Pick<Executor, 'applied' | 'checkpoints'> & Partial<Pick<Executor, 'interval'>>;
+  readonly executor: Pick<Executor, 'applied' | 'checkpoints'> &
+    Partial<Pick<Executor, 'interval' | 'successor'>>;
+  /** The verified final checkpoint of the previous manifest, from which this replica's log continues. */
+  readonly base?: Checkpoint | undefined;
   /**
    * The milliseconds that a leader waits for more operations before it proposes an entry that is not full
    * (under 100 operations). Default: 10.
@@ -107,6 +110,8 @@ export interface ReplicaStatus extends EngineStatus {
   };
   /** The index of the checkpoint that is being fetched, or null. */
   readonly fetching: number | null;
+  /** The id of the manifest for which a quorum has closed the log, or null while it is open. */
+  readonly successor: Uint8Array | null;
   /**
    * The numbers of state nodes and audit records that background checks of the store have found intact since
    * the start. A corrupt one stops the replica.
@@ -170,6 +175,7 @@ export class Replica {
   readonly #roots: RootComparison;
   #applied: number;
   #committed: number;
+  #successor: Uint8Array | null;
   #nextInspection = 0;
   #inspected = { nodes: 0, records: 0 };
   /** The state of the batching delay for an entry that is not full; null if it has not started. */
@@ -186,6 +192,7 @@ export class Replica {
     this.#transfer = new StateTransfer(index, replicas, this.#effects, random);
     this.#applied = executor.applied;
     this.#committed = executor.applied;
+    this.#successor = executor.successor ?? null;
     const accept = (payload: Uint8Array): boolean =>
       isAdmissible(payload, options, (id) => this.#admission.get(id));
     this.#engine = options.engine.create({
@@ -193,6 +200,7 @@ export class Replica {
       replicas,
       log,
       applied: executor.applied,
+      base: options.base?.index,
       interval: executor.interval,
       random,
       accept,
@@ -214,6 +222,7 @@ export class Replica {
         entries: this.#committed - this.#applied,
       },
       fetching: this.#transfer.checkpoint?.index ?? null,
+      successor: this.#successor,
       inspected: this.#inspected,
       waits: {
         progress: this.#monitor.stalledTicks / TICKS_PER_TIMEOUT,
@@ -256,6 +265,8 @@ export class Replica {
         // The host may have crashed before the engine learned of the checkpoints after the stable one.
         for (const checkpoint of this.options.executor.checkpoints) this.#onCheckpoint(checkpoint);
         this.#roots.onStable(this.#engine.status.stable);
+        this.#fetchBase();
+        this.#anchorAtBase();
         return;
       case 'message':
         this.#onMessage(input.from, input.bytes);
@@ -307,7 +318,10 @@ export class Replica {
     this.#outbox.timer(TICK_TIMER, this.#tickMs);
     if (this.options.replicas > 1) this.#silentTicks++;
     const backlog = this.#committed - this.#applied;
-    this.#admission.tick(this.#transfer.checkpoint === null && backlog <= MAX_CURRENT_BACKLOG);
+    this.#fetchBase();
+    this.#admission.tick(
+      !this.#successor && this.#transfer.checkpoint === null && backlog <= MAX_CURRENT_BACKLOG,
+    );
     this.#snapshots.tick();
     this.#roots.tick();
   }
@@ -316,7 +330,9 @@ export class Replica {
   #onCheckpoint({ index, root }: Pick<Checkpoint, 'index' | 'root'>): void {
     this.#snapshots.onCheckpoint(index);
     this.#roots.onCheckpoint({ index, root });
-    if (index > this.#engine.status.stable) this.#stepEngine({ type: 'checkpoint', index, root });
+    const isFinal = this.#successor !== null && index === this.#applied;
+    if (index > this.#engine.status.stable)
+      this.#stepEngine({ type: 'checkpoint', index, root, ...(isFinal && { final: true }) });
   }
 
   #onAnswer(answer: TaskAnswer): void {
@@ -324,6 +340,7 @@ export class Replica {
       case 'executed': {
         const { index, results, root } = answer;
         this.#applied = index;
+        if (answer.successor) this.#close(answer.successor);
         this.#outbox.output({ type: 'executed', index, results, checkpoint: root !== null });
         this.#admission.onExecuted(results);
         if (root) this.#onCheckpoint({ index, root });
@@ -343,11 +360,13 @@ export class Replica {
         return;
       case 'restored':
         this.#onRestored(answer.checkpoint);
+        if (answer.successor) this.#close(answer.successor);
         return;
       case 'inspected':
         this.#inspected = { nodes: answer.nodes, records: answer.records };
         return;
       case 'released':
+      case 'discarded':
     }
   }
 
@@ -360,6 +379,29 @@ export class Replica {
     this.#snapshots.onCheckpoint(checkpoint.index);
     this.#roots.onCheckpoint(checkpoint);
     this.#stepEngine({ type: 'restored', checkpoint });
+    this.#anchorAtBase();
+  }
+
+  /** Ends the log at the last executed entry. The engine goes on, to certify and serve the final checkpoint. */
+  #close(successor: Uint8Array): void {
+    this.#successor = successor;
+    this.#committed = this.#applied;
+  }
+
+  /**
+   * Fetches the state of the base checkpoint if this replica lacks it. If the peers have replaced it, the
+   * engine names a later one.
+   */
+  #fetchBase(): void {
+    const { base } = this.options;
+    if (base && this.#applied < base.index && !this.#transfer.checkpoint) this.#transfer.begin(base, []);
+  }
+
+  /** Stores the proof of the base checkpoint, so that audit exports can end there until a later one is stable. */
+  #anchorAtBase(): void {
+    const { base } = this.options;
+    if (base && this.#applied >= base.index && this.#engine.status.stable === base.index)
+      this.#effects.task({ type: 'release', index: base.index, stable: base });
   }
 
   /** Passes an input to the engine and merges its effects into the current step. */
@@ -379,6 +421,7 @@ export class Replica {
   #onEngineOutput(event: EngineOutput): void {
     if (event.type === 'committed') {
       const { index, payload } = event;
+      if (this.#successor) return;
       this.#committed = index;
       this.#effects.task({ type: 'execute', index, payload });
       return;
@@ -402,6 +445,7 @@ export class Replica {
   /** Proposes full entries at once, and a partial entry when the batching delay is over. */
   #propose(): void {
     while (
+      !this.#successor &&
       this.#admission.ready > 0 &&
       this.#engine.status.accepts &&
       this.#committed - this.#applied <= MAX_UNEXECUTED
@@ -420,7 +464,8 @@ export class Replica {
   /** Tells the engine whenever the leader has made progress, or nothing is pending any more. */
   #reportProgress(): void {
     this.#monitor.update(this.#admission.oldest);
-    const { turn } = this.#monitor;
+    // A closed log orders nothing, so its leader must not be blamed for what waits.
+    const turn = this.#successor ? null : this.#monitor.turn;
     if (turn === this.#turn) return;
     this.#turn = turn;
     this.#stepEngine({ type: 'waiting', operation: turn === null ? null : uint64(turn) });

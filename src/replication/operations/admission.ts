@@ -2,6 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { denialOf } from '../../protocol/config/roles.js';
 import type { Authenticator } from '../engine/authenticator.js';
+import { isConsent } from './configuration.js';
 import { previewEntry } from './entry.js';
 import { BATCH_SIZE, batchId, type Operation, type SignedBatch } from './operation.js';
 import type { ExecutionRules } from './outcome.js';
@@ -36,7 +37,7 @@ function isValid(machine: StateMachine, operation: Operation): boolean {
 export function refusalOf(signed: SignedBatch, options: AdmissionOptions): string | null {
   const { batch, body, signature } = signed;
   if (batch.bank >= options.replicas) return 'unknown-bank';
-  for (const operation of batch.operations) {
+  for (const operation of isConsent(batch) ? [] : batch.operations) {
     if (!supportsSchema(options.machine, operation.kind, operation.schema)) return 'unknown-schema';
     const denial = denialOf(options.roles, batch.bank, operation);
     if (denial) return `denied-${denial}`;

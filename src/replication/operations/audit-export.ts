@@ -6,9 +6,17 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { hexOf } from '../../protocol/config/document-shapes.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import type { Checkpoint } from '../engine/engine.js';
-import { anchorCodec, anchorOf, auditName, checkpointOf, gapName } from '../state/layout.js';
+import {
+  type AuditAnchor,
+  anchorCodec,
+  anchorOf,
+  auditName,
+  checkpointOf,
+  gapName,
+} from '../state/layout.js';
 import type { OperationStore } from '../state/store.js';
 import { type AuditRecord, decodeAudit, emptyAudit, verifyAudit } from './audit.js';
+import { areFinalCheckpoints, type LogConfiguration } from './configuration.js';
 
 /** An exported audit log as JSON, ending at a stable checkpoint. Bytes are hexadecimal. */
 export interface AuditDocument {
@@ -22,6 +30,8 @@ export interface AuditDocument {
   readonly bank: number;
   /** The checkpoint's header and proof, in canonical encoding. */
   readonly anchor: string;
+  /** The final checkpoint of each earlier manifest of the log, oldest first and in the same encoding. */
+  readonly finals: readonly string[];
   /** The encoded records, in order and without gaps. See {@link decodeAudit}. */
   readonly records: readonly string[];
   /** The exporting bank's signature over the engine, the anchor and the number of records. */
@@ -37,7 +47,9 @@ export type AuditExportError =
   /** The signature of the exporting bank is invalid. */
   | { readonly code: 'AUDIT_NOT_SIGNED'; readonly bank: number }
   /** The proof of the checkpoint is invalid. */
-  | { readonly code: 'AUDIT_NOT_PROVEN'; readonly index: number };
+  | { readonly code: 'AUDIT_NOT_PROVEN'; readonly index: number }
+  /** The export does not show that the log passed through exactly the given manifests. */
+  | { readonly code: 'AUDIT_OTHER_MANIFESTS'; readonly exported: number; readonly given: number };
 
 /** The contents of a verified {@link AuditDocument}. */
 export interface VerifiedAudit {
@@ -68,6 +80,8 @@ export interface AuditChecks {
   readonly authenticator: Pick<Authenticator, 'verify'>;
   /** Verifies a checkpoint's proof. Null for an engine whose checkpoints are not signed. */
   readonly isProven: ((checkpoint: Checkpoint) => boolean) | null;
+  /** The manifest and its predecessors. Without them, a log that was reconfigured is refused. */
+  readonly configuration?: Pick<LogConfiguration, 'id' | 'predecessors'>;
 }
 
 const ALL = Number.MAX_SAFE_INTEGER;
@@ -78,6 +92,7 @@ const documentSchema = v.strictObject({
   engine: v.pipe(v.string(), v.regex(/^[ -~]{1,64}$/)),
   bank: v.pipe(v.number(), v.safeInteger(), v.minValue(0)),
   anchor: hex,
+  finals: v.array(hex),
   records: v.array(hex),
   signature: hex,
 });
@@ -104,9 +119,13 @@ export function exportAudit(options: {
   readonly authenticator: Pick<Authenticator, 'sign'>;
   /** The index of the first entry to export. Default: the oldest that is kept. */
   readonly from?: number;
+  /** The final checkpoints of the log's earlier manifests, oldest first. */
+  readonly finals?: readonly AuditAnchor[];
 }): AuditDocument {
-  const { store, engine, bank, authenticator, from = 0 } = options;
-  const kept = anchorOf(store) ?? refuse({ code: 'AUDIT_NOT_ANCHORED' }, 'no checkpoint is stable yet');
+  const { store, engine, bank, authenticator, from = 0, finals = [] } = options;
+  const kept = anchorOf(store);
+  if (!kept || kept.header.index < (finals.at(-1)?.header.index ?? 0))
+    return refuse({ code: 'AUDIT_NOT_ANCHORED' }, 'no checkpoint is stable yet');
   const end = kept.header.index + 1;
   const gap = store.names(gapName(from), gapName(end), ALL).at(-1);
   const first = gap === undefined ? from : Number(gap.slice('gap/'.length)) + 1;
@@ -119,6 +138,7 @@ export function exportAudit(options: {
     engine,
     bank,
     anchor: toHex(anchor),
+    finals: finals.map((each) => toHex(encode(anchorCodec, each))),
     records: records.map((record) => toHex(record)),
     signature: toHex(authenticator.sign(statementOf(engine, anchor, records.length))),
   };
@@ -142,19 +162,49 @@ export function checkAudit(
   if (!parsed.success)
     return malformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'}  is not valid in an audit log`);
   const { engine, bank, signature } = parsed.output;
-  const { authenticator, isProven } = checksOf(engine) ?? malformed(`there is no engine "${engine}"`);
+  const {
+    authenticator,
+    isProven,
+    configuration = { id: consortium, predecessors: [] },
+  } = checksOf(engine) ?? malformed(`there is no engine "${engine}"`);
   const encoded = parsed.output.records.map((record) => fromHex(record));
   const signed = fromHex(parsed.output.anchor);
   const anchor = decode(anchorCodec, signed);
   const head = anchor.header.audit;
   const { previous, records } = verifyChain(encoded, head);
+  const finals = parsed.output.finals.map((each) => decode(anchorCodec, fromHex(each)));
+  expectManifests(finals, configuration);
   if (!authenticator.verify(bank, statementOf(engine, signed, encoded.length), fromHex(signature)))
     refuse({ code: 'AUDIT_NOT_SIGNED', bank }, `bank ${bank} of this consortium did not sign it`);
   const checkpoint = checkpointOf(anchor);
-  if (isProven && !isProven(checkpoint))
+  // Until the manifest has a stable checkpoint of its own, an export ends at its predecessor's final one.
+  const isBase = parsed.output.anchor === parsed.output.finals.at(-1);
+  if (isProven && !isBase && !isProven(checkpoint))
     refuse({ code: 'AUDIT_NOT_PROVEN', index: checkpoint.index }, 'no quorum signed its checkpoint');
+  for (const { header } of finals) {
+    const next = records.findIndex(({ index }) => index > header.index);
+    // An export that begins after a final checkpoint cannot be compared with it, unless it claims to be whole.
+    if (next === 0 && !equalBytes(previous, emptyAudit(consortium))) continue;
+    if (records.length > 0 && !equalBytes(records[next]?.previous ?? head, header.audit))
+      malformed(`its records do not pass through the final checkpoint at entry ${header.index}`);
+  }
   const whole = equalBytes(previous, emptyAudit(consortium));
   return { engine, bank, checkpoint, certified: isProven !== null, complete: whole, previous, head, records };
+}
+
+function expectManifests(
+  finals: readonly AuditAnchor[],
+  configuration: Pick<LogConfiguration, 'id' | 'predecessors'>,
+): void {
+  if (areFinalCheckpoints(finals, configuration)) return;
+  const exported = finals.length;
+  const given = configuration.predecessors.length;
+  refuse(
+    { code: 'AUDIT_OTHER_MANIFESTS', exported, given },
+    exported === given
+      ? 'it does not prove that each manifest closed the log for the next'
+      : `its log had ${exported} earlier manifests, but ${given} were given`,
+  );
 }
 
 function verifyChain(

@@ -10,6 +10,7 @@ import {
   oneOf,
   Reader,
   struct,
+  text,
   u8,
   u16,
   u53,
@@ -49,11 +50,11 @@ export interface AuditRecord {
   readonly index: number;
   /** The batches in the entry. */
   readonly batches: readonly {
-    /** The index of the bank that submitted the batch. */
-    readonly bank: number;
+    /** The id of the bank that submitted the batch. */
+    readonly bank: string;
     /** The batch's number among those of its bank. */
     readonly number: number;
-    /** The 32-byte digest of everything that the bank signed. */
+    /** The 32-byte digest of the batch's contents. */
     readonly digest: Uint8Array;
     /** One of {@link BATCH_STATUSES}. */
     readonly status: (typeof BATCH_STATUSES)[number];
@@ -114,7 +115,7 @@ const recordCodec = struct<AuditRecord>({
   ...POSITION_FIELDS,
   batches: list(
     struct<AuditRecord['batches'][number]>({
-      bank: u16,
+      bank: text(64, 'bank id'),
       number: u53,
       digest: fixed(32, 'digest'),
       status: oneOf(BATCH_STATUSES),

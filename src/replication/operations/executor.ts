@@ -10,6 +10,7 @@ import { ConcordatError, isConcordatError, messageOf } from '../../crypto/encodi
 import type { Checkpoint } from '../engine/engine.js';
 import {
   APPLIED,
+  type AuditAnchor,
   anchorOf,
   auditName,
   CONSORTIUM,
@@ -33,6 +34,7 @@ import { decodeFromStore, storeForeign } from '../state/store.js';
 import { rootOf, StateTree } from '../state/tree.js';
 import { supportsSchema } from './admission.js';
 import { auditHead, emptyAudit, encodeAudit } from './audit.js';
+import { bankIdOf, isConsent, isKnownManifest, recordConsent } from './configuration.js';
 import { takeEntry } from './entry.js';
 import { AuditInspector, StateInspector } from './inspection.js';
 import { BATCH_WINDOW, batchDigest, type SignedBatch } from './operation.js';
@@ -66,7 +68,7 @@ export type ExecutionError =
 export interface ExecutorOptions extends ExecutionRules {
   /** This replica's own store. */
   readonly store: OperationStore;
-  /** The 32-byte consortium id. A store that belongs to another consortium is refused. */
+  /** The 32-byte id of the log's first manifest. A store that belongs to another consortium is refused. */
   readonly consortium: Uint8Array;
   /**
    * The number of operations after which a checkpoint is due at the latest, equal at all replicas. Default:
@@ -104,9 +106,9 @@ const slotCodec = struct<{
   digest: fixed(32, 'digest'),
   outcomes: bytes(1 << 15, 'outcomes'),
 });
-const slotKey = (bank: number, number: number): string => `done/${bank}/${number % BATCH_WINDOW}`;
+const slotKey = (bank: string, number: number): string => `done/${bank}/${number % BATCH_WINDOW}`;
 /** Returns the state key of a bank's highest executed batch number. */
-const lastKey = (bank: number): string => `last/${bank}`;
+const lastKey = (bank: string): string => `last/${bank}`;
 /**
  * The most old checkpoints, and the most lists of unused tree nodes, that one `release` task removes. The
  * rest is removed after the next stable checkpoint.
@@ -129,7 +131,7 @@ interface Unwritten {
  * the later entries again from its write-ahead log.
  *
  * A checkpoint follows the entry that reaches `interval` operations, 100 entries or 16 MiB since the last one,
- * and any entry with an empty batch, which is how a bank asks for one.
+ * any entry with an empty batch, which is how a bank asks for one, and the entry that closes the log.
  *
  * The executor performs a `Replica`'s tasks one at a time. If the store fails during an entry, the executor falls
  * back to its last checkpoint, as after a restart.
@@ -181,6 +183,18 @@ export class Executor implements StateReader {
     return anchor && checkpointOf(anchor);
   }
 
+  /** The id of the manifest for which the log is closed, or null while it is open. */
+  get successor(): Uint8Array | null {
+    const { configuration } = this.options;
+    const { successor } = this.#header;
+    return successor && configuration && !isKnownManifest(configuration, successor) ? successor : null;
+  }
+
+  /** Returns the header of a checkpoint with its proof if the log is closed there, otherwise null. */
+  finalAnchor({ index, proof }: Checkpoint): AuditAnchor | null {
+    return this.successor && index === this.applied ? { header: this.#header, proof } : null;
+  }
+
   /** Returns the current value of a state machine's key, or null. */
   get(key: string): Uint8Array | null {
     return this.#tree.get(APPLICATION + key);
@@ -199,7 +213,7 @@ export class Executor implements StateReader {
    * Returns a bank's highest executed batch number, or 0. A client that has lost its log continues after it.
    */
   lastNumber(bank: number): number {
-    const stored = this.#tree.get(lastKey(bank));
+    const stored = this.#tree.get(lastKey(this.#idOf(bank)));
     return stored ? decode(u53, stored) : 0;
   }
 
@@ -276,29 +290,46 @@ export class Executor implements StateReader {
     return this.#stored?.header ?? emptyHeader(this.options.consortium);
   }
 
+  #idOf(bank: number): string {
+    return bankIdOf(this.options.configuration, bank);
+  }
+
   #execute(index: number, payload: Uint8Array): TaskAnswer {
+    if (this.successor) return { type: 'discarded' };
     this.#abortInstallation();
     const expected = this.applied + 1;
     if (index !== expected) refuse({ code: 'ENTRY_OUT_OF_ORDER', index, expected });
     const batches = this.#decodeBatches(index, payload);
     try {
       const results = batches.map((signed) => this.#executeBatch(signed));
+      const successor = this.#recordConsents(batches, results);
       const unwritten = this.#unwritten;
       unwritten.entries++;
       unwritten.operations += batches.reduce((sum, { batch }) => sum + batch.operations.length, 0);
       unwritten.bytes += payload.length;
       if (batches.length > 0) {
-        const record = auditRecordOf(unwritten.auditHead, index, batches, results);
+        const record = auditRecordOf(unwritten.auditHead, index, batches, results, this.options);
         unwritten.audit.set(index, record);
         unwritten.auditHead = auditHead(record);
       }
-      const root = this.#isCheckpointDue(batches) ? this.#writeCheckpoint() : null;
-      return { type: 'executed', index, results, root };
+      const root = successor || this.#isCheckpointDue(batches) ? this.#writeCheckpoint(successor) : null;
+      return { type: 'executed', index, results, root, ...(successor && { successor }) };
     } catch (error) {
       // The entry may be half applied in memory.
       this.#load();
       throw error;
     }
+  }
+
+  /** Records the consents in an entry. Returns the first successor that gains a quorum, or null. */
+  #recordConsents(batches: readonly SignedBatch[], results: readonly BatchResult[]): Uint8Array | null {
+    const { configuration } = this.options;
+    for (const [i, { batch }] of batches.entries()) {
+      if (!configuration || results[i]!.status !== 'executed' || !isConsent(batch)) continue;
+      const successor = recordConsent(batch, this.#tree, configuration);
+      if (successor) return successor;
+    }
+    return null;
   }
 
   /** Returns whether a checkpoint follows the entry with these batches. All replicas decide alike. */
@@ -313,13 +344,13 @@ export class Executor implements StateReader {
   }
 
   /** Hashes and stores all that has changed since the last checkpoint. Returns the new checkpoint's root. */
-  #writeCheckpoint(): Uint8Array {
+  #writeCheckpoint(successor: Uint8Array | null): Uint8Array {
     const index = this.applied;
     const changes = this.#auditChanges();
     const { root, replaced } = this.#tree.write(index, changes);
     if (replaced.length > 0) changes.set(garbageName(index), encode(garbageCodec, replaced));
     const operations = this.#header.operations + this.#unwritten.operations;
-    const header = { index, operations, state: root.digest, audit: this.auditHead };
+    const header = { index, operations, state: root.digest, audit: this.auditHead, successor };
     const stored = { header, address: root.address };
     const encoded = encode(storedHeaderCodec, stored);
     changes.set(APPLIED, encoded);
@@ -350,7 +381,7 @@ export class Executor implements StateReader {
     }
     // Replicas that know the schema will execute the operation, so failing it here would make this replica
     // diverge.
-    for (const { kind, schema } of batches.flatMap(({ batch }) => batch.operations))
+    for (const { kind, schema } of batches.flatMap(({ batch }) => (isConsent(batch) ? [] : batch.operations)))
       if (!supportsSchema(this.options.machine, kind, schema))
         refuse({ code: 'ENTRY_UNKNOWN_SCHEMA', index, kind, schema });
     return batches;
@@ -365,14 +396,14 @@ export class Executor implements StateReader {
     for (const { key, after } of changes) this.#set(APPLICATION + key, after);
     const digest = batchDigest(signed);
     const slot = encode(slotCodec, { number, digest, outcomes: encodeOutcomes(outcomes) });
-    this.#set(slotKey(bank, number), slot);
-    if (number > this.lastNumber(bank)) this.#set(lastKey(bank), encode(u53, number));
+    this.#set(slotKey(this.#idOf(bank), number), slot);
+    if (number > this.lastNumber(bank)) this.#set(lastKey(this.#idOf(bank)), encode(u53, number));
     return { bank, number, digest, status: 'executed', outcomes };
   }
 
   /** Returns the result of a batch from an earlier execution, or null if its number is unused. */
   #earlierResult(bank: number, number: number): BatchResult | null {
-    const stored = this.#tree.get(slotKey(bank, number));
+    const stored = this.#tree.get(slotKey(this.#idOf(bank), number));
     const slot = stored && decode(slotCodec, stored);
     if (slot?.number === number)
       return {
@@ -417,7 +448,8 @@ export class Executor implements StateReader {
     this.#store.transact(changes);
     this.#installer = null;
     this.#load();
-    return { type: 'restored', checkpoint };
+    const { successor } = this;
+    return { type: 'restored', checkpoint, ...(successor && { successor }) };
   }
 
   /** Discards an incomplete state transfer, which execution or a new transfer supersedes. */
@@ -462,6 +494,7 @@ function auditRecordOf(
   index: number,
   batches: readonly SignedBatch[],
   results: readonly BatchResult[],
+  { configuration }: ExecutionRules,
 ): Uint8Array {
   return encodeAudit({
     previous,
@@ -475,7 +508,7 @@ function auditRecordOf(
         const code = outcome.type === 'done' ? null : outcome.code;
         return { kind, schema, classification, compliance, access, outcome: outcome.type, code };
       });
-      return { bank, number, digest, status, operations };
+      return { bank: bankIdOf(configuration, bank), number, digest, status, operations };
     }),
   });
 }
@@ -485,6 +518,7 @@ const emptyHeader = (consortium: Uint8Array): StateHeader => ({
   operations: 0,
   state: new Uint8Array(32),
   audit: emptyAudit(consortium),
+  successor: null,
 });
 
 function refuse(detail: ExecutionError): never {

@@ -153,8 +153,15 @@ export function signBatch(batch: OperationBatch, authenticator: Pick<Authenticat
   return signed;
 }
 
-/** Returns the 32-byte digest of a batch's contents. */
-export const batchDigest = ({ body }: SignedBatch): Uint8Array => hash('operations', body);
+/** The length of the bank's index, with which the body of a batch begins. */
+const BANK_LENGTH = 2;
+
+/**
+ * Returns the 32-byte digest of a batch's contents. It leaves out the bank's index, so that a batch keeps its
+ * digest when it is signed again under another manifest.
+ */
+export const batchDigest = ({ body }: SignedBatch): Uint8Array =>
+  hash('operations', body.subarray(BANK_LENGTH));
 
 /** Returns a batch's identity as text: its bank and number. */
 export const batchId = ({ bank, number }: BatchIdentity): string => `${bank}/${number}`;

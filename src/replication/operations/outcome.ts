@@ -2,6 +2,7 @@ import { utf8 } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, list, struct, union } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { denialOf, labelCodec, MAX_LABEL, type Role } from '../../protocol/config/roles.js';
+import { bankIdOf, isConsent, type LogConfiguration } from './configuration.js';
 import { BATCH_SIZE, type Operation, type OperationBatch } from './operation.js';
 import {
   type Change,
@@ -58,6 +59,8 @@ export interface ExecutionRules {
   readonly machine: StateMachine;
   /** The manifest's roles, or null if it has none. */
   readonly roles: readonly Role[] | null;
+  /** The manifest and its predecessors. A log without them cannot be reconfigured. */
+  readonly configuration?: LogConfiguration | undefined;
 }
 
 /** The effects of executing a batch. */
@@ -77,6 +80,7 @@ export function executeBatch(
   state: StateReader,
   rules: ExecutionRules,
 ): BatchExecution {
+  if (isConsent(batch)) return { outcomes: [{ type: 'done', value: NOTHING }], changes: [] };
   // A local store failure must stop this replica. It must not fail an operation that succeeds at the others.
   const failures: unknown[] = [];
   const guarded = <T>(read: () => T): T => {
@@ -109,7 +113,7 @@ export function executeBatch(
 function executeAtomically(
   operations: readonly Operation[],
   state: StateOverlay,
-  { machine, roles }: ExecutionRules,
+  { machine, roles, configuration }: ExecutionRules,
   bank: number,
 ): readonly OperationOutcome[] {
   const rolledBack = (code: string): OperationOutcome[] =>
@@ -119,7 +123,7 @@ function executeAtomically(
     const denial = denialOf(roles, bank, operation);
     const outcome: OperationOutcome = denial
       ? { type: 'denied', code: denial }
-      : attempt(() => machine.execute(operation, state, bank) ?? new Uint8Array(0));
+      : attempt(() => machine.execute(operation, state, bankIdOf(configuration, bank)) ?? new Uint8Array(0));
     if (outcome.type !== 'done') return rolledBack(outcome.code).with(done.length, outcome);
     done.push(outcome);
   }

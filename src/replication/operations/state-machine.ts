@@ -65,11 +65,12 @@ export interface StateMachine {
   validate?(operation: Operation): string | null;
   /**
    * Executes an operation.
+   * @param bank the id of the submitting bank, which stays the same when the manifest changes
    * @returns an optional result of at most 128 bytes for the submitting bank
    * @throws {@link OperationError} from {@link failOperation}, which undoes the operation. Any other
    * exception does the same, with the code `exception`.
    */
-  execute(operation: Operation, state: StateAccess, bank: number): Uint8Array | undefined;
+  execute(operation: Operation, state: StateAccess, bank: string): Uint8Array | undefined;
   /**
    * Checks an invariant over the changes of one operation or atomic batch, such as that no money was created.
    * @returns the reason to undo the changes, or null to keep them

@@ -58,7 +58,11 @@ export type TaskAnswer =
       readonly results: readonly BatchResult[];
       /** The root of the checkpoint after this entry, or null if none is due. */
       readonly root: Uint8Array | null;
+      /** The id of the next manifest, if the entry closed the log. Its checkpoint is then the final one. */
+      readonly successor?: Uint8Array;
     }
+  /** Answers `execute` after the log was closed. The entry has no effect, and its index is used again. */
+  | { readonly type: 'discarded' }
   /**
    * Answers `find`. `result` is null if the batch was not executed; `last` is its bank's highest executed
    * number.
@@ -88,7 +92,7 @@ export type TaskAnswer =
    * still missing.
    */
   | { readonly type: 'refuted'; readonly from: number; readonly positions: readonly string[] }
-  /** Answers `fetch` or `take`: the checkpoint's state is complete and durable. */
-  | { readonly type: 'restored'; readonly checkpoint: Checkpoint }
+  /** Answers `fetch` or `take`: the checkpoint's state is complete and durable. If it is the final checkpoint, `successor` is the id of the next manifest. */
+  | { readonly type: 'restored'; readonly checkpoint: Checkpoint; readonly successor?: Uint8Array }
   /** Answers `inspect` with the numbers of state nodes and audit records found intact since the start. */
   | { readonly type: 'inspected'; readonly nodes: number; readonly records: number };

@@ -31,7 +31,10 @@ export class EntryDelivery {
     private readonly outbox: Outbox<EngineOutput>,
   ) {
     const installed = wal.fetching(applied);
-    if (installed && applied > (wal.checkpoint?.last.index ?? 0)) wal.saveCheckpoint(installed);
+    if (installed && applied > (wal.checkpoint?.last.index ?? 0)) {
+      wal.saveCheckpoint(installed);
+      outbox.output({ type: 'stable', checkpoint: toCheckpoint(installed) });
+    }
     this.#committed = Math.max(applied, wal.checkpoint?.last.index ?? wal.base);
     this.#delivered = applied;
   }

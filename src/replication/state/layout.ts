@@ -4,7 +4,7 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { bytes, encode, fixed, list, struct, u53, varint } from '../../crypto/encoding/encoding.js';
+import { bytes, encode, fixed, list, nullable, struct, u53, varint } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type Checkpoint, MAX_MESSAGE } from '../engine/engine.js';
 import { decodeFromStore, type OperationStore } from './store.js';
@@ -62,6 +62,8 @@ export interface StateHeader {
   readonly state: Uint8Array;
   /** The head of the audit log. */
   readonly audit: Uint8Array;
+  /** The id of the next manifest if this entry closed the log, otherwise null. */
+  readonly successor: Uint8Array | null;
 }
 
 export const headerCodec = struct<StateHeader>({
@@ -69,6 +71,7 @@ export const headerCodec = struct<StateHeader>({
   operations: u53,
   state: fixed(32, 'state'),
   audit: fixed(32, 'audit'),
+  successor: nullable(fixed(32, 'successor')),
 });
 
 /** Returns the 32-byte checkpoint root, which commits to the index, the state and the audit log. */

@@ -17,6 +17,7 @@ const STATUS: ReplicaStatus = {
   applied: 8,
   pending: { batches: 2, ready: 0, entries: 1 },
   fetching: null,
+  successor: null,
   inspected: { nodes: 4, records: 2 },
   waits: { progress: 0, checkpoint: 0, peers: 0 },
   leaderSlowness: 0,

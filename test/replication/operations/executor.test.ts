@@ -340,7 +340,7 @@ describe('the audit log', () => {
       [2, 'executed', 1],
       [1, 'repeated', 0],
     ]);
-    expect(read[2]!.batches[0]!.bank).toBe(3);
+    expect(read[2]!.batches[0]!.bank).toBe('3');
   });
 
   it('records a batch of similar operations in few bytes, and keeps different ones apart', () => {

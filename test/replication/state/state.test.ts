@@ -74,7 +74,7 @@ class Replica {
   get stored(): StoredHeader {
     const { digest, address } = this.root;
     return {
-      header: { index: this.index, operations: 0, state: digest, audit: new Uint8Array(32) },
+      header: { index: this.index, operations: 0, state: digest, audit: new Uint8Array(32), successor: null },
       address,
     };
   }
