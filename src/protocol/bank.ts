@@ -1,6 +1,7 @@
 import { decode } from '../crypto/encoding/encoding.js';
 import { refusalOf } from '../crypto/encoding/error.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
+import type { Dataset } from '../data/records/dataset.js';
 import { expectOprfKey } from '../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
 import { type ChainState, genesisChain } from './config/chain.js';
@@ -13,6 +14,7 @@ import { EvidencePool } from './evidence/evidence-pool.js';
 import type { DraftProposal } from './proposal/draft.js';
 import { selectOverrides } from './proposal/overrides.js';
 import { expectCompatibleSuccessor, reconfigurationStatement } from './reconfiguration/reconfiguration.js';
+import { type RunRecords, RunSelector } from './runs.js';
 import type { Statement } from './signing/statement.js';
 import type { Suite } from './signing/suite.js';
 import { expectProvable } from './statistics/rows.js';
@@ -37,7 +39,7 @@ export interface BankOptions {
   /** The cryptographic backends. */
   readonly suite: Suite;
   /**
-   * The write-ahead log of an earlier run, oldest entry first. The bank signs nothing that contradicts it.
+   * The write-ahead log from before a restart, oldest entry first. The bank signs nothing that contradicts it.
    */
   readonly log?: readonly Uint8Array[];
   /** The chain state to resume from after a restart. Defaults to the state of epoch 0. */
@@ -58,6 +60,8 @@ export interface BankOptions {
 
 /** Timers that outlive an epoch. The ids of all others are prefixed with the epoch number. */
 const BANK_TIMERS: ReadonlySet<string> = new Set([...EPOCH_SYNC_TIMERS, RATE_LIMIT_TIMER]);
+
+type StartInput = Extract<Input, { type: 'start' }>;
 
 /** A decoded message with its sender. `encoded` is null for a message that the bank sent to itself. */
 interface DecodedMessage {
@@ -167,6 +171,25 @@ export class Bank {
     return this.#chain;
   }
 
+  /** The run whose records the bank is using in the current epoch; 0 before the epoch starts. */
+  get run(): number {
+    return this.#epoch?.runs.active.own.run ?? 0;
+  }
+
+  /** The runs of the first unsealed epoch for which this bank has signed a commitment: about one for each view. */
+  get committedRuns(): readonly number[] {
+    return this.#wal.committedRuns(this.next.epoch);
+  }
+
+  /**
+   * The runs of the first unsealed epoch whose records the host must keep, because a `records-request` output
+   * may name them: those that the bank has committed to or may still commit to.
+   */
+  get neededRuns(): readonly number[] {
+    const loaded = this.#epoch && !this.#epoch.finished ? this.#epoch.runs.loaded : [];
+    return [...new Set([...this.committedRuns, ...loaded])];
+  }
+
   /** Returns the complete draft with this digest, if the bank has stored it in the current epoch. */
   draft(digest: Uint8Array): DraftProposal | undefined {
     return this.#epoch?.draft(digest);
@@ -193,7 +216,7 @@ export class Bank {
   /**
    * Handles one input and returns its effects. Nothing that a peer or the network does makes it throw.
    * @throws `WAL_CONFLICT` if a `start` or a `reconfigure` contradicts the log. After a restart in the middle
-   * of an epoch, start that epoch again with the same records.
+   * of an epoch, start that epoch again with the same run and records, or with a later run.
    * @throws `WAL_TOO_FAR_AHEAD` if a `reconfigure` names an epoch more than one after the first unsealed one.
    * @throws `RECONFIGURATION_DRY_RUN` if only one of the manifest and its successor is that of a dry run.
    * @throws `VALUE_INVALID` if proofs are required and the dataset of a `start` has a number that cannot be
@@ -203,6 +226,12 @@ export class Bank {
     switch (input.type) {
       case 'start':
         this.#start(input);
+        break;
+      case 'stored-records':
+        if (this.#epoch?.chain.epoch === input.epoch && this.#epoch.runs.awaits(input.run)) {
+          const own = input.dataset && this.#ownData(input.dataset, input.run);
+          this.#guard(this.index, () => this.#epoch?.onStoredRecords(own));
+        }
         break;
       case 'message':
         this.#receive(input.from, input.bytes);
@@ -256,25 +285,27 @@ export class Bank {
     return this.#wal.abstains(this.#chain.epoch);
   }
 
-  #start({ dataset, overrideSets = [] }: Extract<Input, { type: 'start' }>): void {
+  #start(input: StartInput): void {
+    const { dataset, run = 0 } = input;
     if (this.#wal.hasAmnesia) return;
     expectOprfKey(this.options.manifest.oprf?.commitments[0], dataset);
     expectProvable(this.options.manifest, dataset);
     if (this.#epoch) {
       const next = this.#epoch.next();
-      if (!next) return;
+      if (!next) {
+        if (run > Math.max(...this.#epoch.runs.loaded)) this.#epoch.moveTo(this.#runRecords(input));
+        return;
+      }
       this.#previous = this.#epoch;
       this.#chain = next;
       this.#resetEpochState();
     }
     const { manifest, suite, secrets, index } = this.options;
-    const place = ownDataScope(manifest, index, this.#chain.epoch);
-    const own = secrets.use('vault', (vault) => new OwnData(dataset, vault, place));
-    secrets.alsoErase(own);
-    // The leader computes these before it sends its new-view message. Every other bank computes them before
-    // it starts the 3Δ timer for that message, so that the timer does not include this work.
-    own.dataRoot();
-    own.statistics(manifest.statistics);
+    this.#wal.expectRun(this.#chain.epoch, run);
+    const request = { type: 'records-request', epoch: this.#chain.epoch } as const;
+    const runs = new RunSelector(this.#runRecords(input), (earlier) =>
+      this.#outbox.output({ ...request, run: earlier }),
+    );
     const safety = new Safety(this.#chain.epoch, manifest.size, this.#wal);
     for (const entry of this.#log) safety.restore(entry);
     const setting = { manifest, suite, chain: this.#chain, lastAgreed: this.#previous?.agreed };
@@ -283,9 +314,13 @@ export class Bank {
         ...setting,
         self: index,
         secrets,
-        own,
+        get own() {
+          return runs.active.own;
+        },
         initialSymbols: this.options.initialSymbols ?? FIRST_SYMBOLS,
-        overrideOffer: selectOverrides(setting, overrideSets, this.#log),
+        get overrideOffer() {
+          return runs.active.overrideOffer;
+        },
         sender: this.#sender,
         outbox: this.#outbox,
         wal: this.#wal,
@@ -299,6 +334,7 @@ export class Bank {
         sendEvidence: (accused, to) => this.#accusations.sendProof(accused, to),
       },
       safety,
+      runs,
       () => this.#accusations.unsealed,
     );
     const epoch = this.#epoch;
@@ -307,6 +343,26 @@ export class Bank {
     if (this.#wal.isMuted(epoch.chain.epoch)) this.#guard(index, () => epoch.start(this.#log));
     else this.#begin(epoch);
     this.#epochSync.onEpochStarted();
+  }
+
+  /** Prepares the records of a run of the current epoch. */
+  #runRecords({ dataset, run = 0, overrideSets = [] }: StartInput): RunRecords {
+    const { manifest, suite } = this.options;
+    const own = this.#ownData(dataset, run);
+    // The leader computes these before it sends its new-view message. Every other bank computes them before
+    // it starts the 3Δ timer for that message, so that the timer does not include this work.
+    own.dataRoot();
+    own.statistics(manifest.statistics);
+    const setting = { manifest, suite, chain: this.#chain, lastAgreed: this.#previous?.agreed };
+    return { own, overrideOffer: selectOverrides(setting, overrideSets, this.#log, run) };
+  }
+
+  #ownData(dataset: Dataset, run: number): OwnData {
+    const { manifest, secrets, index } = this.options;
+    const scope = ownDataScope(manifest, index, this.#chain.epoch, run);
+    const own = secrets.use('vault', (vault) => new OwnData(dataset, vault, scope));
+    secrets.alsoErase(own);
+    return own;
   }
 
   #begin(epoch: Epoch): void {

@@ -31,6 +31,7 @@ export interface BankContext {
 export interface EpochContext extends BankContext {
   readonly chain: ChainState;
   readonly secrets: BankSecrets;
+  /** This bank's records. They change with the run, but never in a view that has used them. */
   readonly own: OwnData;
   /**
    * The number of sketch symbols that this bank first sends or requests when it cannot estimate how much the

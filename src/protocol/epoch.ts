@@ -11,6 +11,7 @@ import { Consensus } from './consensus/consensus.js';
 import type { ConsensusApplication } from './consensus/host.js';
 import type { Safety } from './consensus/safety.js';
 import type { EpochContext } from './context.js';
+import type { OwnData } from './dispersal/own-data.js';
 import { observeDealerStatement, SliceStore } from './dispersal/slice-store.js';
 import type { Evidence } from './evidence/evidence.js';
 import { Finalizer } from './finalize/finalizer.js';
@@ -23,8 +24,10 @@ import { verifyDraftProofs } from './proposal/new-view.js';
 import { ProposalTracker } from './proposal/proposal-tracker.js';
 import { LeaderSketchAudit } from './proposal/sketch-exchange.js';
 import { View, type ViewParts } from './proposal/view.js';
+import type { RunRecords, RunSelector } from './runs.js';
 import type { Seal } from './seal/seal.js';
 import { invariant } from './signing/invariant.js';
+import { inRun, runOf } from './signing/run.js';
 import { lastSlotIndex } from './signing/slot.js';
 import { DraftFetcher, WANT_TIMER } from './sync/draft-fetcher.js';
 import { consensusSender } from './wire/message-sender.js';
@@ -63,13 +66,14 @@ export class Epoch implements ConsensusApplication {
   readonly #viewParts: ViewParts;
   /** The banks from which a message of this epoch has arrived. */
   readonly #activeBanks = new Set<number>();
-  /** This bank's commitment for the epoch, which is signed on first use. */
+  /** This bank's commitment for the active run, which is signed on first use. */
   #commitment: SignedCommitment | null = null;
   #state: EpochState = { stage: 'rejoining' };
 
   constructor(
     private readonly context: EpochContext,
     private readonly safety: Safety,
+    readonly runs: RunSelector,
     evidence: () => readonly Evidence[],
   ) {
     const { manifest, suite, chain, self, sender, outbox, wal } = context;
@@ -103,7 +107,8 @@ export class Epoch implements ConsensusApplication {
       leaderSketches: this.#leaderSketches,
       activeBanks: this.#activeBanks,
       commitment: () => {
-        this.#commitment ??= makeCommitment(context);
+        if (!this.#commitment || runOf(this.#commitment) !== context.own.run)
+          this.#commitment = makeCommitment(context);
         return this.#commitment;
       },
       onDraftStored: () => this.#onDraftStored(),
@@ -158,7 +163,7 @@ export class Epoch implements ConsensusApplication {
     return this.#slices.bufferedBytes(bank) + this.#finalizer.bufferedBytes(bank);
   }
 
-  /** Restores this epoch's drafts and slices from the log of an earlier run, and starts consensus. */
+  /** Restores this epoch's drafts and slices from the log after a restart, and starts consensus. */
   start(log: readonly LogEntry[] = []): void {
     for (const entry of log) this.#restore(entry);
     this.#consensus.start();
@@ -178,6 +183,21 @@ export class Epoch implements ConsensusApplication {
     const newView = draft && verifyDraftProofs(this.context, draft);
     const decoded = newView && decodeDraft(this.context, draft, newView);
     if (decoded) this.#slices.restore(decoded, entry.slices);
+  }
+
+  /**
+   * Moves this bank to a later run. A view that has used the records goes on with them: if every move ended
+   * the view, a schedule with a shorter period than a view would keep the epoch from ever finishing.
+   */
+  moveTo(records: RunRecords): void {
+    this.runs.queue(records);
+    if (this.#state.stage !== 'closing' && !this.#current?.usesRecords) this.runs.advance();
+  }
+
+  /** Handles the host's answer to a `records-request` output. */
+  onStoredRecords(own: OwnData | null): void {
+    this.runs.onStored(own);
+    this.#finalize();
   }
 
   /** Records that a bank takes part in this epoch, so that a leader waits for its commitment. */
@@ -299,6 +319,7 @@ export class Epoch implements ConsensusApplication {
   enteredView(view: number, justification: TimeoutCertificate | null): void {
     this.context.outbox.output({ type: 'view', epoch: this.chain.epoch, view });
     this.#current?.end();
+    this.runs.advance();
     const needed = [justification?.certificate, this.safety.lock].flatMap((c) => (c ? [c.value] : []));
     this.#drafts.prune(needed);
     this.#slices.prune((digest) => this.#drafts.hasDraft(digest));
@@ -433,22 +454,27 @@ export class Epoch implements ConsensusApplication {
     this.#finalize();
   }
 
-  /** Starts finalization as soon as the decided draft is stored. */
+  /** Starts finalization as soon as the decided draft is stored and the records of its run are loaded. */
   #finalize(): void {
     if (this.#state.stage !== 'closing') return;
     const { decision } = this.#state;
     const contents = this.#drafts.get(decision.value);
-    const decoded = contents && this.#finalizer.begin(decision, contents, this.#slices);
+    if (!contents || this.#finalizer.read) return;
+    const run = runOf(contents.draft.header);
+    const isCommitted = this.context.wal.committedRuns(this.chain.epoch).includes(run);
+    if (!this.runs.selectDecided(run, isCommitted)) return;
+    const decoded = this.#finalizer.begin(decision, contents, this.#slices);
     if (decoded) this.#leaderSketches.report(decoded);
   }
 }
 
-/** Signs this bank's commitment for the epoch. */
+/** Signs this bank's commitment for the run that it is in. */
 export function makeCommitment(context: EpochContext): SignedCommitment {
   const { manifest, chain, self, own, wal } = context;
   const commitment = {
     bank: self,
     epoch: chain.epoch,
+    ...inRun(own.run),
     dataRoot: own.dataRoot(),
     records: own.dataset.size,
     statistics: own.statisticsCommitment(manifest.statistics),

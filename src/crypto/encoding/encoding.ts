@@ -291,23 +291,25 @@ const markerCodec = fixed(2, 'escape');
  * present, it is written first, after the marker 0x80 0x00. No minimal varint, `u53` or `u16` bank index
  * starts with those bytes.
  * @param base a codec whose output never starts with the marker
+ * @param marker two other such bytes, for an object with a second optional property
  */
 export function withOptionalMember<T, K extends keyof T>(
   name: K,
   member: Codec<NonNullable<T[K]>>,
   base: Codec<Omit<T, K>>,
+  marker: Uint8Array = MARKER,
 ): Codec<T> {
   return {
     write(writer, value) {
       const more = value?.[name];
       if (more) {
-        markerCodec.write(writer, MARKER);
+        markerCodec.write(writer, marker);
         member.write(writer, more);
       }
       base.write(writer, value);
     },
     read: (reader) =>
-      (reader.skipPrefix(MARKER)
+      (reader.skipPrefix(marker)
         ? { [name]: member.read(reader), ...base.read(reader) }
         : base.read(reader)) as T,
   };

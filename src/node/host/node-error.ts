@@ -24,6 +24,8 @@ export type NodeError =
     }
   /** The other banks have already pruned the epoch. The node continues at `next`. */
   | { readonly code: 'NODE_EPOCH_SKIPPED'; readonly epoch: number; readonly next: number }
+  /** A call of `reconcile` for the later run `run` has replaced this one. The epoch continues. */
+  | { readonly code: 'NODE_RUN_REPLACED'; readonly epoch: number; readonly run: number }
   /** `run` is not a non-negative integer. */
   | { readonly code: 'NODE_RUN_INVALID'; readonly run: unknown }
   /** `timeoutMs` is not a valid duration. */

@@ -42,7 +42,7 @@ interface PendingEpoch {
   readonly resolve: (sealed: SealedOutput) => void;
   readonly reject: (error: unknown) => void;
   readonly dataset: Dataset;
-  readonly run: number;
+  readonly run: number | undefined;
   readonly expectedEpoch: number | undefined;
   /** The epoch that the bank started with this dataset; null until then. */
   epoch: number | null;
@@ -75,7 +75,7 @@ export class Node {
   readonly #clock: Clock;
   readonly #proofs: ProofRunner;
   #oprf: OprfHost | null = null;
-  /** The pending calls of `reconcile`. They are for one epoch, in ascending order of their runs. */
+  /** The pending calls of `reconcile`. At most one has started, and at most one waits to move its epoch. */
   #calls: PendingEpoch[] = [];
   #working: Promise<void> | null = null;
   #failure: unknown = null;
@@ -183,7 +183,7 @@ export class Node {
 
   /**
    * Takes part in the next epoch with these records, and waits for its seal. After a restart in the middle of
-   * an epoch, pass the same records again. Pass plain records: under the private profile, the node first
+   * an epoch, pass the same records again, or those of a later `run`. Pass plain records: under the private profile, the node first
    * requests the missing OPRF evaluations, waiting for budget renewals if necessary.
    *
    * A bank that lost its log starts only after enough other banks have replied. `outcome` is null if this
@@ -204,11 +204,12 @@ export class Node {
     if (this.isBusyFor(wait))
       throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is in progress');
     if (wait.signal?.aborted) throw this.#waitOver('aborted', false);
-    const { run = 0, epoch: expectedEpoch, overrideSets } = wait;
+    const { run, epoch: expectedEpoch, overrideSets } = wait;
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
       this.#calls.push({ resolve, reject, dataset, run, expectedEpoch, overrideSets, epoch: null });
     });
     const call = this.#calls.at(-1)!;
+    this.#replace((earlier) => earlier.epoch === null, call);
     void this.#prepare(call);
     return waitFor(sealed, wait, this.#clock, (by) => this.#abandon(call, by));
   }
@@ -218,12 +219,23 @@ export class Node {
     const last = this.#calls.at(-1);
     if (!last) return false;
     const pendingEpoch = this.#started?.epoch ?? last.expectedEpoch ?? this.core.next.epoch;
-    return run <= last.run || (epoch ?? pendingEpoch) !== pendingEpoch;
+    return run <= (last.run ?? Infinity) || (epoch ?? pendingEpoch) !== pendingEpoch;
   }
 
-  /** The latest pending call that the bank has started. */
+  /** The pending call that the bank has started. */
   get #started(): PendingEpoch | undefined {
     return this.#calls.findLast(({ epoch }) => epoch !== null);
+  }
+
+  /** Rejects the selected calls, because `call` has replaced them. */
+  #replace(isReplaced: (earlier: PendingEpoch) => boolean, call: PendingEpoch): void {
+    const detail = { code: 'NODE_RUN_REPLACED', epoch: this.core.next.epoch, run: call.run ?? 0 } as const;
+    for (const earlier of this.#calls.filter((each) => each !== call && isReplaced(each))) {
+      this.#cancel(earlier);
+      earlier.reject(
+        nodeError(detail, `the call for run ${detail.run} has replaced this one, and gets the seal`),
+      );
+    }
   }
 
   async #prepare(call: PendingEpoch): Promise<void> {
@@ -232,20 +244,15 @@ export class Node {
       if (this.#calls.at(-1) === call) this.#ready = call;
       this.#wake();
     } catch (error) {
-      // A call that a later run has replaced only waits for the seal.
-      if (this.#calls.at(-1) !== call) return;
       this.#cancel(call);
       call.reject(error);
     }
   }
 
-  /** Forgets a call that has not started. If it had replaced another such call, that one is resumed. */
+  /** Forgets a pending call. */
   #cancel(call: PendingEpoch): void {
-    const wasLast = this.#calls.at(-1) === call;
     this.#calls = this.#calls.filter((other) => other !== call);
     if (this.#ready === call) this.#ready = null;
-    const last = this.#calls.at(-1);
-    if (wasLast && last?.epoch === null) void this.#prepare(last);
   }
 
   /** Handles the end of the caller's wait: cancels the call unless it has started, and returns the error. */
@@ -366,6 +373,7 @@ export class Node {
         const steps = batch.flatMap((queued) => this.#step(queued));
         const call = this.#startable ? this.#ready : null;
         const dataset = call && (this.#oprf ? await this.#oprf.withOutputs(call.dataset) : call.dataset);
+        if (dataset) await this.#storeRun(call, dataset);
         if (dataset && call === this.#ready) steps.push(...this.#start(call, dataset));
         if (this.#oprf) await this.#oprf.recordProgress();
         this.#perform(await DurableEffects.persist(this.store, this.core, steps));
@@ -389,19 +397,39 @@ export class Node {
     }
   }
 
+  /** Whether the started epoch has just been sealed. A call that was to move it resolves with that seal. */
+  get #isSealPending(): boolean {
+    return (this.#started?.epoch ?? Infinity) < this.core.next.epoch;
+  }
+
+  /** Stores the records of a call that names a run, unless the bank has already committed to stored ones. */
+  async #storeRun({ run, expectedEpoch }: PendingEpoch, dataset: Dataset): Promise<void> {
+    const { next, committedRuns, neededRuns } = this.core;
+    if (run === undefined || this.#isSealPending || (expectedEpoch ?? next.epoch) !== next.epoch) return;
+    if (committedRuns.includes(run) && this.store.runs.has(next.epoch, run)) return;
+    await this.store.runs.store(next.epoch, run, dataset, neededRuns);
+  }
+
+  async #loadRun(epoch: number, run: number): Promise<void> {
+    const dataset = await this.store.runs.load(epoch, run);
+    if (!dataset)
+      emitOutput(this.options, { type: 'refused', from: this.core.index, code: 'NODE_RECORDS_LOST' });
+    this.#enqueue({ input: { type: 'stored-records', epoch, run, dataset } });
+  }
+
   /**
-   * Starts the epoch. This fails only for the wrong epoch or a conflict with the log, before anything is
+   * Starts the epoch, or moves it to a later run. This fails only for the wrong epoch or a conflict with the log, before anything is
    * signed.
    */
   #start(call: PendingEpoch, dataset: Dataset): Effects[] {
     this.#ready = null;
-    // The epoch that this call was to move has just been sealed, and the call resolves with that seal.
-    if ((this.#started?.epoch ?? Infinity) < this.core.next.epoch) return [];
+    if (this.#isSealPending) return [];
     try {
       const { expectedEpoch, run, overrideSets } = call;
       expectEpoch(expectedEpoch, this.core.next.epoch);
       const steps = [this.core.step({ type: 'start', dataset, run, overrideSets })];
       call.epoch = this.core.chain.epoch;
+      this.#replace(() => true, call);
       return steps;
     } catch (error) {
       this.#cancel(call);
@@ -431,6 +459,7 @@ export class Node {
     // A proof request contains secret witnesses, which a listener might log.
     if (event.type === 'prove') return;
     if (event.type === 'reconcile') this.#inBackground(this.#reconcile(event.epoch, event.request));
+    if (event.type === 'records-request') this.#inBackground(this.#loadRun(event.epoch, event.run));
     if (event.type === 'history-request') this.#historyRequests.add(event.request);
     // On amnesia the bank drops the epoch in progress. The epoch is started again, without signing, once
     // other banks have replied.

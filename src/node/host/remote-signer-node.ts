@@ -34,7 +34,7 @@ export interface RemoteSignerNodeOptions {
   readonly transport: Transport;
   /**
    * Receives the outputs of epochs, except the requests for work that the signer handles itself (`reconcile`,
-   * `prove`, `verify`, `history-request`).
+   * `records-request`, `prove`, `verify`, `history-request`).
    */
   readonly onOutput?: (output: Output) => void;
   /** Receives the events of the OPRF client and server. */
@@ -96,7 +96,7 @@ export class RemoteSignerNode {
   ): Promise<SealedOutput> {
     expectWait(options);
     this.#expectSchema(dataset);
-    const { epoch = null, run = 0, overrideSets = [] } = options;
+    const { epoch = null, run = null, overrideSets = [] } = options;
     return this.#epochs({ type: 'reconcile', dataset, epoch, run, overrideSets: [...overrideSets] });
   }
 

@@ -49,7 +49,7 @@ export const epochRequestCodec = (schema: Schema) =>
     reconcile: {
       readonly dataset: Dataset;
       readonly epoch: number | null;
-      readonly run: number;
+      readonly run: number | null;
       readonly overrideSets: OverrideSet[];
     };
     latest: object;
@@ -66,7 +66,7 @@ export const epochRequestCodec = (schema: Schema) =>
     reconcile: struct({
       dataset: datasetCodec(schema),
       epoch: nullable(u53),
-      run: u53,
+      run: nullable(u53),
       overrideSets: list(overrideSetCodec, 64, 'overrideSets'),
     }),
     latest: struct({}),

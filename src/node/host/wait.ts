@@ -20,10 +20,11 @@ export interface WaitOptions {
    * in Unix milliseconds. The default is 0. The bank signs it with its commitment, and only records of one run
    * are reconciled with each other, so a quorum of banks must name exactly the same run.
    *
-   * A call with a later run and new records moves the epoch in progress to that run. All pending calls then
-   * resolve with the same seal. That seal may still be for an earlier run, if its value may already have been
-   * decided. The node keeps the records of earlier runs for that, also across restarts. After a restart, pass
-   * either the latest run with the same records as before, or a later run.
+   * A call with a later run and new records moves the epoch in progress to that run, from the next view on if
+   * the current one has begun. The earlier call, which must have named a run too, then rejects with
+   * `NODE_RUN_REPLACED`. The seal names its run in `seal.header.run`. That may be an earlier run, if its value
+   * may already have been decided, so the node stores each run's records in its directory until the seal.
+   * After a restart, pass either the latest run with the same records as before, or a later run.
    */
   readonly run?: number;
   /**

@@ -338,7 +338,11 @@ export class Session {
     connected.reconcile(entry.dataset!, { epoch }).catch((error) => {
       if (isConcordatError(error, 'WAL_CONFLICT'))
         log.alert('error', 'epoch left to the others', { epoch, ...errorFields(error) });
-      else if (!['NODE_BUSY', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'].includes(errorFields(error).code))
+      else if (
+        !['NODE_BUSY', 'NODE_RUN_REPLACED', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'].includes(
+          errorFields(error).code,
+        )
+      )
         this.dependencies.fail(error);
     });
   }

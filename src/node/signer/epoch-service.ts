@@ -31,7 +31,13 @@ export interface EpochServiceOptions
 }
 
 /** The outputs that request work. The signer does that work itself, so the host does not see them. */
-const WORK_OUTPUTS: ReadonlySet<string> = new Set(['reconcile', 'prove', 'verify', 'history-request']);
+const WORK_OUTPUTS: ReadonlySet<string> = new Set([
+  'reconcile',
+  'records-request',
+  'prove',
+  'verify',
+  'history-request',
+]);
 
 /**
  * Returns the signer service `epochs`, which runs reconciliation: a {@link Node} with its write-ahead log,
@@ -104,7 +110,7 @@ export function epochService({
             return expectOprf(node.oprf).status();
           case 'reconcile': {
             const { dataset, epoch, run, overrideSets } = request;
-            const options = { run, overrideSets, ...(epoch !== null && { epoch }) };
+            const options = { overrideSets, ...(run !== null && { run }), ...(epoch !== null && { epoch }) };
             // A call that is refused as busy must not replace the one that a reconnecting host waits for.
             const isRefused = node.isBusyFor(options);
             const sealed = node.reconcile(dataset, options);

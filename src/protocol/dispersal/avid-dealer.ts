@@ -22,6 +22,7 @@ import { longestRecord } from '../../data/records/record.js';
 import type { Manifest } from '../config/manifest.js';
 import { MAX_PAYLOAD } from '../config/payload-size.js';
 import type { Commitment } from '../proposal/commitment.js';
+import { inRun, runOf } from '../signing/run.js';
 import type { Slot } from '../signing/slot.js';
 import { shareStatistics } from '../statistics/vss.js';
 import type { OwnData, RecordOpenings } from './own-data.js';
@@ -118,6 +119,7 @@ export function dealSlices({
   const shared = mode === 'aggregate' ? shareStatistics(manifest, own, statistics, context) : null;
   const header: SlicesHeader = {
     ...position,
+    ...inRun(runOf(commitment)),
     dispersal: dealt?.header ?? null,
     statistics: shared && [...shared.commitments, ...(namedRows ? [namedRows] : [])],
   };

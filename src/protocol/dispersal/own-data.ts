@@ -24,6 +24,7 @@ import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Manifest } from '../config/manifest.js';
 import type { StatisticsMode } from '../config/parameters.js';
+import { runParts } from '../signing/run.js';
 import { RecordsDigest } from './records-digest.js';
 import type { OpenedRecord, StatisticsOpening } from './slice-payload.js';
 
@@ -47,8 +48,8 @@ export interface RecordOpenings {
 }
 
 /**
- * The consortium, bank and epoch for which secrets are derived from a bank's vault key. Different scopes give
- * independent secrets, even for the same records.
+ * The consortium, bank, epoch and run for which secrets are derived from a bank's vault key. Different scopes
+ * give independent secrets, even for the same records.
  */
 export interface OwnDataScope {
   /**
@@ -58,15 +59,17 @@ export interface OwnDataScope {
   /** The bank's index in that manifest. */
   readonly bank: number;
   readonly epoch: number;
+  /** The run; 0 by default. */
+  readonly run?: number;
 }
 
-/** Returns the scope of a bank in one epoch under a manifest. */
-export function ownDataScope({ consortiumId }: Manifest, bank: number, epoch: number): OwnDataScope {
-  return { consortiumId, bank, epoch };
+/** Returns the scope of a bank in one run of an epoch under a manifest. */
+export function ownDataScope({ consortiumId }: Manifest, bank: number, epoch: number, run = 0): OwnDataScope {
+  return { consortiumId, bank, epoch, run };
 }
 
 /**
- * A bank's own dataset in one epoch, with the Merkle tree, statistics and secrets that are derived from it.
+ * A bank's own dataset in one run of an epoch, with the Merkle tree, statistics and secrets that are derived from it.
  *
  * Salts, blinding factors and the randomness for dispersal come from one secret, which depends on the vault
  * key, the scope and the records. Two Pedersen commitments with the same blinding reveal the difference of
@@ -74,6 +77,8 @@ export function ownDataScope({ consortiumId }: Manifest, bank: number, epoch: nu
  * repeat if nothing does, as after a restart.
  */
 export class OwnData implements Erasable {
+  /** The run that the records are for. */
+  readonly run: number;
   readonly #secret: Uint8Array;
   #isErased = false;
   #keyed: KeyedRecords | null = null;
@@ -90,10 +95,12 @@ export class OwnData implements Erasable {
   constructor(
     readonly dataset: Dataset,
     vault: Uint8Array,
-    { consortiumId, bank, epoch }: OwnDataScope,
+    { consortiumId, bank, epoch, run = 0 }: OwnDataScope,
   ) {
     const root = recordsRoot(dataset.store, dataset.rows);
-    this.#secret = keyedHash('epoch-secret', vault, consortiumId, uint64(bank), uint64(epoch), root);
+    const scope = [consortiumId, uint64(bank), uint64(epoch)];
+    this.run = run;
+    this.#secret = keyedHash('epoch-secret', vault, ...scope, root, ...runParts(run));
   }
 
   /**
@@ -173,7 +180,7 @@ export class OwnData implements Erasable {
   /** Returns the records indexed under a view's sketch key. The last result is cached. */
   keyed(sketchKey: Uint8Array): KeyedRecords {
     const name = toHex(sketchKey);
-    if (this.#keyed?.name !== name) this.#keyed = new KeyedRecords(name, sketchKey, this.dataset);
+    if (this.#keyed?.name !== name) this.#keyed = new KeyedRecords(name, sketchKey, this.dataset, this.run);
     return this.#keyed;
   }
 
@@ -296,6 +303,7 @@ export class KeyedRecords {
     readonly name: string,
     key: Uint8Array,
     { store, rows }: Dataset,
+    run: number,
   ) {
     this.key = new SketchKey(key);
     this.#store = store;
@@ -312,7 +320,7 @@ export class KeyedRecords {
     }
     this.sketch = new Sketch(items);
     this.#keyIds = keyIds;
-    this.digest = new RecordsDigest(items, keyIds);
+    this.digest = new RecordsDigest(items, keyIds, run);
   }
 
   /** The number of indexed records. */

@@ -2,6 +2,7 @@ import { compareBytes, concatBytes, fromHex, joinBytes, uint64 } from '../../cry
 import { hash } from '../../crypto/hashes/hash.js';
 import type { KeyIds } from '../../data/sketch/key-ids.js';
 import type { SketchItems } from '../../data/sketch/sketch-items.js';
+import { runParts } from '../signing/run.js';
 
 /**
  * The differences of another bank's records from this bank's: for each key id (hex), its version digest, or
@@ -26,6 +27,9 @@ interface Buckets {
  * does not bind them: the leader knows the sketch key, and could choose false versions whose sums equal the
  * true ones in every symbol.
  *
+ * The digest also covers the run. A bank signs it with its sketch and in an inclusion request, so neither can
+ * be presented beside the bank's commitment of another run.
+ *
  * Records are hashed in buckets by key id. The leader computes the digest of every bank, and rehashes only
  * the buckets in which that bank differs from it.
  */
@@ -39,6 +43,7 @@ export class RecordsDigest {
   constructor(
     private readonly items: SketchItems,
     private readonly ids: KeyIds,
+    private readonly run: number,
   ) {}
 
   /**
@@ -72,7 +77,10 @@ export class RecordsDigest {
       });
       return digestOf([...kept.map((position) => this.items.table.bytes(position)), ...others]);
     });
-    return { records, digest: hash('sketched-records', uint64(records), joinBytes(parts)) };
+    return {
+      records,
+      digest: hash('sketched-records', uint64(records), joinBytes(parts), ...runParts(this.run)),
+    };
   }
 
   #bucketsOf(bits: number): Buckets {

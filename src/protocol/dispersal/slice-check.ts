@@ -26,7 +26,7 @@ import { checkPayload, type OpenedPayload, type PayloadFault, payloadLimit } fro
 export interface AcceptedSlices extends SlicesId {
   readonly manifest: Manifest;
   readonly header: SlicesHeader;
-  /** The dealer's commitment for the header's epoch. */
+  /** The dealer's commitment for the header's epoch and run. */
   readonly commitment: SignedCommitment;
   readonly dispersal: Dispersal | null;
   /**
@@ -75,8 +75,8 @@ export const dispersalShape = ({ size, quorum, faults }: Manifest): DispersalSha
 /**
  * Checks a slices header against the manifest and the dealer's commitment.
  *
- * The caller must have verified both signatures, that the header and the commitment are of the same bank and
- * epoch, and that the header's draft and claims are those of the draft at hand.
+ * The caller must have verified both signatures, that the header and the commitment are of the same bank,
+ * epoch and run, and that the header's draft and claims are those of the draft at hand.
  *
  * @returns the accepted header, or a fault. In that case the signed header and commitment prove the dealer
  * faulty.

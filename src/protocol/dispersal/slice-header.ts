@@ -29,6 +29,7 @@ import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { MAX_PAYLOAD } from '../config/payload-size.js';
 import { maxFaults, quorum } from '../config/quorum.js';
+import { withRun } from '../signing/run.js';
 import { type Slot, slotCodec } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';
 
@@ -67,6 +68,11 @@ export interface Claims {
 export interface SlicesHeader {
   /** The epoch of the draft. */
   readonly epoch: number;
+  /**
+   * The run of the draft, omitted for run 0. It ties the header to one of the dealer's commitments: against
+   * that of another run, an honest dealer's slices would look invalid.
+   */
+  readonly run?: number;
   /** The slot of the draft. */
   readonly slot: Slot;
   /** The index of the dealing bank. */
@@ -139,14 +145,16 @@ const commitments = list(fixed(32, 'commitment'), MAX_BANKS, 'commitments');
 const headerPartFields = { dispersal: nullable(headerCodec), statistics: nullable(commitments) };
 
 /** The canonical encoding of a slices header. It does not validate curve points; `acceptSlices` does. */
-export const slicesHeaderCodec: Codec<SlicesHeader> = struct<SlicesHeader>({
-  epoch: u53,
-  slot: slotCodec,
-  dealer: u16,
-  draft: fixed(32, 'draft'),
-  claims: fixed(32, 'claims'),
-  ...headerPartFields,
-});
+export const slicesHeaderCodec: Codec<SlicesHeader> = withRun<SlicesHeader>(
+  struct<Omit<SlicesHeader, 'run'>>({
+    epoch: u53,
+    slot: slotCodec,
+    dealer: u16,
+    draft: fixed(32, 'draft'),
+    claims: fixed(32, 'claims'),
+    ...headerPartFields,
+  }),
+);
 
 export const slicesHeaderPartCodec: Codec<SlicesHeaderPart> = struct<SlicesHeaderPart>({
   ...headerPartFields,

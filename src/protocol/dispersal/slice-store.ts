@@ -6,6 +6,7 @@ import { badShares } from '../evidence/slice-evidence.js';
 import type { SignedCommitment } from '../proposal/commitment.js';
 import { claimsOf, commitmentIn, type DecodedDraft } from '../proposal/decoded-draft.js';
 import type { Holding } from '../proposal/draft.js';
+import { inRun, runOf } from '../signing/run.js';
 import { LAST_DRAFT_INDEX, lastSlotIndex, slotKey } from '../signing/slot.js';
 import { ProofExchange } from '../statistics/proof-exchange.js';
 import { ownNamedRows } from '../statistics/rows.js';
@@ -165,7 +166,7 @@ export class SliceStore {
     if (slices.length > 0) wal.write({ type: 'slices-stored', epoch: chain.epoch, draft: digest, slices });
   }
 
-  /** Restores the slices that {@link SliceStore.persist} logged in an earlier run. */
+  /** Restores the slices that {@link SliceStore.persist} logged before a restart. */
   restore(read: DecodedDraft, slices: readonly StoredFragment[]): void {
     const { manifest, suite } = this.context;
     const held = new Map<number, HeldSlices>();
@@ -207,7 +208,8 @@ export class SliceStore {
     if (isOverlong(manifest, part, envelope)) return 'slices-too-long';
     const { claims, commitment } = dealer;
     const { dispersal, statistics } = part;
-    const header = { epoch: chain.epoch, slot, dealer: from, draft, claims, dispersal, statistics };
+    const run = inRun(runOf(commitment));
+    const header = { epoch: chain.epoch, ...run, slot, dealer: from, draft, claims, dispersal, statistics };
     const root = slicesRoot(header);
     // The header may be signed for another draft in this slot. Then the leader equivocated, which proposal
     // notices will expose.
@@ -274,7 +276,17 @@ export function headerOf(read: DecodedDraft, dealer: number, part: SlicesHeaderP
   const { epoch, slot } = read.draft.header;
   const { key, items } = claimsOf(read, dealer);
   const { dispersal, statistics } = part;
-  return { epoch, slot, dealer, draft: read.digest, claims: claimsDigest(key, items), dispersal, statistics };
+  const run = inRun(runOf(read.draft.header));
+  return {
+    epoch,
+    ...run,
+    slot,
+    dealer,
+    draft: read.digest,
+    claims: claimsDigest(key, items),
+    dispersal,
+    statistics,
+  };
 }
 
 /**

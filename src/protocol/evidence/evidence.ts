@@ -17,8 +17,15 @@ import {
   certifiedBallot,
   verifyCertificate,
 } from '../consensus/certificate.js';
-import { compareSlots, slotKey } from '../signing/slot.js';
-import { REPEATABLE, STATEMENT_TYPES, type Statement, type StatementType } from '../signing/statement.js';
+import { runOfStatement } from '../signing/run.js';
+import { compareSlots } from '../signing/slot.js';
+import {
+  REPEATABLE,
+  STATEMENT_TYPES,
+  type Statement,
+  type StatementType,
+  statementKey,
+} from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import { EquivocationDetector } from './equivocation-detector.js';
 import {
@@ -141,10 +148,11 @@ export const evidenceCodec: Codec<Evidence> = {
 
 /**
  * Returns whether two statements differ although a bank may sign only one of that type in that epoch and
- * slot.
+ * slot or, for a commitment, in that epoch and run.
  */
 function inConflict(a: Statement, b: Statement): boolean {
   if (a.type !== b.type || a.epoch !== b.epoch || REPEATABLE.has(a.type)) return false;
+  if (runOfStatement(a) !== runOfStatement(b)) return false;
   if ((a.slot === null) !== (b.slot === null)) return false;
   if (a.slot && b.slot && compareSlots(a.slot, b.slot) !== 0) return false;
   return !equalBytes(a.body, b.body);
@@ -219,8 +227,7 @@ export type StatementDetector = EquivocationDetector<ObservedStatement, Evidence
 /** Creates a detector that turns two conflicting statements of one bank into evidence. */
 export function statementDetector(manifest: Manifest, suite: Suite): StatementDetector {
   return new EquivocationDetector<ObservedStatement, Evidence>({
-    positionOf: ({ statement: { type, epoch, slot } }) =>
-      REPEATABLE.has(type) ? null : `${type}/${epoch}/${slot ? slotKey(slot) : ''}`,
+    positionOf: ({ statement }) => (REPEATABLE.has(statement.type) ? null : statementKey(statement)),
     conflict: (earlier, later) => inConflict(earlier.statement, later.statement),
     verify: (bank, signed) => verifySignedStatement(manifest, suite, bank, signed),
     prove: (accused, first, second) =>

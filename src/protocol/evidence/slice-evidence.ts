@@ -33,6 +33,7 @@ import {
   slicesStatement,
 } from '../dispersal/slice-header.js';
 import { bareCommitmentCodec, type SignedCommitment, verifyCommitment } from '../proposal/commitment.js';
+import { runOf } from '../signing/run.js';
 import type { Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import { verifySignedStatement } from './signed-statement.js';
@@ -193,6 +194,7 @@ function faultOf(
  * The reasons to refuse a proof against a dealer:
  * - `not-its-own`: the header or the commitment is of another bank than the accused.
  * - `other-epoch`: the header and the commitment are of different epochs.
+ * - `other-run`: they are of different runs.
  * - `signature`: the accused did not sign the header, the commitment or the envelope.
  * - `header-refused`: the header itself is invalid, which calls for `bad-shares` without a delivery.
  * - `other-claims`: the claims are not those of the header.
@@ -204,6 +206,7 @@ function faultOf(
 export type SliceRefusal =
   | 'not-its-own'
   | 'other-epoch'
+  | 'other-run'
   | 'signature'
   | 'header-refused'
   | 'other-claims'
@@ -215,15 +218,17 @@ export type SliceRefusal =
  * Returns the reason to refuse a proof against a dealer, or null if the proof holds. Never throws on decoded
  * input.
  *
- * An honest bank cannot be accused. It signs one commitment per epoch and one header per slot, and builds the
- * dispersal from its own committed records. Its header is therefore accepted, and any slices under its
- * fragment root open to what it claims. It signs envelopes only with correct slices and shares.
+ * An honest bank cannot be accused. It signs one commitment per epoch and run, and one header per slot, and
+ * builds the dispersal from the records that it committed to in the header's run. Its header is therefore
+ * accepted, and any slices under its fragment root open to what it claims. It signs envelopes only with
+ * correct slices and shares.
  */
 export function sliceRefusal(manifest: Manifest, suite: Suite, evidence: SliceEvidence): SliceRefusal | null {
   const { accused, slices, commitment } = evidence;
   const { header } = slices;
   if (header.dealer !== accused || commitment.bank !== accused) return 'not-its-own';
   if (header.epoch !== commitment.epoch) return 'other-epoch';
+  if (runOf(header) !== runOf(commitment)) return 'other-run';
   const signed = (statement: Statement, signature: Uint8Array): boolean =>
     verifySignedStatement(manifest, suite, accused, { statement, signature });
   if (!signed(slicesStatement(header), slices.signature)) return 'signature';

@@ -76,11 +76,11 @@ export class CommonRecordsSync {
   ) {
     const { inputs, commonRoot } = read.draft.header;
     const common = context.own.common(read.newView.sketchKey, new Set(read.rows.keys()));
-    if (
-      inputs.includes(context.self) ||
-      equalBytes(saltedRoot(draftSalt(read.draft.saltProof), common.root), commonRoot)
-    )
+    if (equalBytes(saltedRoot(draftSalt(read.draft.saltProof), common.root), commonRoot))
       this.#entries = common.entries;
+    // An input that has lost the records that it committed to cannot catch up, because the other inputs send
+    // common records only to banks that were left out.
+    else this.#gaveUp = inputs.includes(context.self);
   }
 
   /** The common records in key-digest order, or null while this bank does not have them. */
@@ -180,8 +180,8 @@ export class CommonRecordsSync {
   onCompare(bank: number, message: MessageOf<'common-sketch-request'>): boolean {
     const { self, sender, chain } = this.context;
     const { inputs } = this.read.draft.header;
-    if (!inputs.includes(self) || inputs.includes(bank) || !equalBytes(message.value, this.value))
-      return true;
+    if (!inputs.includes(self) || !this.#entries) return true;
+    if (inputs.includes(bank) || !equalBytes(message.value, this.value)) return true;
     if (!verifyAndObserve(this.context, bank, commonSketchRequestStatement(message), message.signature))
       return false;
     const { from, count } = message;

@@ -210,6 +210,8 @@ export class Finalizer {
     const { exchange, reconstructor, catchUp } = this.#decided;
     switch (message.type) {
       case 'fetch':
+        // An input without the common records holds other records than the draft lists, and must not send them.
+        if (!catchUp.entries) return null;
         return exchange.onFetch(from, message) ? null : 'fetch-invalid';
       case 'release-request':
         return reconstructor.onMissing(from, message) ? null : 'release-request-invalid';

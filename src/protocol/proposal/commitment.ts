@@ -15,15 +15,18 @@ import {
   overrideSetCodec,
   overrideSetIdCodec,
 } from '../config/override-set.js';
+import { withRun } from '../signing/run.js';
 import { isSignedBy, type Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
-/** A bank's commitment to its dataset. The bank makes one in each epoch, and uses it in every view. */
+/** A bank's commitment to its dataset. The bank makes at most one for each epoch and run. */
 export interface Commitment {
   /** The index of the bank. */
   readonly bank: number;
   /** The epoch of the commitment. */
   readonly epoch: number;
+  /** The run that the records are for. It is omitted for run 0. */
+  readonly run?: number;
   /** The Merkle root (RFC 6962) over the bank's salted records, 32 bytes. */
   readonly dataRoot: Uint8Array;
   /** The number of records. */
@@ -54,10 +57,12 @@ const fields = {
   records: varint,
   statistics: fixed(32, 'statistics'),
 };
-export const commitmentCodec = withOptionalMember<Commitment, 'overrides'>(
-  'overrides',
-  overrideSetIdCodec,
-  struct<Omit<Commitment, 'overrides'>>(fields),
+export const commitmentCodec = withRun<Commitment>(
+  withOptionalMember<Omit<Commitment, 'run'>, 'overrides'>(
+    'overrides',
+    overrideSetIdCodec,
+    struct<Omit<Commitment, 'run' | 'overrides'>>(fields),
+  ),
 );
 const signatureCodec = fixed(64, 'signature');
 const attachedCodec = nullable(overrideSetCodec);

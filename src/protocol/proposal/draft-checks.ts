@@ -6,6 +6,7 @@ import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import type { EpochContext } from '../context.js';
+import { runOf } from '../signing/run.js';
 import { LAST_DRAFT_INDEX } from '../signing/slot.js';
 import type { DraftMessage } from '../wire/messages.js';
 import type { NonAttester } from './attestations.js';
@@ -33,6 +34,7 @@ export type DraftRefusal =
   | 'wrong-slot'
   | 'too-few-inputs'
   | 'header-mismatch'
+  | 'mixed-runs'
   | 'commitment-invalid'
   | 'own-commitment-wrong'
   | 'ids-collide'
@@ -73,6 +75,7 @@ export function checkDraft(
     return 'inclusion-request-wrong';
   if (electorateOf(header).length < manifest.quorum) return 'too-few-inputs';
   if (!matchesHeader(draft)) return 'header-mismatch';
+  if (draft.commitments.some((input) => runOf(input) !== runOf(header))) return 'mixed-runs';
   for (const input of draft.commitments) {
     if (input.epoch !== chain.epoch || !verifyCommitment(manifest, suite, input)) return 'commitment-invalid';
     context.observe(input.bank, commitmentStatement(input), input.signature, true);

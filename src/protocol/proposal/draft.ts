@@ -21,6 +21,7 @@ import { mayAbstain } from '../../data/schema/field.js';
 import type { ChainState } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { type OverrideSetVersion, overrideSetVersionCodec } from '../config/override-set.js';
+import { withRun } from '../signing/run.js';
 import { type Slot, shortSlotCodec } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';
 import { type SignedCommitment, signedCommitmentCodec } from './commitment.js';
@@ -33,6 +34,8 @@ import { type SignedCommitment, signedCommitmentCodec } from './commitment.js';
 export interface DraftHeader {
   /** The epoch of the draft. */
   readonly epoch: number;
+  /** The run that the records of all inputs are for. It is omitted for run 0. */
+  readonly run?: number;
   /** The slot in which the draft was first proposed. */
   readonly slot: Slot;
   /** The hash that links to the previous epoch. */
@@ -127,7 +130,7 @@ export function maxTableRows(manifest: Pick<Manifest, 'faults' | 'parameters'>):
 }
 
 export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
-  const plain = struct<Omit<DraftHeader, 'overrides'>>({
+  const plain = struct<Omit<DraftHeader, 'run' | 'overrides'>>({
     epoch: varint,
     slot: shortSlotCodec,
     parent: fixed(32, 'parent'),
@@ -141,7 +144,9 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     commitments: fixed(32, 'commitments digest'),
     symbols: fixed(32, 'symbols digest'),
   });
-  return withOptionalMember<DraftHeader, 'overrides'>('overrides', overrideSetVersionCodec, plain);
+  return withRun<DraftHeader>(
+    withOptionalMember<Omit<DraftHeader, 'run'>, 'overrides'>('overrides', overrideSetVersionCodec, plain),
+  );
 }
 
 export function draftCodec(banks: number): Codec<DraftProposal> {

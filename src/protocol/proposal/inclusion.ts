@@ -30,6 +30,7 @@ import type { Manifest } from '../config/manifest.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { OwnData } from '../dispersal/own-data.js';
 import type { VersionDifferences } from '../dispersal/records-digest.js';
+import { runOf } from '../signing/run.js';
 import { compareSlots } from '../signing/slot.js';
 import type { ForwardedDraft, InclusionRequest } from '../wire/messages.js';
 import { inclusionRequestStatement } from '../wire/statements.js';
@@ -171,10 +172,11 @@ export class InclusionTracker {
   }
 
   #isSigned(request: InclusionRequest): boolean {
-    const { manifest, suite, chain } = this.context;
+    const { manifest, suite, chain, own } = this.context;
     const { commitment, signature } = request;
     const { bank } = commitment;
     if (commitment.epoch !== chain.epoch || request.epoch !== chain.epoch) return false;
+    if (runOf(commitment) !== own.run) return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);
     if (!isValidOffer(this.context, commitment)) return false;

@@ -16,6 +16,7 @@ import {
   overrideSetId,
   overrideSetVersionCodec,
 } from '../config/override-set.js';
+import { runOfStatement } from '../signing/run.js';
 import type { LogEntry } from '../wire/write-ahead-log.js';
 import { commitmentCodec, type SignedCommitment } from './commitment.js';
 import type { DraftProposal } from './draft.js';
@@ -50,19 +51,21 @@ export function isValidOffer(
 
 /**
  * Selects the override set that this bank offers, from those that its host has and the one agreed last.
- * @param log the write-ahead log of an earlier run. If the bank signed this epoch's commitment before a
- * restart, it makes the same offer again, and versions that arrived since wait for the next epoch.
+ * @param log the write-ahead log as of the last restart. If the bank signed this run's commitment before,
+ * it makes the same offer again, and versions that arrived since wait for the next run or epoch.
  */
 export function selectOverrides(
   place: ChainContext & { readonly lastAgreed?: { readonly draft: DraftProposal } | undefined },
   offered: readonly OverrideSet[],
   log: readonly LogEntry[],
+  run: number,
 ): OverrideOffer {
   const last = place.lastAgreed && overrideSetIn(place.lastAgreed.draft);
   const known = last ? [last, ...offered] : offered;
   if (known.length === 0) return {};
   const statement = log
     .flatMap((entry) => (entry.type === 'signed' ? [entry.statement] : []))
+    .filter((each) => runOfStatement(each) === run)
     .find(({ type, epoch }) => type === 'commitment' && epoch === place.chain.epoch);
   const signed = statement && decode(commitmentCodec, statement.body);
   const offers = known.map((overrideSet) => ({

@@ -11,6 +11,7 @@ import {
   REFUSAL_DELAYS,
 } from '../consensus/pacemaker.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
+import { inRun } from '../signing/run.js';
 import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../signing/slot.js';
 import type { DraftMessage, InclusionRequest, MessageOf } from '../wire/messages.js';
 import { sketchRequestStatement, sketchStatement } from '../wire/statements.js';
@@ -415,6 +416,7 @@ class DraftBuilder {
     const salt = draftSalt(saltProof);
     const header: DraftHeader = {
       epoch: chain.epoch,
+      ...inRun(own.run),
       slot,
       parent: chain.parent,
       schedule: chain.schedule,

@@ -28,6 +28,7 @@ import { leaderOf } from '../config/chain.js';
 import type { EpochContext } from '../context.js';
 import type { KeyedRecords } from '../dispersal/own-data.js';
 import type { VersionDifferences } from '../dispersal/records-digest.js';
+import { runOf } from '../signing/run.js';
 import type { MessageOf, SketchPart } from '../wire/messages.js';
 import { hashSymbols, sketchStatement } from '../wire/statements.js';
 import type { NonAttester } from './attestations.js';
@@ -272,11 +273,16 @@ export class SketchResponder {
  */
 export class LeaderSketchAudit {
   readonly #differences = new Map<number, number>();
+  /** The run in which the differences were seen. They say nothing about a draft of another run. */
+  #run = 0;
 
   constructor(private readonly context: EpochContext) {}
 
   /** Records that a leader's symbols differed from this bank's on at least `keys` keys. */
   record(leader: number, keys: number): void {
+    const { run } = this.context.own;
+    if (run !== this.#run) this.#differences.clear();
+    this.#run = run;
     this.#differences.set(leader, Math.max(keys, this.#differences.get(leader) ?? 0));
   }
 
@@ -290,7 +296,7 @@ export class LeaderSketchAudit {
     const own = inputs.indexOf(self);
     for (const [bank, keys] of this.#differences) {
       const place = inputs.indexOf(bank);
-      if (own < 0 || place < 0) continue;
+      if (own < 0 || place < 0 || runOf(draft.header) !== this.#run) continue;
       // Two banks that are listed with the same hidden version may still hold different ones.
       const limit = table.rows.filter(({ column, digests }) => {
         const version = column[own]!;

@@ -9,6 +9,8 @@
  *
  * A view's justification is the timeout certificate of the previous view. If it contains a prepare
  * certificate, the leader must repropose that value; otherwise it proposes a fresh (new) draft.
+ *
+ * A bank takes part in fresh drafts of its own run only (`runs.ts`). It votes for a reproposal of any run.
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -19,6 +21,7 @@ import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import { badProof } from '../evidence/proof-evidence.js';
 import { invariant } from '../signing/invariant.js';
+import { runOf } from '../signing/run.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../signing/slot.js';
 import { requiresProving } from '../statistics/rows.js';
 import type { DraftMessage, ForwardedDraft, MessageOf, NewViewMessage } from '../wire/messages.js';
@@ -31,6 +34,7 @@ import { decodeDraft } from './decoded-draft.js';
 import {
   agreedUnanimously,
   agreedValue,
+  type DraftHeader,
   draftDigest,
   matchesHeader,
   type ProposalContents,
@@ -63,7 +67,7 @@ export interface ViewParts {
   readonly drafts: DraftStore;
   readonly slices: SliceStore;
   readonly proposals: ProposalTracker;
-  /** Returns this bank's commitment for the epoch. */
+  /** Returns this bank's commitment for the run that it is in. */
   readonly commitment: () => SignedCommitment;
   readonly leaderSketches: LeaderSketchAudit;
   /** The banks from which a message of this epoch has arrived. */
@@ -133,6 +137,11 @@ export class View {
   /** Whether this bank is the leader. */
   get leads(): boolean {
     return this.#leader === this.context.self;
+  }
+
+  /** Whether this bank has begun to use its records in the view, so that it cannot change its run now. */
+  get usesRecords(): boolean {
+    return this.leads || this.phase === 'active';
   }
 
   /** Starts the leader's work, if this bank is the leader. */
@@ -220,8 +229,12 @@ export class View {
       this.#sendCommitment(state);
   }
 
-  /** Sends the leader this bank's commitment with the first symbols. */
+  /**
+   * Sends the leader this bank's commitment with the first symbols. A leader that is proven faulty gets
+   * neither: its view is abandoned, so it could only use the symbols to learn about this bank's records.
+   */
   #sendCommitment(state: ActiveState): void {
+    if (this.context.isProvenFaulty(this.#leader)) return;
     const { commitment } = this.parts;
     const responder = new SketchResponder(this.context, state.newView);
     const sketch = responder.first();
@@ -239,9 +252,9 @@ export class View {
     const { role } = state;
     switch (message.type) {
       case 'commitment':
-        return role.kind === 'leader' && !role.proposer.onCommitment(from, message)
-          ? 'commitment-invalid'
-          : null;
+        if (role.kind !== 'leader') return null;
+        if (!this.#isOwnRun(message.commitment)) return 'other-run';
+        return role.proposer.onCommitment(from, message) ? null : 'commitment-invalid';
       case 'sketch-request':
         return role.kind === 'responder' ? this.#onSketchRequest(role.responder, from, message) : null;
       case 'sketch':
@@ -284,7 +297,8 @@ export class View {
     const last = this.#attester.decoded;
     const isLast = last && equalBytes(last.digest, draftDigest(message.draft.header));
     const decoded = isLast ? last : decodeDraft(this.context, message.draft, state.newView);
-    if (decoded) this.#attester.inclusion.answer(from, decoded, this.parts.commitment());
+    if (decoded && !this.context.isProvenFaulty(from))
+      this.#attester.inclusion.answer(from, decoded, this.parts.commitment());
     if (decoded && wantsAcknowledgement)
       this.#attester.onAcknowledgementRequest(from, decoded, this.#toForward(state, draft));
     return null;
@@ -331,7 +345,7 @@ export class View {
     message: MessageOf<'sketch-request'>,
   ): string | null {
     const { outbox, chain, sender } = this.context;
-    if (from !== this.#leader) return null;
+    if (from !== this.#leader || this.context.isProvenFaulty(from)) return null;
     if (!verifyAndObserve(this.context, from, sketchRequestStatement(message), message.signature))
       return 'symbols-invalid';
     const answer = responder.answer(message);
@@ -354,6 +368,7 @@ export class View {
     const { header } = message.draft;
     const unsigned = this.#checkProposal(from, header.slot, draftDigest(header), message.signature);
     if (unsigned || !this.parts.proposals.takeAttempt(header.slot, 'abridged')) return unsigned;
+    if (!this.#isOwnRun(header)) return 'other-run';
     const draft = restoreDraft(this.context, message.draft, state.newView);
     return draft ? this.#onDraft(state, from, { ...message, draft }, from) : 'header-mismatch';
   }
@@ -370,6 +385,7 @@ export class View {
     const { slot } = draft.header;
     const refusal = this.#checkProposal(from, slot, draftDigest(draft.header), signature);
     if (refusal) return refusal;
+    if (!this.#isOwnRun(draft.header)) return 'other-run';
     if (!matchesHeader(draft)) return 'header-mismatch';
     // No bank may vote for a fresh draft in a view that must repropose, so none deals for it, unless the
     // leader gave other banks a justification that allows it.
@@ -433,6 +449,8 @@ export class View {
     // proposal: together with theirs it proves equivocation.
     const notice = proposals.contradictedBy({ slot: header.slot, value }, digest);
     if (notice) this.context.sender.broadcast({ type: 'proposal-notice', ...notice });
+    // Attestations of an earlier run lock nothing yet, so this bank need not help to finish that draft.
+    if (!this.#isOwnRun(header)) return 'other-run';
     // The leader's signature does not cover the data of the non-attesting banks, so it could send many
     // variants. Only the first is checked.
     if (!proposals.takeAttempt(slot, from)) return null;
@@ -474,6 +492,14 @@ export class View {
     const notice = { epoch: this.context.chain.epoch, slot, subject, signature };
     if (!this.parts.proposals.check(notice, this.number)) return 'draft-unsigned';
     return this.parts.proposals.isFirst(slot, subject) ? null : 'second-proposal';
+  }
+
+  /**
+   * Whether a commitment or a fresh draft is of this bank's run. Others are refused before their commitments
+   * reach the equivocation detector, which would remember one for every run that a Byzantine bank names.
+   */
+  #isOwnRun(subject: SignedCommitment | DraftHeader): boolean {
+    return runOf(subject) === this.context.own.run;
   }
 
   #isSlot(slot: Slot): boolean {

@@ -14,6 +14,7 @@ import { schemeOf } from '../config/post-quantum-keys.js';
 import { type ProofTermsSummary, proofTermsSummary } from '../config/proof-terms.js';
 import { evidenceName } from '../evidence/evidence.js';
 import { agreedValue, draftDigest } from '../proposal/draft.js';
+import { inRun, runOf } from '../signing/run.js';
 import type { Suite } from '../signing/suite.js';
 import { type Seal, type SealError, sealCodec } from './seal.js';
 
@@ -96,6 +97,8 @@ export interface SealDocument {
   readonly consortiumId: string;
   /** The epoch's number, from 0. */
   readonly epoch: number;
+  /** The run that the records of all inputs are for, usually a time in Unix milliseconds. Omitted for run 0. */
+  readonly run?: number;
   /** The agreed value, as 64 hexadecimal digits. */
   readonly value: string;
   /** The Merkle root of the result, as 64 hexadecimal digits. */
@@ -192,6 +195,7 @@ export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
     version: 1,
     consortiumId: toHex(seal.consortiumId),
     epoch: seal.header.epoch,
+    ...inRun(runOf(seal.header)),
     value: toHex(agreedValue(draftDigest(seal.header), seal.agreed)),
     resultRoot: toHex(seal.root),
     totals: { ...seal.totals },

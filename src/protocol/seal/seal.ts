@@ -27,6 +27,7 @@ import {
   draftHeaderCodec,
   minSummedDealers,
 } from '../proposal/draft.js';
+import { inRun, runOf } from '../signing/run.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
@@ -146,6 +147,11 @@ export interface VerifiedSeal {
   readonly dryRun: boolean;
   /** The epoch's number, from 0. */
   readonly epoch: number;
+  /**
+   * The run that the records of all inputs are for; nodes name the scheduled or requested time in Unix
+   * milliseconds. Omitted if the banks named none.
+   */
+  readonly run?: number;
   /** The agreed value, 32 bytes. */
   readonly value: Uint8Array;
   /** The Merkle root of the result that the executors signed, 32 bytes. */
@@ -241,6 +247,7 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
   return {
     dryRun: manifest.dryRun,
     epoch: header.epoch,
+    ...inRun(runOf(header)),
     value,
     resultRoot: seal.root,
     totals: seal.totals,

@@ -7,7 +7,8 @@
 import { uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { bytes, type Codec, encode, nullable, oneOf, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { type Slot, slotCodec } from './slot.js';
+import { runOfStatement } from './run.js';
+import { type Slot, slotCodec, slotKey } from './slot.js';
 import type { Suite } from './suite.js';
 
 /**
@@ -50,7 +51,7 @@ export type StatementType = (typeof STATEMENT_TYPES)[number];
 /**
  * The statement types that a bank may sign any number of times: requests, envelopes (one for each receiver)
  * and claims (their proofs are randomised). A bank signs at most one statement of any other type for each
- * epoch and slot.
+ * epoch and slot, and one commitment for each epoch and run.
  */
 export const REPEATABLE: ReadonlySet<StatementType> = new Set([
   'symbols',
@@ -86,6 +87,15 @@ export const statementCodec: Codec<Statement> = struct<Statement>({
   slot: nullable(slotCodec),
   body: bytes(MAX_BODY, 'body'),
 });
+
+/**
+ * Returns the key under which a bank signs at most one statement: its epoch, type, slot and run. The body is
+ * needed only for a commitment, which names its run there.
+ */
+export function statementKey(statement: Omit<Statement, 'body'> & Partial<Statement>): string {
+  const { epoch, type, slot } = statement;
+  return `${epoch}/${type}/${slot ? slotKey(slot) : ''}/${runOfStatement(statement)}`;
+}
 
 const slotOrNone = nullable(slotCodec);
 

@@ -21,7 +21,9 @@ export type Input =
   | ProofAnswer
   /**
    * Starts the next epoch with these records. While an epoch is under way, it moves the bank to a later
-   * `run`, and is otherwise ignored.
+   * `run`, and is otherwise ignored. A view in which the bank has already used its records is finished with
+   * them. A host that names runs must store the records of `Bank.neededRuns` durably, before it carries out
+   * the effects of this input.
    */
   | {
       readonly type: 'start';
@@ -36,6 +38,16 @@ export type Input =
        * include the one that it offered before.
        */
       readonly overrideSets?: readonly OverrideSet[] | undefined;
+    }
+  /**
+   * The answer to a `records-request` output. If the records are lost, `dataset` is null, and the bank may end
+   * the epoch without a result.
+   */
+  | {
+      readonly type: 'stored-records';
+      readonly epoch: number;
+      readonly run: number;
+      readonly dataset: Dataset | null;
     }
   /** Bytes that arrived on the authenticated link from bank `from`. They may be arbitrary. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
@@ -87,7 +99,7 @@ export interface TimerRequest {
 
 /**
  * An event that a bank reports to its host. An epoch makes progress only if the host answers `reconcile`,
- * `prove` and `verify`.
+ * `records-request`, `prove` and `verify`.
  */
 export type Output =
   /** Emitted only if the manifest requires proofs. */
@@ -101,6 +113,11 @@ export type Output =
       readonly slot: Slot;
       readonly value: Uint8Array;
     }
+  /**
+   * A draft of an earlier run was decided. Asks the host for the records with which it started that run, as a
+   * `stored-records` input.
+   */
+  | { readonly type: 'records-request'; readonly epoch: number; readonly run: number }
   /**
    * Asks the host to run `reconcileOutcome` on the request, outside `step`, and to answer with a `reconciled`
    * input.

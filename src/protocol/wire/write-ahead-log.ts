@@ -27,7 +27,14 @@ import {
 } from '../dispersal/slice-header.js';
 import { type Evidence, evidenceCodec } from '../evidence/evidence.js';
 import { contentsCodec, type ProposalContents } from '../proposal/draft.js';
-import { REPEATABLE, type Statement, statementCodec, statementDigest } from '../signing/statement.js';
+import { runOfStatement } from '../signing/run.js';
+import {
+  REPEATABLE,
+  type Statement,
+  statementCodec,
+  statementDigest,
+  statementKey,
+} from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import type { Outbox } from './effects.js';
 import { MAX_FETCH } from './statements.js';
@@ -173,8 +180,8 @@ export function outlivesItsEpoch(entry: LogEntry): boolean {
 /**
  * The write-ahead log, and the guard against double signing: a bank signs statements only through this class.
  * A statement that must be unique is logged in the step that signs it, and a different one of the same type,
- * epoch and slot is never signed. This also holds after a restart, because {@link WriteAheadLog.restore}
- * replays the log.
+ * epoch and slot is never signed. Commitments are unique for each run, and their runs only rise. This also
+ * holds after a restart, because {@link WriteAheadLog.restore} replays the log.
  */
 export class WriteAheadLog {
   /** The bodies of the signed statements, by {@link statementKey}. */
@@ -214,7 +221,32 @@ export class WriteAheadLog {
     if (statement.epoch < this.#floor) return false;
     if (earlier !== undefined) return equalBytes(earlier, statement.body);
     if (this.isMuted(statement.epoch)) return false;
+    if (statement.type === 'commitment') return !this.hasLeft(statement.epoch, runOfStatement(statement));
     return statement.type !== 'succession' || this.#mayReconfigureAt(statement.epoch);
+  }
+
+  /** Returns the runs of an epoch for which a commitment was signed. */
+  committedRuns(epoch: number): number[] {
+    return [...this.#signed].flatMap(([key, body]) =>
+      key.startsWith(`${epoch}/commitment/`) ? [runOfStatement({ type: 'commitment', body })] : [],
+    );
+  }
+
+  /** Whether a commitment was signed for a later run of the epoch than this one. */
+  hasLeft(epoch: number, run: number): boolean {
+    return this.committedRuns(epoch).some((committed) => committed > run);
+  }
+
+  /**
+   * Checks that the bank may take part in this run.
+   * @throws {@link WriteAheadLogError} if it has committed to a later one
+   */
+  expectRun(epoch: number, run: number): void {
+    if (this.hasLeft(epoch, run))
+      throw new ConcordatError<WriteAheadLogError>(
+        { code: 'WAL_CONFLICT', type: 'commitment', epoch },
+        `this bank has committed to run ${this.committedRuns(epoch).at(-1)} of epoch ${epoch}, and cannot return to run ${run}; start that run with the same records, or a later run`,
+      );
   }
 
   /**
@@ -299,7 +331,7 @@ export class WriteAheadLog {
     this.#apply(entry);
   }
 
-  /** Replays one entry of an earlier run's log. */
+  /** Replays one entry of the log after a restart. */
   restore(entry: LogEntry): void {
     if (entry.type === 'signed') this.#remember(entry.statement);
     this.#apply(entry);
@@ -366,10 +398,4 @@ export class WriteAheadLog {
     this.#floor = Math.max(this.#floor, epoch);
     for (const key of this.#signed.keys()) if (Number(key.split('/')[0]) < epoch) this.#signed.delete(key);
   }
-}
-
-/** Returns the key under which a bank signs at most one statement: its epoch, type and slot. */
-export function statementKey(statement: Omit<Statement, 'body'>): string {
-  const slot = statement.slot === null ? '' : `${statement.slot.view}.${statement.slot.index}`;
-  return `${statement.epoch}/${statement.type}/${slot}`;
 }
