@@ -22,8 +22,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/view.ts',
-        find: 'if (decoded) this.#attester.inclusion.answer(from, decoded, this.parts.commitment());',
-        replace: '',
+        find: 'this.#attester.inclusion.answer(from, decoded, this.parts.commitment());',
+        replace: ';',
       },
     ],
     campaign: 'epochs',
