@@ -53,6 +53,7 @@ export {
   DecisionHost,
   type DecisionHostError,
   type DecisionHostOptions,
+  type HostedDecision,
 } from './replication/decision-host.js';
 export { localTransports } from './replication/local-transports.js';
 export {

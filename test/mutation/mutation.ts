@@ -53,7 +53,14 @@ export type SimulatedCampaign =
 
 /** Selects the scripted attack that must catch a mutation. */
 export interface ScriptedCampaign {
-  readonly campaign: 'dkg' | 'oprf-epoch' | 'oprf-node' | 'oprf-protocol' | 'overrides' | 'signer';
+  readonly campaign:
+    | 'decision-host'
+    | 'dkg'
+    | 'oprf-epoch'
+    | 'oprf-node'
+    | 'oprf-protocol'
+    | 'overrides'
+    | 'signer';
   /** The attack's title, or its beginning. */
   readonly attack: string;
 }

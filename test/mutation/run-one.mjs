@@ -20,7 +20,11 @@ const SCRIPTED = {
 };
 
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
-const NODE_ATTACKS = { 'oprf-node': '../node/oprf/attacks.ts', signer: '../node/signer/attacks.ts' };
+const NODE_ATTACKS = {
+  'decision-host': '../node/replication/decision-attacks.ts',
+  'oprf-node': '../node/oprf/attacks.ts',
+  signer: '../node/signer/attacks.ts',
+};
 
 /** Matches the errors of a replacement that uses a name which no longer exists. They never count as an alarm. */
 const STALE_NAME = /ReferenceError|is not defined|is not a function/;

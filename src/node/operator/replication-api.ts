@@ -11,19 +11,18 @@ import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { CLASSIFICATIONS } from '../../protocol/config/roles.js';
 import { decisionDocument } from '../../replication/decisions/document.js';
-import type { DecisionResult } from '../../replication/decisions/types.js';
 import { DECISION_CHOICES } from '../../replication/decisions/votes.js';
 import { completeOperation, MAX_BATCH, type OperationInput } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { parseJsonAs } from '../ledger/files.js';
-import type { DecisionHost } from '../replication/decision-host.js';
+import type { DecisionHost, HostedDecision } from '../replication/decision-host.js';
 import type { ReplicaHost } from '../replication/replica-host.js';
 
 /** A decision, with the manifest under which its document verifies. */
 export interface NodeDecision {
   readonly manifest: Manifest;
-  readonly result: DecisionResult;
+  readonly result: HostedDecision;
 }
 
 /** The replica and the decisions of a running node. */
@@ -282,14 +281,16 @@ const ballotShape = v.strictObject({
 });
 
 function decisionJson({ manifest, result }: NodeDecision): object {
-  const { terms, outcome, attempt, lockedOn, certificate, votes, proofs } = result;
+  const { terms, outcome, attempt, invited, heardFrom, lockedOn, certificate, votes, proofs } = result;
   const name = (bank: number): string => manifest.banks[bank]!.id;
   return {
     id: terms.id,
     subject: terms.subject,
     outcome,
     attempt,
+    invited,
     lockedOn,
+    heardFrom: heardFrom === null ? null : name(heardFrom),
     votes: (certificate ?? votes).map(({ bank, choice, reason }) => ({ bank: name(bank), choice, reason })),
     faulty: proofs.map(({ first }) => name(first.bank)),
     consortiumId: toHex(manifest.consortiumId),

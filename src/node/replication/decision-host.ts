@@ -65,8 +65,8 @@ export interface Ballot extends Pick<DecisionOptions, 'id' | 'subject'> {
   /** A justification of up to 256 bytes, which is signed and public. */
   readonly reason?: string | undefined;
   /**
-   * The attempt to vote in, which must be later than the bank's last one. By default it is the latest that
-   * f + 1 banks have reached, or 1; if the bank has already cast this vote there, nothing is signed.
+   * The attempt to vote in, from 1. By default it is the latest that this bank or f + 1 banks have reached.
+   * A bank has one choice in each attempt, and repeating it signs nothing new.
    */
   readonly attempt?: number | undefined;
   /**
@@ -74,6 +74,14 @@ export interface Ballot extends Pick<DecisionOptions, 'id' | 'subject'> {
    * 'lost'` requires this for its first vote on each id, because it cannot know.
    */
   readonly neverVoted?: boolean | undefined;
+}
+
+/** The state of a decision at a {@link DecisionHost}. */
+export interface HostedDecision extends DecisionResult {
+  /** The latest attempt that f + 1 banks are known to have reached, or 1. If it is above `attempt`, vote in it. */
+  readonly invited: number;
+  /** The bank that first sent the question, as long as this bank has neither voted nor a certificate; else null. */
+  readonly heardFrom: number | null;
 }
 
 /** The errors of a {@link DecisionHost}. It also throws `DecisionError`, and its log throws `LogError`. */
@@ -123,7 +131,7 @@ interface Question {
   sender: number | null;
   /** The log entries that have not been written yet. */
   readonly unwritten: Uint8Array[];
-  /** The latest attempt that f + 1 banks are known to have reached, or 1. */
+  /** See {@link HostedDecision.invited}. */
   invited: number;
 }
 
@@ -202,7 +210,7 @@ export class DecisionHost {
    * question proposes it to the other banks.
    * @throws {@link DecisionHostError}, `DecisionError`, `LogError`
    */
-  async vote(ballot: Ballot): Promise<DecisionResult> {
+  async vote(ballot: Ballot): Promise<HostedDecision> {
     if (this.#failure) throw this.#failure;
     const { id, subject, choice, reason = '' } = ballot;
     const bound = this.#withId(id).filter(({ sender }) => sender === null);
@@ -217,8 +225,9 @@ export class DecisionHost {
     const question = known ?? this.#question(id, subject);
     const { attempt: last, certificate, votes } = question.decision.result;
     const { attempt = question.invited } = ballot;
-    const isRepeated = votes.some((vote) => vote.bank === this.#voter.bank && vote.choice === choice);
-    if (!certificate && !(ballot.attempt === undefined && attempt <= last && isRepeated)) {
+    const own = votes.find((vote) => vote.bank === this.#voter.bank);
+    const isRepeated = own?.choice === choice && (ballot.attempt ?? Math.max(attempt, last)) === last;
+    if (!certificate && !isRepeated) {
       if (attempt <= last && last > 0)
         throw hostError(
           { code: 'DECISION_ALREADY_VOTED', id, attempt: last },
@@ -229,22 +238,22 @@ export class DecisionHost {
       this.#questions.set(question.key, question);
       this.#perform(question, effects);
     }
-    return this.#whenDurable(question.decision.result);
+    return this.#whenDurable(stateOf(question));
   }
 
   /**
    * Returns the state of a decision, or null for an unknown id. Banks may propose several subjects under one
    * id. It then prefers the certified one, and next the one that this bank has voted on.
    */
-  async get(id: string): Promise<DecisionResult | null> {
-    const results = this.#withId(id).map(({ decision }) => decision.result);
+  async get(id: string): Promise<HostedDecision | null> {
+    const results = this.#withId(id).map(stateOf);
     const preferred = results.find((each) => each.certificate) ?? results.find((each) => each.attempt > 0);
     return this.#whenDurable(preferred ?? results[0] ?? null);
   }
 
   /** Returns the states of all known decisions. `attempt` is 0 in those that this bank has not voted in. */
-  list(): Promise<DecisionResult[]> {
-    return this.#whenDurable([...this.#questions.values()].map(({ decision }) => decision.result));
+  list(): Promise<HostedDecision[]> {
+    return this.#whenDurable([...this.#questions.values()].map(stateOf));
   }
 
   /**
@@ -399,13 +408,16 @@ export async function readCertified(
   directory: string,
   manifest: Manifest,
   bank: string,
-): Promise<DecisionResult[]> {
+): Promise<HostedDecision[]> {
   try {
     const { file, records } = await openLog(nodeFileSystem, { directory, manifest, bank });
     await file.close();
     const sign = () => decisionError('DECISION_INVALID', 'a decision that is only read cannot sign');
     const { decisions } = restore({ ...committeeOf(manifest), bank: manifest.indexOf(bank), sign }, records);
-    return decisions.map(({ result }) => result).filter(({ certificate }) => certificate);
+    return decisions
+      .map(questionOf)
+      .map(stateOf)
+      .filter(({ certificate }) => certificate);
   } catch (error) {
     if (isConcordatError(error, 'LOG_MISSING')) return [];
     throw error;
@@ -455,6 +467,12 @@ const questionOf = (decision: Decision): Question => ({
   sender: null,
   unwritten: [],
   invited: 1,
+});
+
+const stateOf = ({ decision, invited, sender }: Question): HostedDecision => ({
+  ...decision.result,
+  invited,
+  heardFrom: sender,
 });
 
 const hostError = (detail: DecisionHostError, message: string): ConcordatError<DecisionHostError> =>

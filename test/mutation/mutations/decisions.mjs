@@ -239,4 +239,113 @@ export const decisions = [
     settings: { banks: 4, adversaries: ['forge'] },
     alarm: /^accusation:/,
   },
+  {
+    name: 'decision-host-forgets-votes',
+    fault: 'sends its votes without writing them',
+    guarantee: 'equivocation: a restarted bank signs another choice',
+    edits: [
+      { file: 'node/replication/decision-host.ts', find: 'if (entries.length > 0)', replace: 'if (false)' },
+    ],
+    campaign: 'decision-host',
+    attack: 'a restarted bank repeats its vote, and signs no other',
+    alarm: /^equivocation: two choices/,
+  },
+  {
+    name: 'decision-host-reuses-id',
+    fault: 'votes on a second subject under one id',
+    guarantee: 'equivocation: one id is certified for two questions',
+    edits: [
+      { file: 'node/replication/decision-host.ts', find: '!known && bound.length > 0', replace: 'false' },
+    ],
+    campaign: 'decision-host',
+    attack: 'a restarted bank repeats its vote, and signs no other',
+    alarm: /^equivocation: two questions/,
+  },
+  {
+    name: 'decision-host-sends-first',
+    fault: 'sends a vote while it is still being written',
+    guarantee: 'equivocation: a vote that others hold is missing from the log',
+    edits: [
+      {
+        file: 'node/replication/decision-host.ts',
+        find: 'await this.file.append(',
+        replace:
+          'for (const { to, bytes } of send) this.options.transport.send(to, bytes); if (entries.length > 0) await this.file.append(',
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'a vote that could not be written is never sent',
+    alarm: /^durability: a vote was sent/,
+  },
+  {
+    name: 'decision-host-forgets-loss',
+    fault: 'forgets in a restart that its log was lost',
+    guarantee: 'equivocation: a bank votes again where it may have voted',
+    edits: [
+      {
+        file: 'node/replication/decision-host.ts',
+        find: "if (record.type === 'lost') isLost = true;",
+        replace: "if (record.type === 'lost') isLost = false;",
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'a bank that lost its log gets the certificates back, and votes only where it never has',
+    alarm: /^equivocation: a bank votes again/,
+  },
+  {
+    name: 'decision-host-drops-certificate',
+    fault: 'writes a certificate only if it has voted',
+    guarantee: 'durability: a restart loses a signed document',
+    edits: [
+      {
+        file: 'node/replication/decision-host.ts',
+        find: 'if (isCertified) question.sender = null;',
+        replace: '',
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'a bank learns of a question from a vote, and keeps a certificate that it did not sign',
+    alarm: /^durability: a certificate/,
+  },
+  {
+    name: 'decision-host-never-resends',
+    fault: 'stops resending its votes after the timeout',
+    guarantee: 'termination: a bank that was restarted never gets the earlier votes',
+    edits: [
+      { file: 'node/replication/decision-host.ts', find: 'stalled.push(question)', replace: 'continue' },
+    ],
+    campaign: 'decision-host',
+    attack: 'votes that are hours apart decide, although a voter has forgotten the earlier ones',
+    alarm: /^termination:/,
+  },
+  {
+    name: 'decision-host-unbounded-questions',
+    fault: 'remembers every question of a peer',
+    guarantee: 'memory: one bank exhausts it',
+    edits: [
+      {
+        file: 'node/replication/decision-host.ts',
+        find: 'charged.length >= MAX_QUESTIONS',
+        replace: 'false',
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'a flood of questions takes bounded memory and no disk, and displaces only its own',
+    alarm: /^memory:/,
+  },
+  {
+    name: 'decision-host-logs-strangers',
+    fault: 'writes the proofs of questions that it has not voted on',
+    guarantee: 'disk: one bank fills it',
+    edits: [
+      {
+        file: 'node/replication/decision-host.ts',
+        find: 'question.sender === null ? unwritten.splice(0) : []',
+        replace: 'unwritten.splice(0)',
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'a flood of questions takes bounded memory and no disk, and displaces only its own',
+    alarm: /^disk:/,
+  },
 ];
