@@ -56,6 +56,7 @@ export interface ScriptedCampaign {
   readonly campaign:
     | 'decision-host'
     | 'dkg'
+    | 'engines'
     | 'oprf-epoch'
     | 'oprf-node'
     | 'oprf-protocol'

@@ -8,6 +8,7 @@ import { disclosure } from './mutations/disclosure.mjs';
 import { dispersal } from './mutations/dispersal.mjs';
 import { dkg } from './mutations/dkg.mjs';
 import { drafts } from './mutations/drafts.mjs';
+import { engines } from './mutations/engines.mjs';
 import { evidence } from './mutations/evidence.mjs';
 import { finalization } from './mutations/finalization.mjs';
 import { inclusion } from './mutations/inclusion.mjs';
@@ -58,5 +59,6 @@ export const mutations = [
   ...oprfClient,
   ...linear,
   ...pbft,
+  ...engines,
   ...replication,
 ];

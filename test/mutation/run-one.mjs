@@ -14,6 +14,7 @@ import { mutations } from './mutations.mjs';
  */
 const SCRIPTED = {
   dkg: ['attacks/dkg.ts', 'dkgAttacks'],
+  engines: ['attacks/engines.ts', 'engineAttacks'],
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   overrides: ['attacks/overrides.ts', 'overrideAttacks'],

@@ -41,7 +41,12 @@ export class Cluster {
     this.flush();
   }
 
-  restart(index: number, log: readonly Uint8Array[] = this.nodes[index]!.log, applied = 0): void {
+  restart(
+    index: number,
+    log: readonly Uint8Array[] = this.nodes[index]!.log,
+    applied = 0,
+    lost = false,
+  ): void {
     const signer = simulatedAuthenticators(this.size)[index]!;
     const factory = linear({
       ...simulatedKeys(this.size),
@@ -58,7 +63,7 @@ export class Cluster {
       accept: (payload) => payload[0] !== 255,
     });
     this.nodes[index] = { engine, log: [...log], output: [], timers: new Map() };
-    this.step(index, { type: 'start' });
+    this.step(index, { type: 'start', lost });
   }
 
   step(from: number, input: EngineInput): EngineEffects {

@@ -93,12 +93,12 @@ export class Cluster {
     return this.outputsOf(replica, 'refused').map(({ code }) => code);
   }
 
-  restart(index: number, log: readonly Uint8Array[] = this.logs[index]!): void {
+  restart(index: number, log: readonly Uint8Array[] = this.logs[index]!, lost = false): void {
     const options = { index, replicas: this.size, log, applied: 0, random: () => this.#random.next() };
     const factory = pbft({ authenticator: this.members[index]!.keys, ...this.settings });
     this.engines[index] = factory.create({ ...options, accept: (payload) => payload[0] !== BAD[0] });
     [this.logs[index], this.outputs[index], this.timers[index]] = [[...log], [], new Map()];
-    this.step(index, { type: 'start' });
+    this.step(index, { type: 'start', lost });
   }
 
   step(replica: number, input: EngineInput): void {

@@ -37,6 +37,8 @@ export class RaftCluster {
   readonly #cut = new Set<string>();
   readonly #size: number;
   readonly #settings: Partial<RaftSettings>;
+  /** The replicas that have reported a rolled-back log. */
+  readonly rolledBack = new Set<number>();
   /** Messages under way, in the order in which they were sent. */
   mail: Mail[] = [];
   /** Whether a message of this kind is lost. */
@@ -65,8 +67,11 @@ export class RaftCluster {
   }
 
   /** Starts a replica, or starts it again, with what is on its disk; its state is that of the last checkpoint. */
-  start(id: number, log: readonly Uint8Array[]): this {
-    const applied = readRecords(log).checkpoint?.last.index ?? 0;
+  start(
+    id: number,
+    log: readonly Uint8Array[],
+    { lost = false, applied = readRecords(log).checkpoint?.last.index ?? 0 } = {},
+  ): this {
     const options = {
       index: id - 1,
       replicas: this.#size,
@@ -77,7 +82,7 @@ export class RaftCluster {
     };
     this.#replicas.set(id, raft(this.#settings).create(options) as RaftEngine);
     this.#applied.set(id, applied);
-    this.step(id, { type: 'start' });
+    this.step(id, { type: 'start', lost });
     return this;
   }
 
@@ -99,6 +104,7 @@ export class RaftCluster {
           throw new Error(`entry ${event.index} is out of order at ${id}`);
         this.#applied.set(id, event.index);
       }
+      if (event.type === 'rolled-back') this.rolledBack.add(id);
       if (event.type === 'behind') this.#missing.set(id, event.checkpoint);
     }
     if (this.restores && this.#missing.has(id)) this.restore(id);
