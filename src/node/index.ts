@@ -6,7 +6,7 @@
  */
 
 export type { SealedOutput } from '../protocol/wire/effects.js';
-export type { ReplicaHostError, ReplicaHostStatus } from '../replication/host/hosted-replica.js';
+export type { ReplicaHostStatus } from '../replication/host/hosted-replica.js';
 export { StorageFault } from './datasets/page-file.js';
 export {
   type DatasetStorageError,

@@ -18,8 +18,8 @@ export {
   type Role,
 } from '../protocol/config/roles.js';
 export type { StepEffects } from '../protocol/wire/effects.js';
-export type { ClientError, Submission } from './client/batcher.js';
-export { Client, type ClientInput, type ClientOptions, type ClientOutput } from './client/client.js';
+export type { ClientError } from './client/client.js';
+export type { SubmissionError, SubmissionStatus, SubmitOptions } from './client/submission.js';
 export { type Decision, proposeDecision } from './decisions/decision.js';
 export {
   type DecisionDocument,

@@ -20,8 +20,9 @@ describe('scenarios of replication', () => {
   it('are plain data, the same for the same seed, with networks that there can be', () => {
     for (const scenario of drawn) {
       expect(JSON.parse(JSON.stringify(scenario))).toEqual(scenario);
-      const nodes = scenario.replicas + scenario.clients;
-      expect(() => new Network(replicationNetworkOf(scenario), nodes, new Random(1))).not.toThrow();
+      expect(
+        () => new Network(replicationNetworkOf(scenario), scenario.replicas, new Random(1)),
+      ).not.toThrow();
     }
     expect(drawReplicationScenario(7)).toEqual(drawn[6]);
   });
@@ -47,13 +48,10 @@ describe('Raft under crashes, partitions and bad links', () => {
     expect(verdicts.filter(({ views }) => views > 1).length).toBeGreaterThan(10);
   });
 
-  it('lets a replica that gives false answers mislead neither clients nor those that are behind', () => {
+  it('lets a replica that serves a false state mislead none that is behind', () => {
     const engine = { ...RAFT, maxByzantine: () => 1 };
     const verdicts = seeds(15).map((seed) =>
-      runReplication(
-        drawScenarioFor(engine, seed, { replicas: 4, adversaries: ['false-replies', 'false-state'] }),
-        engine,
-      ),
+      runReplication(drawScenarioFor(engine, seed, { replicas: 4, adversaries: ['false-state'] }), engine),
     );
     for (const [i, { violations }] of verdicts.entries()) expect(violations, `seed ${i + 1}`).toEqual([]);
     expect(verdicts.some(({ restored }) => restored > 0)).toBe(true);

@@ -5,11 +5,12 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
+import type { SubmissionStatus, SubmitOptions } from '../../replication/client/submission.js';
 import type { DecisionResult } from '../../replication/decisions/types.js';
 import type { ReplicaStatus } from '../../replication/log/replica.js';
 import type { Health } from '../../replication/monitor/metrics.js';
 import type { AuditDocument } from '../../replication/operations/audit-export.js';
-import type { Operation } from '../../replication/operations/operation.js';
+import { completeOperation, type OperationInput } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { NodeOprf, OprfEvent } from '../oprf/types.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
@@ -153,11 +154,20 @@ export class RemoteSignerNode {
   }
 
   /**
-   * Submits operations to the replicated log through the signer, and returns the outcome of each.
-   * @param atomic whether they succeed or fail together, as by default, or each on its own
+   * Like `ReplicaHost.submit`, through the signer. If the connection to the signer fails, the operations may
+   * still be executed, so pass an idempotency key.
    */
-  submit(operations: readonly Operation[], atomic = true): Promise<readonly OperationOutcome[]> {
-    return this.#replica({ type: 'submit', operations: [...operations], atomic });
+  async submit(
+    operations: readonly OperationInput[],
+    { atomic = true, idempotencyKey }: SubmitOptions = {},
+  ): Promise<readonly OperationOutcome[]> {
+    const key = idempotencyKey ?? null;
+    return this.#replica({ type: 'submit', operations: operations.map(completeOperation), atomic, key });
+  }
+
+  /** Like `ReplicaHost.outcomeOf`. */
+  outcomeOf(key: string): Promise<SubmissionStatus> {
+    return this.#replica({ type: 'outcome', key });
   }
 
   /** Returns the value under a key in the replica's state, as of the last executed entry. */

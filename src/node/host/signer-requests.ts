@@ -83,14 +83,20 @@ export const epochRequestCodec = (schema: Schema) =>
 /** The requests to the replica service. */
 export const replicaRequestCodec = union<{
   status: object;
-  submit: { readonly operations: Operation[]; readonly atomic: boolean };
+  submit: { readonly operations: Operation[]; readonly atomic: boolean; readonly key: string | null };
+  outcome: { readonly key: string };
   get: { readonly key: string };
   metrics: object;
   health: object;
   audit: { readonly from: number };
 }>({
   status: struct({}),
-  submit: struct({ operations: list(operationCodec, BATCH_SIZE, 'operations'), atomic: bool }),
+  submit: struct({
+    operations: list(operationCodec, BATCH_SIZE, 'operations'),
+    atomic: bool,
+    key: nullable(text(1 << 12, 'key')),
+  }),
+  outcome: struct({ key: text(1 << 12, 'key') }),
   get: struct({ key: text(1 << 12, 'key') }),
   metrics: struct({}),
   health: struct({}),

@@ -12,7 +12,7 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { CLASSIFICATIONS } from '../../protocol/config/roles.js';
 import { decisionDocument } from '../../replication/decisions/document.js';
 import { DECISION_CHOICES } from '../../replication/decisions/votes.js';
-import { completeOperation, MAX_BATCH, type OperationInput } from '../../replication/operations/operation.js';
+import { MAX_BATCH, type OperationInput } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { parseJsonAs } from '../ledger/files.js';
@@ -240,10 +240,7 @@ async function submit({ access, request, query }: Call, unanswered: Set<Promise<
       'TOO_MANY_SUBMISSIONS',
       `${MAX_SUBMISSIONS} submissions are waiting, so this one was not accepted: try again`,
     );
-  const submission = runningReplica(access).submit(
-    operations.map(operationOf).map(completeOperation),
-    atomic,
-  );
+  const submission = runningReplica(access).submit(operations.map(operationOf), { atomic });
   const answered = submission.catch((error) => {
     if (isConcordatError(error) && /^(ENCODING|SUBMISSION)_(?!UNKNOWN)/.test(error.code)) throw error;
     return refuse('UNAVAILABLE', `${failureLine(error)}; ${MAY_STILL_RUN}`);

@@ -1,4 +1,5 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
+import type { SubmissionStatus, SubmitOptions } from '../../replication/client/submission.js';
 import { type Authenticator, countedAuthenticator } from '../../replication/engine/authenticator.js';
 import {
   HostedReplica,
@@ -10,7 +11,7 @@ import type { ReplicaOutput } from '../../replication/log/replica.js';
 import { type Health, healthOf, ReplicationMetrics } from '../../replication/monitor/metrics.js';
 import type { AuditDocument } from '../../replication/operations/audit-export.js';
 import type { Executor } from '../../replication/operations/executor.js';
-import type { Operation } from '../../replication/operations/operation.js';
+import { completeOperation, type OperationInput } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { ReplicaSetup } from '../../replication/setup.js';
 import { type Clock, nodeClock, Timers } from '../host/clock.js';
@@ -122,32 +123,33 @@ export class ReplicaHost {
   }
 
   /**
-   * Submits operations to all replicas, and waits until this one has executed them.
-   * @param atomic whether they succeed or fail together, as by default, or each on its own
+   * Submits operations for this bank, and waits until this replica has executed them. With an idempotency key
+   * the call can be repeated safely after any error or restart.
    * @returns the outcome of each operation
-   * @throws `ClientError` if they do not fit into one batch, or `ReplicaHostError`
+   * @throws `SubmissionError`. Only after `SUBMISSION_UNKNOWN` may the operations have been executed, or be
+   * executed later.
    */
-  submit(operations: readonly Operation[], atomic = true): Promise<readonly OperationOutcome[]> {
+  submit(
+    operations: readonly OperationInput[],
+    options: SubmitOptions = {},
+  ): Promise<readonly OperationOutcome[]> {
     return new Promise((resolve, reject) => {
+      const submission = { ...options, operations: operations.map(completeOperation) };
       const ticket = this.#nextTicket++;
       this.#waiters.set(ticket, { resolve, reject });
-      this.#enqueue({ type: 'submit', ticket, operations: [...operations], atomic });
+      this.#enqueue({ ...submission, type: 'submit', ticket });
     });
   }
 
   /**
-   * Accepts a request from a remote `Client`, which trusts a result once `maxByzantine + 1` replicas report
-   * it. Replies go to `onOutput` as `reply` with this client's name. A bank has only one client, so a bank
-   * with a remote client must not call {@link ReplicaHost.submit}.
-   * @param client any non-empty name
+   * Looks up a submission of this bank.
+   * @param key its idempotency key, or the `key` of its `SUBMISSION_UNKNOWN` error
+   * @throws `IDEMPOTENCY_KEY_INVALID`, or `REPLICA_STOPPED`
    */
-  request(client: string, bytes: Uint8Array): void {
-    this.#enqueue({ type: 'request', client, bytes });
-  }
-
-  /** The number of Byzantine replicas that the engine tolerates. */
-  get maxByzantine(): number {
-    return this.#hosted.maxByzantine;
+  outcomeOf(key: string): SubmissionStatus {
+    const known = this.#hosted.outcomeOf(key);
+    const isQueued = this.#inbox.some((input) => input.type === 'submit' && input.idempotencyKey === key);
+    return known.status === 'unknown' && isQueued ? { status: 'pending' } : known;
   }
 
   /**

@@ -70,13 +70,17 @@ export function replicaService(
         if (request.type === 'metrics') return host.metrics();
         if (request.type === 'health') return host.health;
         if (request.type === 'audit') return host.exportAudit(request.from);
+        if (request.type === 'outcome') return host.outcomeOf(request.key);
         if (request.type === 'get') return host.state.get(request.key);
         if (!request.operations.every((each) => options.permit(each) === true))
           throw signerError(
             { code: 'SIGNER_REFUSED', what: 'operation' },
             'the signer does not permit this operation',
           );
-        return host.submit(request.operations, request.atomic);
+        return host.submit(request.operations, {
+          atomic: request.atomic,
+          idempotencyKey: request.key ?? undefined,
+        });
       };
       return { call, position, settled: () => setImmediate(), close: () => host.close() };
     },

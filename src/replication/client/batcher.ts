@@ -1,97 +1,81 @@
-import { encode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
-import { BATCH_SIZE, MAX_BATCH, type Operation, operationCodec } from '../operations/operation.js';
+import { isConsent } from '../operations/configuration.js';
+import { BATCH_SIZE, type Operation } from '../operations/operation.js';
+import { MAX_SUBMISSION_BYTES, type Submission } from './submission.js';
 
-/** Operations that a caller submits together. */
-export interface Submission {
-  /** The caller's id for the submission, a non-negative integer. */
-  readonly ticket: number;
-  /** The operations, 1 to {@link BATCH_SIZE} of them. */
-  readonly operations: readonly Operation[];
+/** One submission's part of a batch: the operations from `from` up to, but not including, `to`. */
+export interface BatchPart {
+  readonly from: number;
+  readonly to: number;
+  /** The idempotency key, if any. */
+  readonly key: string | undefined;
+  /** The calls that wait for the outcomes. There are several if a key is submitted again while it is pending. */
+  readonly tickets: number[];
   /**
-   * Whether the operations succeed or fail together. Otherwise each is independent, and they may share a
-   * batch with other submissions.
+   * The name under which `outcomeOf` finds the part. It is set when the part is first signed, and from then on
+   * the operations may be executed.
    */
-  readonly atomic: boolean;
+  reference?: string;
 }
 
-/** A mistake of the caller: the submission can never fit in a batch. */
-export type ClientError = {
-  readonly code: 'SUBMISSION_TOO_LARGE';
-  /** The exceeded limit: `operations` or `bytes`. */
-  readonly what: string;
-  readonly limit: number;
-  readonly got: number;
-};
-
-/** One submission's part of a batch: its ticket and its number of operations. */
-export interface SubmissionSpan {
-  readonly ticket: number;
-  readonly operations: number;
-}
-
-/** A batch that is still being filled, or waits to be signed. */
-interface UnsignedBatch {
-  readonly submissions: SubmissionSpan[];
+/** The contents of a batch, without its number and signature. */
+export interface BatchContents {
+  readonly parts: BatchPart[];
   readonly operations: Operation[];
   readonly atomic: boolean;
-  bytes: number;
 }
 
-/** The bytes that a batch has for operations. The rest is reserved for its header. */
-const MAX_OPERATION_BYTES = MAX_BATCH - 64;
-
-const bytesOf = (operations: readonly Operation[]): number =>
-  operations.reduce((sum, operation) => sum + encode(operationCodec, operation).length, 0);
-
-/**
- * Checks that a submission fits in a batch.
- * @throws {@link ClientError}, or an encoding error if a field of an operation is out of bounds
- */
-export function expectSubmission({ operations }: Submission): void {
-  const refuse = (what: string, limit: number, got: number): never => {
-    throw new ConcordatError<ClientError>(
-      { code: 'SUBMISSION_TOO_LARGE', what, limit, got },
-      `a submission must have 1 to ${limit} ${what}, not ${got}`,
-    );
-  };
-  if (operations.length < 1 || operations.length > BATCH_SIZE)
-    refuse('operations', BATCH_SIZE, operations.length);
-  const bytes = bytesOf(operations);
-  if (bytes > MAX_OPERATION_BYTES) refuse('bytes', MAX_OPERATION_BYTES, bytes);
-}
-
-/** Queues submissions, and combines consecutive non-atomic ones into batches. */
+/** Queues submissions, and combines consecutive independent ones into batches. */
 export class Batcher {
-  readonly #batches: UnsignedBatch[] = [];
+  readonly #batches: BatchContents[] = [];
+  /** The last batch with its size in bytes, as long as more submissions may join it. */
+  #filling: { readonly batch: BatchContents; bytes: number } | null = null;
 
-  /** The number of queued batches. */
-  get size(): number {
-    return this.#batches.length;
+  /** The queued batches, oldest first. */
+  get batches(): readonly BatchContents[] {
+    return this.#batches;
   }
 
-  add({ ticket, operations, atomic }: Submission): void {
-    const bytes = bytesOf(operations);
-    const last = this.#batches.at(-1);
-    const fits = last && !last.atomic && !atomic && last.operations.length + operations.length <= BATCH_SIZE;
-    const span = { ticket, operations: operations.length };
-    if (!fits || last.bytes + bytes > MAX_OPERATION_BYTES) {
-      this.#batches.push({ submissions: [span], operations: [...operations], atomic, bytes });
-      return;
+  /** Queues a submission that takes this many bytes, and returns its part of a batch. */
+  add({ operations, atomic = true, idempotencyKey: key }: Submission, bytes: number): BatchPart {
+    // A single operation is atomic by itself, so it can share a batch unless it is a consent.
+    const isAlone = (atomic && operations.length > 1) || isConsent({ operations });
+    let filling = this.#filling;
+    if (
+      !filling ||
+      isAlone ||
+      filling.batch.operations.length + operations.length > BATCH_SIZE ||
+      filling.bytes + bytes > MAX_SUBMISSION_BYTES
+    ) {
+      filling = { batch: { parts: [], operations: [], atomic: isAlone }, bytes: 0 };
+      this.#batches.push(filling.batch);
     }
-    last.submissions.push(span);
-    last.operations.push(...operations);
-    last.bytes += bytes;
+    const { batch } = filling;
+    const part = {
+      from: batch.operations.length,
+      to: batch.operations.push(...operations),
+      key,
+      tickets: [],
+    };
+    batch.parts.push(part);
+    filling.bytes += bytes;
+    this.#filling = isAlone || part.to === BATCH_SIZE ? null : filling;
+    return part;
+  }
+
+  /** Puts a batch back at the front of the queue. */
+  requeue(batch: BatchContents): void {
+    this.#batches.unshift(batch);
   }
 
   /**
-   * Takes the next batch, unless it is still waiting for more operations.
-   * @param all whether to take a partly filled batch too
+   * Takes the next batch.
+   * @param partial whether to take it even if more submissions could still join it
    */
-  take(all: boolean): UnsignedBatch | undefined {
-    const first = this.#batches[0];
-    const waits =
-      !all && this.#batches.length === 1 && !first!.atomic && first!.operations.length < BATCH_SIZE;
-    return waits ? undefined : this.#batches.shift();
+  take(partial: boolean): BatchContents | undefined {
+    if (this.#batches[0] === this.#filling?.batch) {
+      if (!partial) return undefined;
+      this.#filling = null;
+    }
+    return this.#batches.shift();
   }
 }

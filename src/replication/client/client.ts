@@ -1,8 +1,11 @@
 /**
- * The client of the operations log. As in PBFT (Castro and Liskov, OSDI 1999, §4.1), it sends a request to
- * one replica, broadcasts it after a timeout, and accepts f + 1 matching replies. Unlike the paper's client
- * it batches operations, keeps a window of batches in flight, and survives restarts through a write-ahead
- * log.
+ * A bank's client of the operations log. It collects submissions into numbered batches, signs them, and hands
+ * them to the bank's own replica until they are executed. As in PBFT (Castro and Liskov, OSDI 1999, §4.1), an
+ * overdue batch goes to all replicas. Unlike the paper's client it needs no replies, because it reads the
+ * results from its own replica's state.
+ *
+ * A batch is in the write-ahead log before it is sent, so a bank signs one batch for each number. An executed
+ * batch that is missing from the log therefore proves that the log is incomplete.
  */
 
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
@@ -10,334 +13,415 @@ import {
   type Decoded,
   decode,
   encode,
-  list,
   nullable,
   struct,
-  u8,
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
-import { labelCodec } from '../../protocol/config/roles.js';
-import type { StepEffects } from '../../protocol/wire/effects.js';
-import { Outbox } from '../../protocol/wire/effects.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Authenticator } from '../engine/authenticator.js';
-import { decodeReply, encodeReply, encodeRequest, type ReplyAnswer } from '../log/messages.js';
+import type { BankRecordReader } from '../operations/bank-records.js';
 import {
-  BATCH_SIZE,
   BATCH_WINDOW,
   batchDigest,
+  isIdempotencyKey,
+  type Operation,
   type SignedBatch,
   signBatch,
   signedBatchCodec,
+  submissionDigest,
 } from '../operations/operation.js';
-import { decodeOutcomes, type OperationOutcome } from '../operations/outcome.js';
-import { Batcher, expectSubmission, type Submission, type SubmissionSpan } from './batcher.js';
+import type { OperationOutcome } from '../operations/outcome.js';
+import type { BatchResult } from '../operations/task.js';
+import { type BatchContents, Batcher, type BatchPart } from './batcher.js';
+import { measureSubmission, type Submission, type SubmissionStatus, submissionError } from './submission.js';
 
-/** A batch that a client has sent, with the submissions that it contains. */
-interface SentBatch {
-  readonly signed: SignedBatch;
-  readonly submissions: readonly SubmissionSpan[];
-  /** The refusal code, if this is the empty batch that replaces a refused one. Otherwise null. */
-  readonly withdrawn: string | null;
-}
+/** The reason why a client stops its replica. */
+export type ClientError = {
+  /**
+   * A batch under this bank's signature was executed that its write-ahead log does not have. The store was
+   * restored from a backup or replaced, or a second replica runs with the same keys.
+   */
+  readonly code: 'REPLICA_LOG_INCOMPLETE';
+  /** The number of that batch. */
+  readonly number: number;
+  /** The highest batch number in the log. */
+  readonly highest: number;
+};
 
 const entryCodec = union<{
-  /** A batch is about to be sent. */
-  sent: SentBatch;
-  /** The result of the batch with this number is known. */
-  settled: { readonly number: number };
+  /** A batch is about to be sent. Its result is not logged, because the state has it. */
+  sent: { readonly signed: SignedBatch };
+  /** Another batch has taken this number, so ours is signed again under a new one. */
+  displaced: { readonly number: number };
   /** All numbers up to this one have been used. */
   used: { readonly number: number };
+  /** The log was lost. Batches that it had may have any number up to `through`, which is null until known. */
+  lost: { readonly through: number | null };
 }>({
-  sent: struct<SentBatch>({
-    signed: signedBatchCodec,
-    submissions: list(struct<SubmissionSpan>({ ticket: u53, operations: u8 }), BATCH_SIZE, 'submissions'),
-    withdrawn: nullable(labelCodec),
-  }),
-  settled: struct({ number: u53 }),
+  sent: struct({ signed: signedBatchCodec }),
+  displaced: struct({ number: u53 }),
   used: struct({ number: u53 }),
+  lost: struct({ through: nullable(u53) }),
 });
-
-/** Encodes an entry of the client's write-ahead log. */
-const clientEntry = (entry: Decoded<typeof entryCodec>): Uint8Array => encode(entryCodec, entry);
-
-/**
- * Encodes the entry that must be durable before a batch is sent, so that its number is not reused after a
- * restart.
- */
-const sentEntry = ({ signed, submissions, withdrawn }: SentBatch): Uint8Array =>
-  clientEntry({ type: 'sent', signed, submissions, withdrawn });
-
-/**
- * Replays a client's write-ahead log. Returns the highest used number and the unsettled batches, in order.
- * @throws an encoding error
- */
-function readClientLog(log: readonly Uint8Array[]): {
-  readonly used: number;
-  readonly open: readonly SentBatch[];
-} {
-  const open = new Map<number, SentBatch>();
-  let used = 0;
-  for (const bytes of log) {
-    const entry = decode(entryCodec, bytes);
-    const number = entry.type === 'sent' ? entry.signed.batch.number : entry.number;
-    used = Math.max(used, number);
-    if (entry.type === 'sent') open.set(number, entry);
-    if (entry.type === 'settled') open.delete(number);
-  }
-  return { used, open: [...open.values()] };
-}
+type Entry = Decoded<typeof entryCodec>;
 
 /** The options of a {@link Client}. */
 export interface ClientOptions {
-  /**
-   * The index of the bank for which the client submits. A bank runs one client, because two would use the
-   * same batch numbers.
-   */
+  /** The index of the bank. It runs one client, because two would use the same batch numbers. */
   readonly bank: number;
-  /** The number of replicas, n. */
-  readonly replicas: number;
-  /**
-   * The value of `Replica.maxByzantine`. The client accepts a result once `maxByzantine + 1` replies match.
-   */
-  readonly maxByzantine: number;
-  /** The index of the bank's own replica, or null. The client trusts its reply without waiting for others. */
-  readonly home: number | null;
-  /** Signs batches. */
+  /** A random integer below 2⁵³, drawn anew at every start. It makes each batch differ from all earlier ones. */
+  readonly incarnation: number;
   readonly authenticator: Pick<Authenticator, 'sign'>;
+  /** The state of the bank's own replica. */
+  readonly records: BankRecordReader;
+  /** Returns the reason why replicas would refuse these operations, or null. */
+  readonly refusalOf: (operations: readonly Operation[]) => string | null;
   /** The entries of the client's write-ahead log, in order. */
   readonly log: readonly Uint8Array[];
-  /**
-   * The highest batch number to treat as used, whatever the log says. Pass `Executor.lastNumber` if the log
-   * was lost.
-   */
-  readonly after?: number;
-  /** The milliseconds for which operations are collected into a batch; 0 sends them at once. Default: 10. */
-  readonly delay?: number;
-  /**
-   * The milliseconds until a batch is resent, to all replicas. The wait doubles each time, up to 32-fold.
-   * Default: 2,000.
-   */
-  readonly retry?: number;
+  /** Whether the log may lack entries that were once durable. */
+  readonly isLogLost: boolean;
 }
 
-/** An event that the host passes to a {@link Client}. */
-export type ClientInput =
-  /** Starts the client, once and before any other input. Unsettled batches are resent. */
-  | { readonly type: 'start' }
-  /** Submits operations. */
-  | ({ readonly type: 'submit' } & Submission)
-  /** Untrusted bytes from replica `from`. */
-  | { readonly type: 'reply'; readonly from: number; readonly bytes: Uint8Array }
-  /** A timer has expired. */
-  | { readonly type: 'timer'; readonly id: string };
+/** The effects that a {@link Client} adds to its host's current step. */
+export interface ClientEffects {
+  /** Appends an entry to the log. It must be durable before anything of this step is sent. */
+  persist(entry: Uint8Array): void;
+  /** Hands a batch to the bank's own replica and, if it is overdue, to all others. */
+  send(signed: SignedBatch, isOverdue: boolean): void;
+  timer(id: string, after: number | null): void;
+  resolve(ticket: number, outcomes: readonly OperationOutcome[]): void;
+  reject(ticket: number, error: ConcordatError): void;
+  /** Reports that an empty batch of this incarnation was executed after the log had been lost. */
+  recovered(): void;
+}
 
-/** The result of a submission. */
-export type ClientOutput =
-  /**
-   * Enough replicas confirmed these outcomes, one for each operation. The result may be reported again after
-   * a restart.
-   */
-  | { readonly type: 'executed'; readonly ticket: number; readonly outcomes: readonly OperationOutcome[] }
-  /**
-   * The replicas refused the submission for the reason `code`, or the client's queue is full (`busy`). It was
-   * not executed and never will be.
-   */
-  | { readonly type: 'refused'; readonly ticket: number; readonly code: string }
-  /**
-   * The batch number was used for something else, so the result is unknown. Either the log was lost, or
-   * another client signs with the bank's key. Create a new client with {@link ClientOptions.after}.
-   */
-  | { readonly type: 'number-taken'; readonly ticket: number };
-
-/** A batch that was sent and has no confirmed result yet. */
-interface OpenBatch extends SentBatch {
-  /** Each replica's latest reply, encoded for comparison. */
-  readonly answers: Map<number, string>;
+/** A batch that was signed and has no result yet. */
+interface OpenBatch extends BatchContents {
+  /** The batch to send, which is an empty one once this one is withdrawn. */
+  signed: SignedBatch;
+  /** The digest of the batch as it was first signed. */
+  readonly digest: Uint8Array;
   tries: number;
+  /** The reason why the batch was withdrawn, if it was. */
+  withdrawn?: string;
 }
 
-const DELAY_TIMER = 'client/delay';
-const RETRY_TIMER = 'client/retry/';
+/** The prefix of the client's timers. A batch number follows it. */
+export const RETRY_TIMER = 'client/retry/';
+/** The milliseconds until a batch is overdue. The wait doubles with each try. */
+const RETRY_MS = 2000;
 const MAX_DOUBLINGS = 5;
-
 /**
- * Submits operations for one bank and accepts a result that f + 1 replicas agree on, since one of them is
- * honest. Until then it resends the batch under the same number, so each operation is executed exactly once
- * despite losses and restarts.
+ * A batch that has room left is sent only while fewer batches than this are open. An idle client thus sends at
+ * once, and a busy one fills its batches, without any timer.
  */
-export class Client {
-  readonly #outbox = new Outbox<ClientOutput>();
-  readonly #open = new Map<number, OpenBatch>();
-  readonly #batcher = new Batcher();
-  #lastNumber: number;
-  /**
-   * The leader according to the latest reply. If that is wrong, a batch is delayed by one
-   * {@link ClientOptions.retry}.
-   */
-  #leader: number | null = null;
-  #collecting = false;
+const MAX_OPEN_FOR_PARTIAL = 4;
 
-  /** @throws an encoding error if the log is not a client's log */
-  constructor(private options: ClientOptions) {
-    const { used, open } = readClientLog(options.log);
-    this.#lastNumber = Math.max(used, options.after ?? 0);
-    for (const sent of open)
-      this.#open.set(sent.signed.batch.number, { ...sent, answers: new Map(), tries: 0 });
-    this.reconfigure(options);
+/** Matches the reference of a submission without a key: its batch's number and digest, and its operations. */
+const REFERENCE = /^#(\d{1,15})\.([0-9a-f]{16})\.(\d{1,3})-(\d{1,3})$/;
+const shortDigest = (digest: Uint8Array): string => toHex(digest.subarray(0, 8));
+
+/** Submits operations for one bank, and has each executed at most once despite losses and restarts. */
+export class Client {
+  readonly #batcher = new Batcher();
+  /** The open batches by number, in ascending order. */
+  readonly #open = new Map<number, OpenBatch>();
+  /** The queued and open submissions that have an idempotency key, by key. */
+  readonly #pending = new Map<string, { readonly digest: Uint8Array; readonly part: BatchPart }>();
+  /** The highest batch number that this bank is known to have used. */
+  #highest = 0;
+  /**
+   * The highest number that a batch from a lost log may have; 0 if no log was lost. It is null until an empty
+   * batch of this incarnation has been executed, which proves that the state is newer than the loss.
+   */
+  #lostThrough: number | null = 0;
+
+  /** @throws {@link ClientError}, or an encoding error if the log is not a client's log */
+  constructor(
+    private options: ClientOptions,
+    private readonly effects: ClientEffects,
+  ) {
+    const sent = new Map<number, SignedBatch>();
+    for (const entry of options.log.map((bytes) => decode(entryCodec, bytes))) this.#replay(entry, sent);
+    if (options.isLogLost || this.#lostThrough === null) {
+      const entry: Entry = { type: 'lost', through: null };
+      this.#persist(entry);
+      this.#replay(entry, sent);
+    }
+    for (const signed of sent.values()) this.#reopen(signed);
+    this.onStateReplaced();
   }
 
-  /**
-   * Moves the client to a manifest, between two steps. Open batches keep their numbers and are signed again,
-   * because the bank's key and index may have changed. Pass `start` next, to resend them.
-   */
-  reconfigure(options: Omit<ClientOptions, 'log'>): void {
-    this.options = { ...this.options, ...options };
-    this.#leader = null;
-    for (const [number, sent] of this.#open) {
-      const signed = signBatch({ ...sent.signed.batch, bank: options.bank }, options.authenticator);
-      this.#open.set(number, { ...sent, signed, answers: new Map(), tries: 0 });
+  #replay(entry: Entry, sent: Map<number, SignedBatch>): void {
+    if (entry.type === 'displaced') sent.delete(entry.number);
+    else if (entry.type === 'used') this.#highest = Math.max(this.#highest, entry.number);
+    else if (entry.type === 'sent') {
+      sent.set(entry.signed.batch.number, entry.signed);
+      this.#highest = Math.max(this.#highest, entry.signed.batch.number);
+    } else {
+      this.#lostThrough = entry.through;
+      sent.clear();
+      if (entry.through === null) this.#highest = 0;
     }
   }
 
-  /** The number of batches without a result, whether sent or not. */
-  get waiting(): number {
-    return this.#open.size + this.#batcher.size;
-  }
-
-  /** The tickets of the submissions that were sent, possibly before a restart, and have no result yet. */
-  get tickets(): readonly number[] {
-    return [...this.#open.values()].flatMap(({ submissions }) => submissions.map(({ ticket }) => ticket));
+  /** Takes up a batch from the log. Its callers are gone, but its keys are pending. */
+  #reopen(signed: SignedBatch): void {
+    const { number, atomic, operations, keys } = signed.batch;
+    const parts = keys.map((span): BatchPart => ({ ...span, tickets: [], reference: span.key }));
+    for (const part of parts)
+      this.#pending.set(part.key!, {
+        digest: submissionDigest(operations.slice(part.from, part.to), atomic),
+        part,
+      });
+    this.#open.set(number, {
+      parts,
+      operations: [...operations],
+      atomic,
+      signed,
+      digest: batchDigest(signed),
+      tries: 0,
+    });
   }
 
   /** Returns a shorter log that may replace the current one between any two steps. */
   compact(): readonly Uint8Array[] {
-    return [
-      clientEntry({ type: 'used', number: this.#lastNumber }),
-      ...[...this.#open.values()].map(sentEntry),
+    const entries: Entry[] = [
+      { type: 'lost', through: this.#lostThrough },
+      { type: 'used', number: this.#highest },
+      ...[...this.#open.values()].map(({ signed }): Entry => ({ type: 'sent', signed })),
     ];
+    return entries.map((entry) => encode(entryCodec, entry));
   }
 
-  /**
-   * Handles one input. Carry out the effects in the same order as a `Replica`'s.
-   * @throws {@link ClientError} for a submission that can never be sent
-   */
-  step(input: ClientInput): StepEffects<ClientOutput> {
-    if (input.type === 'submit') this.#submit(input);
-    else if (input.type === 'reply') this.#onReply(input.from, input.bytes);
-    else if (input.type === 'start') for (const sent of this.#open.values()) this.#send(sent);
-    else if (input.id === DELAY_TIMER) this.#collecting = false;
-    else {
-      const sent = this.#open.get(Number(input.id.slice(RETRY_TIMER.length)));
-      if (sent) this.#send(sent);
-    }
-    this.#flush();
-    return this.#outbox.take();
+  /** Moves the client to another manifest. Call {@link start} next. */
+  reconfigure(options: Pick<ClientOptions, 'bank' | 'authenticator' | 'records'>): void {
+    this.options = { ...this.options, ...options };
   }
 
-  #submit(submission: Submission): void {
-    const { ticket, atomic } = submission;
-    expectSubmission(submission);
-    if (this.#batcher.size >= BATCH_WINDOW) {
-      this.#outbox.output({ type: 'refused', ticket, code: 'busy' });
-      return;
-    }
-    this.#batcher.add(submission);
-    const { delay = 10 } = this.options;
-    if (atomic || this.#collecting || delay === 0) return;
-    this.#collecting = true;
-    this.#outbox.timer(DELAY_TIMER, delay);
-  }
-
-  /** Signs and sends the batches that are ready, as far as the window allows. */
-  #flush(): void {
+  /** Sends the open batches again. They are signed anew, because the bank's key and index may have changed. */
+  start(): void {
     const { bank, authenticator } = this.options;
-    for (;;) {
-      const oldest = this.#open.keys().next().value ?? this.#lastNumber + 1;
-      if (this.#lastNumber + 1 >= oldest + BATCH_WINDOW) return;
-      const batch = this.#batcher.take(!this.#collecting);
-      if (!batch) return;
-      const number = ++this.#lastNumber;
-      const { operations, atomic, submissions } = batch;
-      const signed = signBatch({ bank, number, atomic, operations }, authenticator);
-      const sent: OpenBatch = { signed, submissions, withdrawn: null, answers: new Map(), tries: 0 };
-      this.#open.set(number, sent);
-      this.#outbox.persist(sentEntry(sent));
-      this.#send(sent);
+    for (const batch of this.#open.values()) {
+      batch.signed = signBatch({ ...batch.signed.batch, bank }, authenticator);
+      batch.tries = 0;
+      this.#send(batch);
     }
   }
 
-  /**
-   * Sends a batch. The first attempt goes to one replica, with `watch` requests to as many others as must
-   * reply. Retries go to all.
-   */
-  #send(sent: OpenBatch): void {
-    const { replicas, home, maxByzantine, retry = 2000 } = this.options;
-    const first = home ?? this.#leader ?? this.options.bank % replicas;
-    const submit = encodeRequest({ type: 'submit', batch: sent.signed });
-    const { bank, number } = sent.signed.batch;
-    const watch = encodeRequest({ type: 'watch', bank, number });
-    const asked = sent.tries > 0 ? replicas : home === null ? Math.min(maxByzantine + 1, replicas) : 1;
-    for (let i = 0; i < asked; i++)
-      this.#outbox.send((first + i) % replicas, i === 0 || sent.tries > 0 ? submit : watch);
-    this.#outbox.timer(RETRY_TIMER + number, retry * 2 ** Math.min(sent.tries, MAX_DOUBLINGS));
-    sent.tries++;
-  }
-
-  #onReply(from: number, bytes: Uint8Array): void {
-    const reply = unlessRefused(() => decodeReply(bytes));
-    if (!reply) return;
-    if (reply.leader !== null && reply.leader < this.options.replicas) this.#leader = reply.leader;
-    const sent = this.#open.get(reply.number);
-    const { answer } = reply;
-    if (!sent || reply.bank !== this.options.bank || answer.type === 'forwarded') return;
-    // `busy` is temporary, and the retry timer will resend the batch.
-    if (answer.type === 'refused' && answer.code === 'busy') return;
-    const encoded = toHex(encodeReply({ ...reply, leader: null }));
-    sent.answers.set(from, encoded);
-    const matching = [...sent.answers.values()].filter((other) => other === encoded).length;
-    if (from === this.options.home || matching > this.options.maxByzantine) this.#settle(sent, answer);
-  }
-
-  #settle(sent: OpenBatch, answer: Exclude<ReplyAnswer, { readonly type: 'forwarded' }>): void {
-    if (answer.type === 'refused') {
-      this.#withdraw(sent, answer.code);
+  /** Queues a submission until the next {@link flush}, or answers it if its key is known. */
+  submit(ticket: number, submission: Submission): void {
+    let bytes: number;
+    try {
+      bytes = measureSubmission(submission);
+    } catch (error) {
+      if (!isConcordatError(error)) throw error;
+      this.effects.reject(ticket, error);
       return;
     }
-    const { number } = sent.signed.batch;
-    this.#open.delete(number);
-    this.#outbox.persist(clientEntry({ type: 'settled', number }));
-    this.#outbox.timer(RETRY_TIMER + number, null);
-    const ours = answer.type === 'executed' && equalBytes(answer.digest, batchDigest(sent.signed));
-    const outcomes = ours ? decodeOutcomes(answer.outcomes) : [];
-    let at = 0;
-    for (const { ticket, operations } of sent.submissions) {
-      if (!ours) this.#outbox.output({ type: 'number-taken', ticket });
-      else if (sent.withdrawn !== null)
-        this.#outbox.output({ type: 'refused', ticket, code: sent.withdrawn });
-      else this.#outbox.output({ type: 'executed', ticket, outcomes: outcomes.slice(at, at + operations) });
-      at += operations;
+    const { operations, atomic = true, idempotencyKey: key } = submission;
+    const keyed = key === undefined ? null : { key, digest: submissionDigest(operations, atomic) };
+    if (keyed && this.#answerFromState(ticket, keyed.key, keyed.digest)) return;
+    if (keyed && this.#joinPending(ticket, keyed.key, keyed.digest)) return;
+    const reason = this.#batcher.batches.length >= BATCH_WINDOW ? 'busy' : this.options.refusalOf(operations);
+    if (reason !== null) {
+      this.effects.reject(ticket, submissionError({ code: 'SUBMISSION_REFUSED', reason }));
+      return;
+    }
+    const part = this.#batcher.add(submission, bytes);
+    part.tickets.push(ticket);
+    if (keyed) this.#pending.set(keyed.key, { digest: keyed.digest, part });
+  }
+
+  /** Answers a call from the first execution under its key. Returns false if the state has none. */
+  #answerFromState(ticket: number, key: string, digest: Uint8Array): boolean {
+    const record = this.options.records.keyRecord(this.options.bank, key);
+    if (!record) return false;
+    if (equalBytes(record.digest, digest)) this.effects.resolve(ticket, record.outcomes);
+    else this.effects.reject(ticket, submissionError({ code: 'IDEMPOTENCY_KEY_REUSED', key }));
+    return true;
+  }
+
+  /** Makes a call wait for the pending submission under its key. Returns false if there is none. */
+  #joinPending(ticket: number, key: string, digest: Uint8Array): boolean {
+    const pending = this.#pending.get(key);
+    if (!pending) return false;
+    if (equalBytes(pending.digest, digest)) pending.part.tickets.push(ticket);
+    else this.effects.reject(ticket, submissionError({ code: 'IDEMPOTENCY_KEY_REUSED', key }));
+    return true;
+  }
+
+  /**
+   * Looks up a submission by its idempotency key, or by the reference in a `SUBMISSION_UNKNOWN` error.
+   * @throws `IDEMPOTENCY_KEY_INVALID`
+   */
+  outcomeOf(key: string): SubmissionStatus {
+    const { records, bank } = this.options;
+    if (isIdempotencyKey(key)) {
+      const record = records.keyRecord(bank, key);
+      if (record) return { status: 'executed', outcomes: record.outcomes };
+      return { status: this.#pending.has(key) ? 'pending' : 'unknown' };
+    }
+    const [, number, digest, from, to] = REFERENCE.exec(key) ?? [];
+    if (number === undefined) throw submissionError({ code: 'IDEMPOTENCY_KEY_INVALID' });
+    const result = records.resultOf(bank, Number(number));
+    if (result?.digest && shortDigest(result.digest) === digest)
+      return { status: 'executed', outcomes: result.outcomes!.slice(Number(from), Number(to)) };
+    const open = this.#open.get(Number(number));
+    return { status: open && shortDigest(open.digest) === digest ? 'pending' : 'unknown' };
+  }
+
+  /** Signs and sends the queued batches, as far as the window allows. */
+  flush(): void {
+    if (this.#lostThrough === null) {
+      // The state may be far behind. If it is, a number's result may have expired unseen, which would leave the
+      // fate of real operations unknown.
+      if (this.#open.size === 0) this.#sign(this.#highest + 1, { parts: [], operations: [], atomic: false });
+      return;
+    }
+    for (;;) {
+      const number = this.#highest + 1;
+      const oldest = this.#open.keys().next().value ?? number;
+      const batch =
+        number < oldest + BATCH_WINDOW && this.#batcher.take(this.#open.size < MAX_OPEN_FOR_PARTIAL);
+      if (!batch) return;
+      this.#sign(number, batch);
+    }
+  }
+
+  #sign(number: number, { parts, operations, atomic }: BatchContents): void {
+    const { bank, incarnation, authenticator } = this.options;
+    const keys = parts.flatMap(({ key, from, to }) => (key === undefined ? [] : [{ key, from, to }]));
+    const signed = signBatch({ bank, number, incarnation, atomic, operations, keys }, authenticator);
+    const digest = batchDigest(signed);
+    const batch = { parts, operations, atomic, signed, digest, tries: 0 };
+    const prefix = `#${number}.${shortDigest(digest)}`;
+    for (const part of parts) part.reference = part.key ?? `${prefix}.${part.from}-${part.to}`;
+    this.#highest = Math.max(this.#highest, number);
+    this.#open.set(number, batch);
+    this.#persist({ type: 'sent', signed });
+    this.#send(batch);
+  }
+
+  #send(batch: OpenBatch): void {
+    this.effects.send(batch.signed, batch.tries > 0);
+    const after = RETRY_MS * 2 ** Math.min(batch.tries++, MAX_DOUBLINGS);
+    this.effects.timer(RETRY_TIMER + batch.signed.batch.number, after);
+  }
+
+  onTimer(id: string): void {
+    const batch = this.#open.get(Number(id.slice(RETRY_TIMER.length)));
+    if (!batch) return;
+    const reason = this.options.refusalOf(batch.signed.batch.operations);
+    if (reason !== null) this.#withdraw(batch, reason);
+    this.#send(batch);
+  }
+
+  /**
+   * Replaces a batch that is no longer admissible, for example after a change of roles, by an empty one. Its
+   * callers still wait, because a copy in transit may be executed first.
+   */
+  #withdraw(batch: OpenBatch, reason: string): void {
+    batch.withdrawn = reason;
+    batch.signed = signBatch({ ...batch.signed.batch, operations: [], keys: [] }, this.options.authenticator);
+    this.#persist({ type: 'sent', signed: batch.signed });
+  }
+
+  /**
+   * Looks up all open batches, because a state from the store or from other replicas may include any of them.
+   * @throws {@link ClientError}
+   */
+  onStateReplaced(): void {
+    const { records, bank } = this.options;
+    const last = records.lastNumber(bank);
+    if (last > this.#highest) this.#onUnloggedBatch(last);
+    for (const number of [...this.#open.keys()]) {
+      const result = records.resultOf(bank, number);
+      if (result) this.onResult(result);
     }
   }
 
   /**
-   * Cancels a refused batch by sending an empty one under the same number. Otherwise a copy in transit could
-   * still be executed by replicas that have since learned its schema, and numbers that are never executed
-   * would fill the bank's `BATCH_WINDOW`.
+   * Handles the result of one of this bank's batches.
+   * @throws {@link ClientError}
    */
-  #withdraw(sent: OpenBatch, code: string): void {
-    const { bank, number } = sent.signed.batch;
-    const signed = signBatch({ bank, number, atomic: true, operations: [] }, this.options.authenticator);
-    const empty: OpenBatch = {
-      signed,
-      submissions: sent.submissions,
-      withdrawn: code,
-      answers: new Map(),
-      tries: 0,
-    };
-    this.#open.set(number, empty);
-    this.#outbox.persist(sentEntry(empty));
-    this.#send(empty);
+  onResult({ number, digest, outcomes }: BatchResult): void {
+    if (number > this.#highest) this.#onUnloggedBatch(number);
+    const batch = this.#open.get(number);
+    if (!batch) return;
+    const isOurs = digest !== null && equalBytes(digest, batch.digest);
+    if (isOurs || digest === null)
+      for (const part of batch.parts) this.#finish(part, outcomes?.slice(part.from, part.to) ?? null);
+    else if (batch.signed.batch.operations.length === 0)
+      for (const part of batch.parts) this.#finish(part, null, batch.withdrawn);
+    else {
+      this.#onUnloggedBatch(number);
+      this.#persist({ type: 'displaced', number });
+      this.#batcher.requeue(batch);
+    }
+    this.#close(number);
+    if (isOurs && this.#lostThrough === null) this.#recover();
+  }
+
+  /** Handles an executed batch of this bank that is not in the log. Only a known loss can explain it. */
+  #onUnloggedBatch(number: number): void {
+    const highest = this.#highest;
+    if (this.#lostThrough !== null && number > this.#lostThrough)
+      throw new ConcordatError<ClientError>(
+        { code: 'REPLICA_LOG_INCOMPLETE', number, highest },
+        `batch ${number} was executed under this bank's signature, but is not in its log, which ends at batch ${highest}: the store was restored from a backup or replaced, or a second replica runs with the same keys. Make sure that only one runs, and restart it with log: 'lost'`,
+      );
+    if (number <= highest) return;
+    this.#highest = number;
+    // The empty batch has been overtaken, and the replicas may no longer admit its number.
+    if (this.#lostThrough === null) for (const open of [...this.#open.keys()]) this.#close(open);
+    else this.#persist({ type: 'used', number });
+  }
+
+  /** Ends the recovery. The lost log's batches were at most a window ahead of what had been executed then. */
+  #recover(): void {
+    this.#lostThrough = this.#highest + BATCH_WINDOW;
+    this.#persist({ type: 'lost', through: this.#lostThrough });
+    this.effects.recovered();
+  }
+
+  #close(number: number): void {
+    this.#open.delete(number);
+    this.effects.timer(RETRY_TIMER + number, null);
+  }
+
+  /**
+   * Answers the calls that wait for one submission. Under a key the first execution counts, which may have been
+   * in another batch.
+   * @param own the outcomes in this batch, or null if it was withdrawn or its result has expired
+   */
+  #finish(part: BatchPart, own: readonly OperationOutcome[] | null, refusal?: string): void {
+    const { key, tickets, reference } = part;
+    const pending = key === undefined ? undefined : this.#pending.get(key);
+    for (const ticket of tickets) {
+      if (pending && this.#answerFromState(ticket, key!, pending.digest)) continue;
+      if (own && !pending) this.effects.resolve(ticket, own);
+      else if (refusal)
+        this.effects.reject(ticket, submissionError({ code: 'SUBMISSION_REFUSED', reason: refusal }));
+      else this.effects.reject(ticket, submissionError({ code: 'SUBMISSION_UNKNOWN', key: reference! }));
+    }
+    if (pending?.part === part) this.#pending.delete(key!);
+  }
+
+  /**
+   * Returns the waiting calls whose operations have been signed, and so may be executed even if the client stops
+   * now. Each ticket maps to the name under which `outcomeOf` finds them.
+   */
+  signedTickets(): Map<number, string> {
+    const signed = new Map<number, string>();
+    for (const { parts } of [...this.#open.values(), ...this.#batcher.batches])
+      for (const { tickets, reference } of parts)
+        if (reference !== undefined) for (const ticket of tickets) signed.set(ticket, reference);
+    return signed;
+  }
+
+  #persist(entry: Entry): void {
+    this.effects.persist(encode(entryCodec, entry));
   }
 }

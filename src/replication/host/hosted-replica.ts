@@ -6,13 +6,18 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { ConcordatError, isConcordatError, messageOf } from '../../crypto/encoding/error.js';
+import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { Outbox, type StepEffects } from '../../protocol/wire/effects.js';
-import type { Submission } from '../client/batcher.js';
-import { Client, type ClientInput, type ClientOutput } from '../client/client.js';
+import { Client, type ClientEffects, RETRY_TIMER } from '../client/client.js';
+import {
+  type Submission,
+  type SubmissionError,
+  type SubmissionStatus,
+  submissionError,
+} from '../client/submission.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import type { Checkpoint } from '../engine/engine.js';
-import { relayOf } from '../log/messages.js';
+import { encodeRequest, frameLogMessage } from '../log/messages.js';
 import {
   Replica,
   type ReplicaInput,
@@ -20,9 +25,10 @@ import {
   type ReplicaOutput,
   type ReplicaStatus,
 } from '../log/replica.js';
+import { refusalOfOperations } from '../operations/admission.js';
 import { type AuditDocument, exportAudit } from '../operations/audit-export.js';
 import { CONSENT_KIND } from '../operations/configuration.js';
-import { Executor } from '../operations/executor.js';
+import { Executor, type ExecutorOptions } from '../operations/executor.js';
 import type { OperationOutcome } from '../operations/outcome.js';
 import type { ExecutorTask, TaskAnswer } from '../operations/task.js';
 import { checkpointOf } from '../state/layout.js';
@@ -40,7 +46,9 @@ import {
 import { SharedLog } from './write-ahead-log.js';
 
 /** The options of a {@link HostedReplica}. */
-export interface HostedReplicaOptions extends Omit<ReplicaOptions, 'log' | 'executor' | 'base'> {
+export interface HostedReplicaOptions
+  extends Omit<ReplicaOptions, 'log' | 'executor' | 'base'>,
+    Pick<ExecutorOptions, 'keyRetention'> {
   /** Signs for this bank, and verifies the signatures of the others. */
   readonly authenticator: Authenticator;
   /** The store for this replica's state and write-ahead log, such as a `SqliteStore`. */
@@ -49,11 +57,13 @@ export interface HostedReplicaOptions extends Omit<ReplicaOptions, 'log' | 'exec
   readonly consortium: Uint8Array;
   /** The number of operations between checkpoints. It must be the same at all replicas. */
   readonly interval?: number;
+  /** Pass `lost` if the store was restored from a backup or replaced by an empty one. */
+  readonly log?: 'new' | 'existing' | 'lost';
 }
 
 /** An event for a {@link HostedReplica}. */
 export type HostInput =
-  | Exclude<ReplicaInput, { readonly type: 'answer' | 'message' }>
+  | Exclude<ReplicaInput, { readonly type: 'answer' | 'message' | 'request' }>
   /** Untrusted bytes from replica `from` of the manifest with this id, by default the one in force. */
   | {
       readonly type: 'message';
@@ -67,7 +77,7 @@ export type HostInput =
    */
   | { readonly type: 'reconfigure'; readonly ticket: number; readonly successor: Successor }
   /** Submits operations for this bank. Exactly one `answered` or `rejected` output carries the ticket. */
-  | ({ readonly type: 'submit' } & Submission)
+  | ({ readonly type: 'submit'; readonly ticket: number } & Submission)
   /** Performs the executor's tasks from earlier steps. It is due whenever {@link HostedReplica.hasWork}. */
   | { readonly type: 'work' }
   /** Stops the replica. Durable work resumes when it is created again on the same store. */
@@ -93,7 +103,7 @@ export type HostOutput =
   /** A submission was executed with these outcomes, one for each operation. */
   | { readonly type: 'answered'; readonly ticket: number; readonly outcomes: readonly OperationOutcome[] }
   /** A submission ended without outcomes. */
-  | { readonly type: 'rejected'; readonly ticket: number; readonly error: unknown }
+  | { readonly type: 'rejected'; readonly ticket: number; readonly error: ConcordatError }
   /** The replica has stopped because of this failure, and ignores further inputs. */
   | { readonly type: 'failed'; readonly failure: unknown };
 
@@ -111,26 +121,6 @@ export interface ReplicaHostStatus extends ReplicaStatus {
   readonly joining: boolean;
 }
 
-/** The reason why a submission has no outcomes. */
-export type ReplicaHostError =
-  /** The replicas refuse the operations, for this reason. */
-  | { readonly code: 'SUBMISSION_REFUSED'; readonly reason: string }
-  /**
-   * The operations may or may not have been executed, because their batch number was used for something
-   * else.
-   */
-  | { readonly code: 'SUBMISSION_UNKNOWN' }
-  /**
-   * The replica was closed or has stopped. Submitted operations resume when it runs again, and are executed
-   * once.
-   */
-  | { readonly code: 'REPLICA_STOPPED' };
-
-const hostError = (detail: ReplicaHostError): ConcordatError<ReplicaHostError> =>
-  new ConcordatError(detail, messageOf(detail));
-
-/** The name of the bank's own client. */
-const LOCAL_CLIENT = '';
 /** The ticket under which the bank's consents are submitted. */
 const CONSENT_TICKET = -1;
 
@@ -142,16 +132,12 @@ export class HostedReplica {
   readonly #client: Client;
   readonly #log: SharedLog;
   readonly #outbox = new Outbox<HostOutput>();
-  /** The inputs that the replica and the client have produced for each other in this step. */
-  readonly #handovers: (() => void)[] = [];
   /** The tasks of this step. They must wait until its log entries are durable. */
   readonly #newTasks: ExecutorTask[] = [];
   /** The tasks of earlier steps. */
   readonly #dueTasks: ExecutorTask[] = [];
   /** The tickets of the submissions that wait for a result. */
   readonly #tickets = new Set<number>();
-  /** Added to each ticket, so that it differs from those of an earlier run, whose results may still arrive. */
-  readonly #ticketOffset: number;
   /** The replica's timers, which a reconfiguration cancels. */
   readonly #replicaTimers = new Set<string>();
   /** The ticket of the `reconfigure` input that waits for its result. */
@@ -160,13 +146,15 @@ export class HostedReplica {
   #shouldCompact = false;
   #intact = true;
   #stopped = false;
+  /** The failure that stopped the replica, if any. */
+  #failure: unknown;
 
   /**
    * Restores a replica from its store.
-   * @throws `EngineError` or `StoreError`
+   * @throws `EngineError`, `StoreError` or `ClientError`
    */
   constructor(private options: HostedReplicaOptions) {
-    const { store, index, replicas, authenticator } = options;
+    const { store, index, authenticator, random } = options;
     this.#executor = new Executor(options);
     this.#log = new SharedLog(store.log('replica'));
     const entries = this.#log.read();
@@ -175,19 +163,49 @@ export class HostedReplica {
       sendToSuccessor: (manifest, to, bytes) =>
         this.#outbox.output({ type: 'to-successor', manifest, to, bytes }),
       timer: (id, after) => this.#outbox.timer(id, after),
-      submit: (consent) => this.#submit({ ticket: CONSENT_TICKET, operations: [consent], atomic: true }),
+      submit: (consent) => this.#client.submit(CONSENT_TICKET, { operations: [consent] }),
     });
     this.#replica = this.#createReplica(entries.replica);
-    this.#client = new Client({
-      bank: index,
-      replicas,
-      maxByzantine: this.#replica.maxByzantine,
-      home: index,
-      authenticator,
-      log: entries.client,
-      after: this.executor.lastNumber(index),
-    });
-    this.#ticketOffset = Math.max(0, ...this.#client.tickets) + 1 - CONSENT_TICKET;
+    this.#client = new Client(
+      {
+        bank: index,
+        // `random` may have as few as 32 bits.
+        incarnation: Math.floor(random() * 2 ** 21) * 2 ** 32 + Math.floor(random() * 2 ** 32),
+        authenticator,
+        records: this.#executor.records,
+        refusalOf: (operations) => refusalOfOperations(this.options.index, operations, this.options),
+        log: entries.client,
+        isLogLost: options.log === 'lost',
+      },
+      this.#clientEffects(),
+    );
+  }
+
+  #clientEffects(): ClientEffects {
+    return {
+      persist: (entry) => this.#log.add('client', [entry]),
+      send: (batch, isOverdue) => {
+        this.#stepReplica({ type: 'request', client: '', bytes: encodeRequest({ type: 'submit', batch }) });
+        if (!isOverdue) return;
+        // One replica alone cannot replace a leader that censors it, so the others must wait for the batch too.
+        const { index, replicas } = this.options;
+        const relay = frameLogMessage({ type: 'relay', batch });
+        for (let to = 0; to < replicas; to++) if (to !== index) this.#outbox.send(to, relay);
+      },
+      timer: (id, after) => this.#outbox.timer(id, after),
+      resolve: (ticket, outcomes) => this.#answer(ticket, outcomes),
+      reject: (ticket, error) => {
+        if (ticket === CONSENT_TICKET) this.#reconfigurer.onConsentRefused();
+        this.#reject(ticket, error);
+        const detail = error.detail as SubmissionError;
+        if (detail.code === 'SUBMISSION_REFUSED')
+          this.#outbox.output({
+            type: 'replica',
+            event: { type: 'refused-request', client: '', code: detail.reason },
+          });
+      },
+      recovered: () => {},
+    };
   }
 
   /** The state after the last executed entry. Only this class may make it perform tasks. */
@@ -214,6 +232,15 @@ export class HostedReplica {
     return this.#replica.maxByzantine;
   }
 
+  /**
+   * Looks up a submission of this bank by its idempotency key or generated reference.
+   * @throws `IDEMPOTENCY_KEY_INVALID`, or `REPLICA_STOPPED`
+   */
+  outcomeOf(key: string): SubmissionStatus {
+    if (this.#stopped) throw submissionError({ code: 'REPLICA_STOPPED' }, this.#failure);
+    return this.#client.outcomeOf(key);
+  }
+
   /** Whether the replica was closed or has failed. */
   get isStopped(): boolean {
     return this.#stopped;
@@ -237,27 +264,38 @@ export class HostedReplica {
       for (const input of inputs) if (!this.#stopped) this.#handle(input);
       if (!this.#stopped) this.#commit();
     } catch (failure) {
-      return this.#fail(failure);
+      this.#stopped = true;
+      this.#failure = failure;
+      if (isConcordatError(failure, 'STORE_CORRUPT')) this.#intact = false;
+      this.#outbox.output({ type: 'failed', failure });
     }
+    if (this.#stopped) this.#rejectWaiting();
+    else this.#settleClosedLog();
     const { send, timers, output } = this.#outbox.take();
-    if (this.#stopped)
-      return { send: [], timers: [], output: this.#rejectAll(hostError({ code: 'REPLICA_STOPPED' })) };
-    for (const event of output) if ('ticket' in event) this.#tickets.delete(event.ticket);
-    return { send, timers, output: [...output, ...this.#settleClosedLog()] };
+    if (!this.#stopped) return { send, timers, output };
+    // Answers depend only on entries that were committed in earlier steps, so they stay true.
+    return {
+      send: [],
+      timers: [],
+      output: output.filter((event) => 'ticket' in event || 'failure' in event),
+    };
   }
 
   #handle(input: HostInput): void {
     switch (input.type) {
       case 'start':
         this.#stepReplica(input);
-        this.#stepClient(input);
+        this.#client.start();
         this.#reconfigurer.start();
         this.#isStarted = true;
         break;
       case 'submit':
         if (input.operations.some(({ kind }) => kind === CONSENT_KIND))
-          this.#reject(input.ticket, hostError({ code: 'SUBMISSION_REFUSED', reason: 'reserved-kind' }));
-        else this.#submit(input);
+          this.#reject(
+            input.ticket,
+            submissionError({ code: 'SUBMISSION_REFUSED', reason: 'reserved-kind' }),
+          );
+        else this.#client.submit(input.ticket, input);
         break;
       case 'message':
         if (!this.#reconfigurer.intercept(input.from, input.bytes, input.manifest)) this.#stepReplica(input);
@@ -266,7 +304,7 @@ export class HostedReplica {
         this.#consent(input.ticket, input.successor);
         break;
       case 'timer':
-        if (input.id.startsWith('client/')) this.#stepClient(input);
+        if (input.id.startsWith(RETRY_TIMER)) this.#client.onTimer(input.id);
         else if (input.id === RECONFIGURATION_TIMER) this.#reconfigurer.onTimer();
         else this.#stepReplica(input);
         break;
@@ -281,7 +319,6 @@ export class HostedReplica {
       default:
         this.#stepReplica(input);
     }
-    while (this.#handovers.length > 0) this.#handovers.shift()!();
   }
 
   #createReplica(log: readonly Uint8Array[]): Replica {
@@ -316,7 +353,7 @@ export class HostedReplica {
    */
   #restart(restart: Restart): void {
     this.options = { ...this.options, ...restart.setup };
-    const { index, replicas, authenticator } = this.options;
+    const { index, authenticator } = this.options;
     const { successor } = this.#reconfigurer;
     this.#reconfigurer.onRestarted(restart);
     for (const id of this.#replicaTimers) this.#outbox.timer(id, null);
@@ -324,44 +361,56 @@ export class HostedReplica {
     this.#dueTasks.length = 0;
     this.#executor = new Executor(this.options);
     this.#replica = this.#createReplica([]);
-    const { maxByzantine } = this;
-    this.#client.reconfigure({ bank: index, replicas, maxByzantine, home: index, authenticator });
+    this.#client.reconfigure({ bank: index, authenticator, records: this.#executor.records });
     this.#shouldCompact = true;
     if (restart.setup) {
       this.#outbox.output({ type: 'reconfigured', manifest: successor!.id });
-      this.#outbox.output({ type: 'answered', ticket: this.#successorTicket, outcomes: [] });
+      this.#answer(this.#successorTicket, []);
     }
     this.#handle({ type: 'start' });
   }
 
   /** Answers the callers whose requests end with the closed log, because no restart will follow. */
-  #settleClosedLog(): HostOutput[] {
+  #settleClosedLog(): void {
     const closedFor = this.#executor.successor;
     const { successor, isFinal, isJoining } = this.#reconfigurer;
-    if (!closedFor || !successor || isJoining) return [];
-    const ticket = this.#successorTicket;
+    if (!closedFor || !successor || isJoining) return;
     if (!equalBytes(closedFor, successor.id)) {
       this.#reconfigurer.forgetSuccessor();
-      return this.#tickets.delete(ticket)
-        ? [{ type: 'rejected', ticket, error: otherSuccessor(closedFor) }]
-        : [];
+      this.#reject(this.#successorTicket, otherSuccessor(closedFor));
+      return;
     }
     // Pending tasks may still find that a batch was executed.
-    if (successor.setup || !isFinal || this.hasWork) return [];
-    const answers: HostOutput[] = this.#tickets.delete(ticket)
-      ? [{ type: 'answered', ticket, outcomes: [] }]
-      : [];
+    if (successor.setup || !isFinal || this.hasWork) return;
+    this.#answer(this.#successorTicket, []);
     const { configuration, index } = this.options;
-    if (successor.banks.includes(configuration!.banks[index]!)) return answers;
-    return [...answers, ...this.#rejectAll(hostError({ code: 'SUBMISSION_REFUSED', reason: 'removed' }))];
+    if (successor.banks.includes(configuration!.banks[index]!)) return;
+    for (const ticket of this.#tickets)
+      this.#reject(ticket, submissionError({ code: 'SUBMISSION_REFUSED', reason: 'removed' }));
   }
 
-  #reject(ticket: number, error: unknown): void {
-    this.#outbox.output({ type: 'rejected', ticket, error });
+  #answer(ticket: number, outcomes: readonly OperationOutcome[]): void {
+    if (this.#tickets.delete(ticket)) this.#outbox.output({ type: 'answered', ticket, outcomes });
   }
 
-  /** Writes this step's log entries, which releases its tasks. */
+  #reject(ticket: number, error: ConcordatError): void {
+    if (this.#tickets.delete(ticket)) this.#outbox.output({ type: 'rejected', ticket, error });
+  }
+
+  /** Rejects all waiting callers after a stop, and tells each whether its operations may still be executed. */
+  #rejectWaiting(): void {
+    const signed = this.#client.signedTickets();
+    for (const ticket of this.#tickets) {
+      const key = signed.get(ticket);
+      const detail: SubmissionError =
+        key === undefined ? { code: 'REPLICA_STOPPED' } : { code: 'SUBMISSION_UNKNOWN', key };
+      this.#reject(ticket, submissionError(detail, this.#failure));
+    }
+  }
+
+  /** Batches this step's submissions and writes its log entries, which releases its tasks. */
   #commit(): void {
+    this.#client.flush();
     if (this.#shouldCompact)
       this.#log.replace({
         replica: this.#replica.compact(),
@@ -376,6 +425,10 @@ export class HostedReplica {
   #perform(task: ExecutorTask): void {
     const answer = this.executor.perform(task);
     this.#outbox.output({ type: 'performed', answer });
+    if (answer.type === 'restored') this.#client.onStateReplaced();
+    if (answer.type === 'executed')
+      for (const result of answer.results)
+        if (result.bank === this.options.index) this.#client.onResult(result);
     this.#stepReplica({ type: 'answer', answer });
   }
 
@@ -391,10 +444,6 @@ export class HostedReplica {
       this.#outbox.output({ type: 'replica', event });
       if (event.type === 'task') this.#newTasks.push(event.task);
       if (event.type === 'stable' || event.type === 'restored') this.#onStable(event.checkpoint);
-      if (event.type === 'reply' && event.client === LOCAL_CLIENT)
-        this.#handovers.push(() =>
-          this.#stepClient({ type: 'reply', from: this.options.index, bytes: event.bytes }),
-        );
     }
   }
 
@@ -403,65 +452,5 @@ export class HostedReplica {
     this.#shouldCompact = true;
     const final = this.#executor.finalAnchor(checkpoint);
     if (final) this.#reconfigurer.onFinalStable(final);
-  }
-
-  #submit(submission: Submission): void {
-    const { ticket } = submission;
-    try {
-      this.#stepClient({ ...submission, type: 'submit', ticket: ticket + this.#ticketOffset });
-    } catch (error) {
-      this.#outbox.output({ type: 'rejected', ticket, error });
-    }
-  }
-
-  #stepClient(input: ClientInput): void {
-    const { persist, send, timers, output } = this.#client.step(input);
-    this.#log.add('client', persist);
-    for (const { to, bytes } of send) this.#route(to, bytes);
-    for (const { id, after } of timers) this.#outbox.timer(id, after);
-    for (const event of output) this.#settle(event);
-  }
-
-  /**
-   * Routes a client request. Overdue requests are also relayed to the other replicas, because one replica
-   * alone cannot replace a leader that censors it.
-   */
-  #route(to: number, bytes: Uint8Array): void {
-    if (to === this.options.index)
-      this.#handovers.push(() => this.#stepReplica({ type: 'request', client: LOCAL_CLIENT, bytes }));
-    else {
-      const relay = relayOf(bytes);
-      if (relay) this.#outbox.send(to, relay);
-    }
-  }
-
-  #settle(event: ClientOutput): void {
-    const ticket = event.ticket - this.#ticketOffset;
-    if (ticket === CONSENT_TICKET && event.type !== 'executed') this.#reconfigurer.onConsentRefused();
-    if (!this.#tickets.has(ticket)) return;
-    if (event.type === 'executed') {
-      this.#outbox.output({ type: 'answered', ticket, outcomes: event.outcomes });
-      return;
-    }
-    const error = hostError(
-      event.type === 'refused'
-        ? { code: 'SUBMISSION_REFUSED', reason: event.code }
-        : { code: 'SUBMISSION_UNKNOWN' },
-    );
-    this.#outbox.output({ type: 'rejected', ticket, error });
-  }
-
-  /** Stops the replica, and discards the effects of the step in progress. */
-  #fail(failure: unknown): HostEffects {
-    this.#stopped = true;
-    if (isConcordatError(failure, 'STORE_CORRUPT')) this.#intact = false;
-    this.#outbox.take();
-    return { send: [], timers: [], output: [...this.#rejectAll(failure), { type: 'failed', failure }] };
-  }
-
-  #rejectAll(error: unknown): HostOutput[] {
-    const tickets = [...this.#tickets];
-    this.#tickets.clear();
-    return tickets.map((ticket) => ({ type: 'rejected', ticket, error }));
   }
 }

@@ -144,14 +144,6 @@ const replyCodec = struct<ClientReply>({
 export const encodeRequest = (request: ClientRequest): Uint8Array => encode(requestCodec, request);
 /** @throws an encoding error */
 export const decodeRequest = (request: Uint8Array): ClientRequest => decode(requestCodec, request);
-/**
- * Converts a submission of the replica's own client into a `relay` message for its peers. Returns null for a
- * `watch` request.
- */
-export function relayOf(bytes: Uint8Array): Uint8Array | null {
-  const request = decodeRequest(bytes);
-  return request.type === 'submit' ? frameLogMessage({ type: 'relay', batch: request.batch }) : null;
-}
 export const encodeReply = (reply: ClientReply): Uint8Array => encode(replyCodec, reply);
 /** @throws an encoding error */
 export const decodeReply = (reply: Uint8Array): ClientReply => decode(replyCodec, reply);

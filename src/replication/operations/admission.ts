@@ -30,6 +30,21 @@ function isValid(machine: StateMachine, operation: Operation): boolean {
   }
 }
 
+/** Checks the schema, permissions and validity of a bank's operations. Returns a refusal code, or null. */
+export function refusalOfOperations(
+  bank: number,
+  operations: readonly Operation[],
+  { machine, roles }: ExecutionRules,
+): string | null {
+  for (const operation of isConsent({ operations }) ? [] : operations) {
+    if (!supportsSchema(machine, operation.kind, operation.schema)) return 'unknown-schema';
+    const denial = denialOf(roles, bank, operation);
+    if (denial) return `denied-${denial}`;
+    if (!isValid(machine, operation)) return 'invalid';
+  }
+  return null;
+}
+
 /**
  * Checks a batch's form, permissions and signature. Returns a refusal code, or null if it may be ordered. The
  * result does not depend on the state, so all replicas of one software version agree.
@@ -37,12 +52,8 @@ function isValid(machine: StateMachine, operation: Operation): boolean {
 export function refusalOf(signed: SignedBatch, options: AdmissionOptions): string | null {
   const { batch, body, signature } = signed;
   if (batch.bank >= options.replicas) return 'unknown-bank';
-  for (const operation of isConsent(batch) ? [] : batch.operations) {
-    if (!supportsSchema(options.machine, operation.kind, operation.schema)) return 'unknown-schema';
-    const denial = denialOf(options.roles, batch.bank, operation);
-    if (denial) return `denied-${denial}`;
-    if (!isValid(options.machine, operation)) return 'invalid';
-  }
+  const refusal = refusalOfOperations(batch.bank, batch.operations, options);
+  if (refusal) return refusal;
   // The signature is checked last because it is the most expensive check.
   return options.authenticator.verify(batch.bank, body, signature) ? null : 'not-signed';
 }

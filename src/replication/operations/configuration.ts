@@ -61,7 +61,7 @@ export const consentOperation = (inForce: Uint8Array, successor: Uint8Array): Op
   completeOperation({ kind: CONSENT_KIND, payload: concatBytes(inForce, successor) });
 
 /** Returns whether a batch is a well-formed consent, which has no other operation beside it. */
-export const isConsent = ({ operations }: OperationBatch): boolean =>
+export const isConsent = ({ operations }: Pick<OperationBatch, 'operations'>): boolean =>
   operations.length === 1 && operations[0]!.kind === CONSENT_KIND && operations[0]!.payload.length === 64;
 
 /** Encodes a bank's latest consent for the state. */

@@ -4,7 +4,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from './operation.js';
 
 /** The version of the entry format. */
-const FORMAT = 1;
+const FORMAT = 2;
 const CHECKSUM_LENGTH = 8;
 
 const partsCodec = struct<{

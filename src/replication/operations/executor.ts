@@ -5,7 +5,7 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { bytes, decode, encode, fixed, struct, u53 } from '../../crypto/encoding/encoding.js';
+import { encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError, messageOf } from '../../crypto/encoding/error.js';
 import type { Checkpoint } from '../engine/engine.js';
 import {
@@ -34,11 +34,12 @@ import { decodeFromStore, storeForeign } from '../state/store.js';
 import { rootOf, StateTree } from '../state/tree.js';
 import { supportsSchema } from './admission.js';
 import { auditHead, emptyAudit, encodeAudit } from './audit.js';
+import { BankRecords } from './bank-records.js';
 import { bankIdOf, isConsent, isKnownManifest, recordConsent } from './configuration.js';
 import { takeEntry } from './entry.js';
 import { AuditInspector, StateInspector } from './inspection.js';
-import { BATCH_WINDOW, batchDigest, type SignedBatch } from './operation.js';
-import { decodeOutcomes, type ExecutionRules, encodeOutcomes, executeBatch } from './outcome.js';
+import { batchDigest, type SignedBatch } from './operation.js';
+import { type ExecutionRules, executeBatch } from './outcome.js';
 import type { ScanOptions, StateReader } from './state-machine.js';
 import type { BatchResult, ExecutorTask, TaskAnswer } from './task.js';
 
@@ -75,6 +76,11 @@ export interface ExecutorOptions extends ExecutionRules {
    * {@link CHECKPOINT_INTERVAL}.
    */
   readonly interval?: number;
+  /**
+   * An idempotency key is kept until its bank has had this many more operations executed under keys. It must be
+   * the same at all replicas. Default: 1,000,000.
+   */
+  readonly keyRetention?: number;
 }
 
 /** The default number of operations between checkpoints. */
@@ -93,22 +99,6 @@ const MIN_CHANGE_BYTES = 256;
 /** The prefix of the state machine's keys in the tree. */
 const APPLICATION = 'app/';
 
-/**
- * Encodes a batch's result for the state. Each bank has a ring of `BATCH_WINDOW` slots there, so a result
- * overwrites that of the batch `BATCH_WINDOW` numbers earlier.
- */
-const slotCodec = struct<{
-  readonly number: number;
-  readonly digest: Uint8Array;
-  readonly outcomes: Uint8Array;
-}>({
-  number: u53,
-  digest: fixed(32, 'digest'),
-  outcomes: bytes(1 << 15, 'outcomes'),
-});
-const slotKey = (bank: string, number: number): string => `done/${bank}/${number % BATCH_WINDOW}`;
-/** Returns the state key of a bank's highest executed batch number. */
-const lastKey = (bank: string): string => `last/${bank}`;
 /**
  * The most old checkpoints, and the most lists of unused tree nodes, that one `release` task removes. The
  * rest is removed after the next stable checkpoint.
@@ -137,6 +127,8 @@ interface Unwritten {
  * back to its last checkpoint, as after a restart.
  */
 export class Executor implements StateReader {
+  /** The banks' batch results and idempotency keys. */
+  readonly records: BankRecords;
   readonly #store: OperationStore;
   /** The latest stored checkpoint, or null before the first. */
   #stored!: StoredHeader | null;
@@ -155,6 +147,11 @@ export class Executor implements StateReader {
     if (!owner) store.transact(new Map([[CONSORTIUM, consortium]]));
     this.#load();
     this.#deleteOrphans();
+    this.records = new BankRecords(
+      { get: (key) => this.#tree.get(key), set: (key, value) => this.#set(key, value) },
+      (bank) => this.#idOf(bank),
+      options.keyRetention,
+    );
     this.#stateInspector = new StateInspector(store);
     this.#auditInspector = new AuditInspector(store);
   }
@@ -209,14 +206,6 @@ export class Executor implements StateReader {
       .map(({ key, value }) => ({ key: key.slice(APPLICATION.length), value }));
   }
 
-  /**
-   * Returns a bank's highest executed batch number, or 0. A client that has lost its log continues after it.
-   */
-  lastNumber(bank: number): number {
-    const stored = this.#tree.get(lastKey(this.#idOf(bank)));
-    return stored ? decode(u53, stored) : 0;
-  }
-
   /** Returns up to `limit` encoded audit records, in order, starting at entry `from`. */
   audit(from: number, limit: number): readonly Uint8Array[] {
     const stored = this.#store
@@ -256,8 +245,8 @@ export class Executor implements StateReader {
           type: 'found',
           bank: task.bank,
           number: task.number,
-          result: this.#earlierResult(task.bank, task.number),
-          last: this.lastNumber(task.bank),
+          result: this.records.resultOf(task.bank, task.number),
+          last: this.records.lastNumber(task.bank),
         };
       case 'release':
         return this.#release(task.index, task.stable);
@@ -387,35 +376,12 @@ export class Executor implements StateReader {
     return batches;
   }
 
-  /** Executes a batch unless its number was already used. This check provides exactly-once execution. */
   #executeBatch(signed: SignedBatch): BatchResult {
-    const { bank, number } = signed.batch;
-    const known = this.#earlierResult(bank, number);
-    if (known) return known;
-    const { outcomes, changes } = executeBatch(signed.batch, this, this.options);
-    for (const { key, after } of changes) this.#set(APPLICATION + key, after);
-    const digest = batchDigest(signed);
-    const slot = encode(slotCodec, { number, digest, outcomes: encodeOutcomes(outcomes) });
-    this.#set(slotKey(this.#idOf(bank), number), slot);
-    if (number > this.lastNumber(bank)) this.#set(lastKey(this.#idOf(bank)), encode(u53, number));
-    return { bank, number, digest, status: 'executed', outcomes };
-  }
-
-  /** Returns the result of a batch from an earlier execution, or null if its number is unused. */
-  #earlierResult(bank: number, number: number): BatchResult | null {
-    const stored = this.#tree.get(slotKey(this.#idOf(bank), number));
-    const slot = stored && decode(slotCodec, stored);
-    if (slot?.number === number)
-      return {
-        bank,
-        number,
-        digest: slot.digest,
-        status: 'repeated',
-        outcomes: decodeOutcomes(slot.outcomes),
-      };
-    // A number below the window expires even if it was never used, so a bank has few batches that can still run.
-    if (number > this.lastNumber(bank) - BATCH_WINDOW) return null;
-    return { bank, number, digest: null, status: 'expired', outcomes: null };
+    return this.records.executeOnce(signed, (batch) => {
+      const { outcomes, changes } = executeBatch(batch, this, this.options);
+      for (const { key, after } of changes) this.#set(APPLICATION + key, after);
+      return outcomes;
+    });
   }
 
   #release(index: number, stable: Checkpoint | undefined): TaskAnswer {

@@ -9,7 +9,10 @@ import {
   list,
   nullable,
   oneOf,
+  restricted,
   struct,
+  text,
+  u8,
   u16,
   u53,
 } from '../../crypto/encoding/encoding.js';
@@ -51,6 +54,8 @@ export interface OperationBatch {
   readonly bank: number;
   /** The batch's sequence number at its bank, from 1. */
   readonly number: number;
+  /** A random number that the bank draws at every start, so that no batch equals one from an earlier run. */
+  readonly incarnation: number;
   /** Whether the operations succeed or fail together. Otherwise each is independent. */
   readonly atomic: boolean;
   /**
@@ -58,6 +63,15 @@ export interface OperationBatch {
    * cancels any other batch sent under that number.
    */
   readonly operations: readonly Operation[];
+  /** The idempotency keys, in the order of their operations. In an atomic batch a key covers all of them. */
+  readonly keys: readonly KeySpan[];
+}
+
+/** An idempotency key, which covers a batch's operations from `from` up to, but not including, `to`. */
+interface KeySpan {
+  readonly key: string;
+  readonly from: number;
+  readonly to: number;
 }
 
 /** The fields that identify a batch. */
@@ -113,12 +127,40 @@ export const operationCodec: Codec<Operation> = {
   }),
 };
 
-const batchCodec = struct<OperationBatch>({
-  bank: u16,
-  number: u53,
-  atomic: bool,
-  operations: list(operationCodec, BATCH_SIZE, 'operations'),
-});
+/** The maximum number of characters in an idempotency key. */
+export const MAX_IDEMPOTENCY_KEY = 128;
+
+/** Returns whether a caller may choose this key. Those that start with `#` are reserved for generated references. */
+export const isIdempotencyKey = (key: unknown): boolean =>
+  typeof key === 'string' && key.length <= MAX_IDEMPOTENCY_KEY && /^(?!#)[!-~]+$/.test(key);
+
+export const idempotencyKeyCodec = restricted(text(MAX_IDEMPOTENCY_KEY, 'key'), 'key', isIdempotencyKey);
+
+const operationsCodec = list(operationCodec, BATCH_SIZE, 'operations');
+
+/** Returns whether a batch's keys are distinct, and cover separate operations that can be skipped on their own. */
+function hasSoundKeys({ keys, operations, atomic }: OperationBatch): boolean {
+  let end = 0;
+  for (const { from, to } of keys) {
+    if (from < end || to <= from || to > operations.length) return false;
+    if (atomic && to - from < operations.length) return false;
+    end = to;
+  }
+  return new Set(keys.map(({ key }) => key)).size === keys.length;
+}
+
+const batchCodec = restricted(
+  struct<OperationBatch>({
+    bank: u16,
+    number: u53,
+    incarnation: u53,
+    atomic: bool,
+    operations: operationsCodec,
+    keys: list(struct<KeySpan>({ key: idempotencyKeyCodec, from: u8, to: u8 }), BATCH_SIZE, 'keys'),
+  }),
+  'idempotency keys',
+  hasSoundKeys,
+);
 
 const wireCodec = struct<{ readonly body: Uint8Array; readonly signature: Uint8Array }>({
   body: bytes(MAX_BATCH, 'batch'),
@@ -144,7 +186,11 @@ export const signedBatchCodec: Codec<SignedBatch> = {
  * Encodes and signs a batch.
  * @throws an encoding error if a field is out of bounds
  */
-export function signBatch(batch: OperationBatch, authenticator: Pick<Authenticator, 'sign'>): SignedBatch {
+export function signBatch(
+  contents: Omit<OperationBatch, 'incarnation' | 'keys'> & Partial<OperationBatch>,
+  authenticator: Pick<Authenticator, 'sign'>,
+): SignedBatch {
+  const batch = { incarnation: 0, keys: [], ...contents };
   const body = encode(batchCodec, batch);
   const signed = { batch, body, signature: authenticator.sign(body) };
   // Fail here if every replica would refuse the batch as malformed.
@@ -162,6 +208,10 @@ const BANK_LENGTH = 2;
  */
 export const batchDigest = ({ body }: SignedBatch): Uint8Array =>
   hash('operations', body.subarray(BANK_LENGTH));
+
+/** Returns the 32-byte digest that tells whether an idempotency key is used for the same submission again. */
+export const submissionDigest = (operations: readonly Operation[], atomic: boolean): Uint8Array =>
+  hash('operations', encode(bool, atomic && operations.length > 1), encode(operationsCodec, [...operations]));
 
 /** Returns a batch's identity as text: its bank and number. */
 export const batchId = ({ bank, number }: BatchIdentity): string => `${bank}/${number}`;

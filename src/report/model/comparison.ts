@@ -62,9 +62,9 @@ export interface OperationsRow extends ComparisonRow {
   readonly entries: number;
   /** The total bytes of those entries, counted once. */
   readonly payloadBytes: number;
-  /** The number of client requests and replies, which `messages` excludes. */
+  /** The number of messages that carry submitted batches to other replicas, which `messages` excludes. */
   readonly clientMessages: number;
-  /** The bytes of client requests and replies. */
+  /** The bytes of those messages. */
   readonly clientBytes: number;
   /** The largest number of view changes (new terms, in Raft) that any honest bank went through. */
   readonly viewChanges: number;

@@ -126,7 +126,7 @@ const aggregate = (n: number): Expectation => is('96 + ⌈n/8⌉', 96 + Math.cei
 /**
  * Returns an engine's normal-case costs as papers count them, without checkpoints, heartbeats or framing:
  * Ongaro and Ousterhout 2014, Castro and Liskov 1999, Malkhi and Nayak 2023 (two phases through a leader).
- * Delays include the request and the reply.
+ * Delays include one for the request of a bank that does not lead, and under Raft one for telling it of the commit.
  */
 function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
   const { banks: n, entries: e, payloadBytes } = row;
@@ -147,14 +147,14 @@ function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
     return {
       messages: is('2n(n − 1)e', 2 * n * (n - 1) * e),
       bytes: is('(n − 1)P + 96 · 2n(n − 1)e', copies + 96 * 2 * n * (n - 1) * e),
-      delays: is('3 + 2', 5),
+      delays: is('3 + 1', 4),
       certificateBytes: is('64q', 64 * quorum(n, row.faults)),
       throughput,
     };
   return {
     messages: is('5(n − 1)e', 5 * (n - 1) * e),
     bytes: is('(n − 1)P + 128 · 5(n − 1)e', copies + 128 * 5 * (n - 1) * e),
-    delays: is('5 + 2', 7),
+    delays: is('5 + 1', 6),
     certificateBytes: aggregate(n),
     throughput,
   };

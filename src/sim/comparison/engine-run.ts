@@ -2,6 +2,7 @@ import type { Consortium } from '../../protocol/local/consortium.js';
 import { Random } from '../../protocol/local/random.js';
 import { trafficBetween, type Volume } from '../../protocol/local/traffic.js';
 import type { Suite } from '../../protocol/signing/suite.js';
+import { decodePeerFrame } from '../../replication/log/messages.js';
 import { CHECKPOINT_ENTRIES } from '../../replication/operations/executor.js';
 import { type EngineName, type ReplicaSetup, replicaSetup } from '../../replication/setup.js';
 import type { OperationsRow } from '../../report/model/comparison.js';
@@ -14,7 +15,7 @@ import { ReplicationChecker } from '../replication/checker.js';
 import { EngineChecker } from '../replication/engine-checker.js';
 import { ReplicaNode, type ReplicaNodeOptions } from '../replication/replica-node.js';
 import { FAULTS } from './faults.js';
-import { CLIENTS, LoadNode, type Workload } from './workload.js';
+import { CLIENTS, Load, type Workload } from './workload.js';
 
 /** The exact latency of every link, so that a duration is a count of message delays. */
 export const LATENCY_MS = 50;
@@ -30,7 +31,7 @@ const GIVE_UP_MS = 120_000;
 const TAIL_MS = 8 * LATENCY_MS;
 const MAX_EVENTS = Number.MAX_SAFE_INTEGER;
 
-/** Callbacks that observe a run. Nodes after the replicas are clients. */
+/** Callbacks that observe a run. */
 interface EngineRunObserver {
   readonly onTrace: (event: TraceEvent) => void;
   /** Called when an honest replica commits an entry, during the most recently traced event. */
@@ -125,23 +126,19 @@ export class EngineRuns {
         twins: new Set(),
         acted: new Set(),
       });
-    const clients = this.#setups
+    const clients = followers
       .slice(0, CLIENTS)
-      .map(
-        (setup) =>
-          new LoadNode({ ...setup, bank: setup.index, maxByzantine }, leader, this.workload, checker),
-      );
+      .map((bank, i) => new Load(bank, honest.get(bank)!, i, this.workload, checker));
     const world: World = startWorld(
-      [...this.#setups.map(({ index }) => honest.get(index) ?? byzantineLeader!), ...clients],
+      this.#setups.map(({ index }) => honest.get(index) ?? byzantineLeader!),
       cutOffMs ? [{ fromMs: BEGIN_MS, untilMs: BEGIN_MS + cutOffMs, groups: [[leader], followers] }] : [],
       observer,
     );
     for (const index of down?.(leader, followers) ?? []) world.stop(index);
     const before = world.traffic;
     const { answered, firstMs, durationMs } = this.#drive(world, clients);
-    const { total, sent, received } = trafficBetween(before, world.traffic);
-    const ofClients = (figure: keyof Volume): number =>
-      [...sent.slice(replicas), ...received.slice(replicas)].reduce((sum, volume) => sum + volume[figure], 0);
+    const { total, byLabel } = trafficBetween(before, world.traffic);
+    const ofClients = (figure: keyof Volume): number => byLabel[REQUEST]?.[figure] ?? 0;
 
     if (answered < this.workload.operations)
       checker.violations.push(
@@ -176,7 +173,7 @@ export class EngineRuns {
     };
   }
 
-  #drive(world: World, clients: readonly LoadNode[]): Record<'answered' | 'firstMs' | 'durationMs', number> {
+  #drive(world: World, clients: readonly Load[]): Record<'answered' | 'firstMs' | 'durationMs', number> {
     const answered = (): number => clients.reduce((sum, client) => sum + client.answered, 0);
     const nextAnswer = (): boolean => {
       const known = answered();
@@ -188,12 +185,13 @@ export class EngineRuns {
         }) === 'done'
       );
     };
-    const first = this.#setups.length;
-    world.inject(first, clients[0]!.open(1));
+    clients[0]!.fill(world, 1);
     nextAnswer();
     const firstMs = world.now - BEGIN_MS;
-    for (const [i, client] of clients.entries()) world.inject(first + i, client.open());
-    while (answered() < this.workload.operations) if (!nextAnswer()) break;
+    while (answered() < this.workload.operations) {
+      for (const client of clients) client.fill(world);
+      if (!nextAnswer()) break;
+    }
     const figures = { answered: answered(), firstMs, durationMs: world.now - BEGIN_MS };
     world.run({ maxTimeMs: world.now + TAIL_MS, maxEvents: MAX_EVENTS });
     return figures;
@@ -215,6 +213,14 @@ export class EngineRuns {
   }
 }
 
+/** The label of messages that carry submitted batches to the leader. They are counted apart from the engine's. */
+const REQUEST = 'request';
+
+function labelOf(bytes: Uint8Array): string {
+  const message = decodePeerFrame(bytes);
+  return 'type' in message && (message.type === 'forward' || message.type === 'relay') ? REQUEST : 'message';
+}
+
 /** Creates a world and runs it to the time at which the workload starts. */
 function startWorld(
   nodes: readonly SimNode[],
@@ -232,7 +238,7 @@ function startWorld(
     nodes,
     network,
     random: new Random(1),
-    label: () => 'message',
+    label: labelOf,
     ...(observer && { onTrace: observer.onTrace }),
   });
   // An idle world's clock stands still, so an empty event moves it forward.

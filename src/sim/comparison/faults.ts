@@ -1,11 +1,5 @@
 import { maxFaults } from '../../protocol/config/quorum.js';
-import {
-  censor,
-  engineBytes,
-  falseReplies,
-  impostor,
-  type ReplicaAdversary,
-} from '../replication/adversary.js';
+import { censor, engineBytes, impostor, type ReplicaAdversary } from '../replication/adversary.js';
 
 /** A fault that begins when the first batch is submitted. */
 interface ComparisonFault {
@@ -20,12 +14,12 @@ interface ComparisonFault {
 }
 
 /**
- * Runs twins under one key. Each serves one client and half of the replicas, and receives the engine messages
- * of all.
+ * Runs twins under one key. Each serves half of the replicas, including one of the banks that submit, and
+ * receives the engine messages of all.
  */
-const equivocation: ReplicaAdversary = ({ scenario: { replicas }, index }) => ({
-  twin: (node) => ((node >= replicas ? node - replicas : node > index ? node - 1 : node) % 2) as 0 | 1,
-  bothTwinsReceive: (from, bytes) => from < replicas && engineBytes(bytes) !== null,
+const equivocation: ReplicaAdversary = ({ index }) => ({
+  twin: (node) => ((node > index ? node - 1 : node) % 2) as 0 | 1,
+  bothTwinsReceive: (_, bytes) => engineBytes(bytes) !== null,
 });
 
 /**
@@ -47,9 +41,5 @@ export const FAULTS: Readonly<Record<string, ComparisonFault>> = {
   forgery: {
     description: 'the leader proposes an operation in the name of another bank',
     adversary: impostor,
-  },
-  'false-replies': {
-    description: 'the leader tells clients that nothing was done',
-    adversary: falseReplies,
   },
 };

@@ -2,13 +2,11 @@ import { maxFaults } from '../../protocol/config/quorum.js';
 import { type Consortium, createConsortium } from '../../protocol/local/consortium.js';
 import { Random, xoshiro128 } from '../../protocol/local/random.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import type { StepEffects } from '../../protocol/wire/effects.js';
-import { Client, type ClientOptions, type ClientOutput } from '../../replication/client/client.js';
-import { encodeReply } from '../../replication/log/messages.js';
 import type { Operation } from '../../replication/operations/operation.js';
-import type { NodeEffects, SimNode } from '../network/world.js';
+import type { World } from '../network/world.js';
 import type { ReplicationChecker } from '../replication/checker.js';
 import { payment, tally } from '../replication/payments.js';
+import type { ReplicaNode } from '../replication/replica-node.js';
 
 const ACCOUNTS = 100;
 
@@ -56,66 +54,38 @@ export function spreadOverClients(workload: Workload): Workload {
 /** The number of batches that each client keeps in flight. */
 const MAX_IN_FLIGHT = 16;
 
-/** A closed-loop client that submits its share of a workload as fast as results arrive. */
-export class LoadNode implements SimNode {
-  readonly #client: Client;
-  #next: number;
-  #window = 0;
+/** A closed-loop caller that submits its share of a workload to its bank's replica, as fast as results arrive. */
+export class Load {
   /** The number of operations with a result. */
   answered = 0;
+  #inFlight = 0;
 
+  /** @param next the number of the first batch of this caller's share */
   constructor(
-    private readonly options: Pick<ClientOptions, 'bank' | 'replicas' | 'maxByzantine' | 'authenticator'>,
-    leader: number,
+    private readonly bank: number,
+    private readonly node: ReplicaNode,
+    private next: number,
     private readonly workload: Workload,
     private readonly checker: ReplicationChecker,
-  ) {
-    this.#client = new Client({ ...options, home: null, log: [], delay: 0 });
-    this.#next = options.bank;
-    // Tell the client who leads, as its first reply would.
-    this.message(
-      leader,
-      encodeReply({ bank: options.bank, number: 0, leader, answer: { type: 'forwarded' } }),
-    );
-  }
+  ) {}
 
-  start(): NodeEffects {
-    return this.#after(this.#client.step({ type: 'start' }));
-  }
-
-  message(from: number, bytes: Uint8Array): NodeEffects {
-    return this.#after(this.#client.step({ type: 'reply', from, bytes }));
-  }
-
-  timer(id: string): NodeEffects {
-    return this.#after(this.#client.step({ type: 'timer', id }));
-  }
-
-  /** Starts submitting, and keeps `window` batches in flight. */
-  open(window = MAX_IN_FLIGHT): NodeEffects {
-    this.#window = window;
-    return this.#after({ persist: [], send: [], timers: [], output: [] });
-  }
-
-  #size(ticket: number): number {
-    const { operations, batch } = this.workload;
-    return Math.min(batch, operations - ticket * batch);
-  }
-
-  #after(step: StepEffects<ClientOutput>): NodeEffects {
-    for (const event of step.output) {
-      if (event.type !== 'executed') continue;
-      this.answered += this.#size(event.ticket);
-      this.checker.acknowledged(this.options.bank, `batch-${event.ticket}`, event.outcomes);
-    }
-    const steps = [step];
-    for (; this.#client.waiting < this.#window && this.#size(this.#next) > 0; this.#next += CLIENTS) {
-      const ticket = this.#next;
+  /** Submits batches until `window` of them are in flight. */
+  fill(world: World, window = MAX_IN_FLIGHT): void {
+    const { operations: total, batch } = this.workload;
+    for (; this.#inFlight < window && this.next * batch < total; this.next += CLIENTS) {
+      const name = `batch-${this.next}`;
+      const size = Math.min(batch, total - this.next * batch);
       // The tally operation increments a counter, which shows the invariant checker how often the batch was
       // executed.
-      const operations = [tally(`batch-${ticket}`), ...paymentsOf(ticket, this.#size(ticket) - 1)];
-      steps.push(this.#client.step({ type: 'submit', ticket, operations, atomic: false }));
+      const operations = [tally(name), ...paymentsOf(this.next, size - 1)];
+      this.#inFlight++;
+      const effects = this.node.submit({ operations }, (result) => {
+        if (result.type !== 'answered') return;
+        this.#inFlight--;
+        this.answered += size;
+        this.checker.acknowledged(this.bank, name, result.outcomes);
+      });
+      world.inject(this.bank, effects);
     }
-    return { send: steps.flatMap(({ send }) => send), timers: steps.flatMap(({ timers }) => timers) };
   }
 }

@@ -5,26 +5,27 @@
 
 import type { Random } from '../../protocol/local/random.js';
 import type { Authenticator } from '../../replication/engine/authenticator.js';
-import { decodeReply, encodeReply } from '../../replication/log/messages.js';
 import { decodeEntry, encodeEntry } from '../../replication/operations/entry.js';
 import { signBatch } from '../../replication/operations/operation.js';
-import { encodeOutcomes } from '../../replication/operations/outcome.js';
 import { tally } from './payments.js';
 
 /** The nodes of a simulated run. */
 export interface ReplicaCluster {
-  /** The number of replicas. Clients are the nodes after them. */
+  /** The number of replicas, one for each bank. */
   readonly replicas: number;
-  /** The number of clients, each for a different bank. */
+  /** The number of banks that submit operations. See {@link submittingBanks}. */
   readonly clients: number;
   /** The Byzantine replicas with the names of their adversaries. They stay Byzantine and never crash. */
   readonly byzantine: readonly { readonly replica: number; readonly adversaries: readonly string[] }[];
 }
 
-/**
- * A message that a replica is about to send. The receiver is a client if `to` is at least the number of
- * replicas.
- */
+/** Returns the banks that submit operations: the first honest ones. */
+export const submittingBanks = ({ replicas, clients, byzantine }: ReplicaCluster): number[] =>
+  [...Array(replicas).keys()]
+    .filter((bank) => byzantine.every(({ replica }) => replica !== bank))
+    .slice(0, clients);
+
+/** A message that a replica is about to send. */
 export interface OutboundMessage {
   readonly to: number;
   readonly bytes: Uint8Array;
@@ -52,7 +53,7 @@ export interface ReplicaAdversaryContext<S = ReplicaCluster> {
 export interface ReplicaBehavior {
   /** Returns the messages to send instead of this one: none, others, or the same. */
   send?(outbound: OutboundMessage): readonly OutboundMessage[];
-  /** Returns extra messages to send on receiving one from a replica or client. */
+  /** Returns extra messages to send on receiving one. */
   onMessage?(from: number, bytes: Uint8Array): readonly OutboundMessage[];
   /** Returns whether to hide a received message from the core. */
   ignores?(from: number, bytes: Uint8Array): boolean;
@@ -74,7 +75,7 @@ export const engineBytes = (bytes: Uint8Array): Uint8Array | null => (bytes[0] =
 
 /** Leaves one bank's batches out of its proposals. */
 export const censor: ReplicaAdversary = ({ scenario, random }) => {
-  const victim = random.int(scenario.clients);
+  const victim = random.pick(submittingBanks(scenario));
   return {
     propose(payload) {
       const batches = decodeEntry(payload);
@@ -96,18 +97,5 @@ export const impostor: ReplicaAdversary = ({ scenario, index, keys, random }) =>
       operations: [tally('forged')],
     };
     return encodeEntry([signBatch(batch, keys.get(index)!)]);
-  },
-});
-
-/** Tells clients that their operations failed, and that this replica leads. */
-export const falseReplies: ReplicaAdversary = ({ scenario, index }) => ({
-  send(outbound) {
-    if (outbound.to < scenario.replicas) return [outbound];
-    const reply = decodeReply(outbound.bytes);
-    if (reply.answer.type !== 'executed') return [outbound];
-    const outcomes = encodeOutcomes([{ type: 'failed', code: 'never-happened' }]);
-    return [
-      { ...outbound, bytes: encodeReply({ ...reply, leader: index, answer: { ...reply.answer, outcomes } }) },
-    ];
   },
 });

@@ -101,6 +101,11 @@ export class ReplicationChecker {
       );
   }
 
+  /** Records that an honest replica has stopped, which no tolerated fault may cause. */
+  stopped(replica: number, failure: unknown): void {
+    this.#violated('error', `${replica} stops: ${failure instanceof Error ? failure.message : failure}`);
+  }
+
   /** Checks the state of a replica that has executed all entries. */
   state(replica: number, state: Pick<StateReader, 'get'>): void {
     for (const [key, value] of this.#model.state()) {
@@ -128,6 +133,8 @@ class PaymentModel {
   readonly #last = new Map<number, number>();
   /** The outcomes of each submission, by the name of the tally that starts it. */
   readonly #answers = new Map<string, string[]>();
+  /** The idempotency keys that were used, each after its bank. */
+  readonly #keys = new Set<string>();
   /** The accounts that any payment has named, whether or not it succeeded. */
   readonly #named = new Set<string>();
 
@@ -144,7 +151,10 @@ class PaymentModel {
       this.#last.set(batch.bank, Math.max(last, batch.number));
       const accounts = new Map(this.#accounts);
       const tallies = new Map(this.#tallies);
-      const results = batch.operations.map((operation): string => {
+      const used = batch.keys.filter(({ key }) => this.#keys.has(`${batch.bank}/${key}`));
+      for (const { key } of batch.keys) this.#keys.add(`${batch.bank}/${key}`);
+      const results = batch.operations.map((operation, i): string => {
+        if (used.some(({ from, to }) => from <= i && i < to)) return 'denied';
         if (operation.kind === 'tally') {
           const name = readTally(operation);
           this.#tallies.set(name, this.tally(name) + 1);
@@ -166,6 +176,7 @@ class PaymentModel {
       }
       let answer: string[] = [];
       for (const [i, operation] of batch.operations.entries()) {
+        if (results[i] === 'denied') continue;
         if (operation.kind === 'tally') {
           answer = [];
           this.#answers.set(readTally(operation), answer);

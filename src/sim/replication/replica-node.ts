@@ -1,28 +1,30 @@
+import type { ConcordatError } from '../../crypto/encoding/error.js';
+import type { Submission } from '../../replication/client/submission.js';
 import {
-  Replica,
-  type ReplicaInput,
-  type ReplicaOptions,
-  type ReplicaOutput,
-} from '../../replication/log/replica.js';
-import { Executor } from '../../replication/operations/executor.js';
-import type { ExecutorTask } from '../../replication/operations/task.js';
-import { MemoryStore } from '../../replication/state/store.js';
+  HostedReplica,
+  type HostedReplicaOptions,
+  type HostInput,
+  type HostOutput,
+} from '../../replication/host/hosted-replica.js';
+import type { ReplicaOutput } from '../../replication/log/replica.js';
+import type { Executor } from '../../replication/operations/executor.js';
+import type { OperationOutcome } from '../../replication/operations/outcome.js';
+import type { TaskAnswer } from '../../replication/operations/task.js';
+import { type DurableEntries, MemoryStore } from '../../replication/state/store.js';
 import { type CrashPoint, Host } from '../hosts/host.js';
-import type { NodeEffects } from '../network/world.js';
+import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
 import type { ReplicationChecker } from './checker.js';
 import type { EngineChecker } from './engine-checker.js';
 import { PAYMENT_MACHINE } from './payments.js';
 
 /** The options of a {@link ReplicaNode}. */
 export interface ReplicaNodeOptions
-  extends Pick<ReplicaOptions, 'engine' | 'index' | 'replicas' | 'random' | 'authenticator' | 'delay'> {
+  extends Omit<HostedReplicaOptions, 'store' | 'consortium' | 'machine' | 'roles'> {
   /** The invariant checker of the operations log. Null for the core of a Byzantine replica. */
   readonly checker: ReplicationChecker | null;
-  /** The number of operations between checkpoints. */
-  readonly interval: number;
   /**
-   * The milliseconds that a task for the executor takes. With 0 it is performed within the step that requests
-   * it.
+   * The milliseconds that the executor's tasks take. Inputs that arrive meanwhile are handled together
+   * afterwards, as in a node.
    */
   readonly taskMs: number;
   /** The points at which the host crashes. A crash with a `lost` disk loses the state but keeps the log. */
@@ -33,47 +35,60 @@ export interface ReplicaNodeOptions
   readonly engineChecker?: EngineChecker;
 }
 
+/** The end of a submission, as its caller sees it. */
+export type SubmissionResult =
+  | { readonly type: 'answered'; readonly outcomes: readonly OperationOutcome[] }
+  | { readonly type: 'rejected'; readonly error: ConcordatError }
+  /** The process died, so the caller heard nothing. */
+  | { readonly type: 'crashed' };
+
 const CONSORTIUM = new Uint8Array(32);
 
+/** A store whose write-ahead log is a simulated one. */
+class SimulatedStore extends MemoryStore {
+  constructor(private readonly entries: DurableEntries) {
+    super();
+  }
+
+  override log(): DurableEntries {
+    return this.entries;
+  }
+}
+
 /**
- * The simulated host of a replica. It has a write-ahead log and a transactional store, and can crash, even in
- * the middle of a write, and restart.
+ * The simulated process of a bank's replica. It runs the same {@link HostedReplica} as a node does, and can
+ * crash, even in the middle of a write, and restart.
  */
 export class ReplicaNode extends Host {
-  #store = new MemoryStore();
-  #executor!: Executor;
-  #replica!: Replica;
-  #tasks: ExecutorTask[] = [];
-  /** Whether the timer for the next task runs. */
-  #isWorking = false;
   /** The number of completed state transfers. */
   restored = 0;
+  #store = this.#emptyStore();
+  #hosted!: HostedReplica;
+  /** The inputs that wait until the executor's tasks are done. It is empty if there are no tasks. */
+  #inbox: HostInput[] = [];
+  /** The crash that interrupts the current step, if any. */
+  #crash: CrashPoint | undefined;
+  /** The callers that wait for a result, by ticket. */
+  readonly #callers = new Map<number, (result: SubmissionResult) => void>();
+  #nextTicket = 0;
 
   constructor(private readonly options: ReplicaNodeOptions) {
     super(options.crashes, options.mayCrash);
   }
 
   get executor(): Executor {
-    return this.#executor;
+    return this.#hosted.executor;
   }
 
-  get replica(): Replica {
-    return this.#replica;
+  get replica(): HostedReplica {
+    return this.#hosted;
   }
 
   start(): NodeEffects {
-    const { interval } = this.options;
-    const rules = { machine: PAYMENT_MACHINE, roles: null };
-    this.#executor = new Executor({ store: this.#store, consortium: CONSORTIUM, interval, ...rules });
-    this.#tasks = [];
-    this.#isWorking = false;
-    this.#replica = new Replica({
-      ...this.options,
-      ...rules,
-      executor: this.#executor,
-      log: this.log.entries,
-    });
-    return this.#step({ type: 'start' });
+    const rules = { machine: PAYMENT_MACHINE, roles: null, consortium: CONSORTIUM };
+    this.#hosted = new HostedReplica({ ...this.options, ...rules, store: this.#store });
+    this.#inbox = [];
+    return this.#enqueue({ type: 'start' });
   }
 
   protected onRestart(): NodeEffects {
@@ -81,62 +96,93 @@ export class ReplicaNode extends Host {
   }
 
   message(from: number, bytes: Uint8Array): NodeEffects {
-    if (from < this.options.replicas) return this.#step({ type: 'message', from, bytes });
-    return this.#step({ type: 'request', client: String(from), bytes });
+    return this.#enqueue({ type: 'message', from, bytes });
   }
 
   protected onTimer(id: string): NodeEffects {
-    return this.#step({ type: 'timer', id });
+    return this.#enqueue({ type: 'timer', id });
   }
 
-  /** Performs the oldest task and returns its answer as an input for the replica. */
-  #perform(): ReplicaInput {
-    const task = this.#tasks.shift()!;
-    const answer = this.#executor.perform(task);
+  /**
+   * Submits operations for this bank while the node is up. Pass the effects to `World.inject`.
+   * @param onResult is called once, and must not call this node
+   */
+  submit(submission: Submission, onResult: (result: SubmissionResult) => void): NodeEffects {
+    const ticket = this.#nextTicket++;
+    this.#callers.set(ticket, onResult);
+    return this.#enqueue({ ...submission, type: 'submit', ticket });
+  }
+
+  #emptyStore(): MemoryStore {
+    const { log } = this;
+    return new SimulatedStore({
+      get entries() {
+        return log.entries;
+      },
+      append: (entries) => {
+        if (this.#crash?.during !== 'persist') log.append(entries);
+        else if (log.tear(entries, this.#crash.share)) this.tornWrites++;
+      },
+      replace: (entries) => {
+        if (this.#crash?.during !== 'persist' || this.#crash.share >= 0.5) log.replace(entries);
+      },
+    });
+  }
+
+  #enqueue(input: HostInput): NodeEffects {
+    return this.#inbox.push(input) === 1 ? this.#step() : NO_EFFECTS;
+  }
+
+  #step(): NodeEffects {
+    const { index, taskMs, engineChecker } = this.options;
+    do {
+      this.#crash = this.countStep();
+      const { send, timers, output } = this.#hosted.step(this.#inbox.splice(0));
+      // The step has written the log already.
+      const sent = this.carryOut({ send, timers, persist: [] }, this.#crash);
+      engineChecker?.onSent(index, sent);
+      if (this.#crash) return this.#die(this.#crash);
+      for (const event of output) this.#onOutput(event);
+      if (this.#hosted.hasWork) this.#inbox.push({ type: 'work' });
+    } while (taskMs === 0 && this.#inbox.length > 0);
+    if (this.#inbox.length > 0) this.later(taskMs, () => this.#step(), 'host/task');
+    return this.flush();
+  }
+
+  #die({ disk, share }: CrashPoint): NodeEffects {
+    // Half of the crashes leave the process time to reject its callers, as a shutdown or a failed write does.
+    if (share >= 0.5)
+      for (const event of this.#hosted.step([{ type: 'close' }]).output) this.#onOutput(event);
+    for (const onResult of this.#callers.values()) onResult({ type: 'crashed' });
+    this.#callers.clear();
+    if (disk === 'lost') this.#store = this.#emptyStore();
+    return this.flush();
+  }
+
+  #onOutput(output: HostOutput): void {
+    if (output.type === 'replica') this.#onReplicaOutput(output.event);
+    else if (output.type === 'performed') this.#onPerformed(output.answer);
+    else if (output.type === 'failed') this.options.checker?.stopped(this.options.index, output.failure);
+    else if ('ticket' in output) {
+      this.#callers.get(output.ticket)!(output);
+      this.#callers.delete(output.ticket);
+    }
+  }
+
+  #onPerformed(answer: TaskAnswer): void {
     const { checker, index } = this.options;
     if (answer.type === 'executed') checker?.executed(index, answer.index, answer.results, answer.root);
     if (answer.type === 'restored') {
       this.restored++;
       checker?.checkpoint(index, answer.checkpoint.index, answer.checkpoint.root);
     }
-    return { type: 'answer', answer };
   }
 
-  #step(input: ReplicaInput): NodeEffects {
-    const { index, taskMs, engineChecker } = this.options;
-    for (let next: ReplicaInput | null = input; next; ) {
-      const effects = this.#replica.step(next);
-      const crash = this.countStep();
-      const sent = this.carryOut(effects, crash);
-      engineChecker?.onSent(index, sent);
-      if (crash?.disk === 'lost') this.#store = new MemoryStore();
-      if (crash) return this.flush();
-      for (const output of effects.output) this.#onOutput(output);
-      next = taskMs === 0 && this.#tasks.length > 0 ? this.#perform() : null;
-    }
-    if (this.#tasks.length > 0 && !this.#isWorking) {
-      this.#isWorking = true;
-      this.later(taskMs, () => this.#finishTask(), 'host/task');
-    }
-    return this.flush();
-  }
-
-  #finishTask(): NodeEffects {
-    this.#isWorking = false;
-    return this.#step(this.#perform());
-  }
-
-  #onOutput(output: ReplicaOutput): void {
-    this.options.engineChecker?.onOutput(this.options.index, output);
-    if (output.type === 'reply') this.send(Number(output.client), output.bytes);
-    if (output.type === 'stable') {
-      this.options.checker?.checkpoint(this.options.index, output.checkpoint.index, output.checkpoint.root);
-      this.log.replace(this.#replica.compact());
-    }
-    if (output.type !== 'task') return;
-    const { task } = output;
-    if (task.type === 'execute')
-      this.options.checker?.committed(this.options.index, task.index, task.payload);
-    this.#tasks.push(task);
+  #onReplicaOutput(output: ReplicaOutput): void {
+    const { checker, engineChecker, index } = this.options;
+    engineChecker?.onOutput(index, output);
+    if (output.type === 'stable') checker?.checkpoint(index, output.checkpoint.index, output.checkpoint.root);
+    if (output.type === 'task' && output.task.type === 'execute')
+      checker?.committed(index, output.task.index, output.task.payload);
   }
 }

@@ -1,7 +1,7 @@
 import { Random } from '../../../src/protocol/local/random.js';
 import { decodePeerFrame, frameLogMessage } from '../../../src/replication/log/messages.js';
 import type { OutboundMessage } from '../../../src/sim/replication/adversary.js';
-import { censor, falseReplies, impostor } from '../../../src/sim/replication/adversary.js';
+import { censor, impostor } from '../../../src/sim/replication/adversary.js';
 import type { CampaignAdversary } from './scenario.js';
 
 /**
@@ -10,10 +10,10 @@ import type { CampaignAdversary } from './scenario.js';
  * nodes alike, and follow the partition while there is one.
  */
 const twins: CampaignAdversary = ({ scenario, now }) => {
-  const { seed, replicas, clients, pace, partitions } = scenario;
+  const { seed, replicas, pace, partitions } = scenario;
   const common = new Random(seed).fork('twins');
   const periodMs = common.pick([3000, 20_000, 1e9]) * pace;
-  const sides = Array.from({ length: replicas + clients }, (_, i) => (i % 2) as 0 | 1);
+  const sides = Array.from({ length: replicas }, (_, i) => (i % 2) as 0 | 1);
   const splits = Array.from({ length: 8 }, () => common.shuffle(sides));
   return {
     twin(node) {
@@ -34,7 +34,7 @@ const mute: CampaignAdversary = ({ scenario, random, now }) => {
 
 /** Sends nothing to some nodes, and drops a share of the messages to the others. */
 const selective: CampaignAdversary = ({ scenario, random }) => {
-  const dark = Array.from({ length: scenario.replicas + scenario.clients }, () => random.chance(0.35));
+  const dark = Array.from({ length: scenario.replicas }, () => random.chance(0.35));
   const loss = random.pick([0, 0.1, 0.4]);
   return { send: (outbound) => (dark[outbound.to] || random.chance(loss) ? [] : [outbound]) };
 };
@@ -60,19 +60,17 @@ const garbage: CampaignAdversary = ({ random }) => ({
 /** Replays its own and others' messages, later and to other receivers. */
 const replay: CampaignAdversary = ({ scenario: { replicas }, random }) => {
   const kept: Uint8Array[] = [];
-  const again = (node: number, bytes: Uint8Array): OutboundMessage[] => {
-    if (node >= replicas) return [];
+  const again = (bytes: Uint8Array): OutboundMessage[] => {
     kept[kept.length < 200 ? kept.length : random.int(200)] = bytes;
     if (!random.chance(0.15)) return [];
     return [{ to: random.int(replicas), bytes: random.pick([bytes, random.pick(kept)]) }];
   };
-  return { onMessage: again, send: (outbound) => [outbound, ...again(outbound.to, outbound.bytes)] };
+  return { onMessage: (_, bytes) => again(bytes), send: (outbound) => [outbound, ...again(outbound.bytes)] };
 };
 
 /** Serves corrupted parts in state transfers. */
-const falseState: CampaignAdversary = ({ scenario, random }) => ({
+const falseState: CampaignAdversary = ({ random }) => ({
   send(outbound) {
-    if (outbound.to >= scenario.replicas) return [outbound];
     const message = decodePeerFrame(outbound.bytes);
     if (message instanceof Uint8Array || message.type !== 'parts' || !message.parts) return [outbound];
     const parts = message.parts.map((part) => part.with(random.int(part.length), random.int(256)));
@@ -88,7 +86,6 @@ export const GENERIC_ADVERSARIES: Readonly<Record<string, CampaignAdversary>> = 
   twins,
   censor,
   impostor,
-  'false-replies': falseReplies,
   'false-state': falseState,
   replay,
   garbage,

@@ -1,19 +1,17 @@
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import type { ClientOptions } from '../../../src/replication/client/client.js';
 import type { EngineError, EngineFactory } from '../../../src/replication/engine/engine.js';
-import type { Operation } from '../../../src/replication/operations/operation.js';
 import { World } from '../../../src/sim/network/world.js';
-import type { ReplicaBehavior } from '../../../src/sim/replication/adversary.js';
+import { type ReplicaBehavior, submittingBanks } from '../../../src/sim/replication/adversary.js';
 import { ByzantineReplica } from '../../../src/sim/replication/byzantine-replica.js';
 import { ReplicationChecker } from '../../../src/sim/replication/checker.js';
 import { EngineChecker } from '../../../src/sim/replication/engine-checker.js';
-import { payment, tally } from '../../../src/sim/replication/payments.js';
 import { ReplicaNode } from '../../../src/sim/replication/replica-node.js';
 import { violationOf } from '../campaign.js';
 import { simulatedAuthenticators } from './authenticators.js';
-import { ClientNode, type ScheduledSubmission } from './client-node.js';
+import { Caller } from './caller.js';
 import { GENERIC_ADVERSARIES } from './generic-adversaries.js';
+import { History } from './history.js';
 import type { CampaignContext, CampaignEngine } from './scenario.js';
 import { drawReplicationScenario, type ReplicationScenario, replicationNetworkOf } from './scenario.js';
 
@@ -42,7 +40,6 @@ export interface ReplicationVerdict {
  */
 const LIVENESS_TIMEOUT_MS = 300_000;
 const MAX_EVENTS = 200_000;
-const ACCOUNTS = ['a', 'b', 'c', 'd'];
 
 /**
  * Runs a scenario on an engine. An exception during the run counts as a violation.
@@ -83,33 +80,38 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
       new ReplicaNode({ ...common, engine: misled, checker: null, crashes: [] });
     return new ByzantineReplica({ index, behaviors, engine: factory, core, twins, acted });
   });
-  const clients = Array.from({ length: scenario.clients }, (_, i) => {
-    const options = {
-      bank: i,
-      replicas,
-      maxByzantine: engine.maxByzantine(replicas),
-      authenticator: authenticators[i]!,
-    };
-    return clientOf(scenario, options, byzantine, checker, random.fork(`client/${i}`));
-  });
   const world: World = new World({
-    nodes: [...nodes, ...clients],
+    nodes,
     network: replicationNetworkOf(scenario),
     random: random.fork('network'),
     label: () => 'message',
   });
+  const history = new History();
+  const callers = submittingBanks(scenario).map(
+    (bank) =>
+      new Caller({
+        bank,
+        node: honest.get(bank)!,
+        world,
+        scenario,
+        checker,
+        history,
+        random: random.fork(`client/${bank}`),
+      }),
+  );
   const done = (): boolean =>
     checker.violations.length > 0 ||
     (world.now >= healsAtMs &&
-      clients.every((client) => client.isDone) &&
+      callers.every((caller) => caller.isDone) &&
       [...honest].every(([i, node]) => !world.isDown(i) && node.executor.applied === checker.last));
   try {
     const end = world.run({ until: done, maxTimeMs: healsAtMs + LIVENESS_TIMEOUT_MS, maxEvents: MAX_EVENTS });
     if (end !== 'done') checker.violations.push(`termination: ${end} after ${checker.last} entries`);
     // Messages still in flight may yet cause a violation.
     world.run({ maxTimeMs: world.now + 20_000 * scenario.pace, maxEvents: MAX_EVENTS });
-    for (const [i, node] of honest)
-      if (node.replica.status.applied === checker.last) checker.state(i, node.executor);
+    const current = [...honest].filter(([, node]) => node.executor.applied === checker.last);
+    for (const [i, node] of current) checker.state(i, node.executor);
+    if (current[0]) checker.violations.push(...history.check(current[0][1].executor));
   } catch (error) {
     checker.violations.push(violationOf(error));
   }
@@ -169,31 +171,4 @@ export function drawScenarioFor(
   const byzantine = [...chosen].slice(0, count).map((replica) => ({ replica, adversaries: shared ?? mix() }));
   const submissions = random.pick([3, 5, 5, 8, 15]);
   return drawReplicationScenario(seed, { replicas, byzantine, submissions, ...fixed });
-}
-
-/**
- * Creates a client whose submissions spread over the whole run. They are atomic or not, and some payments
- * fail.
- */
-function clientOf(
-  { submissions, healsAtMs, replicas }: ReplicationScenario,
-  options: Pick<ClientOptions, 'bank' | 'replicas' | 'maxByzantine' | 'authenticator'>,
-  byzantine: ReadonlySet<number>,
-  checker: ReplicationChecker,
-  random: Random,
-): ClientNode {
-  const schedule = Array.from({ length: submissions }, (_, ticket): ScheduledSubmission => {
-    const name = `${options.bank}/${ticket}`;
-    const payments = Array.from({ length: random.int(4) }, (): Operation => {
-      const from = random.pick(ACCOUNTS);
-      const to = random.pick(ACCOUNTS);
-      return payment({ from, to, amount: 1 + random.int(random.pick([20, 200])) });
-    });
-    const submission = { ticket, operations: [tally(name), ...payments], atomic: random.chance(0.5) };
-    return { atMs: random.int(healsAtMs + 2000), tally: name, submission };
-  });
-  const own = random.int(replicas);
-  const home = random.chance(0.3) && !byzantine.has(own) ? own : null;
-  const times = { delay: random.pick([0, 10, 500]), retry: 1000 };
-  return new ClientNode({ ...options, ...times, home }, schedule, checker);
 }

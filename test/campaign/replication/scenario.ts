@@ -138,10 +138,10 @@ function drawReplicaCrashes(replicas: number, random: Random): CrashPoint[] {
   });
 }
 
-/** Returns the network of a scenario. Clients have the same latency as replicas. */
+/** Returns the network of a scenario. */
 export function replicationNetworkOf(scenario: ReplicationScenario): NetworkModel {
-  const { replicas, clients, latencyMs, loss, duplicate, reorder, partitions, unstable } = scenario;
-  const calm = networkPreset('synchronous', { banks: replicas + clients, latencyMs });
+  const { replicas, latencyMs, loss, duplicate, reorder, partitions, unstable } = scenario;
+  const calm = networkPreset('synchronous', { banks: replicas, latencyMs });
   const reorderMs = reorder > 0 ? latencyMs : 0;
   return { ...calm, loss, duplicate, reorder, reorderMs, partitions, ...(unstable && { unstable }) };
 }

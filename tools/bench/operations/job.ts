@@ -48,7 +48,7 @@ let batches = 0;
 async function flow(operations: number): Promise<void> {
   const end = batches + operations / BATCH_SIZE;
   const submit = async (host: ReplicaHost): Promise<void> => {
-    while (batches < end) await host.submit(paymentsOf(batches++, BATCH_SIZE), false);
+    while (batches < end) await host.submit(paymentsOf(batches++, BATCH_SIZE), { atomic: false });
   };
   await Promise.all(hosts.flatMap((host) => Array.from({ length: BATCHES_IN_FLIGHT }, () => submit(host))));
   while (hosts.some(({ status }) => status.applied !== hosts[0]!.status.applied)) await setTimeout(5);
