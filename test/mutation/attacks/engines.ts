@@ -212,10 +212,10 @@ const PBFT: Attacks = {
   'pbft: a proposal before the new-view message'() {
     const cluster = new PbftCluster();
     // A is committed at replica 0 alone. Then all move to view 1, whose primary does not start it.
-    cluster.loses = (sent) =>
-      sent.message.type === 'view-change' || (isKind(sent, 'commit') && sent.to !== 0);
+    cluster.loses = (sent) => isKind(sent, 'commit') && sent.to !== 0;
     cluster.propose(0, A);
-    cluster.timeOut(2, 3);
+    cluster.loses = () => true;
+    for (const to of [1, 2, 3]) for (const from of [0, (to % 3) + 1]) cluster.say(from, to, status(1));
     cluster.propose(1, B);
     const isEarly = preparesOf(cluster, 1, 1) > 0;
     for (const to of [2, 3]) cluster.prePrepare(1, to, 1, B, 1);
