@@ -57,6 +57,7 @@ export interface ScriptedCampaign {
     | 'decision-host'
     | 'dkg'
     | 'engines'
+    | 'log'
     | 'oprf-epoch'
     | 'oprf-node'
     | 'oprf-protocol'

@@ -17,6 +17,7 @@ const SCRIPTED = {
   engines: ['attacks/engines.ts', 'engineAttacks'],
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
+  log: ['attacks/log/attacks.ts', 'logAttacks'],
   overrides: ['attacks/overrides.ts', 'overrideAttacks'],
 };
 

@@ -1,14 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { EngineInput, EngineOutput } from '../../../src/replication/engine/engine.js';
-import {
-  type ClientReply,
-  decodePeerFrame,
-  decodeReply,
-  encodeRequest,
-  frameLogMessage,
-  type LogMessage,
-} from '../../../src/replication/log/messages.js';
-import { Replica, type ReplicaInput, type ReplicaOutput } from '../../../src/replication/log/replica.js';
+import { encodeRequest } from '../../../src/replication/log/messages.js';
+import { Replica } from '../../../src/replication/log/replica.js';
 import { decodeEntry, encodeEntry } from '../../../src/replication/operations/entry.js';
 import type { Executor } from '../../../src/replication/operations/executor.js';
 import { BATCH_WINDOW, type SignedBatch } from '../../../src/replication/operations/operation.js';
@@ -16,75 +8,7 @@ import { MemoryStore } from '../../../src/replication/state/store.js';
 import { PAYMENT_MACHINE, payment, tally } from '../../../src/sim/replication/payments.js';
 import { AUTHENTICATORS, CONSORTIUM, entry, executorOn, signed } from '../operations-fixture.js';
 import { ScriptedEngine } from '../scripted-engine.js';
-
-/** Replica 0 of four on a scripted engine, whose tasks are performed at once. */
-class Harness {
-  readonly engine = new ScriptedEngine();
-  readonly sent: { readonly to: number; readonly message: LogMessage | Uint8Array }[] = [];
-  readonly replies: ClientReply[] = [];
-  readonly output: ReplicaOutput[] = [];
-  readonly timers = new Map<string, number | null>();
-  readonly replica: Replica;
-
-  constructor(readonly executor: Executor = executorOn()) {
-    const rules = { machine: PAYMENT_MACHINE, roles: null, authenticator: AUTHENTICATORS[0]! };
-    const fixed = { index: 0, replicas: 4, log: [], random: () => 0, executor, engine: this.engine };
-    this.replica = new Replica({ ...fixed, ...rules });
-    this.step({ type: 'start' });
-  }
-
-  step(input: ReplicaInput): this {
-    const inputs = [input];
-    for (let next = inputs.shift(); next; next = inputs.shift()) {
-      const { send, timers, output } = this.replica.step(next);
-      for (const { to, bytes } of send) this.sent.push({ to, message: decodePeerFrame(bytes) });
-      for (const { id, after } of timers) this.timers.set(id, after);
-      for (const event of output)
-        if (event.type === 'reply') this.replies.push(decodeReply(event.bytes));
-        else if (event.type === 'task')
-          inputs.push({ type: 'answer', answer: this.executor.perform(event.task) });
-        else this.output.push(event);
-    }
-    return this;
-  }
-
-  submit(...batches: readonly SignedBatch[]): this {
-    for (const batch of batches)
-      this.step({ type: 'request', client: 'c', bytes: encodeRequest({ type: 'submit', batch }) });
-    return this;
-  }
-
-  timer(id: string): this {
-    return this.step({ type: 'timer', id });
-  }
-
-  hear(from: number, message: LogMessage): this {
-    return this.step({ type: 'message', from, bytes: frameLogMessage(message) });
-  }
-
-  /** The oldest waiting batch, as it was last reported to the engine. */
-  get waiting(): Uint8Array | null | undefined {
-    const isWaiting = (input: EngineInput) => input.type === 'waiting';
-    return (this.engine.heard.findLast(isWaiting) as { operation: Uint8Array | null } | undefined)?.operation;
-  }
-
-  get answers(): readonly string[] {
-    return this.replies.map(({ answer }) => (answer.type === 'refused' ? answer.code : answer.type));
-  }
-
-  get suspicions(): readonly string[] {
-    const isSuspicion = (event: ReplicaOutput): event is Extract<EngineOutput, { type: 'suspected' }> =>
-      event.type === 'suspected';
-    return this.output.filter(isSuspicion).map(({ replica, reason }) => `${replica} ${reason}`);
-  }
-}
-
-const one = (number: number, bank = 0): SignedBatch => signed([tally(`${bank}/${number}`)], { number, bank });
-const many = (number: number, count: number): SignedBatch =>
-  signed(
-    Array.from({ length: count }, () => tally('x')),
-    { number },
-  );
+import { Harness, many, one } from './harness.js';
 
 describe('a replica that leads', () => {
   it('proposes a full entry at once, others after the delay, and answers who waits', () => {
