@@ -1,5 +1,6 @@
 // @ts-check
 
+import { admission } from './mutations/admission.mjs';
 import { bounds } from './mutations/bounds.mjs';
 import { certificates } from './mutations/certificates.mjs';
 import { consensus } from './mutations/consensus.mjs';
@@ -61,4 +62,5 @@ export const mutations = [
   ...pbft,
   ...engines,
   ...replication,
+  ...admission,
 ];

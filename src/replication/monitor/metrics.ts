@@ -200,6 +200,7 @@ export class ReplicationMetrics {
 export type HealthFactor =
   | 'leader'
   | 'state'
+  | 'voting'
   | 'peers'
   | 'progress'
   | 'throughput'
@@ -228,6 +229,7 @@ const USUAL_WAIT = 0.2;
  *
  * - `leader` is 0 while no leader is known.
  * - `state` is 0 during a state transfer and after the replica has stopped.
+ * - `voting` is 0 while the replica abstains after the loss of its log.
  * - `peers` falls to 0 while no other replica is heard from, between one and two timeouts of the engine.
  * - `progress` falls to 0 within one timeout while batches are pending and the log does not serve them.
  * - `throughput` falls as the leader stays below the minimum throughput, and is 0 when it is to be replaced.
@@ -245,6 +247,7 @@ export function healthOf(
   const factors: Record<HealthFactor, number> = {
     leader: status.leader === null ? 0 : 100,
     state: status.fetching === null && !isStopped ? 100 : 0,
+    voting: status.abstains ? 0 : 100,
     peers: scoreOf(waits.peers, 1, 2),
     progress: scoreOf(waits.progress, USUAL_WAIT, 1),
     throughput: scoreOf(status.leaderSlowness, 0, 1),

@@ -136,6 +136,7 @@ describe('the health of a replica', () => {
     expect(waiting({ progress: 7 })).toEqual([0, 'progress']);
     expect(waiting({ checkpoint: 1.2 })).toEqual([50, 'checkpoints']);
     expect(waiting({ peers: 2 })).toEqual([0, 'peers']);
+    expect(health({ abstains: true })).toEqual([0, 'voting']);
     expect(health({ leaderSlowness: 0.75 })).toEqual([25, 'throughput']);
     expect(health({ reported: 59 })).toEqual([50, 'lag']);
   });

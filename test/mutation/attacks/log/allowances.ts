@@ -1,4 +1,5 @@
 import { equal, ok } from 'node:assert/strict';
+import type { Bls } from '../../../../src/crypto/bls/bls.js';
 import { encode } from '../../../../src/crypto/encoding/encoding.js';
 import { MAX_FORGERIES } from '../../../../src/replication/engine/allowances.js';
 import { MAX_PAYLOAD } from '../../../../src/replication/engine/engine.js';
@@ -25,18 +26,20 @@ const statusAt = (committed: number): LinearMessage<'status'> => ({
   committed,
   stable: 0,
   asks: true,
+  abstains: false,
 });
 
 /** Linear engines that count the BLS verifications of replica 1. */
 function countingLinear(): { cluster: LinearCluster; flood(message: (i: number) => LinearMessage): number } {
   const { bls } = simulatedKeys(4);
   let verifications = 0;
-  const counting = new Proxy(bls, {
-    get(target, name: keyof typeof bls) {
-      if (/verify/i.test(name)) verifications++;
-      return target[name];
+  const counting: Bls = {
+    ...bls,
+    fastAggregateVerify: (...args) => {
+      verifications++;
+      return bls.fastAggregateVerify(...args);
     },
-  });
+  };
   const cluster = new LinearCluster(4, (index) => (index === 1 ? { bls: counting } : {}));
   return {
     cluster,
@@ -186,9 +189,12 @@ export const ALLOWANCE_RULES: Record<string, () => void> = {
     ok(verifications < FLOOD / 2, `${verifications} verifications`);
   },
   'Raft limits the entries that heartbeat answers draw'() {
-    equal(raftResends({ type: 'heartbeat-answer', term: 1 }), MAX_RESENDS);
+    equal(raftResends({ type: 'heartbeat-answer', abstains: false, term: 1 }), MAX_RESENDS);
   },
   'Raft limits the entries that rejections draw'() {
-    equal(raftResends({ type: 'rejected', term: 1, index: 0, hint: { index: 0, term: 0 } }), MAX_RESENDS);
+    equal(
+      raftResends({ type: 'rejected', abstains: false, term: 1, index: 0, hint: { index: 0, term: 0 } }),
+      MAX_RESENDS,
+    );
   },
 };
