@@ -83,6 +83,7 @@ const SYSTEM_REASONS: Readonly<Record<string, string>> = {
   EPERM: 'not permitted',
   EROFS: 'the file system is read-only',
   ENOSPC: 'no space left on device',
+  EADDRINUSE: 'the address is in use, perhaps by a second copy of this program',
   ENAMETOOLONG: 'the name is too long',
 };
 

@@ -1,14 +1,17 @@
 import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Command, Option } from 'commander';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { readToken } from '../../node/operator/access.js';
 import { type OperatorServer, serveOperator } from '../../node/operator/server.js';
-import { type ConfigProblem, formatProblem, parseHostPort } from '../../node/service/config.js';
+import { type ConfigProblem, formatProblem, parseHostPort, storeFolder } from '../../node/service/config.js';
 import { inspectNode } from '../../node/service/inspect.js';
 import { errorFields, NodeLog, openLogger } from '../../node/service/logger.js';
 import { ledgerOf } from '../../node/service/result-writer.js';
 import { Schedule } from '../../node/service/schedule.js';
 import { NodeService, type ServiceOptions } from '../../node/service/service.js';
+import { nodeFileSystem } from '../../node/storage/file-system.js';
+import { FileLock } from '../../node/storage/lock.js';
 import { usageError } from '../../system/errors.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
 import { defineSetupCommands } from '../node-setup.js';
@@ -88,6 +91,11 @@ async function runNode(flags: NodeFlags): Promise<void> {
   const stop = (): void => service?.stop();
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
+    // A second copy would otherwise fail at its first port, with a message that hides the cause.
+    await FileLock.expectFree(
+      nodeFileSystem,
+      join(storeFolder(directory, setup.consortium.chain.epoch), 'lock'),
+    );
     service = new NodeService(setup, log, flags);
     for (const [signal] of STOP_SIGNALS) process.on(signal, stop);
     const { monitor } = service;

@@ -53,6 +53,15 @@ export class FileLock {
     }
   }
 
+  /**
+   * Checks that no running process holds a lock, without taking it.
+   * @throws `LogError` `LOG_LOCKED` or `LOG_FAILED`
+   */
+  static async expectFree(fs: FileSystem, path: string): Promise<void> {
+    const owner = ownerOf((await read(fs, path)) ?? '');
+    if (owner && nodeProcesses.isRunning(owner)) locked(path, `process ${owner.pid} on ${owner.host}`);
+  }
+
   /** Releases the lock, unless it was removed meanwhile and may now belong to another process. */
   async release(): Promise<void> {
     if ((await read(this.fs, this.path)) === this.text)
@@ -166,6 +175,6 @@ async function read(fs: FileSystem, path: string): Promise<string | null> {
 function locked(path: string, owner: string): never {
   return throwLogError(
     { code: 'LOG_LOCKED', path, owner },
-    `${owner} has this store open; if not, remove this file`,
+    `${owner} has this store open, so this would be a second copy of the bank; remove this file only if that process has ended`,
   );
 }

@@ -1,7 +1,8 @@
 /**
  * The kinds of frame. A frame starts with 4 · value + kind in unsigned LEB128, at most seven bytes long. For
  * `message` and `hello`, the value is the length of the body that follows. For the others it is a sequence
- * number: `ack` acknowledges all messages below it, and `next` assigns it to the next message.
+ * number: `ack` acknowledges all messages below it, and `next` assigns it to the next message. No message is
+ * ever renumbered to 0, so `next` with that value is free to serve as {@link SECOND_COPY_NOTICE}.
  */
 const KINDS = ['message', 'hello', 'ack', 'next'] as const;
 export type FrameKind = (typeof KINDS)[number];
@@ -15,6 +16,9 @@ export function frameHeader(kind: FrameKind, value: number): Uint8Array {
   for (; rest >= 128; rest = Math.floor(rest / 128)) bytes.push(128 + (rest % 128));
   return Uint8Array.of(...bytes, rest);
 }
+
+/** The frame that tells a bank that two of its processes are linking to the sender. */
+export const SECOND_COPY_NOTICE = frameHeader('next', 0);
 
 export interface LinkFrame {
   readonly kind: FrameKind;

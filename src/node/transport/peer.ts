@@ -1,4 +1,4 @@
-import { frameHeader, type LinkFrame } from './frames.js';
+import { frameHeader, type LinkFrame, SECOND_COPY_NOTICE } from './frames.js';
 import type { LinkLimits } from './limits.js';
 import type { Hello, Link, LinkEndReason } from './link.js';
 import type { LinkReporter } from './reporter.js';
@@ -13,6 +13,10 @@ const ACK_DELAY_MS = 1000;
  * and by default an honest bank sends one every twelve hours.
  */
 const MAX_RENEWALS = 16;
+/** The number of a peer's runs that are remembered, in order to recognise one that comes back. */
+const MAX_INCARNATIONS = 8;
+/** The time for which the link of a second copy stays open, so that the notice reaches it. */
+const NOTICE_MS = 250;
 
 /** The facts that a valid hello establishes. */
 export interface VerifiedPeer {
@@ -65,6 +69,8 @@ export class Peer {
   /** The id of the peer's current run, and the sequence number below which its messages were delivered. */
   #incarnation = '';
   #delivered = 0;
+  /** The ids of the peer's latest runs, in the order in which they first linked. */
+  readonly #incarnations: string[] = [];
   #pendingAck: { messages: number; bytes: number; timer: NodeJS.Timeout } | null = null;
   #current: Connection | null = null;
   #scheduled = false;
@@ -138,6 +144,12 @@ export class Peer {
       return;
     }
     const hasRestarted = incarnation !== this.#incarnation;
+    if (hasRestarted && !this.#admitIncarnation(link, incarnation)) {
+      // Ending the link at once would discard the notice. Without `frame`, nothing more is read from it.
+      link.handler = { hello: () => link.end('closed'), ended: () => {} };
+      setTimeout(() => link.end('closed'), NOTICE_MS).unref();
+      return;
+    }
     if (hasRestarted) {
       this.#incarnation = incarnation;
       this.#delivered = 0;
@@ -152,6 +164,22 @@ export class Peer {
     this.#counts.connects++;
     this.#counts.since = Date.now();
     this.context.reporter.emit({ type: 'up', bank: this.bank, address: link.address });
+  }
+
+  /**
+   * Returns whether another run of the peer than the last one may take over the link. A process that has ended
+   * never comes back, so if a run returns after it was replaced, two copies of the bank are running. Both are
+   * told. The earlier one keeps the link, because the later one is more likely to be the mistake.
+   */
+  #admitIncarnation(link: Link, incarnation: string): boolean {
+    const known = this.#incarnations;
+    if (!known.includes(incarnation)) {
+      if (known.push(incarnation) > MAX_INCARNATIONS) known.shift();
+      return true;
+    }
+    this.context.reporter.refuse('second-copy', this.bank, link.address);
+    link.write(SECOND_COPY_NOTICE);
+    return !this.up || known.indexOf(incarnation) < known.indexOf(this.#incarnation);
   }
 
   /** Sends a renewed hello between two messages. */
@@ -235,6 +263,7 @@ export class Peer {
   #onFrame(current: Connection, { kind, value, body }: LinkFrame): void {
     this.#received.framedBytes += frameHeader(kind, value).length + body.length;
     if (kind === 'message') this.#deliver(current.nextIncoming++, body);
+    else if (kind === 'next' && value === 0) this.context.reporter.refuse('own-second-copy', this.bank, null);
     else if (kind === 'next' && value > current.nextIncoming) current.nextIncoming = value;
     else if (kind === 'ack' && value <= this.#written) while (this.#first < value) this.#shift();
     else if (kind !== 'hello') current.link.end('malformed');

@@ -56,7 +56,12 @@ export class SharedPort {
         (cause) => {
           if (isConcordatError(cause)) throw cause;
           const address = formatAddress(this.listen);
-          throw linkError({ code: 'LINK_LISTEN', address }, `cannot listen on ${address}: ${cause}`, cause);
+          const hint = String(cause).includes('EADDRINUSE') ? '; is a second copy of this bank running?' : '';
+          throw linkError(
+            { code: 'LINK_LISTEN', address },
+            `cannot listen on ${address}: ${cause}${hint}`,
+            cause,
+          );
         },
       );
       this.#users.add(user);

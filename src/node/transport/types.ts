@@ -105,6 +105,11 @@ export const LINK_REFUSALS = {
   silent: 'nothing was received for too long',
   /** See `maxQueuedBytes`. */
   'queue-full': 'its queue was full, and the oldest message was dropped',
+  /** Two runs of that bank's transport take turns on the link. The earlier one keeps it. */
+  'second-copy': 'a second copy of its node is running with the same keys; its operator must stop one',
+  /** Reported on that bank's word, which a Byzantine bank may give falsely. */
+  'own-second-copy':
+    'it sees a second copy of this node running with the same keys; stop one at once, or they may sign conflicting statements',
   /** The renewal is retried at every heartbeat. */
   'not-renewed': 'the signer did not renew the endorsement of our key',
 } as const;

@@ -88,6 +88,32 @@ describe.each([
       expect(ups).toEqual([1, 1, 2]);
     }));
 
+  it('a second copy of a bank is named at both ends, and the first copy keeps the link', () =>
+    Harness.run(create, async (harness) => {
+      const b = await harness.bank('b');
+      const first = await harness.bank('a', { peers: { b: b.address } });
+      await harness.until('the first copy is linked', () => b.peer('a').state === 'up');
+      const second = await harness.bank('a', { peers: { b: b.address } });
+      for (const copy of [first, second])
+        await harness.until('the copy is told', () => copy.refused('own-second-copy') > 0);
+      expect(b.refused('second-copy')).toBeGreaterThan(0);
+      second.send(1, 'second');
+      first.send(1, 'first');
+      await harness.expectTexts(b, ['0:first']);
+    }));
+
+  it('a bank that restarts is not taken for a second copy', () =>
+    Harness.run(create, async (harness) => {
+      const b = await harness.bank('b');
+      for (const run of upTo(3)) {
+        const a = await harness.bank('a', { peers: { b: b.address } });
+        a.send(1, run);
+        await harness.until('its message arrives', () => b.received.length > run);
+        await a.transport.stop();
+      }
+      expect(b.transport.status().refusals['second-copy']).toBe(0);
+    }));
+
   it('a bank that breaks the rules of frames is cut off', () =>
     Harness.run(create, async (harness) => {
       const b = await harness.bank('b');
