@@ -150,6 +150,11 @@ export class Node {
     return this.core.abstains;
   }
 
+  /** The number of bytes of incomplete last records that were dropped when the store was opened. */
+  get droppedBytes(): number {
+    return this.store.dropped.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
   /** The evidence that this bank holds of other banks' faults. */
   get evidence(): readonly Evidence[] {
     return this.core.evidence;

@@ -272,7 +272,7 @@ export class DecisionHost {
   close(): Promise<void> {
     this.#stop(hostError({ code: 'DECISIONS_CLOSED' }, 'the decision host is closed'));
     this.#closing ??= this.#written
-      .then(() => this.file.close())
+      .then(() => this.file.shutDown())
       .finally(() => Promise.all([this.lock.release(), this.options.transport.stop()]));
     return this.#closing;
   }

@@ -184,6 +184,11 @@ export async function openConnectedBank(
             secrets: identity,
             oprf,
           }).finally(() => oprf?.share?.fill(0));
+    if (node instanceof Node && node.droppedBytes > 0)
+      dependencies.log.alert('warn', 'incomplete record dropped', {
+        bytes: node.droppedBytes,
+        reason: `this is expected after a power failure or a full disk; if ${store.directory} was copied or damaged instead, stop the node and start it once with --log lost`,
+      });
     const { consortium } = session;
     const replication =
       transports && !('endorse' in identity)
@@ -338,6 +343,10 @@ function onLinkEvent(event: LinkEvent, session: Session, { log, monitor }: Sessi
     const { reason: code, address, count } = event;
     if (code === 'queue-full') session.announceAgain();
     monitor.linkRefused(code, count);
+    if (code === 'second-copy' || code === 'own-second-copy') {
+      log.alert('error', 'second copy', { peer, address, code, reason: LINK_REFUSALS[code] });
+      return;
+    }
     monitor.notice(
       code === 'unreachable' ? 'info' : 'warn',
       `No link with ${peer ?? 'an unknown caller'} (${code}): ${LINK_REFUSALS[code]}.`,

@@ -6,7 +6,7 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/files/formats.js';
 import { type BankResult, outcomeFiles } from '../../report/files/outcome-files.js';
 import { asOutput, inputError } from '../../system/errors.js';
-import { readJson } from '../../system/input.js';
+import { readInput, readJson } from '../../system/input.js';
 import { replaceDirectory, replaceFile, temporaryBeside } from '../../system/output.js';
 import { epochFolder } from '../ledger/files.js';
 import { Ledger } from '../ledger/ledger.js';
@@ -51,10 +51,21 @@ export interface NodeProgress {
 export function readProgress(directory: string): NodeProgress {
   const file = join(directory, 'progress.json');
   if (!existsSync(file)) return { published: 0, served: 0, since: Date.now() };
-  const { published, served, since } = (readJson(file) ?? {}) as NodeProgress;
+  const { published, served, since } = (parseOrNull(readInput(file)) ?? {}) as NodeProgress;
   if (![published, served, since].every((each) => Number.isSafeInteger(each) && each >= 0))
-    inputError(file, 'it is not what a node writes; it may be removed');
+    inputError(
+      file,
+      'it is truncated or damaged; remove it, and the node recovers its position from its log',
+    );
   return { published, served, since };
+}
+
+function parseOrNull(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(Buffer.from(bytes).toString());
+  } catch {
+    return null;
+  }
 }
 
 /**

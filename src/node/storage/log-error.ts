@@ -15,7 +15,7 @@ export type LogError =
   /** The file is not a log, or belongs to another format version, consortium or bank. */
   | { readonly code: 'LOG_FOREIGN'; readonly path: string; readonly what: string }
   /**
-   * The file is empty, or a durable record is damaged. Do not restore an older copy: continue with `log:
+   * The file is empty or truncated, or a durable record is damaged. Do not restore an older copy: continue with `log:
    * 'lost'`.
    */
   | {
@@ -38,7 +38,8 @@ export type LogError =
   | { readonly code: 'LOG_CLOSED'; readonly path: string };
 
 /** The advice that error messages give if a log may lack something that the bank has signed. */
-export const RECOVERY_ADVICE = "continue with log: 'lost', never with an older copy";
+export const RECOVERY_ADVICE =
+  "start once with --log lost (in the library, log: 'lost'), never with an older copy";
 
 /** Throws a {@link LogError}. */
 export function throwLogError(detail: LogError, message: string, cause?: unknown): never {

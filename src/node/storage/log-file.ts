@@ -62,8 +62,9 @@ function encodeHeader({ kind, consortiumId, bank }: LogIdentity): Uint8Array {
  *
  * At most one frame is being written at any time, so a crash can tear only the last frame. That frame is
  * dropped and reported; nothing that depends on it was sent. Any other damage is corruption, and the file is
- * refused. Truncation exactly between two frames cannot be detected, so the file system must not lose synced
- * data.
+ * refused. A file that was truncated later looks like one with a torn or missing last frame, so
+ * {@link LogFile.shutDown} notes the file's length beside it. Without that note, after a crash, truncation
+ * cannot be told from a torn write, and the file system must not lose synced data.
  *
  * After any failure the file accepts no more writes: the state of the disk is unknown, and a second `fsync`
  * that succeeded would prove nothing.
@@ -104,6 +105,7 @@ export class LogFile {
     identity: LogIdentity,
     records: Iterable<Uint8Array>,
   ): Promise<LogFile> {
+    await removeNotedLength(fs, path);
     const { file, chain, end } = await LogFile.#write(fs, path, identity, records);
     return new LogFile(fs, path, identity, file, chain, end);
   }
@@ -121,13 +123,14 @@ export class LogFile {
     if (!(await fileOperation(path, 'look', () => fs.exists(path))))
       throwLogError(
         { code: 'LOG_MISSING', path },
-        `there is no ${identity.kind}; a bank that never signed under this manifest begins with log: 'new', any other with log: 'lost'`,
+        `there is no ${identity.kind}; a bank that never signed under this manifest starts once with --log new, any other with --log lost (in the library, log: 'new' or 'lost')`,
       );
     const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
     try {
       const size = await fileOperation(path, 'stat', () => file.size());
       const chain = new FrameChain(MAGIC);
       const first = await LogFile.#readHeader(path, file, size, chain, identity);
+      await checkNotedLength(fs, path, size);
       let end = first;
       for (;;) {
         const record = await readFrame(path, file, size, chain, end);
@@ -138,6 +141,7 @@ export class LogFile {
       }
       const dropped = end < size ? { offset: end, bytes: size - end } : null;
       if (dropped) await fileOperation(path, 'truncate', () => file.truncate(end));
+      await removeNotedLength(fs, path);
       // An earlier process's writes may still be only in the page cache, and this process is about to rely on
       // them.
       await fileOperation(path, 'fsync', () => file.sync());
@@ -241,6 +245,20 @@ export class LogFile {
     await fileOperation(path, 'close', () => this.file.close());
   }
 
+  /**
+   * Closes the file, and notes its length so that {@link LogFile.open} notices if it is truncated meanwhile.
+   * The note is only a safeguard, so a failure to write it is ignored.
+   */
+  async shutDown(): Promise<void> {
+    const isIntact = !this.#failure && !this.#busy;
+    await this.close();
+    if (!isIntact) return;
+    try {
+      const note = await this.fs.open(lengthNote(this.path), 'empty');
+      await note.write(Buffer.from(`${this.end}\n`), 0).finally(() => note.close());
+    } catch {}
+  }
+
   async #exclusively<T>(action: () => Promise<T>): Promise<T> {
     if (this.#failure) throw this.#failure;
     if (this.#busy) throw new Error('writes to a log file must not overlap');
@@ -306,6 +324,8 @@ export class LogFile {
         { code: 'LOG_CORRUPT', path, offset: 0, reason: 'empty' },
         `the file is empty; ${RECOVERY_ADVICE}`,
       );
+    if (size < MAGIC.length && equalBytes(magic.subarray(0, size), MAGIC.subarray(0, size)))
+      throwTruncated(path, size, 'within its header');
     if (!equalBytes(magic, MAGIC)) foreign('wrong magic number');
     const header = await readFrame(path, file, size, chain, MAGIC.length);
     if (!header || header.length > MAX_HEADER)
@@ -322,6 +342,37 @@ export class LogFile {
     chain.advance(header);
     return MAGIC.length + HEAD + header.length + TAIL;
   }
+}
+
+const lengthNote = (path: string): string => `${path}.length`;
+
+/** Throws if the file is shorter than it was when it was shut down. An incomplete note is ignored. */
+async function checkNotedLength(fs: FileSystem, path: string, size: number): Promise<void> {
+  const note = lengthNote(path);
+  const text = await fileOperation(note, 'read', async () => {
+    if (!(await fs.exists(note))) return '';
+    const file = await fs.open(note, 'existing');
+    const bytes = Buffer.alloc(17);
+    const length = await file.read(bytes, 0).finally(() => file.close());
+    return bytes.toString('latin1', 0, length);
+  });
+  if (/^\d+\n$/.test(text) && size < Number(text))
+    throwTruncated(path, size, `from ${Number(text)} to ${size} bytes`);
+}
+
+function removeNotedLength(fs: FileSystem, path: string): Promise<void> {
+  const note = lengthNote(path);
+  return fileOperation(note, 'remove', async () => {
+    if (await fs.exists(note)) await fs.remove(note);
+  });
+}
+
+/** Throws `LOG_CORRUPT` for a file that has lost durable records at its end. */
+export function throwTruncated(path: string, offset: number, how: string): never {
+  return throwLogError(
+    { code: 'LOG_CORRUPT', path, offset, reason: 'truncated' },
+    `the file was truncated ${how}; ${RECOVERY_ADVICE}`,
+  );
 }
 
 /** Returns the record in the frame at `offset`, or null at the end of the file or at a torn last frame. */

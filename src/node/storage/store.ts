@@ -20,8 +20,8 @@ import {
 import { type FileSystem, nodeFileSystem } from './file-system.js';
 import { HistoryFile } from './history.js';
 import { FileLock } from './lock.js';
-import { fileOperation, throwLogError } from './log-error.js';
-import { type DroppedTail, LogFile, type LogIdentity } from './log-file.js';
+import { fileOperation, RECOVERY_ADVICE, throwLogError } from './log-error.js';
+import { type DroppedTail, LogFile, type LogIdentity, throwTruncated } from './log-file.js';
 import { nodeProcesses, type Processes } from './processes.js';
 import {
   decodeOrCorrupt,
@@ -134,7 +134,7 @@ export class BankStore {
           manifest,
           lock,
           log,
-          await openHistory(fs, options, log.chain),
+          await openWholeHistory(fs, options, log.chain),
           keepEpochs,
           runs,
         );
@@ -244,8 +244,8 @@ export class BankStore {
   /** Closes the files and releases the lock. */
   async close(): Promise<void> {
     try {
-      await this.log.file.close();
-      await this.history.file.close();
+      await this.log.file.shutDown();
+      await this.history.file.shutDown();
     } finally {
       await this.lock.release();
     }
@@ -273,7 +273,10 @@ function identityOf({ manifest, bank }: StoreOptions, kind: (typeof FILES)[numbe
 async function create(fs: FileSystem, directory: string, options: StoreOptions): Promise<void> {
   const path = join(directory, 'log');
   if (await exists(fs, path))
-    throwLogError({ code: 'LOG_EXISTS', path }, "there is a log already: open it without log: 'new'");
+    throwLogError(
+      { code: 'LOG_EXISTS', path },
+      "there is a log already: start without --log new (in the library, without log: 'new')",
+    );
   const history = join(directory, 'history');
   if (await exists(fs, history)) await removeEmpty(fs, history, identityOf(options, 'history'));
   const made = await LogFile.create(fs, history, identityOf(options, 'history'));
@@ -297,7 +300,7 @@ async function removeEmpty(fs: FileSystem, path: string, identity: LogIdentity):
   if (records > 0)
     throwLogError(
       { code: 'LOG_EXISTS', path },
-      `it has ${records} records of a bank whose log is gone: continue with log: 'lost'`,
+      `it has ${records} records of a bank whose log is gone: ${RECOVERY_ADVICE}`,
     );
   await fileOperation(path, 'remove', () => fs.remove(path));
 }
@@ -339,6 +342,26 @@ export async function openLog(fs: FileSystem, directory: string, options: StoreO
     decodeOrCorrupt(path, offset, () => take(decode(logRecordCodec, record), offset)),
   );
   return { file: log, chain: chain ?? throwCorrupt(path, 0, 'no chain'), entries, checkpoints, dropped };
+}
+
+/**
+ * Like {@link openHistory}, but refuses a history that ends before the log's epoch. A seal is durable before the
+ * log moves on, so such a file has lost records, and no later seal would fit at its end.
+ */
+async function openWholeHistory(
+  fs: FileSystem,
+  options: StoreOptions,
+  chain: ChainState,
+): Promise<HistoryFile> {
+  const history = await openHistory(fs, options, chain);
+  const { file, span } = history;
+  if (span.next >= chain.epoch) return history;
+  await file.close();
+  return throwTruncated(
+    file.path,
+    file.size,
+    `before epoch ${span.next}, although the log is at epoch ${chain.epoch}`,
+  );
 }
 
 /** Reads the history of a store whose log is at `chain`. Takes no lock. */

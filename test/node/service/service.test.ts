@@ -86,7 +86,10 @@ describe('nodes in service', () => {
     expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
     for (const { ended } of world.nodes.values()) expect(await ended).toBe(true);
     world.onLine = () => {};
-    for (const bank of BANKS) cpSync(world.at(`${bank}/unclosed`), world.at(`${bank}/state/from-0/log`));
+    for (const bank of BANKS) {
+      cpSync(world.at(`${bank}/unclosed`), world.at(`${bank}/state/from-0/log`));
+      rmSync(world.at(`${bank}/state/from-0/log.length`));
+    }
     world.write('c/node.json', { ...world.json('c/node.json'), keepResults: 1 });
     await world.start('abcd', { once: true });
     for (const { ended } of world.nodes.values()) expect(await ended).toBe(true);

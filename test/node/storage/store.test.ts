@@ -115,10 +115,45 @@ describe('a store', () => {
         for (const log of ['existing', 'init'] as const) {
           const refused = open(disk, { log });
           await expect(refused).rejects.toMatchObject({ detail: { code: 'LOG_CORRUPT', reason: 'empty' } });
-          await expect(refused).rejects.toThrow("continue with log: 'lost', never with an older copy");
+          await expect(refused).rejects.toThrow(/--log lost .* never with an older copy/);
         }
         await (await open(disk, { log: 'lost' })).close();
       }
+  });
+
+  it('refuses a file that was truncated after an orderly stop, at whatever length', async () => {
+    const disk = new Disk();
+    const store = await open(disk, { log: 'new' });
+    await store.appendSeal({ ...sealed, epoch: 0 });
+    await store.append([disclosed()]);
+    await store.close();
+    for (const path of ['/bank/log', '/bank/history']) {
+      const whole = disk.content(path);
+      for (let length = 1; length < whole.length; length += length < 400 ? 1 : 37) {
+        const copy = disk.stop('written', (_, written) => written);
+        copy.put(path, whole.subarray(0, length));
+        await expect(open(copy), `${path} at ${length}`).rejects.toThrow(
+          /(truncated|incomplete).*--log lost/,
+        );
+      }
+    }
+    disk.put('/bank/log', disk.content('/bank/log').subarray(0, 100));
+    await (await open(disk, { log: 'lost' })).close();
+    await (await open(disk)).close();
+  });
+
+  it('refuses a history that ends before the epoch of the log, also after a crash', async () => {
+    const disk = new Disk();
+    const store = await open(disk, { log: 'new' });
+    await store.appendSeal({ ...sealed, epoch: 0 });
+    const short = disk.content('/bank/history').slice();
+    await store.appendSeal({ ...sealed, epoch: 1 });
+    await store.advance(at(2), []);
+    const crashed = disk.stop('written', (_, written) => written);
+    crashed.put('/bank/history', short);
+    await expect(open(crashed)).rejects.toMatchObject({
+      detail: { code: 'LOG_CORRUPT', reason: 'truncated' },
+    });
   });
 
   it('is made again where the machine stopped while it was made', async () => {
