@@ -131,9 +131,9 @@ export function defineSetupCommands(node: Command): void {
       node
         .command(name)
         .argument('<bank>', 'the name of that bank')
-        .requiredOption(
+        .option(
           '--epoch <n>',
-          'the first epoch after the change, which must not have begun',
+          'the first epoch after the change, which must not have begun (not needed without a table)',
           wholeNumber(1, 10 ** 15 - 1),
         )
         .option('--config <file>', 'the node’s configuration', 'node.json')
@@ -274,7 +274,9 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
     };
     const { json, next } = await awaitFile(admission, readAdmission, warn);
     if (manifest.proofs) warn(`copy the proving.zkey of a member to ${join(folder.path, 'proving.zkey')}`);
-    const replication = services.includes('decisions') ? { machine } : undefined;
+    const replication = services.includes('decisions')
+      ? { machine, firstEpoch: invitation.logFirstEpoch }
+      : undefined;
     const proofKeys = manifest.proofs ? 'proving.zkey' : undefined;
     await folder.finish(next, { transport, peers, epochs, replication, proofKeys }, [
       ...invitation.reconfigurations,
@@ -401,7 +403,7 @@ class NewNodeFolder {
 interface ChangeFlags extends JsonFlag {
   readonly config: string;
   readonly exchange: string;
-  readonly epoch: number;
+  readonly epoch?: number;
   readonly lostShare?: boolean;
   readonly address?: string;
   readonly fingerprint?: string;
@@ -424,9 +426,10 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
   try {
     // A repeated command finds that the last reconfiguration has made the change, and only reports it.
     if (!isChanged(consortium)) {
-      const manifest = await signSuccessor(setup, change, { ...flags, exchange }, fingerprint);
+      const epoch = firstEpochOf(consortium, flags.epoch);
+      const manifest = await signSuccessor(setup, change, { ...flags, exchange, epoch }, fingerprint);
       setup.keyring.erase();
-      inForce = await awaitSwitch(setup, manifest, flags.epoch);
+      inForce = await awaitSwitch(setup, manifest, epoch);
     } else if (!consortium.previous || isChanged(consortium.previous))
       usageError(`${change.bank} is ${change.type === 'add' ? 'already' : 'not'} a member`);
   } finally {
@@ -442,11 +445,20 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
   printConsortium(flags, inForce, { bank: config.bank, config: flags.config }, advice);
 }
 
+/** Returns the successor's first epoch. A consortium without a table has no epochs, and only numbers its manifests. */
+function firstEpochOf({ manifest, chain }: ConsortiumConfiguration, given: number | undefined): number {
+  if (manifest.hasTable) return given ?? usageError('--epoch is required: the consortium runs epochs');
+  const next = chain.epoch + 1;
+  if ((given ?? next) !== next)
+    usageError(`leave out --epoch: without a table, the next manifest has the number ${next}`);
+  return next;
+}
+
 /** Checks a change, invites an added bank, and runs the three rounds. Returns the successor manifest. */
 async function signSuccessor(
   { config, consortium, keyring, suite }: NodeSetup,
   change: MembershipChange,
-  flags: ChangeFlags,
+  flags: ChangeFlags & { readonly epoch: number },
   fingerprint: string | undefined,
 ): Promise<Manifest> {
   const { bank, keys } = config;
@@ -521,7 +533,8 @@ async function awaitSwitch(
     document,
     'it is the consent to another manifest from that epoch; choose a later --epoch',
   );
-  warn(`waiting for the node to switch to the new manifest, which it does when epoch ${epoch - 1} is sealed`);
+  const condition = consortium.manifest.hasTable ? `epoch ${epoch - 1} is sealed` : 'a quorum has consented';
+  warn(`waiting for the node to switch to the new manifest, which it does when ${condition}`);
   for (; ; await sleep(POLL_MS)) {
     // Progress is read first, so that an epoch sealed under the successor is not mistaken for a missed one.
     const isSealed = readProgress(directory).published > epoch;

@@ -46,6 +46,7 @@ interface VerifyFlags {
   readonly classicalOnly?: boolean;
   readonly manifest: string;
   readonly successors?: string;
+  readonly predecessors?: readonly string[];
   readonly decision?: boolean;
   readonly allowWeakRule?: boolean;
   readonly audit?: boolean;
@@ -82,7 +83,7 @@ export function define(command: Command): void {
     .requiredOption('--manifest <manifest.json>', 'the manifest of the consortium that signed it')
     .option(
       '--successors <folder>',
-      'follow the reconfigurations in this folder, from the genesis manifest to that of the seal',
+      'follow the reconfigurations in this folder, from the genesis manifest to that of the seal or audit log',
     )
     .option('--cosignatures <file>', 'the seal’s post-quantum signatures (default: next to its folder)')
     .option('--classical-only', 'skip the post-quantum signatures that the manifest requires')
@@ -97,6 +98,12 @@ export function define(command: Command): void {
     .option('--decision', 'the file is a decision; a valid one may be a rejection')
     .option('--allow-weak-rule', 'accept a decision with fewer votes than the manifest’s quorum')
     .option('--audit', 'the file is an audit log that a replica exported')
+    .addOption(
+      new Option(
+        '--predecessors <manifest.json...>',
+        'the earlier manifests of that audit log, oldest first',
+      ).conflicts('successors'),
+    )
     .option('--trust-exporter', 'accept an audit log that only its exporter signed, as with Raft')
     .addOption(
       new Option(
@@ -147,7 +154,9 @@ function expectConsistentFlags(file: string, json: unknown, flags: VerifyFlags):
   if (flags.tree !== undefined && flags.result === undefined) usageError('--tree requires --result');
   if (flags.audit && flags.decision) usageError('--audit and --decision exclude each other');
   if (flags.trustExporter && !flags.audit) usageError('--trust-exporter requires --audit');
-  if (flags.successors !== undefined && isOther) usageError('--successors requires a seal or a receipt');
+  if (flags.predecessors && !flags.audit) usageError('--predecessors requires --audit');
+  if (flags.successors !== undefined && (flags.decision || flags.partitions))
+    usageError('--successors requires a seal, a receipt or an audit log');
 }
 
 /** The document to verify, and the manifest and options that were given with it. */
@@ -164,7 +173,7 @@ async function verify(input: Input): Promise<Verified> {
   if (flags.complaint) return verifyComplaintFile(input);
   const trusted = asVerification(flags.manifest, () => readManifest(manifestJson, suite));
   const configuration =
-    flags.successors === undefined ? null : configurationOf(json, trusted, flags.successors, suite);
+    flags.successors === undefined ? null : configurationOf(input, trusted, flags.successors);
   const manifest = configuration?.manifest ?? trusted;
   const history = configuration && {
     genesis: toHex(trusted.consortiumId),
@@ -201,7 +210,7 @@ async function verify(input: Input): Promise<Verified> {
       page: (paint) => partitionsLines(manifest, whole, paint),
     };
   }
-  if (flags.audit) return verifyAuditLog(input, manifest);
+  if (flags.audit) return verifyAuditLog(input, manifest, configuration);
 
   const seal = asVerification(file, () => readSeal(json, manifest));
   const verified = asVerification(file, () => checkSeal(manifest, seal, suite));
@@ -220,20 +229,25 @@ async function verify(input: Input): Promise<Verified> {
 
 /**
  * Finds the configuration that was in force in the seal's epoch. It ignores which manifest the seal names,
- * because retired keys must not seal later epochs.
+ * because retired keys must not seal later epochs. For an audit log it finds the manifest that the
+ * export names.
  */
 function configurationOf(
-  seal: unknown,
+  { json, flags, suite }: Input,
   genesis: Manifest,
   folder: string,
-  suite: Suite,
 ): ConsortiumConfiguration {
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
     inputError(folder, 'there is no such folder');
-  const { epoch } = (seal ?? {}) as { epoch?: unknown };
-  return asVerification(folder, () =>
-    latestConfiguration(genesisConfiguration(genesis), folder, suite, typeof epoch === 'number' ? epoch : 0),
+  const { epoch } = (json ?? {}) as { epoch?: unknown };
+  const sealEpoch = typeof epoch === 'number' ? epoch : 0;
+  let found = asVerification(folder, () =>
+    latestConfiguration(genesisConfiguration(genesis), folder, suite, flags.audit ? undefined : sealEpoch),
   );
+  if (!flags.audit) return found;
+  const { manifest: exported } = (json ?? {}) as { manifest?: unknown };
+  while (found.previous && toHex(found.manifest.consortiumId) !== exported) found = found.previous;
+  return found;
 }
 
 function expectSchema(manifest: Manifest, file: string): void {
@@ -311,11 +325,24 @@ async function verifyCosignatures(
   );
 }
 
-async function verifyAuditLog({ file, json, flags, suite }: Input, manifest: Manifest): Promise<Verified> {
+async function verifyAuditLog(
+  { file, json, flags, suite }: Input,
+  manifest: Manifest,
+  configuration: ConsortiumConfiguration | null,
+): Promise<Verified> {
   // Imported on demand, because it loads all replication engines.
   const { verifyAuditDocument } = await import('../../replication/setup.js');
+  const predecessors = (flags.predecessors ?? []).map((each) => {
+    const document = readJson(each);
+    return asVerification(each, () => readManifest(document, suite));
+  });
+  // The log may have begun under a later manifest than the genesis one.
+  const { finals } = (json ?? {}) as { finals?: unknown };
+  const changes = Array.isArray(finals) ? finals.length : 0;
+  for (let each = configuration?.previous; each && predecessors.length < changes; each = each.previous)
+    predecessors.unshift(each.manifest);
   const verified = asVerification(file, () => {
-    const log = verifyAuditDocument(json, manifest, suite);
+    const log = verifyAuditDocument(json, manifest, suite, predecessors);
     // Otherwise one bank could make any log pass, by claiming that it comes from Raft.
     if (!log.certified && !flags.trustExporter)
       throw new ConcordatError(

@@ -193,6 +193,14 @@ export class ReplicaHost {
     }
   }
 
+  /**
+   * The checkpoint at which the log is closed under the manifest in force, once it is stable.
+   * @internal
+   */
+  get finalCheckpoint(): HostedReplica['finalCheckpoint'] {
+    return this.#hosted.finalCheckpoint;
+  }
+
   /** Stops listening, and leaves the store open. Durable work resumes when the replica is opened again. */
   async close(): Promise<void> {
     this.#inbox.push({ type: 'close' });

@@ -97,6 +97,8 @@ export const epochsSchema = strictSection({
 export const replicationSchema = strictSection({
   /** The ES module that exports the log's state machine as `machine`. It must be the same at all banks. */
   machine: v.optional(text),
+  /** The first epoch of the manifest under which the log began, if that is not the genesis manifest. */
+  firstEpoch: v.optional(integerIn(0)),
 });
 
 /** The schema of `node.json`. Relative paths are resolved against its folder. */

@@ -198,6 +198,7 @@ export async function openConnectedBank(
             dependencies,
             secrets: identity,
             transports,
+            links,
             statedLog,
             bankLog: log,
           }).catch(async (error) => {

@@ -7,16 +7,17 @@
 
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { decode } from '../../crypto/encoding/encoding.js';
+import { equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { type ChainState, genesisChain, parentOf } from '../../protocol/config/chain.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
+import { Manifest } from '../../protocol/config/manifest.js';
 import {
   assembleReconfiguration,
   ConfigurationHistory,
   decodeReconfiguration,
   encodeReconfiguration,
+  expectCompatibleSuccessor,
   reconfigurationStatement,
 } from '../../protocol/reconfiguration/reconfiguration.js';
 import { readManifest, readSeal, sealDocument } from '../../protocol/seal/documents.js';
@@ -24,6 +25,9 @@ import { checkSeal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { statementDigest } from '../../protocol/signing/statement.js';
 import type { Suite } from '../../protocol/signing/suite.js';
+import { isCertified } from '../../replication/linear/checkpoints.js';
+import { votersOf } from '../../replication/linear/context.js';
+import { type AuditAnchor, anchorCodec, checkpointOf } from '../../replication/state/layout.js';
 import { jsonText } from '../../report/files/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
@@ -120,6 +124,38 @@ function writeReconfiguration(folder: string, epoch: number, encoded: string, se
 }
 
 /**
+ * Writes the reconfiguration of a consortium without a table: the successor, and the final checkpoint with which
+ * a quorum closed the log for it. `epoch` only numbers the manifests.
+ */
+export function writeLogReconfiguration(
+  folder: string,
+  epoch: number,
+  successor: Manifest,
+  final: AuditAnchor,
+): void {
+  const members = { manifest: toHex(successor.encode()), checkpoint: toHex(encode(anchorCodec, final)) };
+  replaceFile(reconfigurationFile(folder, epoch), jsonText({ format: FORMAT, version: 1, ...members }));
+}
+
+/**
+ * Verifies the untrusted JSON of {@link writeLogReconfiguration}.
+ * @throws `INPUT_UNREADABLE` for `file`
+ */
+function readLogReconfiguration(inForce: Manifest, json: unknown, file: string, suite: Suite) {
+  const { format, version, manifest, checkpoint } = (json ?? {}) as Record<string, unknown>;
+  if (format !== FORMAT || version !== 1 || typeof manifest !== 'string' || typeof checkpoint !== 'string')
+    inputError(file, 'it is not a reconfiguration file of a consortium without a table');
+  const final = asInput(file, () => decode(anchorCodec, fromHex(checkpoint, 'checkpoint')));
+  if (!isCertified(votersOf(inForce), suite.bls, checkpointOf(final)))
+    inputError(file, 'no quorum of the manifest in force signed its checkpoint');
+  const successor = asInput(file, () => Manifest.decode(fromHex(manifest, 'manifest'), suite));
+  if (!equalOrAbsent(final.header.successor, successor.consortiumId))
+    inputError(file, 'its checkpoint does not close the log for its manifest');
+  asInput(file, () => expectCompatibleSuccessor(inForce, successor));
+  return { successor, final };
+}
+
+/**
  * Verifies the untrusted JSON of a reconfiguration file, and returns the configuration that follows
  * `previous`.
  * @throws `INPUT_UNREADABLE` for `file`
@@ -131,6 +167,11 @@ export function nextConfiguration(
   suite: Suite,
 ): ConsortiumConfiguration {
   const { manifest, chain, earlierEpochs } = previous;
+  if (!manifest.hasTable) {
+    const { successor } = readLogReconfiguration(manifest, json, file, suite);
+    const first = { ...genesisChain(successor), epoch: chain.epoch + 1 };
+    return { manifest: successor, chain: first, earlierEpochs: [...earlierEpochs, chain.epoch], previous };
+  }
   const { format, version, succession, seal: last } = (json ?? {}) as Record<string, unknown>;
   if (format !== FORMAT || version !== 1 || typeof succession !== 'string')
     inputError(file, 'it is not a reconfiguration file');
@@ -238,8 +279,13 @@ export function storeForwarded(
   } catch {
     inputError(source, 'it is not JSON');
   }
-  const { chain } = nextConfiguration(consortium, json, source, suite);
   mkdirSync(folder, { recursive: true });
+  if (!consortium.manifest.hasTable) {
+    const { successor, final } = readLogReconfiguration(consortium.manifest, json, source, suite);
+    writeLogReconfiguration(folder, consortium.chain.epoch + 1, successor, final);
+    return;
+  }
+  const { chain } = nextConfiguration(consortium, json, source, suite);
   // Stores only the verified members. Anything else would reach auditors, and could make the file too large
   // to forward.
   const { succession, seal } = json as { succession: string; seal: unknown };

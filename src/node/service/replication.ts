@@ -12,11 +12,9 @@ import { pathToFileURL } from 'node:url';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../protocol/config/parameters.js';
 import type { DecisionOutput } from '../../replication/decisions/types.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';
 import type { StateMachine } from '../../replication/operations/state-machine.js';
-import { replicaSetup } from '../../replication/setup.js';
 import { inputError } from '../../system/errors.js';
 import { expectPermissions, sizeOfInput } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
@@ -26,9 +24,11 @@ import { DecisionHost, readCertified } from '../replication/decision-host.js';
 import { ReplicaHost } from '../replication/replica-host.js';
 import { SqliteStore } from '../sqlite/sqlite-store.js';
 import type { LogState } from '../storage/store.js';
-import { storeFolder } from './config.js';
+import type { PeerTransport } from '../transport/types.js';
+import { hasLog, storeFolder } from './config.js';
+import { LogReconfiguration, nodeReplicaSetup } from './log-reconfiguration.js';
 import { errorFields } from './logger.js';
-import type { ConsortiumConfiguration } from './reconfiguration.js';
+import { type ConsortiumConfiguration, epochsWith } from './reconfiguration.js';
 import type { NodeSetup, SessionDependencies } from './types.js';
 
 /** Returns the path of the replica's store in a state folder. */
@@ -48,6 +48,19 @@ export function markReplicaNew(directory: string): void {
 /** Returns whether the state folder has a replica's store, or the record that none has run yet. */
 export const hasReplica = (directory: string): boolean =>
   existsSync(replicaFile(directory)) || existsSync(newReplicaMarker(directory));
+
+/**
+ * Returns the configuration under which a node starts. That is the latest one, unless the node stopped between
+ * the signed reconfiguration and its own switch: its log may then not be closed yet, and may need this bank.
+ */
+export function startingConfiguration({ config, consortium, machine }: NodeSetup): ConsortiumConfiguration {
+  const { directory, replication } = config;
+  const { previous } = consortium;
+  if (!machine || !previous || previous.chain.epoch < (replication?.firstEpoch ?? 0)) return consortium;
+  const hasNotSwitched =
+    hasLog(directory, previous.chain.epoch) && !hasLog(directory, consortium.chain.epoch);
+  return hasNotSwitched && existsSync(replicaFile(directory)) ? previous : consortium;
+}
 
 /**
  * Imports the state machine from an ES module that exports it as `machine`. The module runs with the bank's
@@ -73,6 +86,8 @@ export interface ReplicationOptions {
   readonly dependencies: SessionDependencies;
   readonly secrets: BankSecrets;
   readonly transports: SharedTransport;
+  /** The links beneath `transports`. */
+  readonly links: PeerTransport;
   /** The state that the operator gave with `--log`, if any. */
   readonly statedLog: LogState | undefined;
   /** The state in which the bank's write-ahead log of this manifest was opened. */
@@ -82,6 +97,8 @@ export interface ReplicationOptions {
 /** The running replica and decisions of a node. */
 export class NodeReplication implements ReplicationAccess {
   replica: ReplicaHost | null = null;
+  /** Takes the replica to the next manifest. Null if no replica runs. */
+  reconfiguration: LogReconfiguration | null = null;
   decisions!: DecisionHost;
   failure: string | null = null;
   readonly earlierDecisions: NodeDecision[] = [];
@@ -153,12 +170,11 @@ export class NodeReplication implements ReplicationAccess {
   }
 
   async #openReplica(machine: StateMachine): Promise<void> {
-    const { dependencies, transports } = this.options;
+    const { setup, consortium, secrets, dependencies, transports, links } = this.options;
     const file = replicaFile(dependencies.config.directory);
     this.#store = await SqliteStore.open(file);
-    const pace = this.manifest.parameters.delta / DEFAULT_PARAMETERS.delta;
     this.replica = await ReplicaHost.open({
-      ...replicaSetup('linear', { ...this.#keys, pace }),
+      ...nodeReplicaSetup(setup, consortium, secrets),
       machine,
       store: this.#store,
       transport: transports.log,
@@ -166,7 +182,21 @@ export class NodeReplication implements ReplicationAccess {
         for (const event of output) this.#onReplica(event);
       },
       onFailure: (failure) => this.#onReplicaFailure(failure),
+    }).catch((error) => {
+      // The node died after its log had moved on, and before it followed. The next session runs the replica.
+      const hasSuccessor = epochsWith(setup.config.successors, 'succession').some(
+        (epoch) => epoch > consortium.chain.epoch,
+      );
+      if (hasSuccessor && isConcordatError(error, 'STORE_FOREIGN')) return null;
+      throw error;
     });
+    this.reconfiguration =
+      this.replica && new LogReconfiguration(setup, consortium, this.replica, links, dependencies.wake);
+    if (this.replica?.status.joining)
+      dependencies.log.write('info', 'log joining', {
+        reason:
+          'it waits for a peer to send the final checkpoint of the previous manifest; if the log begins under this manifest, set replication.firstEpoch',
+      });
   }
 
   /**
@@ -182,6 +212,7 @@ export class NodeReplication implements ReplicationAccess {
       fail(new ConcordatError(detail, `${path}: write failed (${cause})`, { cause: failure }));
       return;
     }
+    this.reconfiguration = null;
     const { code, reason } = errorFields(failure);
     this.failure = `the replicated log has stopped: ${reason}; ${adviceFor(code)}`;
     log.alert('error', 'log stopped', { code, reason: `${reason}; ${adviceFor(code)}` });

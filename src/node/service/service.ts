@@ -11,6 +11,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectCompatibleSuccessor } from '../../protocol/reconfiguration/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
@@ -24,6 +25,7 @@ import type { LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
 import { readConfig } from './config.js';
 import { openConnectedBank } from './connected-bank.js';
+import { expectLogCanFollow } from './log-reconfiguration.js';
 import { errorFields, type NodeLog } from './logger.js';
 import {
   type ConsortiumConfiguration,
@@ -33,6 +35,7 @@ import {
   readManifestFile,
   storeForwarded,
 } from './reconfiguration.js';
+import { startingConfiguration } from './replication.js';
 import { ResultWriter } from './result-writer.js';
 import { nextAttemptAt, Schedule } from './schedule.js';
 import { Session } from './session.js';
@@ -73,6 +76,8 @@ export class NodeService {
   readonly #schedule: Schedule;
   #config: NodeConfig;
   #consortium: ConsortiumConfiguration;
+  /** The verified configuration to which the node switches once its log lets it, with its settings. */
+  #next: { readonly consortium: ConsortiumConfiguration; readonly config: NodeConfig } | null = null;
   #logState: LogState | undefined;
   #session: Session | null = null;
   #bank: ConnectedBank | null = null;
@@ -95,7 +100,7 @@ export class NodeService {
     private readonly options: ServiceOptions = {},
   ) {
     this.#config = setup.config;
-    this.#consortium = setup.consortium;
+    this.#consortium = startingConfiguration(setup);
     this.#logState = options.log;
     this.#results = new ResultWriter(setup.config);
     this.#schedule = new Schedule(setup.config.epochs, this.#results.progress.since);
@@ -250,7 +255,7 @@ export class NodeService {
     if (session.barrier.statuses.size === session.consortium.manifest.size) await connected.stopForwarding();
     this.#checkForwarded(session);
     if (!this.#isLingering(session, connected) && !isCollecting)
-      await this.#attempt('reconfiguration not applied', () => this.#switchConfiguration());
+      await this.#attempt('reconfiguration not applied', () => this.#switchConfiguration(connected));
     return this.#consortium !== session.consortium;
   }
 
@@ -269,15 +274,16 @@ export class NodeService {
    */
   async #advanceReconfiguration(session: Session, connected: ConnectedBank): Promise<void> {
     const { epoch, consortium } = session;
+    if (!consortium.manifest.hasTable)
+      return connected.replication?.reconfiguration?.propose((file, first) =>
+        this.#readSuccessor(file, first),
+      );
     const file = join(this.#config.successors, `${epoch}.manifest.json`);
     if (epoch === consortium.chain.epoch || !existsSync(file)) {
       if (!session.reconfiguration?.consent.signature) session.reconfiguration = null;
     } else if (session.isBound) this.log.alert('error', 'successor passed over', { epoch });
     else if (!session.reconfiguration) {
-      for (const path of [this.#config.successors, file]) expectPermissions(path, 'trusted');
-      const manifest = readManifestFile(file, this.setup.suite);
-      expectCompatibleSuccessor(consortium.manifest, manifest);
-      await this.#prepare(proposedConfiguration(consortium, manifest, epoch));
+      const manifest = await this.#readSuccessor(file, epoch);
       if (epoch !== session.epoch) return;
       session.reconfiguration = new ReconfigurationRound(
         consortium.manifest,
@@ -289,6 +295,17 @@ export class NodeService {
       this.log.write('info', 'successor consented to', { epoch, consortiumId: toHex(manifest.consortiumId) });
     }
     await session.reconfiguration?.advance(session.barrier, connected, this.#config.successors);
+  }
+
+  /** Reads the manifest to which the operator consents, and checks that the node could run under it from `epoch` on. */
+  async #readSuccessor(file: string, epoch: number): Promise<Manifest> {
+    const consortium = this.#consortium;
+    for (const path of [this.#config.successors, file]) expectPermissions(path, 'trusted');
+    const manifest = readManifestFile(file, this.setup.suite);
+    expectCompatibleSuccessor(consortium.manifest, manifest);
+    if (this.setup.machine) expectLogCanFollow(consortium.manifest, manifest);
+    await this.#prepare(proposedConfiguration(consortium, manifest, epoch));
+    return manifest;
   }
 
   /**
@@ -352,11 +369,21 @@ export class NodeService {
     this.#forwardAt = nextAttemptAt(start);
   }
 
-  async #switchConfiguration(): Promise<void> {
-    const consortium = latestConfiguration(this.#consortium, this.#config.successors, this.setup.suite);
-    if (consortium === this.#consortium) return;
+  async #switchConfiguration({ replication }: ConnectedBank): Promise<void> {
+    const known = this.#next?.consortium ?? this.#consortium;
+    const consortium = latestConfiguration(known, this.#config.successors, this.setup.suite);
     // The new manifest is in force even if this bank lacks its OPRF key share.
-    this.#config = await this.#prepare(consortium, () => {});
+    if (consortium !== known) this.#next = { consortium, config: await this.#prepare(consortium, () => {}) };
+    if (!this.#next) return;
+    const { config } = this.#next;
+    // If a later manifest has already replaced the successor, the log was closed long ago.
+    const log = consortium.previous === this.#consortium ? replication?.reconfiguration : null;
+    if (log && !(await log.follow(consortium, config.peers))) {
+      this.log.throttled('info', 'waiting for the log to close', { epoch: consortium.chain.epoch });
+      return;
+    }
+    this.#next = null;
+    this.#config = config;
     this.#consortium = consortium;
     this.#eraseShares();
     const from = this.#session!.epoch;

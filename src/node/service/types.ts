@@ -6,6 +6,7 @@ import type { Monitor } from '../operator/monitor.js';
 import type { ReplicationAccess } from '../operator/replication-api.js';
 import type { NodeConfig } from './config.js';
 import type { Keyring } from './keyring.js';
+import type { LogReconfiguration } from './log-reconfiguration.js';
 import type { NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
 import type { ResultWriter } from './result-writer.js';
@@ -34,7 +35,7 @@ export interface ConnectedBank
   /** One collector for each kind of signature that executors add after a seal. */
   readonly collectors: readonly SealSignatureCollector[];
   /** The replicated log and the decisions, if `node.json` turns them on. */
-  readonly replication: ReplicationAccess | null;
+  readonly replication: (ReplicationAccess & { readonly reconfiguration: LogReconfiguration | null }) | null;
   /** Closes the links under the previous manifest. */
   stopForwarding(): Promise<void>;
   /** Returns the indices of the banks whose link is up. */

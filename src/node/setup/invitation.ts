@@ -16,6 +16,7 @@ import {
   configSchema,
   epochsSchema,
   type NodeConfig,
+  replicationSchema,
   strictSection,
 } from '../service/config.js';
 import {
@@ -38,6 +39,7 @@ const invitationSchema = strictSection({
   peers: v.record(v.string(), address, 'must be an object of addresses by bank'),
   transport: configSchema.entries.transport,
   epochs: strictSection({ cron: epochsSchema.entries.cron, timezone: epochsSchema.entries.timezone }),
+  logFirstEpoch: replicationSchema.entries.firstEpoch,
   genesis: v.unknown(),
   reconfigurations: v.array(v.unknown(), 'must be a list'),
 });
@@ -68,6 +70,7 @@ export function invitationDocument(
     peers: { [config.bank]: config.listen, ...config.peers },
     transport: config.transport,
     epochs: { cron: config.epochs.cron, timezone: config.epochs.timezone },
+    logFirstEpoch: config.replication?.firstEpoch,
     genesis: manifestDocument(genesis!.manifest),
     reconfigurations: later.map(({ chain }) => readJson(reconfigurationFile(config.successors, chain.epoch))),
   };

@@ -5,7 +5,7 @@
  * (`ReplicaNode`) both drive it, so campaigns test the code that a bank runs.
  */
 
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { Outbox, type StepEffects } from '../../protocol/wire/effects.js';
 import { Client, type ClientEffects, RETRY_TIMER } from '../client/client.js';
@@ -31,7 +31,7 @@ import { CONSENT_KIND } from '../operations/configuration.js';
 import { Executor, type ExecutorOptions } from '../operations/executor.js';
 import type { OperationOutcome } from '../operations/outcome.js';
 import type { ExecutorTask, TaskAnswer } from '../operations/task.js';
-import { checkpointOf } from '../state/layout.js';
+import { type AuditAnchor, checkpointOf } from '../state/layout.js';
 import type { ReplicaStore } from '../state/store.js';
 import {
   IDLE_ENGINE,
@@ -217,14 +217,20 @@ export class HostedReplica {
     return { ...this.#replica.status, intact: this.#intact, joining: this.#reconfigurer.isJoining };
   }
 
+  /** The checkpoint at which the log is closed under the manifest in force, once it is stable. */
+  get finalCheckpoint(): AuditAnchor | null {
+    return this.#reconfigurer.final;
+  }
+
   /**
    * Exports the signed audit log from entry `from` up to the last stable checkpoint.
    * @throws `AuditExportError`, `AuditError`
    */
   exportAudit(from: number): AuditDocument {
-    const { store, engine, index, authenticator } = this.options;
+    const { store, engine, index, authenticator, configuration } = this.options;
     const finals = this.#reconfigurer.earlier;
-    return exportAudit({ store, engine: engine.name, bank: index, authenticator, from, finals });
+    const document = exportAudit({ store, engine: engine.name, bank: index, authenticator, from, finals });
+    return configuration ? { ...document, manifest: toHex(configuration.id) } : document;
   }
 
   /** The number of Byzantine replicas that the engine tolerates. */
@@ -373,7 +379,7 @@ export class HostedReplica {
   /** Answers the callers whose requests end with the closed log, because no restart will follow. */
   #settleClosedLog(): void {
     const closedFor = this.#executor.successor;
-    const { successor, isFinal, isJoining } = this.#reconfigurer;
+    const { successor, isJoining } = this.#reconfigurer;
     if (!closedFor || !successor || isJoining) return;
     if (!equalBytes(closedFor, successor.id)) {
       this.#reconfigurer.forgetSuccessor();
@@ -381,7 +387,7 @@ export class HostedReplica {
       return;
     }
     // Pending tasks may still find that a batch was executed.
-    if (successor.setup || !isFinal || this.hasWork) return;
+    if (successor.setup || !this.finalCheckpoint || this.hasWork) return;
     this.#answer(this.#successorTicket, []);
     const { configuration, index } = this.options;
     if (successor.banks.includes(configuration!.banks[index]!)) return;

@@ -211,9 +211,9 @@ export class Reconfigurer {
     return this.#finals.earlier;
   }
 
-  /** Whether the final checkpoint of the manifest in force is stable. */
-  get isFinal(): boolean {
-    return this.#finals.own !== null && !this.isJoining;
+  /** The final checkpoint of the manifest in force, once it is stable. */
+  get final(): AuditAnchor | null {
+    return this.isJoining ? null : this.#finals.own;
   }
 
   /** Whether the replica was opened under a manifest whose starting point it does not have yet. */

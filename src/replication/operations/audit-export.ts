@@ -26,6 +26,8 @@ export interface AuditDocument {
   readonly version: 2;
   /** The name of the engine, which determines how the checkpoint is verified. */
   readonly engine: string;
+  /** The id of the manifest under which the log was exported, if it had one. It only helps to find that manifest. */
+  readonly manifest?: string;
   /** The index of the exporting bank. */
   readonly bank: number;
   /** The checkpoint's header and proof, in canonical encoding. */
@@ -90,6 +92,7 @@ const documentSchema = v.strictObject({
   format: v.literal('concordat-audit'),
   version: v.literal(2),
   engine: v.pipe(v.string(), v.regex(/^[ -~]{1,64}$/)),
+  manifest: v.optional(hex),
   bank: v.pipe(v.number(), v.safeInteger(), v.minValue(0)),
   anchor: hex,
   finals: v.array(hex),

@@ -1,0 +1,155 @@
+/**
+ * Takes a node's replicated log to the next manifest. The node submits its consent once it holds the signed
+ * reconfiguration, and stays under the old manifest until it has the log's final checkpoint. It gets that from
+ * its own engine, or from banks that have moved on, over links under the successor. A consortium without a
+ * table has no epochs to sign for, so there the log closes first, and its final checkpoint is the reconfiguration.
+ */
+
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS } from '../../protocol/config/parameters.js';
+import { membershipFault, unfitSuccessor } from '../../replication/host/reconfiguration.js';
+import { type ReplicaSetup, replicaSetup } from '../../replication/setup.js';
+import { shareTransport } from '../host/channels.js';
+import { lingerMs } from '../host/wait.js';
+import type { ReplicaHost } from '../replication/replica-host.js';
+import type { PeerTransport } from '../transport/types.js';
+import type { NodeConfig } from './config.js';
+import { type ConsortiumConfiguration, writeLogReconfiguration } from './reconfiguration.js';
+import type { NodeSetup } from './types.js';
+
+/** Returns the manifests under which the log ran before this configuration, oldest first. */
+function predecessorsOf({ previous }: ConsortiumConfiguration, config: NodeConfig): Manifest[] {
+  if (!previous || previous.chain.epoch < (config.replication?.firstEpoch ?? 0)) return [];
+  return [...predecessorsOf(previous, config), previous.manifest];
+}
+
+/** Returns the setup of a node's replica under a configuration. */
+export function nodeReplicaSetup(
+  { config, suite }: NodeSetup,
+  consortium: ConsortiumConfiguration,
+  secrets: BankSecrets,
+): ReplicaSetup {
+  const { manifest } = consortium;
+  return replicaSetup('linear', {
+    manifest,
+    predecessors: predecessorsOf(consortium, config),
+    suite,
+    secrets,
+    index: manifest.indexOf(config.bank),
+    pace: manifest.parameters.delta / DEFAULT_PARAMETERS.delta,
+  });
+}
+
+/**
+ * Checks that the log could continue under a successor. A node does so before it signs the reconfiguration,
+ * which cannot be taken back.
+ * @throws `SUCCESSOR_UNFIT`
+ */
+export function expectLogCanFollow(inForce: Manifest, successor: Manifest): void {
+  const idsOf = ({ banks }: Manifest): string[] => banks.map(({ id }) => id);
+  const fault = membershipFault(
+    { banks: idsOf(inForce), quorum: inForce.quorum },
+    idsOf(successor),
+    inForce.faults,
+  );
+  if (fault) throw unfitSuccessor(fault);
+}
+
+/** A call of `ReplicaHost.reconfigure`, whose result the node's loop polls. */
+class Attempt {
+  /** The time of success on the monotonic clock, or null. */
+  doneAt: number | null = null;
+  failure: unknown = null;
+
+  constructor(call: Promise<void>, wake: () => void) {
+    call
+      .then(
+        () => {
+          this.doneAt = performance.now();
+        },
+        (failure) => {
+          this.failure = failure;
+        },
+      )
+      .finally(wake);
+  }
+}
+
+/** The reconfiguration of the log in one session. */
+export class LogReconfiguration {
+  /** The operator's consent in a consortium without a table, and the text of its file. */
+  #proposal: { readonly text: string; readonly manifest: Manifest; readonly attempt: Attempt } | null = null;
+  #move: Attempt | null = null;
+
+  constructor(
+    private readonly setup: NodeSetup,
+    private readonly consortium: ConsortiumConfiguration,
+    private readonly replica: ReplicaHost,
+    private readonly links: PeerTransport,
+    private readonly wake: () => void,
+  ) {}
+
+  /**
+   * In a consortium without a table, consents to the manifest that the operator has placed in the `successors`
+   * folder, and writes the reconfiguration file once the log is closed for it.
+   * @param check reads that manifest, and checks that the node could run under it
+   * @throws the errors of `check` and of `ReplicaHost.reconfigure`, or `OUTPUT_FAILED`
+   */
+  async propose(check: (file: string, epoch: number) => Promise<Manifest>): Promise<void> {
+    const { successors } = this.setup.config;
+    const epoch = this.consortium.chain.epoch + 1;
+    const file = join(successors, `${epoch}.manifest.json`);
+    if (this.#move) return;
+    const text = existsSync(file) ? readFileSync(file, 'utf8') : null;
+    if (text !== null && text !== this.#proposal?.text) {
+      const manifest = await check(file, epoch);
+      this.#proposal = {
+        text,
+        manifest,
+        attempt: new Attempt(this.replica.reconfigure(manifest), this.wake),
+      };
+    }
+    if (!this.#proposal) return;
+    const { manifest, attempt } = this.#proposal;
+    if (attempt.failure) throw attempt.failure;
+    if (attempt.doneAt !== null)
+      writeLogReconfiguration(successors, epoch, manifest, this.replica.finalCheckpoint!);
+  }
+
+  /**
+   * Moves the log towards the configuration of a verified reconfiguration.
+   * @param peers the addresses of the successor's banks
+   * @returns whether the node may leave the old manifest
+   * @throws the errors of the keyring, the links and `ReplicaHost.reconfigure`; the next call tries again
+   */
+  async follow(next: ConsortiumConfiguration, peers: NodeConfig['peers']): Promise<boolean> {
+    const { bank } = this.setup.config;
+    const { manifest } = next;
+    const stays = manifest.indexOf(bank) >= 0;
+    if (!this.#move) {
+      const identity = stays ? await this.setup.keyring.secretsOf(next) : null;
+      const addresses = Object.fromEntries(Object.entries(peers).filter(([id]) => manifest.indexOf(id) >= 0));
+      const options = identity && {
+        ...nodeReplicaSetup(this.setup, next, identity),
+        transport: shareTransport(this.links.beside({ manifest, bank, identity, peers: addresses })).log,
+      };
+      this.#move = new Attempt(this.replica.reconfigure(manifest, options ?? undefined), this.wake);
+    }
+    const { doneAt, failure } = this.#move;
+    if (failure) {
+      this.#move = null;
+      throw failure;
+    }
+    if (doneAt === null) return false;
+    const { manifest: old } = this.consortium;
+    // The session's end disconnects the callers, so their submissions get a moment to finish under the successor.
+    if (stays)
+      return this.replica.status.pending.batches === 0 || performance.now() >= doneAt + old.parameters.delta;
+    // A removed bank may be the only one that has the final checkpoint, so it stays for the others to get it.
+    const isAlone = this.links.status().peers.every(({ state }) => state !== 'up');
+    return isAlone || performance.now() >= doneAt + lingerMs(old);
+  }
+}
