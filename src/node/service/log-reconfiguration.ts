@@ -50,11 +50,7 @@ export function nodeReplicaSetup(
  */
 export function expectLogCanFollow(inForce: Manifest, successor: Manifest): void {
   const idsOf = ({ banks }: Manifest): string[] => banks.map(({ id }) => id);
-  const fault = membershipFault(
-    { banks: idsOf(inForce), quorum: inForce.quorum },
-    idsOf(successor),
-    inForce.faults,
-  );
+  const fault = membershipFault(idsOf(inForce), idsOf(successor), inForce.faults);
   if (fault) throw unfitSuccessor(fault);
 }
 

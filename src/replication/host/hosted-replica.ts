@@ -163,6 +163,7 @@ export class HostedReplica {
       sendToSuccessor: (manifest, to, bytes) =>
         this.#outbox.output({ type: 'to-successor', manifest, to, bytes }),
       timer: (id, after) => this.#outbox.timer(id, after),
+      confirmed: () => this.#replica.confirmed,
       submit: (consent) => this.#client.submit(CONSENT_TICKET, { operations: [consent] }),
     });
     this.#replica = this.#createReplica(entries.replica);

@@ -9,6 +9,7 @@
 import { concatBytes, equalBytes, equalOrAbsent, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode, list, nullable, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { quorum } from '../../protocol/config/quorum.js';
 import type { EngineFactory } from '../engine/engine.js';
 import {
   areFinalCheckpoints,
@@ -46,15 +47,15 @@ export const unfitSuccessor = (reason: string): ConcordatError<LogReconfiguratio
   new ConcordatError({ code: 'SUCCESSOR_UNFIT', reason }, `the log cannot move to this manifest: ${reason}`);
 
 /**
- * Returns why a manifest with these banks cannot continue a log, or null. A quorum signs the final
- * checkpoint, and one honest signer must stay, because the successor's replicas get the state from each other.
+ * Returns why a manifest with these banks cannot continue a log, or null. A quorum has the state of the
+ * final checkpoint, and one honest member of it must stay, because the successor's replicas get the state from each other.
  */
 export function membershipFault(
-  { banks, quorum }: Pick<LogConfiguration, 'banks' | 'quorum'>,
+  banks: readonly string[],
   successorBanks: readonly string[],
   maxByzantine: number,
 ): string | null {
-  const needed = banks.length - quorum + maxByzantine + 1;
+  const needed = banks.length - quorum(banks.length, maxByzantine) + maxByzantine + 1;
   const staying = banks.filter((bank) => successorBanks.includes(bank)).length;
   if (staying >= needed) return null;
   return `it keeps ${staying} of the ${banks.length} banks, but ${needed} must stay; remove the others in a later change`;
@@ -83,7 +84,7 @@ export function successorFault(
     if (idsOf(next.predecessors) !== idsOf([...configuration.predecessors, configuration]))
       return 'the predecessors of the setup must be all manifests of the log so far, oldest first';
   }
-  return membershipFault(configuration, banks, maxByzantine);
+  return membershipFault(configuration.banks, banks, maxByzantine);
 }
 
 /** The final checkpoints that a replica keeps in its write-ahead log, beside its engine's entries. */
@@ -166,6 +167,8 @@ interface ReconfigurerEffects {
   timer(id: string, after: number): void;
   /** Submits the bank's consent operation. */
   submit(consent: Operation): void;
+  /** Returns the index of the latest checkpoint whose state a quorum is known to have. */
+  confirmed(): number;
 }
 
 /** The verified final checkpoints from which a fresh engine can start. */
@@ -211,9 +214,13 @@ export class Reconfigurer {
     return this.#finals.earlier;
   }
 
-  /** The final checkpoint of the manifest in force, once it is stable. */
+  /**
+   * The final checkpoint of the manifest in force, once a quorum has its state. Raft calls a checkpoint stable
+   * when one replica has it. If the others then dropped their entries, that replica's loss would end the log.
+   */
   get final(): AuditAnchor | null {
-    return this.isJoining ? null : this.#finals.own;
+    const { own } = this.#finals;
+    return own && !this.isJoining && this.effects.confirmed() >= own.header.index ? own : null;
   }
 
   /** Whether the replica was opened under a manifest whose starting point it does not have yet. */
@@ -229,7 +236,7 @@ export class Reconfigurer {
   /** The restart that is due, or null. */
   get restart(): Restart | null {
     if (this.#fetched) return this.#fetched;
-    const { own } = this.#finals;
+    const own = this.isJoining ? this.#finals.own : this.final;
     const setup = this.isJoining ? undefined : this.#successor?.setup;
     const target = this.isJoining ? this.replica.configuration : setup?.configuration;
     if (!own || !target || !equalBytes(own.header.successor!, target.id)) return null;

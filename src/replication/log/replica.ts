@@ -241,6 +241,11 @@ export class Replica {
     return this.#engine.maxByzantine;
   }
 
+  /** The index of the latest checkpoint whose state a quorum is known to have, or 0. */
+  get confirmed(): number {
+    return this.#roots.confirmed;
+  }
+
   /** Returns the shortest write-ahead log from which the engine can be restored. See `Engine.compact`. */
   compact(): readonly Uint8Array[] {
     return this.#engine.compact();

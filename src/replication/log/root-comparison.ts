@@ -42,6 +42,11 @@ export class RootComparison {
     this.#quorum = quorum(replicas, maxByzantine);
   }
 
+  /** The index of the latest confirmed checkpoint, or 0. */
+  get confirmed(): number {
+    return this.#confirmed;
+  }
+
   /** Records a checkpoint that this replica has made or fetched. */
   onCheckpoint({ index, root }: Root): void {
     this.#own.set(index, root);
