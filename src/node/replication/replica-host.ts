@@ -114,6 +114,8 @@ export class ReplicaHost {
    * @throws `AuditExportError`, `AuditError`
    */
   exportAudit(from = 0): AuditDocument {
+    // The proof of the checkpoint that `status` reports as stable may still wait to be stored.
+    this.#step();
     return this.#hosted.exportAudit(from);
   }
 

@@ -60,8 +60,7 @@ export function replicaService(
         replicas: manifest.size,
         consortium: options.configuration?.predecessors[0]?.id ?? manifest.consortiumId,
         onOutput: (output) => {
-          for (const event of output)
-            if (event.type !== 'task' && event.type !== 'reply') context.emit(event);
+          for (const event of output) if (event.type !== 'task') context.emit(event);
         },
       });
       const call = async (bytes: Uint8Array): Promise<unknown> => {

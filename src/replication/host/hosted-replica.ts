@@ -17,7 +17,7 @@ import {
 } from '../client/submission.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import type { Checkpoint } from '../engine/engine.js';
-import { encodeRequest, frameLogMessage } from '../log/messages.js';
+import { frameLogMessage } from '../log/messages.js';
 import {
   Replica,
   type ReplicaInput,
@@ -63,7 +63,7 @@ export interface HostedReplicaOptions
 
 /** An event for a {@link HostedReplica}. */
 export type HostInput =
-  | Exclude<ReplicaInput, { readonly type: 'answer' | 'message' | 'request' }>
+  | Exclude<ReplicaInput, { readonly type: 'answer' | 'message' | 'submit' }>
   /** Untrusted bytes from replica `from` of the manifest with this id, by default the one in force. */
   | {
       readonly type: 'message';
@@ -186,7 +186,7 @@ export class HostedReplica {
     return {
       persist: (entry) => this.#log.add('client', [entry]),
       send: (batch, isOverdue) => {
-        this.#stepReplica({ type: 'request', client: '', bytes: encodeRequest({ type: 'submit', batch }) });
+        this.#stepReplica({ type: 'submit', batch });
         if (!isOverdue) return;
         // One replica alone cannot replace a leader that censors it, so the others must wait for the batch too.
         const { index, replicas } = this.options;
@@ -202,7 +202,7 @@ export class HostedReplica {
         if (detail.code === 'SUBMISSION_REFUSED')
           this.#outbox.output({
             type: 'replica',
-            event: { type: 'refused-request', client: '', code: detail.reason },
+            event: { type: 'refused-submission', code: detail.reason },
           });
       },
       recovered: () => {},

@@ -11,11 +11,9 @@ import {
   nullable,
   struct,
   text,
-  u16,
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import { labelCodec } from '../../protocol/config/roles.js';
 import { MAX_MESSAGE } from '../engine/engine.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
 import type { ExecutorTask } from '../operations/task.js';
@@ -86,76 +84,13 @@ export function decodePeerFrame(message: Uint8Array): Uint8Array | LogMessage {
   return decode(logMessageCodec, message.subarray(1));
 }
 
-/** A request from a client to a replica. */
-export type ClientRequest = Decoded<typeof requestCodec>;
-
-const requestCodec = union<{
-  /** Submits a batch and subscribes to its result. */
-  submit: { readonly batch: SignedBatch };
-  /** Subscribes to the result of a batch that was submitted to another replica. */
-  watch: { readonly bank: number; readonly number: number };
-}>({
-  submit: struct({ batch: signedBatchCodec }),
-  watch: struct({ bank: u16, number: u53 }),
-});
-
-/** A replica's reply to a client about one batch. */
-export interface ClientReply {
-  /** The index of the bank that submitted the batch. */
-  readonly bank: number;
-  /** The batch number. */
-  readonly number: number;
-  /** The leader as far as this replica knows, so that the client can send its next batch there directly. */
-  readonly leader: number | null;
-  readonly answer: ReplyAnswer;
-}
-
-/** The status of a batch, as reported in a {@link ClientReply}. */
-export type ReplyAnswer = Decoded<typeof answerCodec>;
-
-const answerCodec = union<{
-  /**
-   * A batch with this number was executed. Carries its digest and its encoded outcomes (see
-   * `decodeOutcomes`).
-   */
-  executed: { readonly digest: Uint8Array; readonly outcomes: Uint8Array };
-  /** The number is so old that its result is no longer kept. */
-  expired: object;
-  /** The batch was forwarded to the leader. */
-  forwarded: object;
-  /**
-   * This replica refuses the batch. `code` names the reason: its form, signature or permissions, or `busy`.
-   */
-  refused: { readonly code: string };
-}>({
-  executed: struct({ digest: fixed(32, 'digest'), outcomes: bytes(1 << 15, 'outcomes') }),
-  expired: struct({}),
-  forwarded: struct({}),
-  refused: struct({ code: labelCodec }),
-});
-
-const replyCodec = struct<ClientReply>({
-  bank: u16,
-  number: u53,
-  leader: nullable(u16),
-  answer: answerCodec,
-});
-
-export const encodeRequest = (request: ClientRequest): Uint8Array => encode(requestCodec, request);
-/** @throws an encoding error */
-export const decodeRequest = (request: Uint8Array): ClientRequest => decode(requestCodec, request);
-export const encodeReply = (reply: ClientReply): Uint8Array => encode(replyCodec, reply);
-/** @throws an encoding error */
-export const decodeReply = (reply: Uint8Array): ClientReply => decode(replyCodec, reply);
-
 /** The effects that request admission and state transfer can add to the replica's current step. */
 export interface LogEffects {
   task(task: ExecutorTask): void;
   send(to: number, message: LogMessage): void;
   timer(id: string, after: number | null): void;
-  reply(client: string, bytes: Uint8Array): void;
-  /** Reports a refused message of a peer (by index) or request of a client (by name). */
-  refused(from: number | string, code: string): void;
+  /** Reports a refused message of a peer, or a refused batch of this bank if `from` is null. */
+  refused(from: number | null, code: string): void;
   suspected(replica: number, reason: string): void;
   /** Reports that no peer has the state of the requested checkpoint any more. */
   unavailable(): void;

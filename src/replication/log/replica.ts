@@ -20,7 +20,7 @@ import type {
 } from '../engine/engine.js';
 import { type AdmissionOptions, isAdmissible } from '../operations/admission.js';
 import type { Executor } from '../operations/executor.js';
-import { BATCH_SIZE } from '../operations/operation.js';
+import { BATCH_SIZE, type SignedBatch } from '../operations/operation.js';
 import type { BatchResult, ExecutorTask, TaskAnswer } from '../operations/task.js';
 import { LeaderMonitor, TICKS_PER_TIMEOUT } from './leader-monitor.js';
 import {
@@ -57,8 +57,8 @@ export type ReplicaInput =
   | { readonly type: 'start' }
   /** Untrusted bytes from replica `from`. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
-  /** A client's request. `client` is the host's name for the client, to which replies are addressed. */
-  | { readonly type: 'request'; readonly client: string; readonly bytes: Uint8Array }
+  /** A batch of this replica's own bank. Its result appears in an `executed` output. */
+  | { readonly type: 'submit'; readonly batch: SignedBatch }
   /** A timer has expired. */
   | { readonly type: 'timer'; readonly id: string }
   /** The result of `Executor.perform` for the oldest unanswered `task` output. */
@@ -67,7 +67,7 @@ export type ReplicaInput =
   | { readonly type: 'transfer'; readonly to: number };
 
 /**
- * An event that a {@link Replica} reports. The host must answer each `task` and send each `reply`; the rest
+ * An event that a {@link Replica} reports. The host must answer each `task`; the rest
  * is informational.
  */
 export type ReplicaOutput =
@@ -76,8 +76,6 @@ export type ReplicaOutput =
    * `answer`.
    */
   | { readonly type: 'task'; readonly task: ExecutorTask }
-  /** A reply to send to a client. */
-  | { readonly type: 'reply'; readonly client: string; readonly bytes: Uint8Array }
   /** An entry was executed. Carries the results of its batches, and whether a checkpoint followed it. */
   | {
       readonly type: 'executed';
@@ -87,8 +85,8 @@ export type ReplicaOutput =
     }
   /** The state of a checkpoint was fetched from other replicas and installed. */
   | { readonly type: 'restored'; readonly checkpoint: Checkpoint }
-  /** A client's request was malformed or inadmissible. */
-  | { readonly type: 'refused-request'; readonly client: string; readonly code: string }
+  /** A submission of this replica's own bank was not admissible. */
+  | { readonly type: 'refused-submission'; readonly code: string }
   /**
    * An `EngineOutput`, passed through. After `stable` the host may replace the log by
    * {@link Replica.compact}.
@@ -157,12 +155,9 @@ export class Replica {
     task: (task) => this.#outbox.output({ type: 'task', task }),
     send: (to, message) => this.#outbox.send(to, frameLogMessage(message)),
     timer: (id, after) => this.#outbox.timer(id, after),
-    reply: (client, bytes) => this.#outbox.output({ type: 'reply', client, bytes }),
     refused: (from, code) =>
       this.#outbox.output(
-        typeof from === 'number'
-          ? { type: 'refused', from, code }
-          : { type: 'refused-request', client: from, code },
+        from === null ? { type: 'refused-submission', code } : { type: 'refused', from, code },
       ),
     suspected: (replica, reason) => this.#outbox.output({ type: 'suspected', replica, reason }),
     unavailable: () => this.#stepEngine({ type: 'unavailable' }),
@@ -252,7 +247,7 @@ export class Replica {
   }
 
   /**
-   * Handles one input and returns its effects. No message of a client or of up to f peers can make it throw.
+   * Handles one input and returns its effects. No message of up to f peers can make it throw.
    * @throws `EngineError` `STATE_DIVERGED`
    */
   step(input: ReplicaInput): StepEffects<ReplicaOutput> {
@@ -276,8 +271,8 @@ export class Replica {
       case 'message':
         this.#onMessage(input.from, input.bytes);
         return;
-      case 'request':
-        this.#admission.onRequest(input.client, input.bytes);
+      case 'submit':
+        this.#admission.onSubmitted(input.batch);
         return;
       case 'timer':
         this.#onTimer(input.id);

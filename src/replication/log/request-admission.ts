@@ -1,15 +1,13 @@
-import { isConcordatError } from '../../crypto/encoding/error.js';
 import { Allowances, MAX_FORGERIES } from '../engine/allowances.js';
 import type { EngineStatus } from '../engine/engine.js';
 import { type AdmissionOptions, isSameBatch, refusalOf } from '../operations/admission.js';
 import { encodeEntry } from '../operations/entry.js';
 import { BATCH_SIZE, type BatchIdentity, batchId, type SignedBatch } from '../operations/operation.js';
-import { encodeOutcomes } from '../operations/outcome.js';
 import type { BatchResult, TaskAnswer } from '../operations/task.js';
 import { BatchPool, type PendingBatch } from './batch-pool.js';
 import { BatchWindows } from './batch-windows.js';
 import type { LeaderMonitor } from './leader-monitor.js';
-import { decodeRequest, encodeReply, type LogEffects, type ReplyAnswer } from './messages.js';
+import type { LogEffects } from './messages.js';
 
 /** The ticks after which a batch is forwarded to the leader again. The wait then grows with the batch's age. */
 const RESEND_TICKS = 2;
@@ -18,13 +16,11 @@ const MAX_RESEND_TICKS = 8;
 
 /**
  * Tracks each batch from arrival to execution. It validates the batch, checks that its number is unused and
- * within its bank's window, pools it, forwards it to the leader until it is executed, and replies to the
- * clients that wait for it.
+ * within its bank's window, pools it, and forwards it to the leader until it is executed.
  */
 export class RequestAdmission {
   readonly #pool = new BatchPool();
   readonly #windows = new BatchWindows();
-  readonly #clients = new WaitingClients();
   readonly #allowances = new Allowances({ forgeries: MAX_FORGERIES });
 
   constructor(
@@ -54,20 +50,12 @@ export class RequestAdmission {
     return this.#pool.get(id)?.signed;
   }
 
-  /** Handles an untrusted client request. */
-  onRequest(client: string, bytes: Uint8Array): void {
-    try {
-      const request = decodeRequest(bytes);
-      if (request.type === 'submit') {
-        this.#submit(request.batch, client);
-        return;
-      }
-      this.#clients.add(batchId(request), client);
-      this.#lookUp(request);
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      this.effects.refused(client, error.code);
-    }
+  /** Handles a batch of this replica's own bank. The client repeats one for which there is no room yet. */
+  onSubmitted(signed: SignedBatch): void {
+    const pending = this.#pool.get(batchId(signed.batch));
+    const refusal = isSameBatch(pending?.signed, signed) ? null : refusalOf(signed, this.options);
+    if (refusal) this.effects.refused(null, refusal);
+    else if (!pending) this.#admit(signed);
   }
 
   /**
@@ -94,35 +82,17 @@ export class RequestAdmission {
     else this.#admit(signed);
   }
 
-  #submit(signed: SignedBatch, client: string): void {
-    const id = batchId(signed.batch);
-    const pending = this.#pool.get(id);
-    const refusal = isSameBatch(pending?.signed, signed) ? null : refusalOf(signed, this.options);
-    if (refusal) {
-      this.effects.refused(client, refusal);
-      this.#reply([client], signed.batch, { type: 'refused', code: refusal });
-      return;
-    }
-    this.#clients.add(id, client);
-    if (!pending && !this.#admit(signed)) this.#refuseAsBusy(signed.batch);
-  }
-
-  /** Pools a valid batch. Returns false if its bank's quota is full. */
-  #admit(signed: SignedBatch): boolean {
+  /** Pools a valid batch, unless its bank's quota is full. */
+  #admit(signed: SignedBatch): void {
     const pending = this.#pool.add(signed, this.monitor.now);
-    if (!pending) return false;
+    if (!pending) return;
     if (this.#windows.placeOf(signed.batch) === 'new') this.#makeReady(pending);
     else this.#lookUp(signed.batch);
-    return true;
   }
 
   #makeReady(pending: PendingBatch): void {
     this.#pool.makeReady(pending);
     this.#forward([pending]);
-  }
-
-  #refuseAsBusy(batch: BatchIdentity): void {
-    this.#reply(this.#clients.take(batchId(batch)), batch, { type: 'refused', code: 'busy' });
   }
 
   /** Asks the store whether a batch was already executed. */
@@ -139,15 +109,11 @@ export class RequestAdmission {
     }
     const pending = this.#pool.get(batchId({ bank, number }));
     if (pending?.state !== 'asked') return;
-    if (this.#windows.placeOf({ bank, number }) !== 'ahead') {
-      this.#makeReady(pending);
-      return;
-    }
-    this.#pool.delete(pending.id);
-    this.#refuseAsBusy({ bank, number });
+    if (this.#windows.placeOf({ bank, number }) !== 'ahead') this.#makeReady(pending);
+    else this.#pool.delete(pending.id);
   }
 
-  /** Replies to the clients of the batches in an executed entry, and drops the batches that have expired. */
+  /** Drops the batches of an executed entry, and those that it has made expire. */
   onExecuted(results: readonly BatchResult[]): void {
     for (const result of results) {
       const { bank, status } = result;
@@ -155,8 +121,7 @@ export class RequestAdmission {
       for (const number of this.#windows.advance(result)) {
         const state = this.#pool.get(batchId({ bank, number }))?.state;
         // The store will answer for a batch that is being looked up.
-        if (state && state !== 'asked')
-          this.#settle({ bank, number, digest: null, status: 'expired', outcomes: null });
+        if (state && state !== 'asked') this.#settle({ bank, number });
       }
       this.#settle(result);
     }
@@ -209,19 +174,12 @@ export class RequestAdmission {
     return encodeEntry(this.#pool.take());
   }
 
-  #settle(result: BatchResult): void {
-    const id = batchId(result);
-    this.#pool.delete(id);
-    this.#windows.markUsed(result);
-    const clients = this.#clients.take(id);
-    if (clients.length === 0) return;
-    const answer: ReplyAnswer = result.outcomes
-      ? { type: 'executed', digest: result.digest!, outcomes: encodeOutcomes(result.outcomes) }
-      : { type: 'expired' };
-    this.#reply(clients, result, answer);
+  #settle(batch: BatchIdentity): void {
+    this.#pool.delete(batchId(batch));
+    this.#windows.markUsed(batch);
   }
 
-  /** Forwards batches to the leader, if that is another replica, and tells their clients who leads. */
+  /** Forwards batches to the leader, if that is another replica. */
   #forward(all: readonly PendingBatch[]): void {
     const { leader, role } = this.status();
     if (role === 'leader' || leader === null) return;
@@ -229,13 +187,6 @@ export class RequestAdmission {
     for (const pending of all)
       pending.resendAt = now + Math.min(Math.max(RESEND_TICKS, now - pending.since), MAX_RESEND_TICKS);
     for (const part of splitIntoMessages(all)) this.effects.send(leader, { type: 'forward', batches: part });
-    for (const { id, signed } of all) this.#reply(this.#clients.of(id), signed.batch, { type: 'forwarded' });
-  }
-
-  #reply(clients: readonly string[], { bank, number }: BatchIdentity, answer: ReplyAnswer): void {
-    if (clients.length === 0) return;
-    const bytes = encodeReply({ bank, number, leader: this.status().leader, answer });
-    for (const client of clients) this.effects.reply(client, bytes);
   }
 }
 
@@ -254,34 +205,4 @@ function splitIntoMessages(all: readonly PendingBatch[]): SignedBatch[][] {
     bytes += signed.body.length;
   }
   return parts;
-}
-
-/**
- * The most batches for which waiting clients are remembered. The oldest is evicted, and its clients retry.
- */
-const MAX_WATCHED = 1 << 14;
-/** The most clients that may wait for one batch. */
-const MAX_CLIENTS = 16;
-
-/** The clients that wait for the result of each batch, by batch id. */
-class WaitingClients {
-  readonly #clients = new Map<string, Set<string>>();
-
-  add(id: string, client: string): void {
-    const clients = this.#clients.get(id) ?? new Set();
-    if (clients.size < MAX_CLIENTS) clients.add(client);
-    this.#clients.set(id, clients);
-    if (this.#clients.size > MAX_WATCHED) this.#clients.delete(this.#clients.keys().next().value!);
-  }
-
-  of(id: string): readonly string[] {
-    return [...(this.#clients.get(id) ?? [])];
-  }
-
-  /** Returns the clients that wait for a batch, and forgets them. */
-  take(id: string): readonly string[] {
-    const clients = this.of(id);
-    this.#clients.delete(id);
-    return clients;
-  }
 }

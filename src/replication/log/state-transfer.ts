@@ -28,7 +28,7 @@ export class StateTransfer {
   constructor(
     private readonly index: number,
     private readonly replicas: number,
-    private readonly effects: Omit<LogEffects, 'reply' | 'refused'>,
+    private readonly effects: Omit<LogEffects, 'refused'>,
     random: () => number,
   ) {
     // Start at a random id, because responses to requests from before a restart may still arrive.

@@ -104,13 +104,12 @@ export class ReplicationMetrics {
         this.#proven.add(event.fault);
         return;
       case 'refused':
-      case 'refused-request':
+      case 'refused-submission':
         this.#refused.add(event.code);
         // Most unauthorized operations are refused before they are ordered, so they are counted here too.
-        if (event.type === 'refused-request' && event.code.startsWith(DENIED))
+        if (event.type === 'refused-submission' && event.code.startsWith(DENIED))
           this.#denied.add(event.code.slice(DENIED.length));
         return;
-      case 'reply':
       case 'restored':
     }
   }

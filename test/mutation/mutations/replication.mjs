@@ -183,7 +183,9 @@ export const replication = [
     name: 'batch-executed-again',
     fault: 'executes every ordered batch, including one that it has already executed',
     guarantee: 'exactly once: an operation that a client resends is executed again',
-    edits: [{ file: 'replication/operations/executor.ts', find: 'if (known) return known;', replace: '' }],
+    edits: [
+      { file: 'replication/operations/bank-records.ts', find: 'if (known) return known;', replace: '' },
+    ],
     campaign: 'replication',
     settings: {},
     alarm: /^once:/,
@@ -210,19 +212,14 @@ export const replication = [
     edits: [
       {
         file: 'replication/client/client.ts',
-        find: 'if (sent) this.#send(sent);',
-        replace: `if (sent) {
-        this.#open.delete(sent.signed.batch.number);
-        const batch = { ...sent.signed.batch, number: ++this.#lastNumber };
-        const again = { ...sent, signed: signBatch(batch, this.options.authenticator) };
-        this.#open.set(batch.number, again);
-        this.#send(again);
-      }`,
+        find: 'if (reason !== null) this.#withdraw(batch, reason);',
+        replace: `this.#close(batch.signed.batch.number);
+    return this.#sign(this.#highest + 1, batch);`,
       },
     ],
     campaign: 'replication',
     settings: {},
-    alarm: /^once:/,
+    alarm: /^(once|linearizability):/,
   },
   {
     name: 'own-part-not-compared',

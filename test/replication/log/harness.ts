@@ -1,13 +1,6 @@
 import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
 import type { EngineInput, EngineOutput } from '../../../src/replication/engine/engine.js';
-import {
-  type ClientReply,
-  decodePeerFrame,
-  decodeReply,
-  encodeRequest,
-  frameLogMessage,
-  type LogMessage,
-} from '../../../src/replication/log/messages.js';
+import { decodePeerFrame, frameLogMessage, type LogMessage } from '../../../src/replication/log/messages.js';
 import { Replica, type ReplicaInput, type ReplicaOutput } from '../../../src/replication/log/replica.js';
 import { encodeEntry } from '../../../src/replication/operations/entry.js';
 import type { Executor } from '../../../src/replication/operations/executor.js';
@@ -21,7 +14,6 @@ import { ScriptedEngine } from '../scripted-engine.js';
 export class Harness {
   readonly engine = new ScriptedEngine();
   readonly sent: { readonly to: number; readonly message: LogMessage | Uint8Array }[] = [];
-  readonly replies: ClientReply[] = [];
   readonly output: ReplicaOutput[] = [];
   readonly timers = new Map<string, number | null>();
   readonly replica: Replica;
@@ -55,8 +47,7 @@ export class Harness {
       for (const { to, bytes } of send) this.sent.push({ to, message: decodePeerFrame(bytes) });
       for (const { id, after } of timers) this.timers.set(id, after);
       for (const event of output)
-        if (event.type === 'reply') this.replies.push(decodeReply(event.bytes));
-        else if (event.type === 'task') {
+        if (event.type === 'task') {
           this.tasks.push(event.task);
           if (this.#held) this.#held.push(event.task);
           else inputs.push({ type: 'answer', answer: this.executor.perform(event.task) });
@@ -118,8 +109,7 @@ export class Harness {
   }
 
   submit(...batches: readonly SignedBatch[]): this {
-    for (const batch of batches)
-      this.step({ type: 'request', client: 'c', bytes: encodeRequest({ type: 'submit', batch }) });
+    for (const batch of batches) this.step({ type: 'submit', batch });
     return this;
   }
 
@@ -137,8 +127,12 @@ export class Harness {
     return (this.engine.heard.findLast(isWaiting) as { operation: Uint8Array | null } | undefined)?.operation;
   }
 
+  /** The status of each ordered batch, and the code of each refused submission, in order. */
   get answers(): readonly string[] {
-    return this.replies.map(({ answer }) => (answer.type === 'refused' ? answer.code : answer.type));
+    return this.output.flatMap((event) => {
+      if (event.type === 'executed') return event.results.map(({ status }) => status);
+      return event.type === 'refused-submission' ? [event.code] : [];
+    });
   }
 
   get suspicions(): readonly string[] {

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { encodeRequest } from '../../../src/replication/log/messages.js';
 import { Replica } from '../../../src/replication/log/replica.js';
 import { decodeEntry, encodeEntry } from '../../../src/replication/operations/entry.js';
 import type { Executor } from '../../../src/replication/operations/executor.js';
@@ -49,16 +48,10 @@ describe('a replica that leads', () => {
     expect(banks.slice(0, 4)).toEqual([0, 1, 3, 1]);
   });
 
-  it('answers what was executed before from its store, and proposes it to nobody', () => {
+  it('does not propose what was executed before', () => {
     const harness = new Harness().submit(one(1)).timer('log/delay').submit(one(1));
     expect(harness.engine.proposed).toHaveLength(1);
-    expect(harness.replies[1]).toEqual(harness.replies[0]);
-    harness.step({
-      type: 'request',
-      client: 'd',
-      bytes: encodeRequest({ type: 'watch', bank: 0, number: 1 }),
-    });
-    expect(harness.replies).toHaveLength(3);
+    expect(harness.pending).toBe(0);
   });
 
   it('proposes again what it proposed in a view that is over', () => {
@@ -79,8 +72,7 @@ describe('a replica that leads', () => {
     replica.step({ type: 'start' });
     for (let number = 1; number <= 50; number++) {
       // Nothing is executed: the tasks have no answers but those that say that a batch is new.
-      const bytes = encodeRequest({ type: 'submit', batch: one(number) });
-      replica.step({ type: 'request', client: 'c', bytes });
+      replica.step({ type: 'submit', batch: one(number) });
       const found = { type: 'found', bank: 0, number, result: null, last: 0 } as const;
       replica.step({ type: 'answer', answer: found });
       for (let i = 0; i < 3; i++) engine.commit(new Uint8Array(0));
@@ -98,15 +90,14 @@ describe('a replica that follows', () => {
     return harness.timer('engine');
   };
 
-  it('passes a batch on to the leader, tells the client who that is, and waits', () => {
+  it('passes a batch on to the leader, and waits', () => {
     const harness = following().submit(one(1));
     expect(harness.sent).toEqual([{ to: 2, message: { type: 'forward', batches: [one(1)] } }]);
-    expect(harness.replies).toEqual([{ bank: 0, number: 1, leader: 2, answer: { type: 'forwarded' } }]);
     expect(harness.waiting).toBeInstanceOf(Uint8Array);
     harness.engine.commit(encodeEntry([one(1)]));
     harness.timer('engine');
     expect(harness.waiting).toBeNull();
-    expect(harness.answers).toEqual(['forwarded', 'executed']);
+    expect(harness.answers).toEqual(['executed']);
   });
 
   it('passes on to a new leader all that waits, and to none while there is none', () => {
@@ -155,7 +146,6 @@ describe('what may be put into the order', () => {
 
   it('is no more than a window ahead, so that one bank cannot give each replica other batches to wait for', () => {
     const harness = new Harness().submit(one(BATCH_WINDOW), one(BATCH_WINDOW + 1));
-    expect(harness.answers).toEqual(['busy']);
     expect(harness.replica.status.pending.batches).toBe(1);
   });
 
@@ -163,10 +153,9 @@ describe('what may be put into the order', () => {
     const harness = new Harness();
     for (const bytes of [new Uint8Array(0), Uint8Array.of(1), Uint8Array.of(1, 9, 9), Uint8Array.of(7)]) {
       harness.step({ type: 'message', from: 1, bytes });
-      harness.step({ type: 'request', client: 'c', bytes });
     }
-    const codes = harness.output.filter(({ type }) => type === 'refused' || type === 'refused-request');
-    expect(codes.length).toBe(8);
+    const codes = harness.output.filter(({ type }) => type === 'refused');
+    expect(codes.length).toBe(4);
   });
 });
 

@@ -3,7 +3,7 @@ import { MAX_FORGERIES } from '../../../../src/replication/engine/allowances.js'
 import { MAX_MESSAGE, MAX_PAYLOAD } from '../../../../src/replication/engine/engine.js';
 import { BatchPool } from '../../../../src/replication/log/batch-pool.js';
 import { TICKS_PER_TIMEOUT } from '../../../../src/replication/log/leader-monitor.js';
-import { encodeRequest, frameLogMessage } from '../../../../src/replication/log/messages.js';
+import { frameLogMessage } from '../../../../src/replication/log/messages.js';
 import { refusalOf } from '../../../../src/replication/operations/admission.js';
 import { encodeEntry } from '../../../../src/replication/operations/entry.js';
 import {
@@ -124,9 +124,8 @@ export const ADMISSION_RULES: Record<string, () => void> = {
     equal(harness.hear(1, { type: 'relay', batch: one(1) }).pending, 1);
     equal(harness.tick().relay(one(2)).pending, 2);
   },
-  'a number above the window is refused as busy'() {
+  'a number above the window is not pooled'() {
     const harness = stuckLeader().submit(one(BATCH_WINDOW + 1), one(BATCH_WINDOW), one(BATCH_WINDOW + 2));
-    deepEqual(harness.answers, ['busy', 'busy']);
     equal(harness.pending, 1);
   },
   'an unused number below the window is never executed'() {
@@ -140,8 +139,6 @@ export const ADMISSION_RULES: Record<string, () => void> = {
     harness.relay(...range(1, 6 * BATCH_WINDOW).map((number) => one(number)));
     // The window has 128 numbers, of which one is used.
     equal(harness.pending, 2 * BATCH_WINDOW - 1);
-    harness.submit(one(5 * BATCH_WINDOW));
-    deepEqual(harness.answers, []);
   },
   'a follower stops waiting for batches that a jump of the window has made expire'() {
     const harness = new Harness().follow().relay(one(1), one(2), one(BATCH_WINDOW));
@@ -164,7 +161,7 @@ export const ADMISSION_RULES: Record<string, () => void> = {
     const harness = stuckLeader();
     harness.whileStorePaused(() => {
       harness.submit(...range(1001, 1001 + 2 * BATCH_WINDOW).map((number) => one(number)));
-      deepEqual(harness.answers, ['busy']);
+      equal(harness.pending, 2 * BATCH_WINDOW);
       equal(harness.relay(one(1, 1)).pending, 2 * BATCH_WINDOW + 1);
     });
     equal(harness.submit(one(1)).pending, 2);
@@ -226,15 +223,6 @@ export const ADMISSION_RULES: Record<string, () => void> = {
     equal(messages.flatMap(({ batches }) => batches).length, 184);
     for (const { batches } of messages)
       ok(frameLogMessage({ type: 'forward', batches }).length <= MAX_MESSAGE);
-  },
-  'the clients that wait for batches are bounded'() {
-    const harness = new Harness().follow();
-    const watch = (client: string, number: number) =>
-      harness.step({ type: 'request', client, bytes: encodeRequest({ type: 'watch', bank: 0, number }) });
-    for (let i = 0; i < 50; i++) watch(`client ${i}`, 1);
-    equal(harness.order(one(1)).replies.length, 16);
-    for (const number of range(2, 2 + 2 ** 14)) watch('client', number);
-    equal(harness.order(one(2)).replies.length, 16);
   },
 };
 

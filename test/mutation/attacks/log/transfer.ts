@@ -111,7 +111,6 @@ export const TRANSFER_RULES: Record<string, () => void> = {
   'after a state transfer, a replica stops waiting for the batches that the state includes'() {
     const harness = restoredFollower();
     equal(harness.pending, 1);
-    equal(harness.answers.at(-1), 'executed');
   },
   'after a state transfer, the windows are those of the new state'() {
     equal(restoredFollower().relay(one(60), one(100), one(101)).pending, 3);
